@@ -9,7 +9,6 @@
 
 #include "cluster/evacuation_rules.h"
 #include "cluster/name_list.h"
-#include "cluster/node_state.h"
 #include "cluster/vm_placement.h"
 #include "migration/label_syntax.h"
 
@@ -45,9 +44,7 @@ AskedVm subject_of(const Objects& objects, const kube::Vmi& vmi, const kube::Nod
     subject.phase = vmi.phase.str();
     subject.node = vmi.node.str();
     if (node != nullptr) {
-        const auto labels = plain_labels(node->labels);
-        const auto host = labels.find(migration::hostname_label);
-        subject.hostname = host == labels.end() ? std::string{} : host->second;
+        subject.hostname = node->labels.find(migration::hostname_label).value_or("");
     }
     const auto* movable = kube::find_condition(vmi.conditions, "LiveMigratable");
     if (movable != nullptr && movable->status == "False") {
@@ -231,7 +228,7 @@ private:
             node = std::find_if(node, objects_.nodes.end(), [&answer](const auto& each) {
                 return each.meta.name == answer.node;
             });
-            if (migration::meets(wish_, plain_labels(node->labels), answer.node)) {
+            if (migration::meets(wish_, node->labels, answer.node)) {
                 ++met;
                 sort_in(answer);
             }
@@ -286,7 +283,7 @@ private:
 
     /// Why no other node has all that is asked for.
     void tell_unmet() {
-        if (migration::meets(wish_, plain_labels(source_->labels), source_->meta.name)) {
+        if (migration::meets(wish_, source_->labels, source_->meta.name)) {
             tell("already-there",
                  "the VM runs on " + source_->meta.name +
                      ", the only node that has all that is asked for, and no migration goes to "

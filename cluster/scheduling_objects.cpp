@@ -173,7 +173,7 @@ std::unordered_map<std::string_view, const Object*> index(const std::vector<Obje
 scheduling::Node node_of(const kube::Node& node) {
     scheduling::Node out;
     out.name = node.meta.name;
-    out.labels = plain_labels(node.labels);
+    out.labels = node.labels;
     out.unschedulable = node.unschedulable;
     for (const auto& taint : node.taints) {
         out.taints.push_back({taint.key.str(), taint.value.str(), taint.effect.str()});
@@ -187,6 +187,8 @@ scheduling::Cluster scheduling_cluster(const SchedulingObjects& objects,
                                        const std::vector<kube::Node>& nodes,
                                        const std::vector<kube::LabelledObject>& namespaces) {
     scheduling::Cluster cluster;
+    cluster.nodes.reserve(nodes.size());
+    cluster.pods.reserve(objects.pods.size());
     const auto rooms = index(objects.rooms);
     const auto csi_nodes = index(objects.csi_nodes);
     std::unordered_map<std::string_view, std::vector<std::string>> attached;

@@ -100,25 +100,6 @@ CarriedMove carried_by(const json::object& object) {
     return move;
 }
 
-/// Nodes have a hundred labels, of which a wish names a few.
-migration::Labels named_labels(const migration::MoveWish& wish, const kube::Node& node) {
-    migration::Labels labels;
-    const auto take = [&labels, &node](const std::string& key) {
-        if (const auto value = node.labels.find(key)) {
-            labels.insert_or_assign(key, std::string{*value});
-        }
-    };
-    for (const auto& [key, value] : wish.added) {
-        take(key);
-    }
-    if (wish.term) {
-        for (const auto& asked : wish.term->expressions) {
-            take(asked.key);
-        }
-    }
-    return labels;
-}
-
 json::array canonical(const std::vector<NodeRequirement>& requirements) {
     json::array out;
     for (const auto& each : requirements) {
@@ -187,11 +168,11 @@ migration::MoveWish asked_of_nodes(const CarriedMove& move) {
 
 std::string lacking(const CarriedMove& move, const kube::Node& node) {
     const auto wish = asked_of_nodes(move);
-    return migration::lacking(wish, named_labels(wish, node), node.meta.name);
+    return migration::lacking(wish, node.labels, node.meta.name);
 }
 
 bool is_asked_for(const migration::MoveWish& asked, const kube::Node& node) {
-    return migration::meets(asked, named_labels(asked, node), node.meta.name);
+    return migration::meets(asked, node.labels, node.meta.name);
 }
 
 Result<std::string> aim_pod(const kube::NewPod& pod, const CarriedMove& move) {

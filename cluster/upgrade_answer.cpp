@@ -67,6 +67,7 @@ migration::Labels labels_before(const Upgrade& upgrade) {
 /// The node with one of its profiles. Whether it takes VMs at the moment is not the question.
 struct NodeThen {
     migration::Labels labels;
+    SharedMap for_selectors{labels};
     migration::HostFacts facts{};
     migration::PreparedNode target;
 
@@ -86,7 +87,7 @@ struct NodeThen {
     [[nodiscard]] Verdict takes(const migration::PreparedGuest& guest,
                                 const migration::TargetPod& pod) const {
         auto answer = migration::compare(guest, target);
-        migration::apply(pod, labels, answer);
+        migration::apply(pod, for_selectors, answer);
         return answer.verdict;
     }
 

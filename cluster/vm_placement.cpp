@@ -154,9 +154,9 @@ public:
         const auto chosen = node_profile(node, state.stock, objects_);
         auto answer = judge_node(guest_, node, state, chosen, map_);
         if (is_of_kubevirt(node)) {
-            migration::apply(pod_, state.labels, answer);
+            migration::apply(pod_, node.labels, answer);
             if (pod_.term) {
-                migration::apply(*pod_.term, state.labels, node.meta.name, answer);
+                migration::apply(*pod_.term, node.labels, node.meta.name, answer);
             }
             if (scheduling_) {
                 scheduling_->judge(at, answer);

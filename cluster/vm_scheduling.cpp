@@ -122,8 +122,7 @@ void VmScheduling::judge(std::size_t at, migration::Comparison& answer) const {
 
 void VmScheduling::add_doubts(const scheduling::Node& node, migration::Comparison& answer) const {
     for (const auto& [key, value] : target_.perhaps_asked) {
-        const auto found = node.labels.find(key);
-        if (found == node.labels.end() || found->second != value) {
+        if (node.labels.find(key) != value) {
             migration::leave_open(
                 answer, doubt("its present launcher asks for " + migration::pair_text(key, value) +
                                   ", which neither the VM nor KubeVirt does, and the node has not",

@@ -6,7 +6,7 @@ scout_library(kube
         line_stream.cpp published_keys.cpp query.cpp rate_limit.cpp resolve.cpp resource.cpp
         reviews.cpp schema.cpp service_account_token.cpp signing_keys.cpp tls_source.cpp url.cpp
         # reading, lists and watches
-        json.cpp labels.cpp list_document.cpp object_store.cpp reflector.cpp reflector_list.cpp
+        json.cpp list_document.cpp object_store.cpp reflector.cpp reflector_list.cpp
         resource_version.cpp shared_text.cpp timestamps.cpp watch_event.cpp
         objects/bare_object.cpp objects/config_map.cpp objects/kubevirt.cpp objects/launcher_pod.cpp
         objects/labelled.cpp objects/migration.cpp objects/migration_policy.cpp objects/new_pod.cpp

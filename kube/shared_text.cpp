@@ -12,8 +12,6 @@ constexpr std::size_t least_sweep = 1024;
 
 }  // namespace
 
-SharedText::SharedText(std::string_view text) : body_(text.empty() ? nullptr : new Body(text)) {}
-
 SharedText TextPool::get(std::string_view text) {
     if (text.empty() || text.size() > longest_pooled) {
         return SharedText{text};

@@ -11,6 +11,7 @@ scout_library(migration
         node_shutdown.cpp pressure_relief.cpp pressure_report.cpp pressure_trend.cpp profile.cpp quantity.cpp
         requester.cpp scheduling/filters.cpp scheduling/label_selector.cpp
         scheduling/node_filters.cpp scheduling/node_use.cpp scheduling/pod_affinity.cpp
+        scheduling/pod_index.cpp
         scheduling/requests.cpp scheduling/topology_spread.cpp scheduling/volumes.cpp
         selector_syntax.cpp stock_gate.cpp stuck.cpp stuck_back_off.cpp stuck_marks.cpp
         stuck_words.cpp target_pod.cpp upgrade_impact.cpp verdict.cpp vm_protection.cpp

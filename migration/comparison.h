@@ -38,6 +38,8 @@ struct Comparison {
     [[nodiscard]] bool gap() const noexcept {
         return gate == Verdict::can && truth == Verdict::cannot;
     }
+
+    friend bool operator==(const Comparison&, const Comparison&) = default;
 };
 
 /// One guest made ready for many targets. Refers to what it was made of.

@@ -129,7 +129,7 @@ std::string to_text(const NodeRequirement& asked) {
 }
 
 /// The first of those that the node does not meet.
-NodeSelectorTerm unmet(const NodeSelectorTerm& term, const Labels& node, std::string_view name) {
+NodeSelectorTerm unmet(const NodeSelectorTerm& term, const SharedMap& node, std::string_view name) {
     constexpr std::size_t most = 3;
     NodeSelectorTerm out;
     const auto is_full = [&out] { return out.expressions.size() + out.fields.size() == most; };
@@ -253,22 +253,20 @@ std::vector<MoveReason> wish_remarks(const MoveWish& wish, const Labels& own, bo
     return std::move(out).take();
 }
 
-bool meets(const MoveWish& wish, const Labels& node, std::string_view name) {
+bool meets(const MoveWish& wish, const SharedMap& node, std::string_view name) {
     const bool has_added =
-        std::all_of(wish.added.begin(), wish.added.end(), [&node](const auto& entry) {
-            const auto* value = value_of(node, entry.first);
-            return value != nullptr && *value == entry.second;
-        });
+        std::all_of(wish.added.begin(), wish.added.end(),
+                    [&node](const auto& entry) { return node.find(entry.first) == entry.second; });
     return has_added && (!wish.term || matches(*wish.term, node, name));
 }
 
-std::string lacking(const MoveWish& wish, const Labels& node, std::string_view name) {
+std::string lacking(const MoveWish& wish, const SharedMap& node, std::string_view name) {
     constexpr std::size_t most = 3;
     std::vector<std::string> out;
     for (const auto& [key, value] : wish.added) {
-        const auto* has = value_of(node, key);
-        if (out.size() < most && (has == nullptr || *has != value)) {
-            out.push_back(pair_text(key, value) + (has == nullptr
+        const auto has = node.find(key);
+        if (out.size() < most && has != value) {
+            out.push_back(pair_text(key, value) + (!has
                                                        ? " (it has no such label)"
                                                        : " (it has " + pair_text(key, *has) + ")"));
         }
@@ -300,7 +298,7 @@ NamedNodes named_nodes(const MoveWish& wish) {
     return out;
 }
 
-void apply(const NodeSelectorTerm& term, const Labels& node, std::string_view name,
+void apply(const NodeSelectorTerm& term, const SharedMap& node, std::string_view name,
            Comparison& comparison) {
     if (matches(term, node, name)) {
         return;

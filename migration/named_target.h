@@ -110,11 +110,12 @@ struct AskedVm {
                                                        const AskedVm& subject);
 
 /// The node has all that is asked for. `wish.added` as effective() gives it.
-[[nodiscard]] bool meets(const MoveWish& wish, const Labels& node, std::string_view name);
+[[nodiscard]] bool meets(const MoveWish& wish, const SharedMap& node, std::string_view name);
 
 /// What of it the node does not have, for people, with what a label is there instead; the first
 /// few. Empty: nothing. `wish.added` as it was asked for.
-[[nodiscard]] std::string lacking(const MoveWish& wish, const Labels& node, std::string_view name);
+[[nodiscard]] std::string lacking(const MoveWish& wish, const SharedMap& node,
+                                  std::string_view name);
 
 /// Nodes that are asked for by metadata.name, and by kubernetes.io/hostname: of each list one must
 /// be the target.
@@ -126,7 +127,7 @@ struct NamedNodes {
 
 /// Takes into the answer of compare() that the node does not meet the term, with the first of what
 /// it lacks.
-void apply(const NodeSelectorTerm& term, const Labels& node, std::string_view name,
+void apply(const NodeSelectorTerm& term, const SharedMap& node, std::string_view name,
            Comparison& comparison);
 
 /// "disktype In (ssd), zone Exists", for people; of many values the first five.

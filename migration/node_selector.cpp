@@ -137,19 +137,19 @@ bool has_value(const NodeRequirement& asked, std::string_view value) {
     return std::find(asked.values.begin(), asked.values.end(), value) != asked.values.end();
 }
 
-bool meets_expression(const NodeRequirement& asked, const Labels& labels) {
+bool meets_expression(const NodeRequirement& asked, const SharedMap& labels) {
     const auto found = labels.find(asked.key);
-    const bool there = found != labels.end();
+    const bool there = found.has_value();
     if (asked.op == "In") {
-        return there && has_value(asked, found->second);
+        return there && has_value(asked, *found);
     }
     if (asked.op == "NotIn") {
-        return !there || !has_value(asked, found->second);
+        return !there || !has_value(asked, *found);
     }
     if (is_one_of(asked.op, "Exists", "DoesNotExist")) {
         return there == (asked.op == "Exists");
     }
-    const auto value = there ? go_integer(found->second) : std::nullopt;
+    const auto value = there ? go_integer(*found) : std::nullopt;
     const auto limit = go_integer(asked.values.front());
     return value && limit && (asked.op == "Gt" ? *value > *limit : *value < *limit);
 }
@@ -182,7 +182,7 @@ std::vector<std::string> term_faults(const NodeSelectorTerm& term, std::string_v
     return out;
 }
 
-bool matches(const NodeSelectorTerm& term, const Labels& labels, std::string_view node) {
+bool matches(const NodeSelectorTerm& term, const SharedMap& labels, std::string_view node) {
     const auto expression = [&labels](const NodeRequirement& asked) {
         return is_readable(asked, false) && meets_expression(asked, labels);
     };
@@ -194,7 +194,7 @@ bool matches(const NodeSelectorTerm& term, const Labels& labels, std::string_vie
            std::all_of(term.fields.begin(), term.fields.end(), field);
 }
 
-bool matches(const std::vector<NodeSelectorTerm>& terms, const Labels& labels,
+bool matches(const std::vector<NodeSelectorTerm>& terms, const SharedMap& labels,
              std::string_view node) {
     return std::any_of(terms.begin(), terms.end(),
                        [&labels, node](const auto& term) { return matches(term, labels, node); });

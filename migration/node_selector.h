@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/shared_map.h"
 #include "migration/labels.h"
 
 /// Node selector terms, as pods ask for nodes with them: their grammar as the API server checks it
@@ -41,10 +42,10 @@ struct NodeSelectorTerm {
 
 /// By the scheduler. A term that it cannot read, like an empty one, matches nothing; of fields
 /// others than metadata.name are as if they were empty.
-[[nodiscard]] bool matches(const NodeSelectorTerm& term, const Labels& labels,
+[[nodiscard]] bool matches(const NodeSelectorTerm& term, const SharedMap& labels,
                            std::string_view node);
 /// One of the alternatives does. Without any none does.
-[[nodiscard]] bool matches(const std::vector<NodeSelectorTerm>& terms, const Labels& labels,
+[[nodiscard]] bool matches(const std::vector<NodeSelectorTerm>& terms, const SharedMap& labels,
                            std::string_view node);
 
 /// What asks for `terms` and for `added`: its requirements in each of the alternatives, none twice,

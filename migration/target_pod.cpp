@@ -126,19 +126,19 @@ void ask_for_vendor(const MovingVm& vm, TargetPod& out) {
     out.stock.vendor_not_told = !vm.source && out.stock.vendors.empty();
 }
 
-void refuse_for(ReasonCode code, std::string text, std::vector<std::string> keys,
+void refuse_for(ReasonCode code, const char* words, std::vector<std::string> keys,
                 Comparison& comparison) {
     if (!keys.empty()) {
-        text += join(keys);
+        auto text = words + join(keys);
         refuse(comparison, stock_reason(code, std::move(text), std::move(keys)));
     }
 }
 
 /// Keys, with their values where those are not "true", that the node does not carry.
-std::vector<std::string> lacking(const Labels& asked, const Labels& node) {
+std::vector<std::string> lacking(const Labels& asked, const SharedMap& node) {
     std::vector<std::string> out;
     for (const auto& [key, value] : asked) {
-        if (!carries(node, key, value)) {
+        if (node.find(key) != value) {
             out.push_back(value == "true" ? key : pair_text(key, value));
         }
     }
@@ -285,7 +285,7 @@ Labels selectors_of(const TargetPod& pod) {
     return out;
 }
 
-void apply(const TargetPod& pod, const Labels& node, Comparison& comparison) {
+void apply(const TargetPod& pod, const SharedMap& node, Comparison& comparison) {
     refuse_for(ReasonCode::stale_selector,
                "stale selectors, which stay with the VM though its own node has these labels no "
                "longer: the target node has no ",

@@ -64,7 +64,7 @@ struct TargetPod {
 
 /// Takes into the answer of compare() for `pod.stock` what else the pod asks of a node with these
 /// labels, and tells stale selectors from what the node's hardware lacks.
-void apply(const TargetPod& pod, const Labels& node, Comparison& comparison);
+void apply(const TargetPod& pod, const SharedMap& node, Comparison& comparison);
 
 /// The CPU that the guest is taken to have where its live XML is not at hand: the named model, or
 /// the host-model that `pod` asks for, without features that its node's own labels rule out, for

@@ -56,6 +56,8 @@ struct Reason {
     Layer layer = Layer::truth;
     std::string text;               ///< one sentence for a person
     std::vector<std::string> keys;  ///< features, label keys, models, …: what the text speaks of
+
+    friend bool operator==(const Reason&, const Reason&) = default;
 };
 
 [[nodiscard]] std::string_view to_string(Verdict verdict) noexcept;  // "can", …

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/shared_map.h"
 #include "migration/labels.h"
 #include "migration/node_selector.h"
 #include "migration/scheduling/label_selector.h"
@@ -94,7 +95,7 @@ struct Pod {
 
 struct Node {
     std::string name;
-    Labels labels;
+    SharedMap labels;
     std::vector<Taint> taints;
     bool unschedulable = false;
     std::optional<Resources> allocatable;  ///< none: not known

@@ -10,11 +10,12 @@ namespace scout::migration::scheduling {
 
 struct Filters::Index {
     const Cluster& cluster;
-    std::vector<PlacedNode> nodes;
+    std::vector<PlacedNode> nodes = place(cluster);
+    PodIndex pods{nodes};
+    Findings open = open_by_others(cluster);
 };
 
-Filters::Filters(const Cluster& cluster)
-    : index_(std::make_unique<const Index>(Index{cluster, place(cluster)})) {}
+Filters::Filters(const Cluster& cluster) : index_(std::make_unique<const Index>(Index{cluster})) {}
 Filters::~Filters() = default;
 
 std::int64_t Filters::unrequested(std::size_t node, std::string_view resource) const {
@@ -36,18 +37,21 @@ struct PodFilters::Prepared {
 };
 
 PodFilters::PodFilters(const Filters& filters, const Pod& pod)
-    : prepared_(std::make_unique<const Prepared>(
-          Prepared{filters.index_->nodes, pod,
-                   PodAffinity(filters.index_->cluster, filters.index_->nodes, pod),
-                   TopologySpread(filters.index_->nodes, pod),
-                   PodVolumes(filters.index_->cluster, filters.index_->nodes, pod)})) {}
+    : prepared_(std::make_unique<const Prepared>(Prepared{
+          filters.index_->nodes, pod,
+          PodAffinity(filters.index_->cluster, filters.index_->pods, filters.index_->open, pod),
+          TopologySpread(filters.index_->nodes, pod),
+          PodVolumes(filters.index_->cluster, filters.index_->nodes, pod)})) {}
 PodFilters::~PodFilters() = default;
 
-Findings PodFilters::judge(std::size_t node) const {
+Findings PodFilters::judge(std::size_t node, NodeSelector selector) const {
     const auto& placed = prepared_->nodes.at(node);
     const auto& pod = prepared_->pod;
     Findings out;
-    judge_affinity(pod, *placed.node, out);
+    if (selector == NodeSelector::judged) {
+        judge_selector(pod, *placed.node, out);
+    }
+    judge_terms(pod, *placed.node, out);
     judge_taints(pod, *placed.node, out);
     judge_ports(pod, placed, out);
     judge_resources(pod, placed, out);

@@ -10,7 +10,7 @@
 #include "migration/scheduling/findings.h"
 
 /// Where kube-scheduler could put a pod: what its default filters (1.36) would say of every node,
-/// all of them, so that every reason is found and not only the first. Pure; any thread.
+/// all of them, so that every reason is found and not only the first. Pure; one thread.
 ///
 /// What is not modelled makes the answer unknown, never yes: claims that are not bound yet, what a
 /// pod names in `not_judged`. What was not told at all (claims, volumes, an allocatable) is passed
@@ -18,6 +18,9 @@
 namespace scout::migration::scheduling {
 
 class PodFilters;
+
+/// A launcher asks for dozens of labels: who has looked at them already passes them over.
+enum class NodeSelector : std::uint8_t { judged, passed_over };
 
 /// A cluster made ready for many pods. Refers to it.
 class Filters {
@@ -54,7 +57,8 @@ public:
     ~PodFilters();
 
     /// Of the node at that place in Cluster::nodes. Nothing found: the pod can go there.
-    [[nodiscard]] Findings judge(std::size_t node) const;
+    [[nodiscard]] Findings judge(std::size_t node,
+                                 NodeSelector selector = NodeSelector::judged) const;
 
 private:
     struct Prepared;

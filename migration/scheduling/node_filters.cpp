@@ -33,11 +33,6 @@ bool keeps_away(const Taint& taint) {
     return taint.effect == "NoSchedule" || taint.effect == "NoExecute";
 }
 
-bool has(const Labels& labels, const std::string& key, const std::string& value) {
-    const auto found = labels.find(key);
-    return found != labels.end() && found->second == value;
-}
-
 bool meets_terms(const Pod& pod, const Node& node) {
     return !pod.node_terms || matches(*pod.node_terms, node.labels, node.name);
 }
@@ -45,7 +40,7 @@ bool meets_terms(const Pod& pod, const Node& node) {
 bool meets_selector(const Pod& pod, const Node& node) {
     return std::all_of(
         pod.node_selector.begin(), pod.node_selector.end(),
-        [&node](const auto& wanted) { return has(node.labels, wanted.first, wanted.second); });
+        [&node](const auto& wanted) { return node.labels.find(wanted.first) == wanted.second; });
 }
 
 /// Names of labels that the terms ask about, each once.
@@ -122,17 +117,19 @@ bool meets_affinity(const Pod& pod, const Node& node) {
     return meets_selector(pod, node) && meets_terms(pod, node);
 }
 
-void judge_affinity(const Pod& pod, const Node& node, Findings& out) {
+void judge_selector(const Pod& pod, const Node& node, Findings& out) {
     for (const auto& [key, value] : pod.node_selector) {
-        if (!has(node.labels, key, value)) {
-            const auto found = node.labels.find(key);
+        if (const auto found = node.labels.find(key); found != value) {
             refuse(out, ReasonCode::selector,
-                   found == node.labels.end() ? "the node lacks the label " + pair_text(key, value)
-                                              : "the node has " + pair_text(key, found->second) +
-                                                    ", and not " + pair_text(key, value),
+                   !found ? "the node lacks the label " + pair_text(key, value)
+                          : "the node has " + pair_text(key, *found) + ", and not " +
+                                pair_text(key, value),
                    {key});
         }
     }
+}
+
+void judge_terms(const Pod& pod, const Node& node, Findings& out) {
     if (pod.node_terms && !meets_terms(pod, node)) {
         refuse(out, ReasonCode::node_affinity,
                pod.node_terms->size() > 1

@@ -14,7 +14,8 @@ void judge_taints(const Pod& pod, const Node& node, Findings& out);
 [[nodiscard]] bool tolerates_all(const Pod& pod, const Node& node);
 
 /// NodeAffinity: the node selector and the required terms.
-void judge_affinity(const Pod& pod, const Node& node, Findings& out);
+void judge_selector(const Pod& pod, const Node& node, Findings& out);
+void judge_terms(const Pod& pod, const Node& node, Findings& out);
 [[nodiscard]] bool meets_affinity(const Pod& pod, const Node& node);
 
 /// NodeResourcesFit, without what a pod with no number of its own would take.

@@ -35,6 +35,7 @@ std::vector<PlacedNode> place(const Cluster& cluster) {
         auto& use = nodes[found->second].use;
         use.pods.push_back(&pod);
         add(use.requested, pod.requests);
+        use.claims += pod.claims.size();
         use.ports.insert(use.ports.end(), pod.ports.begin(), pod.ports.end());
     }
     return nodes;

@@ -15,6 +15,7 @@ struct NodeUse {
     std::vector<const Pod*> pods;
     Resources requested;
     std::vector<HostPort> ports;
+    std::size_t claims = 0;  ///< one that several pods have counts for each
 };
 
 /// A node and what is on it.

@@ -6,57 +6,70 @@
 namespace scout::migration::scheduling {
 namespace {
 
-void add(std::map<std::pair<std::string_view, std::string_view>, std::int64_t>& places,
-         const Node& node, const PodTerm& term) {
-    if (const auto found = node.labels.find(term.topology); found != node.labels.end()) {
-        ++places[{found->first, found->second}];
-    }
+/// "zone=a"
+std::string place_text(const Node& node, std::string_view topology) {
+    const auto found = node.labels.find(topology);
+    return found ? pair_text(topology, *found) : std::string{topology};
 }
 
-/// "zone=a"
-std::string place_text(const Node& node, const std::string& topology) {
-    const auto found = node.labels.find(topology);
-    return found == node.labels.end() ? topology : pair_text(topology, found->second);
+/// What cannot be read, or asks for what was not told.
+void check(const Cluster& cluster, const PodTerm& term, const Pod& owner, Findings& out) {
+    for (const auto* selector : {&term.pods, &term.space_labels}) {
+        if (const auto fault = *selector ? fault_of(**selector) : std::nullopt) {
+            leave_open(out, "a term of its affinity cannot be read: " + *fault, {"affinity"});
+        }
+    }
+    if (term.space_labels && !term.space_labels->empty() && !cluster.spaces) {
+        leave_open(out,
+                   "pod affinity of " + owner.space + "/" + owner.name +
+                       " chooses namespaces by their labels, and those are not known",
+                   {"namespaceSelector"});
+    }
 }
 
 }  // namespace
 
-PodAffinity::PodAffinity(const Cluster& cluster, const std::vector<PlacedNode>& nodes,
+Findings open_by_others(const Cluster& cluster) {
+    Findings out;
+    for (const auto& pod : cluster.pods) {
+        for (const auto& term : pod.anti_affinity) {
+            if (out.empty()) {
+                check(cluster, term, pod, out);
+            }
+        }
+    }
+    return out;
+}
+
+PodAffinity::PodAffinity(const Cluster& cluster, const PodIndex& pods, const Findings& of_others,
                          const Pod& pod)
     : cluster_(cluster), pod_(pod) {
-    check_terms();
-    for (const auto& node : nodes) {
-        count(node);
+    for (const auto* terms : {&pod.affinity, &pod.anti_affinity}) {
+        for (const auto& term : *terms) {
+            check(cluster, term, pod, open_);
+        }
+    }
+    if (open_.empty()) {
+        open_ = of_others;
+    }
+    count(pods);
+}
+
+void PodAffinity::count_in(Places& places, const Node& node, const PodTerm& term) {
+    if (const auto value = node.labels.find(term.topology)) {
+        ++places[term.topology][*value];
     }
 }
 
-/// What cannot be read, or asks for what was not told.
-void PodAffinity::check_terms() {
-    const auto check = [this](const PodTerm& term, const Pod& owner) {
-        for (const auto* selector : {&term.pods, &term.space_labels}) {
-            if (const auto fault = *selector ? fault_of(**selector) : std::nullopt) {
-                leave_open(open_, "a term of its affinity cannot be read: " + *fault, {"affinity"});
-            }
-        }
-        if (term.space_labels && !term.space_labels->empty() && !cluster_.spaces) {
-            leave_open(open_,
-                       "pod affinity of " + owner.space + "/" + owner.name +
-                           " chooses namespaces by their labels, and those are not known",
-                       {"namespaceSelector"});
-        }
-    };
-    for (const auto* terms : {&pod_.affinity, &pod_.anti_affinity}) {
-        for (const auto& term : *terms) {
-            check(term, pod_);
-        }
+std::int64_t PodAffinity::pods_at(const Places& places, const Node& node,
+                                  std::string_view topology) {
+    const auto values = places.find(topology);
+    const auto value = values == places.end() ? std::nullopt : node.labels.find(topology);
+    if (!value) {
+        return 0;
     }
-    for (const auto& other : cluster_.pods) {
-        for (const auto& term : other.anti_affinity) {
-            if (open_.empty()) {
-                check(term, other);
-            }
-        }
-    }
+    const auto found = values->second.find(*value);
+    return found == values->second.end() ? 0 : found->second;
 }
 
 /// The namespace and the labels of the other are what the term of the owner asks for.
@@ -89,22 +102,26 @@ bool PodAffinity::chosen_by_all(const Pod& other) const {
                        [this, &other](const PodTerm& term) { return chooses(term, pod_, other); });
 }
 
-void PodAffinity::count(const PlacedNode& placed) {
-    const auto& node = *placed.node;
-    for (const auto* other : placed.use.pods) {
-        for (const auto& term : other->anti_affinity) {
-            if (chooses(term, *other, pod_)) {
-                add(avoiding_, node, term);
-            }
+void PodAffinity::count(const PodIndex& pods) {
+    for (const auto& [owner, term] : pods.terms_against(pod_)) {
+        if (chooses(*term, *owner.pod, pod_)) {
+            count_in(avoiding_, *owner.node, *term);
         }
-        for (const auto& term : pod_.anti_affinity) {
+    }
+    for (const auto& term : pod_.anti_affinity) {
+        for (const auto& [other, node] : pods.pods_for(term)) {
             if (chooses(term, pod_, *other)) {
-                add(avoided_, node, term);
+                count_in(avoided_, *node, term);
             }
         }
+    }
+    if (pod_.affinity.empty()) {
+        return;
+    }
+    for (const auto& [other, node] : pods.pods_for(pod_.affinity.front())) {
         if (chosen_by_all(*other)) {
             for (const auto& term : pod_.affinity) {
-                add(wanted_, node, term);
+                count_in(wanted_, *node, term);
             }
         }
     }
@@ -114,14 +131,13 @@ void PodAffinity::count(const PlacedNode& placed) {
 void PodAffinity::judge_affinity(const Node& node, Findings& out) const {
     std::vector<std::string> missing;
     for (const auto& term : pod_.affinity) {
-        const auto label = node.labels.find(term.topology);
-        if (label == node.labels.end()) {
+        if (!node.labels.contains(term.topology)) {
             refuse(out, ReasonCode::pod_affinity,
                    "the node has no label " + term.topology + ", by which its pod affinity goes",
                    {term.topology});
             return;
         }
-        if (wanted_.find({label->first, label->second}) == wanted_.end()) {
+        if (pods_at(wanted_, node, term.topology) == 0) {
             missing.push_back(term.topology);
         }
     }
@@ -137,20 +153,18 @@ void PodAffinity::judge(const Node& node, Findings& out) const {
     }
     judge_affinity(node, out);
     for (const auto& term : pod_.anti_affinity) {
-        const auto label = node.labels.find(term.topology);
-        if (label != node.labels.end() &&
-            avoided_.find({label->first, label->second}) != avoided_.end()) {
+        if (pods_at(avoided_, node, term.topology) > 0) {
             refuse(out, ReasonCode::pod_anti_affinity,
                    "a pod that it must not be with runs at " + place_text(node, term.topology),
                    {term.topology});
         }
     }
-    for (const auto& [key, value] : node.labels) {
-        if (const auto found = avoiding_.find({key, value}); found != avoiding_.end()) {
+    for (const auto& [key, values] : avoiding_) {
+        if (const auto pods = pods_at(avoiding_, node, key); pods > 0) {
             refuse(out, ReasonCode::pod_anti_affinity,
-                   std::to_string(found->second) + " of the pods at " + pair_text(key, value) +
+                   std::to_string(pods) + " of the pods at " + place_text(node, key) +
                        " must not be with it",
-                   {key});
+                   {std::string{key}});
         }
     }
 }

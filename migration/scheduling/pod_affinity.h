@@ -5,31 +5,38 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "migration/scheduling/findings.h"
-#include "migration/scheduling/node_use.h"
+#include "migration/scheduling/pod_index.h"
 
 namespace scout::migration::scheduling {
+
+/// What the anti-affinity of the pods that are there leaves open for any other: the first term that
+/// cannot be read, or asks for what was not told.
+[[nodiscard]] Findings open_by_others(const Cluster& cluster);
 
 /// InterPodAffinity for one pod: what it asks of others, and what others ask of it. Refers to all
 /// that it is given.
 class PodAffinity {
 public:
-    PodAffinity(const Cluster& cluster, const std::vector<PlacedNode>& nodes, const Pod& pod);
+    /// `of_others`: open_by_others().
+    PodAffinity(const Cluster& cluster, const PodIndex& pods, const Findings& of_others,
+                const Pod& pod);
 
     void judge(const Node& node, Findings& out) const;
 
 private:
-    /// Pods by the label of their nodes.
-    using Places = std::map<std::pair<std::string_view, std::string_view>, std::int64_t>;
+    /// How many pods, by key and value of a label of their nodes.
+    using Places = std::map<std::string_view, std::map<std::string_view, std::int64_t>>;
+
+    static void count_in(Places& places, const Node& node, const PodTerm& term);
+    [[nodiscard]] static std::int64_t pods_at(const Places& places, const Node& node,
+                                              std::string_view topology);
 
     [[nodiscard]] bool chooses(const PodTerm& term, const Pod& owner, const Pod& other) const;
     [[nodiscard]] const Labels& labels_of_space(const std::string& space) const;
     [[nodiscard]] bool chosen_by_all(const Pod& other) const;
-    void count(const PlacedNode& node);
-    void check_terms();
+    void count(const PodIndex& pods);
     void judge_affinity(const Node& node, Findings& out) const;
 
     const Cluster& cluster_;

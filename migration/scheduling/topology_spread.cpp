@@ -54,7 +54,7 @@ TopologySpread::TopologySpread(const std::vector<PlacedNode>& nodes, const Pod& 
 
 bool TopologySpread::has_all_keys(const Node& node) const {
     return std::all_of(domains_.begin(), domains_.end(), [&node](const Domains& domains) {
-        return node.labels.find(domains.constraint->topology) != node.labels.end();
+        return node.labels.contains(domains.constraint->topology);
     });
 }
 
@@ -81,7 +81,7 @@ void TopologySpread::count(const PlacedNode& placed) {
     }
     for (auto& domains : domains_) {
         if (counts_for(domains, node)) {
-            domains.counts[node.labels.find(domains.constraint->topology)->second] +=
+            domains.counts[node.labels.find(domains.constraint->topology).value_or("")] +=
                 chosen(domains, placed.use);
         }
     }
@@ -94,20 +94,20 @@ void TopologySpread::judge(const Node& node, Findings& out) const {
     for (const auto& domains : domains_) {
         const auto& constraint = *domains.constraint;
         const auto label = node.labels.find(constraint.topology);
-        if (label == node.labels.end()) {
+        if (!label) {
             refuse(out, ReasonCode::topology_spread,
                    "the node has no label " + constraint.topology + ", over which it is spread",
                    {constraint.topology});
             continue;
         }
-        const auto found = domains.counts.find(label->second);
+        const auto found = domains.counts.find(*label);
         const auto there = found == domains.counts.end() ? 0 : found->second;
         const std::int64_t self = !domains.none && matches(domains.pods, pod_.labels) ? 1 : 0;
         const auto skew = there + self - domains.least;
         if (skew > constraint.max_skew) {
             refuse(out, ReasonCode::topology_spread,
                    std::to_string(there) + " such pods run at " +
-                       pair_text(constraint.topology, label->second) + " and " +
+                       pair_text(constraint.topology, *label) + " and " +
                        std::to_string(domains.least) + " where the fewest are: one more is over " +
                        "its maxSkew of " + std::to_string(constraint.max_skew),
                    {constraint.topology});

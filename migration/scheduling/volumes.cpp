@@ -44,17 +44,14 @@ std::optional<std::set<std::string_view>> zones_of(std::string_view text) {
 }
 
 bool has_zone_label(const Node& node) {
-    return std::any_of(zone_labels.begin(), zone_labels.end(), [&node](const auto& each) {
-        return node.labels.find(each.first) != node.labels.end();
-    });
+    return std::any_of(zone_labels.begin(), zone_labels.end(),
+                       [&node](const auto& each) { return node.labels.contains(each.first); });
 }
 
-const std::string* label_of(const Node& node, std::string_view key, std::string_view newer) {
-    auto found = node.labels.find(key);
-    if (found == node.labels.end()) {
-        found = node.labels.find(newer);
-    }
-    return found == node.labels.end() ? nullptr : &found->second;
+std::optional<std::string_view> label_of(const Node& node, std::string_view key,
+                                         std::string_view newer) {
+    const auto found = node.labels.find(key);
+    return found ? found : node.labels.find(newer);
 }
 
 }  // namespace
@@ -145,20 +142,17 @@ void PodVolumes::judge_place(const Bound& bound, const Node& node, Findings& out
     if (terms && !matches(*terms, node.labels, {})) {
         no("cannot be reached from the node", std::string{bound.claim});
     }
-    if (!has_zone_label(node)) {
-        return;
-    }
     for (const auto& [key, newer] : zone_labels) {
         const auto label = bound.volume->labels.find(key);
         const auto zones =
             label == bound.volume->labels.end() ? std::nullopt : zones_of(label->second);
-        if (!zones) {
+        if (!zones || !has_zone_label(node)) {
             continue;
         }
-        const auto* const here = label_of(node, key, newer);
-        if (here == nullptr || zones->find(*here) == zones->end()) {
+        const auto here = label_of(node, key, newer);
+        if (!here || zones->find(*here) == zones->end()) {
             no("is in " + label->second + ", and the node " +
-                   (here == nullptr ? "has no " + std::string{key} : "is in " + *here),
+                   (!here ? "has no " + std::string{key} : "is in " + std::string{*here}),
                std::string{key});
         }
     }
@@ -182,7 +176,11 @@ std::optional<std::pair<std::string_view, std::string>> PodVolumes::csi_volume(
 /// one that is only attached does, beside the attachment.
 void PodVolumes::judge_limits(const PlacedNode& placed, Findings& out) const {
     const auto& limits = placed.node->volume_limits;
-    if (limits.empty() || pod_.claims.empty()) {
+    const auto at_most = placed.use.claims + placed.node->attached.size() + pod_.claims.size();
+    const bool far_below = std::all_of(limits.begin(), limits.end(), [at_most](const auto& limit) {
+        return std::cmp_less_equal(at_most, limit.second);
+    });
+    if (far_below || pod_.claims.empty()) {
         return;
     }
     Handles there;

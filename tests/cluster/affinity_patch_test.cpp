@@ -350,8 +350,9 @@ TEST(AffinityPatchPropertyTest, AWholeTermIsAskedForBesideWhatThePodAsksFor) {
         EXPECT_EQ(*again, "") << before;
         for (unsigned i = 0; i < 8; ++i) {
             const auto node = pods.node();
-            const bool expected = affinity_allows(before, node) &&
-                                  migration::matches(demands.required, node.labels, node.name);
+            const bool expected =
+                affinity_allows(before, node) &&
+                migration::matches(demands.required, SharedMap{node.labels}, node.name);
             ASSERT_EQ(affinity_allows(after, node), expected) << before << *patch;
             allowed += expected ? 1 : 0;
         }

@@ -208,7 +208,7 @@ TEST_F(BedNodeSelectorTest, NodesMatchAsInTheScheduler) {
     for (std::size_t i = 0; i < cases; ++i) {
         const auto asked = from.next();
         questions.push_back(question(asked.terms, asked.labels, asked.node));
-        ours.push_back(matches(asked.terms, asked.labels, asked.node));
+        ours.push_back(matches(asked.terms, SharedMap{asked.labels}, asked.node));
     }
 
     const auto theirs = test::ask_kubernetes("matches", questions);

@@ -244,7 +244,7 @@ TEST(WishTest, CpuLabelsStayWithAHostModelVm) {
 }
 
 TEST(WishTest, NodesMustHaveAllOfIt) {
-    const Labels node{{"disk", "ssd"}, {"zone", "a"}};
+    const SharedMap node{{"disk", "ssd"}, {"zone", "a"}};
     const auto zone_a = expression("zone", "In", {"a"});
     EXPECT_TRUE(meets({}, node, "n1"));
     EXPECT_TRUE(meets({.added = {{"disk", "ssd"}}, .term = zone_a}, node, "n1"));

@@ -22,7 +22,7 @@ NodeSelectorTerm field(std::string key, std::string op, std::vector<std::string>
     return {.expressions = {}, .fields = {{std::move(key), std::move(op), std::move(values)}}};
 }
 
-const Labels labels{{"disk", "ssd"}, {"cpus", "8"}, {"empty", ""}};
+const SharedMap labels{{"disk", "ssd"}, {"cpus", "8"}, {"empty", ""}};
 
 struct Row {
     NodeSelectorTerm term;
@@ -165,10 +165,10 @@ TEST(MergedTest, NodesAreThoseOfBoth) {
             }
         }
         const auto name = random.pick({"n1", "n2"});
-        const bool both = (terms.empty() || matches(terms, node, name)) &&
-                          (added.empty() || matches(added, node, name));
+        const bool both = (terms.empty() || matches(terms, SharedMap{node}, name)) &&
+                          (added.empty() || matches(added, SharedMap{node}, name));
         const auto all = merged(terms, added);
-        const bool together = all.empty() || matches(all, node, name);
+        const bool together = all.empty() || matches(all, SharedMap{node}, name);
         ASSERT_EQ(together, both) << i;
         matched += together ? 1 : 0;
     }

@@ -215,7 +215,7 @@ TEST_F(FiltersTest, ItMustBeWithOnePodThatAllOfItsTermsChoose) {
 TEST_F(FiltersTest, TheFirstOfPodsThatMustBeTogetherGoesAnywhere) {
     pod.affinity = {beside("web", zone)};
     EXPECT_THAT(found(), IsEmpty());
-    cluster.nodes[2].labels.erase(zone);
+    cluster.nodes[2].labels = {{host, cluster.nodes[2].name}};
     EXPECT_THAT(found(), ElementsAre(std::string{"c: pod-affinity: "} + zone));
 
     add("one", "a");
@@ -312,7 +312,7 @@ TEST_F(VolumesTest, AVolumeTiesToNodesByItsAffinityAndItsZone) {
     volume().labels = {{zone, "2__"}};
     EXPECT_THAT(found(), IsEmpty()) << "the scheduler passes over what it cannot read";
     for (auto& node : cluster.nodes) {
-        node.labels.erase(zone);
+        node.labels = {{host, node.name}};
     }
     volume().labels = {{zone, "2"}};
     EXPECT_THAT(found(), IsEmpty()) << "of nodes without any zone the scheduler asks none";

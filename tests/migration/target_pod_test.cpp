@@ -67,7 +67,7 @@ protected:
         const NodeView view{
             .profile = profile, .facts = facts, .labels = target, .labels_derived = false};
         auto answer = compare(guest, pod.stock, view, &map);
-        apply(pod, target, answer);
+        apply(pod, SharedMap{target}, answer);
         return answer;
     }
     /// "code: key, key" of the stock layer.
