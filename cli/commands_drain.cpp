@@ -20,7 +20,7 @@ int run_drain_plan(Session& session, const Request& request) {
     }
     const auto plan = [&session, &dump, &request, &map] {
         const Progress progress(session.waits_for(), session.progress());
-        return cluster::drain_plan(dump->objects, request.subject, dump->moment, *map);
+        return cluster::drain_plan(dump->objects, request.subject, *map);
     }();
     return plan ? session.show(*plan) : session.fail_with(Error{plan.error()}.within("drain-plan"));
 }

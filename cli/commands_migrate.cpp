@@ -124,7 +124,7 @@ Result<cluster::MoveForecast> judged(Session& session, const Request& request,
         }
     }
     const Progress progress(session.waits_for(), session.progress());
-    return cluster::forecast_move(dump.objects, asked, dump.moment, map);
+    return cluster::forecast_move(dump.objects, asked, map);
 }
 
 }  // namespace

@@ -80,11 +80,8 @@ std::map<std::string_view, std::int64_t> free_memory(const SchedulingView& view)
 /// gets a place, and for no other.
 class Planner {
 public:
-    Planner(const Objects& objects, WallTime now, const migration::CpuMap* map)
-        : objects_(objects),
-          view_(std::make_unique<SchedulingView>(objects_)),
-          now_(now),
-          map_(map) {}
+    Planner(const Objects& objects, const migration::CpuMap* map)
+        : objects_(objects), view_(std::make_unique<SchedulingView>(objects_)), map_(map) {}
     Planner(const Planner&) = delete;
     Planner& operator=(const Planner&) = delete;
     Planner(Planner&&) = delete;
@@ -92,7 +89,7 @@ public:
     ~Planner() = default;
 
     [[nodiscard]] Placement place(const kube::Vmi& vmi) const {
-        return place_vmi(objects_, vmi, now_, map_, {}, view_.get());
+        return place_vmi(objects_, vmi, map_, {}, view_.get());
     }
 
     /// Gives it a place, if there is one. One that moves has its own, and its launcher is there.
@@ -149,7 +146,6 @@ private:
 
     Objects objects_;
     std::unique_ptr<SchedulingView> view_;
-    WallTime now_;
     const migration::CpuMap* map_;
 };
 
@@ -293,7 +289,7 @@ void add_notes(const Placement& placement, std::vector<std::string>& notes) {
 
 }  // namespace
 
-Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node, WallTime now,
+Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
                              const migration::CpuMap* map) {
     const auto found = find_node(objects, node);
     if (!found) {
@@ -312,7 +308,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node, Wall
         auto name = each.vmi;
         protections.emplace(std::move(name), std::move(each));
     }
-    Planner planner(objects, now, map);
+    Planner planner(objects, map);
     auto all = leaving(objects, plan.node, planner, protections);
     plan_all(plan, planner, all);
     if (plan.at_once > 0) {

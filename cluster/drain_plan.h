@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.h"
 #include "base/result.h"
 #include "cluster/objects.h"
 #include "migration/cpu_map.h"
@@ -57,7 +56,7 @@ struct DrainPlan {
 /// (migration/convergence.h). `map` may be null. Pure. Errors: not_found, with the node's name that
 /// is nearest; invalid, without what the scheduler goes by.
 [[nodiscard]] Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
-                                           WallTime now, const migration::CpuMap* map);
+                                           const migration::CpuMap* map);
 
 /// "a drain moves 2 of 4 VMs, in about 2m with 2 at once; 1 would be shut down by a
 /// drain; 1 stays"

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/host_model_placement.h"
 
-#include "cluster/judge_node.h"
+#include <utility>
+
+#include "cluster/node_classes.h"
+#include "cluster/node_profile.h"
 #include "cluster/node_state.h"
 
 namespace scout::cluster {
@@ -19,18 +22,23 @@ Result<migration::Placement> place_host_model(const Objects& objects, std::strin
     const auto machine = machine_type_for(state.stock.arch, options, objects.kubevirts);
     const auto guest = migration::host_model_guest(profile);
     const auto stock = migration::stock_host_model_guest(state.stock, machine);
-    const auto ready = migration::prepare(guest, stock, options.map);
+    const NodeClasses classes(objects, options.map, TscLabels::ignored);
+    const auto by_class = classes.compare(migration::prepare(guest, stock, options.map));
     migration::Placement placement;
     placement.subject = "host-model@" + from.meta.name;
     placement.source = from.meta.name;
-    for (const auto& target : objects.nodes) {
-        if (&target != &from) {
-            const auto there = node_state(target, now, rules);
-            const auto chosen = node_profile(target, there.stock, objects);
-            placement.nodes.push_back(
-                {.node = target.meta.name,
-                 .comparison = judge_node(ready, target, there, chosen, options.map)});
+    for (std::size_t i = 0; i < objects.nodes.size(); ++i) {
+        const auto& target = objects.nodes[i];
+        if (&target == &from) {
+            continue;
         }
+        auto answer = by_class[classes.class_of(i)];
+        if (classes.is_of_kubevirt(i)) {
+            for (auto& closed : why_closed(target, rules.selectors)) {
+                migration::refuse(answer, std::move(closed));
+            }
+        }
+        placement.nodes.push_back({.node = target.meta.name, .comparison = std::move(answer)});
     }
     if (!placement.nodes.empty()) {
         placement.notes.emplace_back(

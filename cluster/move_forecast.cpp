@@ -157,7 +157,7 @@ public:
         }
     }
 
-    void judge(WallTime now, const migration::CpuMap* map) {
+    void judge(const migration::CpuMap* map) {
         out_.vmi = full_name(vmi_.meta);
         out_.source = vmi_.node.str();
         out_.ignored_keys = migration::ignored_keys(request_.wish.added, subject_.own);
@@ -166,7 +166,7 @@ public:
         if (out_.reasons.empty()) {
             out_.verdict = MoveVerdict::pending;
             if (!waits_for_ever()) {
-                place(now, map);
+                place(map);
             }
             if (out_.verdict != MoveVerdict::refused) {
                 note_unseen();
@@ -219,8 +219,8 @@ private:
             "says otherwise");
     }
 
-    void place(WallTime now, const migration::CpuMap* map) {
-        auto placement = place_vmi(objects_, vmi_, now, map, wish_);
+    void place(const migration::CpuMap* map) {
+        auto placement = place_vmi(objects_, vmi_, map, wish_);
         std::move(placement.notes.begin(), placement.notes.end(), std::back_inserter(out_.notes));
         std::size_t met = 0;
         auto node = objects_.nodes.begin();  // the answers are in the same order
@@ -324,7 +324,7 @@ std::string_view to_string(MoveVerdict verdict) noexcept {
     return "pending";
 }
 
-Result<MoveForecast> forecast_move(const Objects& objects, const MoveRequest& request, WallTime now,
+Result<MoveForecast> forecast_move(const Objects& objects, const MoveRequest& request,
                                    const migration::CpuMap* map) {
     MoveForecast out;
     if (migration::is_dns_subdomain(request.vmi)) {
@@ -338,7 +338,7 @@ Result<MoveForecast> forecast_move(const Objects& objects, const MoveRequest& re
         return fail(vmi.error());
     }
     if (*vmi != nullptr) {
-        Forecaster(objects, **vmi, request, out).judge(now, map);
+        Forecaster(objects, **vmi, request, out).judge(map);
     }
     return out;
 }

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/clock.h"
 #include "base/result.h"
 #include "cluster/objects.h"
 #include "migration/cpu_map.h"
@@ -42,6 +41,6 @@ struct MoveForecast {
 /// Judges as place_vmi() does. Errors: invalid, if several VMIs are meant. Pure.
 [[nodiscard]] Result<MoveForecast> forecast_move(const Objects& objects,
                                                  const migration::MoveRequest& request,
-                                                 WallTime now, const migration::CpuMap* map);
+                                                 const migration::CpuMap* map);
 
 }  // namespace scout::cluster

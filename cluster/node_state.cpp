@@ -86,23 +86,28 @@ void count(NodeState& state, const std::vector<Grace>& graces, WallTime now) {
     }
 }
 
-}  // namespace
-
-NodeState node_state(const kube::Node& node, WallTime now, const CountingRules& rules,
-                     std::optional<WallTime> cordon_seen) {
+/// What why_closed() goes by.
+NodeState openness(const kube::Node& node, const migration::Labels& selectors) {
     NodeState state;
-    state.labels = plain_labels(node.labels);
-    state.stock = migration::stock_node(state.labels);
     state.cordoned = node.unschedulable;
     if (const auto* ready = kube::find_condition(node.conditions, "Ready")) {
         state.ready = ready->status == "True";
     }
-    for (const auto& [key, value] : rules.selectors) {
-        const auto found = state.labels.find(key);
-        if (found == state.labels.end() || found->second != value) {
+    for (const auto& [key, value] : selectors) {
+        if (node.labels.find(key) != value) {
             state.lacking.push_back(key);
         }
     }
+    return state;
+}
+
+}  // namespace
+
+NodeState node_state(const kube::Node& node, WallTime now, const CountingRules& rules,
+                     std::optional<WallTime> cordon_seen) {
+    auto state = openness(node, rules.selectors);
+    state.labels = plain_labels(node.labels);
+    state.stock = migration::stock_node(state.labels);
     state.schedulable = state.stock.schedulable && state.lacking.empty() && !state.cordoned &&
                         state.ready.value_or(true);
     count(state, graces(node, rules, cordon_seen), now);
@@ -175,6 +180,11 @@ std::vector<migration::Reason> why_closed(const NodeState& state) {
             state.lacking);
     }
     return why;
+}
+
+std::vector<migration::Reason> why_closed(const kube::Node& node,
+                                          const migration::Labels& selectors) {
+    return why_closed(openness(node, selectors));
 }
 
 }  // namespace scout::cluster

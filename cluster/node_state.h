@@ -66,5 +66,8 @@ struct LabelledNodes {
 /// cordoned (no key), not ready (the key of the taint that says so), or lacks labels that the
 /// KubeVirt object asks for (their keys). Code unschedulable.
 [[nodiscard]] std::vector<migration::Reason> why_closed(const NodeState& state);
+/// The same without a look at its labeller's labels. `selectors`: CountingRules::selectors.
+[[nodiscard]] std::vector<migration::Reason> why_closed(const kube::Node& node,
+                                                        const migration::Labels& selectors = {});
 
 }  // namespace scout::cluster

@@ -2,7 +2,6 @@
 #include "cluster/vm_placement.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -10,18 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/judge_node.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/node_state.h"
-#include "cluster/vm_scheduling.h"
+#include "cluster/vm_search.h"
 #include "migration/frozen_selectors.h"
-#include "migration/label_profile.h"
 #include "migration/target_pod.h"
 
 namespace scout::cluster {
 namespace {
 
-using migration::Comparison;
 using migration::Layer;
 using migration::Reason;
 using migration::ReasonCode;
@@ -29,15 +25,6 @@ using migration::ReasonCode;
 /// Of two that run it, one is on its way out.
 const kube::LauncherPod* later(const kube::LauncherPod* found, const kube::LauncherPod& pod) {
     return found == nullptr || (found->deletion && !pod.deletion) ? &pod : found;
-}
-
-/// Null if none is known.
-const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vmi) {
-    const kube::LauncherPod* found = nullptr;
-    for (const auto& pod : objects.launchers) {
-        found = runs(pod, vmi) ? later(found, pod) : found;
-    }
-    return found;
 }
 
 /// Its model, or what the creation webhook would have filled in (dossier §5.3).
@@ -66,7 +53,89 @@ void add_features(const kube::Vmi& vmi, migration::MovingVm& vm) {
     }
 }
 
-/// `launcher` and `node`: its own, null if they are not known.
+/// Why no node has the frozen selectors, if none has.
+std::optional<std::string> frozen_note(const Objects& objects, const migration::MovingVm& vm) {
+    if (!vm.pod || vm.cpu_model != "host-model") {
+        return std::nullopt;
+    }
+    const auto fits = [&vm](const kube::Node& node) {
+        return node.meta.name != vm.node &&
+               std::all_of(vm.pod->begin(), vm.pod->end(), [&node](const auto& asked) {
+                   return !migration::is_cpu_selector(asked.first) ||
+                          node.labels.find(asked.first) == asked.second;
+               });
+    };
+    if (std::any_of(objects.nodes.begin(), objects.nodes.end(), fits)) {
+        return std::nullopt;
+    }
+    const auto labelled = labelled_nodes(objects.nodes, *vm.pod);
+    auto found = migration::judge_frozen_selectors(
+        {.selectors = *vm.pod, .node = vm.node, .live_features = std::nullopt}, labelled.nodes);
+    const bool fine = found.state == migration::FrozenState::not_frozen ||
+                      found.state == migration::FrozenState::fits;
+    return fine ? std::nullopt : std::optional{std::move(found.text)};
+}
+
+std::optional<std::string> underway_note(const Objects& objects, const kube::Vmi& vmi) {
+    for (const auto& migration : objects.migrations) {
+        if (migration.vmi_name == vmi.meta.name && migration.meta.space == vmi.meta.space &&
+            !migration.is_final()) {
+            const auto phase = migration.phase.empty() ? "not begun" : migration.phase.str();
+            const bool has_target =
+                vmi.migration && !vmi.migration->completed && !vmi.migration->target_node.empty();
+            return "migration " + migration.meta.name + " is under way (" + phase +
+                   (has_target ? ", to " + vmi.migration->target_node.str() : "") +
+                   "): KubeVirt takes no other until it has ended";
+        }
+    }
+    return std::nullopt;
+}
+
+std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
+                                  const migration::MovingVm& vm, const CpuDemand& demand,
+                                  const VmSearch& search) {
+    std::vector<std::string> notes;
+    if (auto underway = underway_note(objects, vmi)) {
+        notes.push_back(std::move(*underway));
+    }
+    if (auto frozen = frozen_note(objects, vm)) {
+        notes.push_back(std::move(*frozen));
+    }
+    const auto& of_pod = demand.pod.notes;
+    notes.insert(notes.end(), of_pod.begin(), of_pod.end());
+    if (vm.cpu_model == "host-model" && demand.cpu.doubt.empty()) {
+        notes.push_back("the guest's CPU is taken to be " + demand.cpu.model +
+                        ", as its selectors or the labels of " + vm.node +
+                        " name it; what it really has, only its live XML tells");
+    }
+    for (auto& note : search.notes()) {
+        notes.push_back(std::move(note));
+    }
+    if (auto devices = migration::not_judged(demand.cpu); !devices.empty()) {
+        notes.push_back(std::move(devices));
+    }
+    if (auto copied = copied_disks_text(vmi); !copied.empty()) {
+        notes.push_back(std::move(copied));
+    }
+    return notes;
+}
+
+}  // namespace
+
+bool runs(const kube::LauncherPod& pod, const kube::Vmi& vmi) {
+    const bool of_vmi =
+        vmi.meta.uid.empty() ? pod.vmi_name == vmi.meta.name : pod.vmi_uid == vmi.meta.uid;
+    return of_vmi && !pod.is_final() && pod.meta.space == vmi.meta.space && pod.node == vmi.node;
+}
+
+const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vmi) {
+    const kube::LauncherPod* found = nullptr;
+    for (const auto& pod : objects.launchers) {
+        found = runs(pod, vmi) ? later(found, pod) : found;
+    }
+    return found;
+}
+
 migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
                               const kube::LauncherPod* launcher, const kube::Node* node) {
     const auto* kubevirt = kubevirt_in_force(objects.kubevirts);
@@ -95,168 +164,6 @@ migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
     return vm;
 }
 
-/// What of its specification ties it to nodes and is not looked at, by the names of the fields. A
-/// launcher shows the labels and the devices that some of them come to.
-std::vector<std::string> other_demands(const kube::Vmi& vmi, bool scheduling_known,
-                                       bool resources_known) {
-    constexpr std::array<std::string_view, 3> of_scheduler{"nodeAffinity", "podAffinity",
-                                                           "podAntiAffinity"};
-    std::vector<std::string> out;
-    for (const auto& field : vmi.other_demands) {
-        const bool affinity =
-            std::find(of_scheduler.begin(), of_scheduler.end(), field) != of_scheduler.end();
-        const bool judged = scheduling_known && (affinity || resources_known);
-        if (!judged) {
-            out.push_back(field);
-        }
-    }
-    return out;
-}
-
-/// Asks node after node about one VMI. Refers to all that it is given.
-class Search {
-public:
-    Search(const Objects& objects, const kube::Vmi& vmi, const kube::LauncherPod* launcher,
-           const migration::MovingVm& moving, const migration::CpuMap* map,
-           const SchedulingView* view)
-        : objects_(objects),
-          pod_(migration::target_pod(moving)),
-          cpu_(migration::assumed_guest(moving, pod_, map)),
-          guest_(migration::prepare(cpu_, pod_.stock, map)),
-          blocked_(why_not_movable(vmi)),
-          map_(map) {
-        if (objects.scheduling != nullptr && !blocked_) {
-            if (view == nullptr || view->has_target_of(vmi)) {
-                view = &own_view_.emplace(objects, vmi);
-            }
-            scheduling_.emplace(*view, vmi, launcher, pod_);
-        }
-        not_judged_ = other_demands(vmi, scheduling_.has_value(),
-                                    scheduling_ && scheduling_->knows_resources());
-    }
-    Search(const Search&) = delete;
-    Search& operator=(const Search&) = delete;
-    Search(Search&&) = delete;
-    Search& operator=(Search&&) = delete;
-    ~Search() = default;
-
-    /// The node at that place.
-    [[nodiscard]] Comparison ask(std::size_t at, WallTime now) const {
-        // What holds for every node is the answer for each, whatever else would be.
-        if (blocked_) {
-            Comparison answer;
-            migration::refuse(answer, *blocked_);
-            return answer;
-        }
-        const auto& node = objects_.nodes.at(at);
-        auto state = node_state(node, now);
-        state.cordoned = state.cordoned && !(scheduling_ && scheduling_->tolerates_cordons());
-        const auto chosen = node_profile(node, state.stock, objects_);
-        auto answer = judge_node(guest_, node, state, chosen, map_);
-        if (is_of_kubevirt(node)) {
-            migration::apply(pod_, node.labels, answer);
-            if (pod_.term) {
-                migration::apply(*pod_.term, node.labels, node.meta.name, answer);
-            }
-            if (scheduling_) {
-                scheduling_->judge(at, answer);
-            }
-        }
-        if (!not_judged_.empty() && answer.gate != migration::Verdict::cannot) {
-            migration::leave_open(answer, {.code = ReasonCode::not_comparable,
-                                           .layer = Layer::stock,
-                                           .text = "the VMI asks for what is not judged here: " +
-                                                   migration::join(not_judged_),
-                                           .keys = not_judged_});
-        }
-        return answer;
-    }
-    [[nodiscard]] const migration::TargetPod& pod() const noexcept { return pod_; }
-    [[nodiscard]] const migration::GuestCpu& cpu() const noexcept { return cpu_; }
-    [[nodiscard]] const std::optional<Reason>& blocked() const noexcept { return blocked_; }
-    [[nodiscard]] std::vector<std::string> scheduling_notes() const {
-        return scheduling_ ? scheduling_->notes()
-                           : std::vector<std::string>{
-                                 "affinity, taints other than a cordon's, and "
-                                 "free resources are not judged"};
-    }
-
-private:
-    const Objects& objects_;
-    migration::TargetPod pod_;
-    migration::GuestCpu cpu_;
-    migration::PreparedGuest guest_;
-    std::optional<Reason> blocked_;
-    const migration::CpuMap* map_;
-    std::optional<SchedulingView> own_view_;
-    std::optional<VmScheduling> scheduling_;
-    std::vector<std::string> not_judged_;  ///< of its specification
-};
-
-/// Why no node has the frozen selectors, if none has.
-std::optional<std::string> frozen_note(const Objects& objects, const migration::MovingVm& vm) {
-    if (!vm.pod || vm.cpu_model != "host-model") {
-        return std::nullopt;
-    }
-    const auto labelled = labelled_nodes(objects.nodes, *vm.pod);
-    auto found = migration::judge_frozen_selectors(
-        {.selectors = *vm.pod, .node = vm.node, .live_features = std::nullopt}, labelled.nodes);
-    const bool fine = found.state == migration::FrozenState::not_frozen ||
-                      found.state == migration::FrozenState::fits;
-    return fine ? std::nullopt : std::optional{std::move(found.text)};
-}
-
-std::optional<std::string> underway_note(const Objects& objects, const kube::Vmi& vmi) {
-    for (const auto& migration : objects.migrations) {
-        if (migration.vmi_name == vmi.meta.name && migration.meta.space == vmi.meta.space &&
-            !migration.is_final()) {
-            const auto phase = migration.phase.empty() ? "not begun" : migration.phase.str();
-            const bool has_target =
-                vmi.migration && !vmi.migration->completed && !vmi.migration->target_node.empty();
-            return "migration " + migration.meta.name + " is under way (" + phase +
-                   (has_target ? ", to " + vmi.migration->target_node.str() : "") +
-                   "): KubeVirt takes no other until it has ended";
-        }
-    }
-    return std::nullopt;
-}
-
-std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
-                                  const migration::MovingVm& vm, const Search& search) {
-    std::vector<std::string> notes;
-    if (auto underway = underway_note(objects, vmi)) {
-        notes.push_back(std::move(*underway));
-    }
-    if (auto frozen = frozen_note(objects, vm)) {
-        notes.push_back(std::move(*frozen));
-    }
-    const auto& of_pod = search.pod().notes;
-    notes.insert(notes.end(), of_pod.begin(), of_pod.end());
-    if (vm.cpu_model == "host-model" && search.cpu().doubt.empty()) {
-        notes.push_back("the guest's CPU is taken to be " + search.cpu().model +
-                        ", as its selectors or the labels of " + vm.node +
-                        " name it; what it really has, only its live XML tells");
-    }
-    for (auto& note : search.scheduling_notes()) {
-        notes.push_back(std::move(note));
-    }
-    if (auto devices = migration::not_judged(search.cpu()); !devices.empty()) {
-        notes.push_back(std::move(devices));
-    }
-    if (auto copied = copied_disks_text(vmi); !copied.empty()) {
-        notes.push_back(std::move(copied));
-    }
-    return notes;
-}
-
-}  // namespace
-
-bool runs(const kube::LauncherPod& pod, const kube::Vmi& vmi) {
-    const bool of_vmi =
-        vmi.meta.uid.empty() ? pod.vmi_name == vmi.meta.name : pod.vmi_uid == vmi.meta.uid;
-    return of_vmi && !pod.is_final() && pod.meta.space == vmi.meta.space && pod.node == vmi.node;
-}
-
 std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
     Reason reason{.code = ReasonCode::not_running, .layer = Layer::stock, .text = {}, .keys = {}};
     if (vmi.phase != "Running") {
@@ -279,7 +186,7 @@ std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
     return reason;
 }
 
-migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi, WallTime now,
+migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                const migration::CpuMap* map, const migration::MoveWish& wish,
                                const SchedulingView* view) {
     const auto own = find_node(objects, vmi.node.view());
@@ -287,20 +194,23 @@ migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi, Wal
     auto vm = moving_vm(objects, vmi, launcher, own ? *own : nullptr);
     vm.added = wish.added;
     vm.term = wish.term;
-    const Search search(objects, vmi, launcher, vm, map, view);
+    const NodeClasses classes(objects, map, tsc_labels_for(vm));
+    const CpuDemand demand(vm, classes, map);
+    const VmSearch search(objects, vmi, launcher, demand, view);
     const auto& blocked = search.blocked();
     const bool runs = !blocked || blocked->code != ReasonCode::not_running;
     migration::Placement placement;
     placement.subject = full_name(vmi.meta);
     placement.source = vm.node;
+    placement.nodes.reserve(objects.nodes.size());
     for (std::size_t i = 0; i < objects.nodes.size(); ++i) {
         const auto& name = objects.nodes[i].meta.name;
         if (name != vm.node) {
-            placement.nodes.push_back({.node = name, .comparison = search.ask(i, now)});
+            placement.nodes.push_back({.node = name, .comparison = search.answer(i)});
         }
     }
     if (runs) {
-        placement.notes = notes_of(objects, vmi, vm, search);
+        placement.notes = notes_of(objects, vmi, vm, demand, search);
     }
     return placement;
 }

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "base/clock.h"
 #include "base/result.h"
 #include "cluster/objects.h"
 #include "migration/comparison.h"
@@ -30,6 +29,15 @@ class SchedulingView;
 /// Whether the pod runs the VMI now: one of a migration that is on its way does not.
 [[nodiscard]] bool runs(const kube::LauncherPod& pod, const kube::Vmi& vmi);
 
+/// The one that runs it now; null if none is known.
+[[nodiscard]] const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vmi);
+
+/// The VMI as KubeVirt would migrate it. `launcher` and `node`: its own, null if they are not
+/// known.
+[[nodiscard]] migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
+                                            const kube::LauncherPod* launcher,
+                                            const kube::Node* node);
+
 /// Both layers for every node but its own. Stock layer: what its next target pod will ask for
 /// (migration/target_pod.h), nodes that take no VMs now, and what keeps the VMI itself from being
 /// migrated. Truth layer: objects do not tell the CPU of a running guest, so that of a host-model
@@ -39,7 +47,7 @@ class SchedulingView;
 /// "NAMESPACE/NAME". `wish`: what its migration asks for besides. `view`: of these objects, where
 /// many VMIs are asked about; null: one is made.
 [[nodiscard]] migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
-                                             WallTime now, const migration::CpuMap* map,
+                                             const migration::CpuMap* map,
                                              const migration::MoveWish& wish = {},
                                              const SchedulingView* view = nullptr);
 

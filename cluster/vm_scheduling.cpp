@@ -52,24 +52,37 @@ bool is_target_of(const scheduling::Pod& pod, const kube::Vmi& vmi, const Object
 }
 
 SchedulingView::SchedulingView(const Objects& objects)
-    : objects_(objects),
-      cluster_(scheduling_cluster(*objects.scheduling, objects.nodes, objects.namespaces)),
-      filters_(cluster_) {}
+    : SchedulingView(objects,
+                     scheduling_cluster(*objects.scheduling, objects.nodes, objects.namespaces)) {}
 
 SchedulingView::SchedulingView(const Objects& objects, const kube::Vmi& vmi)
-    : objects_(objects), cluster_(without_targets_of(vmi, objects)), filters_(cluster_) {}
+    : SchedulingView(objects, without_targets_of(vmi, objects)) {}
+
+SchedulingView::SchedulingView(const Objects& objects, scheduling::Cluster cluster)
+    : objects_(objects), cluster_(std::move(cluster)), filters_(cluster_) {
+    for (const auto& pod : cluster_.pods) {
+        if (const auto owner = label_of(pod, "kubevirt.io/created-by"); !owner.empty()) {
+            launchers_.emplace(owner, &pod);
+        }
+    }
+}
 
 bool SchedulingView::has_target_of(const kube::Vmi& vmi) const {
-    return std::any_of(
-        cluster_.pods.begin(), cluster_.pods.end(),
-        [this, &vmi](const scheduling::Pod& pod) { return is_target_of(pod, vmi, objects_); });
+    const auto [begin, end] = launchers_.equal_range(vmi.meta.uid);
+    return std::any_of(begin, end, [this, &vmi](const auto& launcher) {
+        return is_target_of(*launcher.second, vmi, objects_);
+    });
 }
 
 VmScheduling::VmScheduling(const SchedulingView& view, const kube::Vmi& vmi,
                            const kube::LauncherPod* launcher, const migration::TargetPod& target)
     : view_(view),
       target_(render_target(view.objects(), vmi, launcher, target, view.cluster())),
-      ready_(view.filters(), target_.pod) {}
+      ready_(view.filters(), target_.pod),
+      knows_resources_(target_.amounts_known &&
+                       std::ranges::any_of(view.cluster().nodes, [](const auto& node) {
+                           return node.allocatable.has_value();
+                       })) {}
 
 bool VmScheduling::tolerates_cordons() const {
     return scheduling::tolerates_cordon(target_.pod);
@@ -82,8 +95,7 @@ bool VmScheduling::is_told(const migration::Reason& reason, bool labels_refuse,
         const auto& own = target_.own_terms;
         return labels_refuse && (!own || migration::matches(*own, node.labels, node.name));
     }
-    return reason.code == ReasonCode::unschedulable ||
-           (reason.code == ReasonCode::selector && labels_refuse);
+    return reason.code == ReasonCode::unschedulable;
 }
 
 bool VmScheduling::is_tolerated_perhaps(const scheduling::Node& node) const {
@@ -97,10 +109,12 @@ bool VmScheduling::is_tolerated_perhaps(const scheduling::Node& node) const {
     return scheduling::tolerates_all(lenient, node);
 }
 
-void VmScheduling::judge(std::size_t at, migration::Comparison& answer) const {
+void VmScheduling::judge(std::size_t at, bool carries, migration::Comparison& answer) const {
     const bool labels_refuse = answer.gate == Verdict::cannot;
     const auto& node = view_.cluster().nodes.at(at);
-    for (auto& finding : ready_.judge(at)) {
+    const auto selector = labels_refuse || carries ? scheduling::NodeSelector::passed_over
+                                                   : scheduling::NodeSelector::judged;
+    for (auto& finding : ready_.judge(at, selector)) {
         auto& reason = finding.reason;
         if (is_told(reason, labels_refuse, node)) {
             continue;
@@ -136,12 +150,6 @@ void VmScheduling::add_doubts(const scheduling::Node& node, migration::Compariso
         migration::leave_open(
             answer, doubt("the node does not tell what it has for pods", {"allocatable"}));
     }
-}
-
-bool VmScheduling::knows_resources() const {
-    const auto& nodes = view_.cluster().nodes;
-    return target_.amounts_known && std::any_of(nodes.begin(), nodes.end(),
-                                                [](const auto& node) { return node.allocatable; });
 }
 
 std::vector<std::string> VmScheduling::notes() const {

@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "cluster/objects.h"
@@ -45,9 +47,13 @@ public:
     [[nodiscard]] bool has_target_of(const kube::Vmi& vmi) const;
 
 private:
+    SchedulingView(const Objects& objects, migration::scheduling::Cluster cluster);
+
     const Objects& objects_;
     migration::scheduling::Cluster cluster_;
     migration::scheduling::Filters filters_;
+    /// By the UIDs of their VMIs.
+    std::unordered_multimap<std::string_view, const migration::scheduling::Pod*> launchers_;
 };
 
 /// What kube-scheduler would say of the target pod of a VMI's next migration, beyond the labels
@@ -64,13 +70,14 @@ public:
     ~VmScheduling() = default;
 
     /// Takes into the answer what it says of the node at that place in Objects::nodes. The answer
-    /// has judged labels and cordon already.
-    void judge(std::size_t node, migration::Comparison& answer) const;
+    /// has judged labels and cordon already. `carries`: the node is known to have those labels of
+    /// the node selector that the stock gate reads.
+    void judge(std::size_t node, bool carries, migration::Comparison& answer) const;
 
     /// It may go to nodes that are cordoned.
     [[nodiscard]] bool tolerates_cordons() const;
     /// What it asks for is known, and what nodes have.
-    [[nodiscard]] bool knows_resources() const;
+    [[nodiscard]] bool knows_resources() const noexcept { return knows_resources_; }
 
     /// What was not looked at, for it was not told; one sentence each.
     [[nodiscard]] std::vector<std::string> notes() const;
@@ -84,6 +91,7 @@ private:
     const SchedulingView& view_;
     RenderedTarget target_;
     migration::scheduling::PodFilters ready_;
+    bool knows_resources_;
 };
 
 }  // namespace scout::cluster

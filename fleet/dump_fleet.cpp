@@ -219,7 +219,7 @@ Result<migration::Placement> DumpFleet::placement_of(const FleetSubject& subject
             if (!vmi) {
                 return fail(vmi.error());
             }
-            return cluster::place_vmi(dump_.objects, **vmi, dump_.moment, options_.map);
+            return cluster::place_vmi(dump_.objects, **vmi, options_.map);
         }
         case SubjectKind::file:
             break;

@@ -74,7 +74,7 @@ protected:
     }
     [[nodiscard]] DrainPlan plan() {
         objects.scheduling = std::make_shared<const SchedulingObjects>(told);
-        auto plan = drain_plan(objects, "a", {}, &map);
+        auto plan = drain_plan(objects, "a", &map);
         EXPECT_TRUE(plan) << plan.error().message;
         return plan ? std::move(*plan) : DrainPlan{};
     }
@@ -98,9 +98,9 @@ TEST_F(DrainPlanTest, OfANodeWithoutVmsThereIsNothingToDo) {
     EXPECT_THAT(plan().steps, IsEmpty());
     EXPECT_EQ(summary(plan()), "no VM runs on a");
     objects.scheduling = std::make_shared<const SchedulingObjects>(told);
-    EXPECT_THAT(drain_plan(objects, "d", {}, &map).error().message, HasSubstr("'d'"));
+    EXPECT_THAT(drain_plan(objects, "d", &map).error().message, HasSubstr("'d'"));
     objects.scheduling = nullptr;
-    EXPECT_FALSE(drain_plan(objects, "a", {}, &map));
+    EXPECT_FALSE(drain_plan(objects, "a", &map));
 }
 
 TEST_F(DrainPlanTest, WhatLeavesTakesRoomOnItsTarget) {

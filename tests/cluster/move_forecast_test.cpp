@@ -85,7 +85,7 @@ protected:
             .expressions = {}, .fields = {{"metadata.name", "In", {std::move(node)}}}};
     }
     [[nodiscard]] MoveForecast forecast() const {
-        auto found = forecast_move(objects, request, {}, &map);
+        auto found = forecast_move(objects, request, &map);
         EXPECT_TRUE(found) << found.error().message;
         return found ? *std::move(found) : MoveForecast{};
     }
@@ -120,7 +120,7 @@ TEST_F(MoveForecastTest, NamedNodeIsTheOnlyCandidate) {
 
 /// The proposal's first negative test.
 TEST_F(MoveForecastTest, NodeThatTheVmsOwnSelectorKeepsOutLetsItWait) {
-    vmi().node_selector = test::kube_labels({{"disk", "ssd"}});
+    vmi().node_selector = kube::Labels({{"disk", "ssd"}});
     to("d");
 
     const auto found = forecast();
@@ -161,7 +161,7 @@ TEST_F(MoveForecastTest, NodesThatAreAbsentOrItsOwnLetItWait) {
 
 /// Case 24, each of its sentences.
 TEST_F(MoveForecastTest, StockSelectorIsJudgedAsKubeVirtOverlaysIt) {
-    vmi().node_selector = test::kube_labels({{"disk", "ssd"}});
+    vmi().node_selector = kube::Labels({{"disk", "ssd"}});
     request.wish.added = {{"disk", "nvme"}};
     auto found = forecast();
     EXPECT_EQ(found.verdict, MoveVerdict::ok);
@@ -187,7 +187,7 @@ TEST_F(MoveForecastTest, StockSelectorIsJudgedAsKubeVirtOverlaysIt) {
 }
 
 TEST_F(MoveForecastTest, KeysOfClusterAndCpuStayToo) {
-    objects.kubevirts[0].node_selectors = test::kube_labels({{"disk", "ssd"}});
+    objects.kubevirts[0].node_selectors = kube::Labels({{"disk", "ssd"}});
     request.wish.added = {{"disk", "hdd"},
                           {"kubernetes.io/arch", "arm64"},
                           {"kubevirt.io/schedulable", "false"},
@@ -210,7 +210,7 @@ TEST_F(MoveForecastTest, VendorThatIsAddedReplacesTheSources) {
     labels.erase("cpu-vendor.node.kubevirt.io/Intel");
     labels[amd] = "true";
     objects.nodes[2] = test::node_object("c", labels);
-    const auto placement = place_vmi(objects, vmi(), {}, &map, request.wish);
+    const auto placement = place_vmi(objects, vmi(), &map, request.wish);
     EXPECT_EQ(placement.nodes[1].node, "c");
     EXPECT_EQ(placement.nodes[1].comparison.gate, migration::Verdict::can)
         << "its vendor is not asked for";
@@ -221,9 +221,9 @@ TEST_F(MoveForecastTest, VendorThatIsAddedReplacesTheSources) {
 TEST_F(MoveForecastTest, StaleSelectorsAreToldFromHardwareThatIsNotThere) {
     objects.launchers[0].migration_uid = "m1";
     objects.launchers[0].node_selector =
-        test::kube_labels({{"cpu-model-migration.node.kubevirt.io/OldModel", "true"},
-                           {"cpu-feature.node.kubevirt.io/f1", "true"},
-                           {"cpu-feature.node.kubevirt.io/avx", "true"}});
+        kube::Labels({{"cpu-model-migration.node.kubevirt.io/OldModel", "true"},
+                      {"cpu-feature.node.kubevirt.io/f1", "true"},
+                      {"cpu-feature.node.kubevirt.io/avx", "true"}});
     to("b");
 
     const auto found = forecast();
@@ -322,7 +322,7 @@ TEST_F(MoveForecastTest, SeveralVmisOfTheNameAreAnError) {
     objects.vmis.push_back(vmi());
     objects.vmis.back().meta.space = text("test");
 
-    const auto found = forecast_move(objects, request, {}, &map);
+    const auto found = forecast_move(objects, request, &map);
 
     ASSERT_FALSE(found);
     EXPECT_EQ(found.error().code, Errc::invalid);
@@ -398,7 +398,7 @@ protected:
         request.vmi = vmi;
         request.wish = std::move(wish);
         request.term_path = "term";
-        return forecast_move(dump.objects, request, dump.moment, &map).value();
+        return forecast_move(dump.objects, request, &map).value();
     }
     static migration::MoveWish on(const std::string& node) {
         return {.added = {},

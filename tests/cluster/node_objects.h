@@ -33,19 +33,11 @@ inline migration::Labels plain_labels(const std::string& model = "Large") {
     return labels;
 }
 
-inline kube::Labels kube_labels(const migration::Labels& labels) {
-    std::vector<kube::Labels::Entry> entries;
-    for (const auto& [key, value] : labels) {
-        entries.emplace_back(key, value);
-    }
-    return kube::Labels{std::move(entries)};
-}
-
 inline kube::Node node_object(const std::string& name,
                               const migration::Labels& labels = plain_labels()) {
     kube::Node node;
     node.meta.name = name;
-    node.labels = kube_labels(labels);
+    node.labels = kube::Labels(labels);
     return node;
 }
 

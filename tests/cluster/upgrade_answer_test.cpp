@@ -115,7 +115,7 @@ TEST_F(UpgradeAnswerTest, NamesTheVmisThatStartedThereAndLoseTargets) {
     // Its labels now say another host-model, which c has no label for.
     auto renamed = plain_labels("Small");
     renamed["host-model-required-features.node.kubevirt.io/vmx-ept"] = "true";
-    objects.nodes[1].labels = test::kube_labels(renamed);
+    objects.nodes[1].labels = kube::Labels(renamed);
 
     EXPECT_THAT(notes(), Contains("VMIs: running on b, if started before the change can no longer "
                                   "go to a, c: shop/there"));

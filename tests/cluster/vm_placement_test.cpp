@@ -70,7 +70,7 @@ kube::LauncherPod launcher_object(const kube::Vmi& vmi, const migration::Labels&
     pod.phase = text("Running");
     pod.vmi_name = vmi.meta.name;
     pod.vmi_uid = vmi.meta.uid;
-    pod.node_selector = test::kube_labels(selector);
+    pod.node_selector = kube::Labels(selector);
     return pod;
 }
 
@@ -86,7 +86,7 @@ protected:
     }
     kube::Vmi& vmi() { return objects.vmis.front(); }
     kube::LauncherPod& launcher() { return objects.launchers.front(); }
-    [[nodiscard]] Placement place() { return place_vmi(objects, vmi(), {}, &map); }
+    [[nodiscard]] Placement place() { return place_vmi(objects, vmi(), &map); }
 
     migration::CpuMap map = scout::test::small_map();
     Objects objects;
@@ -223,8 +223,8 @@ TEST_F(VmPlacementTest, ModelThatIsNotSetIsTheOneOfTheCluster) {
 }
 
 TEST_F(VmPlacementTest, SelectorsOfClusterAndVmAreAskedFor) {
-    objects.kubevirts[0].node_selectors = test::kube_labels({{"pool", "vms"}, {"disk", "hdd"}});
-    vmi().node_selector = test::kube_labels({{"disk", "ssd"}});
+    objects.kubevirts[0].node_selectors = kube::Labels({{"pool", "vms"}, {"disk", "hdd"}});
+    vmi().node_selector = kube::Labels({{"disk", "ssd"}});
 
     EXPECT_THAT(stock_reasons(place(), "b"), ElementsAre("selector: disk=ssd, pool=vms"));
 }
@@ -290,7 +290,7 @@ protected:
         map = documents::load_cpu_map(data / "libvirt" / "cpu_map").value();
     }
     [[nodiscard]] Placement place(const std::string& name) const {
-        return place_vmi(dump.objects, *find_vmi(dump.objects, name).value(), dump.moment, &map);
+        return place_vmi(dump.objects, *find_vmi(dump.objects, name).value(), &map);
     }
 
     Dump dump;

@@ -12,101 +12,17 @@
 #include "cluster/scheduling_objects.h"
 #include "cluster/vm_placement.h"
 #include "tests/cluster/node_objects.h"
-#include "tests/support/profiles.h"
+#include "tests/cluster/vm_scheduling_fixture.h"
 
 namespace scout::cluster {
 namespace {
 
-using migration::Placement;
 using migration::Verdict;
 using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
-namespace scheduling = migration::scheduling;
-
-constexpr std::int64_t gibi = std::int64_t{1} << 30;
-constexpr const char* host = "kubernetes.io/hostname";
-
-kube::SharedText text(std::string_view value) {
-    return kube::SharedText{value};
-}
-
-/// VM shop/web of host-model on node a; b and c are like it. Its launcher asks for 2 cores.
-class VmSchedulingTest : public testing::Test {
-protected:
-    VmSchedulingTest() {
-        for (const char* name : {"a", "b", "c"}) {
-            auto labels = test::plain_labels();
-            labels[host] = name;
-            objects.nodes.push_back(test::node_object(name, labels));
-            NodeRoom room;
-            room.meta.name = name;
-            room.allocatable =
-                scheduling::Resources{{"cpu", 4000}, {"memory", 8 * gibi}, {"pods", 10}};
-            told.rooms.push_back(room);
-        }
-        objects.kubevirts.push_back(test::kubevirt_object());
-        kube::Vmi vmi;
-        vmi.meta = {.space = text("shop"), .name = "web", .uid = "u", .version = "1"};
-        vmi.phase = text("Running");
-        vmi.node = text("a");
-        vmi.architecture = text("amd64");
-        vmi.cpu_model = text("host-model");
-        vmi.machine = text("q35");
-        objects.vmis.push_back(vmi);
-        VmiWishes wishes;
-        wishes.meta = vmi.meta;
-        wishes.pod.labels = {{"app", "web"}};
-        told.wishes.push_back(wishes);
-        kube::LauncherPod launcher;
-        launcher.meta = {.space = text("shop"), .name = "l", .uid = "p", .version = "1"};
-        launcher.node = text("a");
-        launcher.phase = text("Running");
-        launcher.vmi_name = "web";
-        launcher.vmi_uid = "u";
-        objects.launchers.push_back(launcher);
-        auto& pod = add("l", "a");
-        pod.meta = launcher.meta;
-        pod.launcher = true;
-        pod.pod.requests = {{"cpu", 2000}};
-        pod.when_new = pod.pod.requests;
-        add("other", "b");
-    }
-    ScheduledPod& add(const std::string& name, const std::string& node) {
-        auto& pod = told.pods.emplace_back();
-        pod.meta = {.space = text("shop"), .name = name, .uid = name, .version = "1"};
-        pod.pod.space = "shop";
-        pod.pod.name = name;
-        pod.pod.node = node;
-        return pod;
-    }
-    kube::Vmi& vmi() { return objects.vmis.front(); }
-    scheduling::Pod& wishes() { return told.wishes.front().pod; }
-    [[nodiscard]] Placement place(const migration::MoveWish& wish = {}) {
-        objects.scheduling = std::make_shared<const SchedulingObjects>(told);
-        return place_vmi(objects, vmi(), {}, &map, wish);
-    }
-    /// "b: resources", "b: can"
-    [[nodiscard]] std::vector<std::string> answers(const migration::MoveWish& wish = {}) {
-        std::vector<std::string> out;
-        for (const auto& [node, answer] : place(wish).nodes) {
-            if (answer.verdict == Verdict::can) {
-                out.push_back(node + ": can");
-            }
-            for (const auto& reason : answer.reasons) {
-                out.push_back(node + (answer.verdict == Verdict::unknown ? "?: " : ": ") +
-                              std::string{to_string(reason.code)});
-            }
-        }
-        return out;
-    }
-
-    migration::CpuMap map = scout::test::small_map();
-    Objects objects;
-    SchedulingObjects told;
-};
 
 TEST_F(VmSchedulingTest, WhatItsLauncherTakesMustBeFreeThere) {
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
@@ -114,6 +30,17 @@ TEST_F(VmSchedulingTest, WhatItsLauncherTakesMustBeFreeThere) {
 
     add("big", "b").pod.requests = {{"cpu", 3000}};
     EXPECT_THAT(answers(), ElementsAre("b: resources", "c: can"));
+}
+
+TEST_F(VmSchedulingTest, ManyLabelsThatANodeLacksHideNoOtherReason) {
+    auto labels = test::plain_labels();
+    for (int i = 0; i < 30; ++i) {
+        labels[std::string{migration::label::required_feature} + std::to_string(i)] = "true";
+    }
+    objects.nodes[0] = test::node_object("a", labels);
+    add("big", "b").pod.requests = {{"cpu", 3000}};
+
+    EXPECT_THAT(answers(), testing::IsSupersetOf({"b: feature", "b: resources"}));
 }
 
 TEST_F(VmSchedulingTest, APodThatEndedTakesNothing) {
@@ -159,7 +86,7 @@ TEST_F(VmSchedulingTest, ACordonAndMissingLabelsAreToldOnce) {
     auto labels = test::plain_labels();
     labels.erase("machine-type.node.kubevirt.io/q35");
     labels[host] = "c";
-    objects.nodes[2].labels = test::kube_labels(labels);
+    objects.nodes[2].labels = kube::Labels(labels);
 
     const auto placement = place();
     for (const auto& [node, answer] : placement.nodes) {
@@ -210,7 +137,7 @@ TEST_F(VmSchedulingTest, TheTargetOfItsOwnMigrationIsNotInItsWay) {
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
     const auto shared = SchedulingView(objects);
     EXPECT_TRUE(shared.has_target_of(vmi()));
-    EXPECT_EQ(place_vmi(objects, vmi(), {}, &map, {}, &shared).nodes.at(0).comparison.verdict,
+    EXPECT_EQ(place_vmi(objects, vmi(), &map, {}, &shared).nodes.at(0).comparison.verdict,
               Verdict::can);
 
     objects.migrations[0].phase = text("Failed");
@@ -237,7 +164,7 @@ TEST_F(VmSchedulingTest, NodesThatKubeVirtWouldNotChooseDoNotCountForItsSpread) 
     auto labels = test::plain_labels();
     labels.erase("machine-type.node.kubevirt.io/q35");
     labels[host] = "c";
-    objects.nodes[2].labels = test::kube_labels(labels);
+    objects.nodes[2].labels = kube::Labels(labels);
     wishes().spread.push_back({.topology = host,
                                .pods = scheduling::LabelSelector{{{"app", "web"}}, {}},
                                .label_keys = {}});
