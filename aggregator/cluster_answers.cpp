@@ -25,15 +25,15 @@ constexpr std::size_t most_refusals = 2000;
 constexpr std::size_t most_vmis = 5000;
 
 template <class T>
-std::vector<T> in_order(const std::vector<std::shared_ptr<const T>>& objects) {
+std::vector<T> in_order(std::vector<std::shared_ptr<const T>> objects) {
+    std::sort(objects.begin(), objects.end(), [](const auto& a, const auto& b) {
+        return std::tie(a->meta.space, a->meta.name) < std::tie(b->meta.space, b->meta.name);
+    });
     std::vector<T> out;
     out.reserve(objects.size());
     for (const auto& object : objects) {
         out.push_back(*object);
     }
-    std::sort(out.begin(), out.end(), [](const T& a, const T& b) {
-        return std::tie(a.meta.space, a.meta.name) < std::tie(b.meta.space, b.meta.name);
-    });
     return out;
 }
 
@@ -90,7 +90,7 @@ std::vector<std::string> options_of(const Question& question, const std::string&
 }
 
 /// The parameters that a kind takes.
-std::vector<std::string_view> parameters(Kind kind) {
+std::vector<std::string> parameters(Kind kind) {
     switch (kind) {
         case Kind::vmis:
         case Kind::protections:
@@ -99,7 +99,7 @@ std::vector<std::string_view> parameters(Kind kind) {
             return {"node"};
         case Kind::node_where:
         case Kind::vmi_where:
-            return {"target"};
+            return {"target", "grouped"};
         default:
             return {};
     }
@@ -157,6 +157,9 @@ Result<std::string> tell_where(fleet::DumpFleet& fleet, const ClusterQuestion& a
     auto placement = fleet.where(subject, option_of(question, "target"));
     if (placement && !question.may_see_nodes) {
         placement->notes.emplace_back("nodes are numbered, for you may not list nodes");
+    }
+    if (placement && option_of(question, "grouped") == "true") {
+        return wire::to_json(wire::to_wire_grouped(*placement));
     }
     return told(std::move(placement));
 }
@@ -295,7 +298,7 @@ Status check_parameters(const Question& question) {
     for (const auto& [key, value] : question.options) {
         if (std::find(known.begin(), known.end(), key) == known.end()) {
             return fail(Errc::invalid, "unknown parameter " + log_value(key) + ": expected " +
-                                           (known.empty() ? "none" : std::string{known.front()}));
+                                           (known.empty() ? "none" : migration::join(known)));
         }
         if (question.kind != Kind::baseline && question.kind != Kind::pressure &&
             question.options.count(key) > 1) {

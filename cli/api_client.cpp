@@ -71,7 +71,7 @@ public:
             return fail(path.error());
         }
         return ask<migration::Placement, v1::WhereResponse>(
-            *path + "/where" + kube::Query{}.add("target", target).text());
+            *path + "/where" + kube::Query{}.add("target", target).add("grouped", "true").text());
     }
 
     Result<fleet::AnyMatrix> matrix() override {

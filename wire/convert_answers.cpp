@@ -69,6 +69,26 @@ migration::Comparison comparison_from_wire(const v1::Comparison& comparison, Che
     return out;
 }
 
+/// A small message may stand for a large answer.
+bool fits_ungrouped(const v1::WhereResponse& placement, Checks& checks) {
+    constexpr std::size_t most_mib = 256;
+    int nodes = placement.nodes_size();
+    std::size_t bytes = 0;
+    for (const auto& answer : placement.nodes()) {
+        if (answer.alike_size() > 0) {
+            nodes += answer.alike_size();
+            bytes +=
+                answer.comparison().SpaceUsedLong() * static_cast<std::size_t>(answer.alike_size());
+        }
+    }
+    if (const auto mib = bytes >> 20U; mib > most_mib) {
+        checks.fault("nodes", "at most " + std::to_string(most_mib) + " MiB of answers",
+                     std::to_string(mib));
+        return false;
+    }
+    return checks.count("nodes", nodes, nodes_limit);
+}
+
 /// For answers that have no way to say a fault: over the limits, the rest is left out.
 std::vector<std::string> clipped(const RepeatedText& texts) {
     std::vector<std::string> out;
@@ -147,10 +167,13 @@ Result<migration::Placement> from_wire(const v1::WhereResponse& placement) {
     migration::Placement out;
     out.subject = cut(placement.subject(), text_limit);
     out.source = checks.name("source", placement.source());
-    if (checks.count("nodes", placement.nodes_size(), nodes_limit)) {
+    if (fits_ungrouped(placement, checks)) {
         for (const auto& answer : placement.nodes()) {
-            out.nodes.push_back({checks.name("nodes.node", answer.node()),
-                                 comparison_from_wire(answer.comparison(), checks)});
+            auto comparison = comparison_from_wire(answer.comparison(), checks);
+            for (const auto& node : answer.alike()) {
+                out.nodes.push_back({checks.name("nodes.alike", node), comparison});
+            }
+            out.nodes.push_back({checks.name("nodes.node", answer.node()), std::move(comparison)});
         }
     }
     if (auto status = checks.status(); !status) {

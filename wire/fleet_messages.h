@@ -36,6 +36,8 @@ namespace v1 = virt_scout::v1;
 [[nodiscard]] v1::GuestsResponse to_wire(const fleet::GuestsAnswer& answer);
 [[nodiscard]] v1::MatrixResponse to_wire(const fleet::LevelsAnswer& answer);
 [[nodiscard]] v1::WhereResponse to_wire(const migration::Placement& placement);
+/// Each answer once, with all nodes that it is of.
+[[nodiscard]] v1::WhereResponse to_wire_grouped(const migration::Placement& placement);
 [[nodiscard]] v1::WhyResponse to_wire(const cluster::CauseStory& story);
 [[nodiscard]] v1::ProtectionResponse to_wire(const fleet::ProtectionListing& answer);
 [[nodiscard]] v1::MoveResponse to_wire(const cluster::RunningMove& answer);

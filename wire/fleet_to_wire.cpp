@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <cstdint>
+#include <unordered_map>
 
 #include "wire/convert.h"
 #include "wire/convert_parts.h"
@@ -59,6 +60,31 @@ void write_node(const cluster::Levels& levels, std::size_t place, v1::Levels::No
     out.set_still_counted(node.still_counted);
     out.set_truth_not_known(node.truth_not_known);
 }
+
+v1::WhereResponse without_nodes(const migration::Placement& placement) {
+    v1::WhereResponse out;
+    out.set_subject(placement.subject);
+    out.set_source(placement.source);
+    assign(out.mutable_notes(), placement.notes);
+    return out;
+}
+
+v1::NodeAnswer* add_answer(const migration::NodeAnswer& answer, v1::WhereResponse& out) {
+    auto* added = out.add_nodes();
+    added->set_node(answer.node);
+    *added->mutable_comparison() = to_wire(answer.comparison);
+    return added;
+}
+
+struct ByTexts {
+    std::size_t operator()(const migration::Comparison& answer) const {
+        std::size_t hash = 0;
+        for (const auto& reason : answer.reasons) {
+            hash += std::hash<std::string>{}(reason.text);
+        }
+        return hash;
+    }
+};
 
 }  // namespace
 
@@ -134,15 +160,24 @@ v1::MoveResponse to_wire(const cluster::RunningMove& answer) {
 }
 
 v1::WhereResponse to_wire(const migration::Placement& placement) {
-    v1::WhereResponse out;
-    out.set_subject(placement.subject);
-    out.set_source(placement.source);
+    auto out = without_nodes(placement);
     for (const auto& answer : placement.nodes) {
-        auto* to = out.add_nodes();
-        to->set_node(answer.node);
-        *to->mutable_comparison() = to_wire(answer.comparison);
+        add_answer(answer, out);
     }
-    assign(out.mutable_notes(), placement.notes);
+    return out;
+}
+
+v1::WhereResponse to_wire_grouped(const migration::Placement& placement) {
+    auto out = without_nodes(placement);
+    std::unordered_map<migration::Comparison, v1::NodeAnswer*, ByTexts> groups;
+    for (const auto& answer : placement.nodes) {
+        auto& group = groups[answer.comparison];
+        if (group == nullptr) {
+            group = add_answer(answer, out);
+        } else {
+            group->add_alike(answer.node);
+        }
+    }
     return out;
 }
 

@@ -106,9 +106,30 @@ TEST_F(ClusterQuestionsTest, TellsWhereAVmiCanGo) {
     EXPECT_EQ(answer->nodes[0].comparison.gate, Verdict::can);
     EXPECT_EQ(answer->nodes[1].node, "west");
     EXPECT_EQ(answer->nodes[1].comparison.verdict, Verdict::cannot);
-    EXPECT_EQ(
-        api.requests().at(0).target,
-        "/apis/query.virt-scout.io/v1alpha1/namespaces/shop/virtualmachineinstances/web/where");
+    EXPECT_EQ(api.requests().at(0).target,
+              "/apis/query.virt-scout.io/v1alpha1/namespaces/shop/virtualmachineinstances/web/"
+              "where?grouped=true");
+}
+
+TEST_F(ClusterQuestionsTest, TellsEqualAnswersOnceToWhoAsksForGroups) {
+    shop.store("nodes", {node("east", "x"), node("a", "x"), node("b", "y"), node("c", "x")});
+    read_all();
+    const auto text = ask({.kind = Question::Kind::vmi_where,
+                           .space = "shop",
+                           .name = "web",
+                           .options = {{"grouped", "true"}},
+                           .may_see_nodes = true});
+    ASSERT_TRUE(text) << text.error().message;
+    EXPECT_THAT(json::parse(*text).at("nodes").as_array(), SizeIs(2));
+
+    FakeServer api(saying(*text));
+    const auto answer = reader_of(api, clock)->where({.subject = {.name = "shop/web"}}, {});
+
+    ASSERT_TRUE(answer) << answer.error().message;
+    ASSERT_THAT(answer->nodes, SizeIs(3));
+    EXPECT_EQ(answer->nodes[1].comparison.gate, Verdict::cannot);
+    EXPECT_EQ(answer->nodes[2].node, "c");
+    EXPECT_EQ(answer->nodes[2].comparison.gate, Verdict::can);
 }
 
 /// Node north has a taint. What is kept of every VM says nothing of tolerations.

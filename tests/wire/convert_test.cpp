@@ -104,6 +104,17 @@ Result<migration::Comparison> carried(const v1::Comparison& comparison) {
     return placement->nodes.front().comparison;
 }
 
+TEST(ConvertTest, AGroupOfNodesCannotMakeAnAnswerOfAnySize) {
+    v1::WhereResponse answer;
+    auto& group = *answer.add_nodes();
+    for (int i = 0; i < 4000; ++i) {
+        group.mutable_comparison()->add_missing(std::to_string(i));
+        group.add_alike("n");
+    }
+
+    EXPECT_THAT(from_wire(answer).error().message, testing::HasSubstr("at most 256 MiB"));
+}
+
 TEST(ConvertTest, UnknownEnumeratorsAreRefused) {
     v1::Profile profile;
     profile.add_models()->set_usable(static_cast<v1::Profile::Usable>(9));
