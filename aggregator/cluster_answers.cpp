@@ -324,15 +324,17 @@ Result<std::string> respond(const ClusterQuestion& asked) {
     }
     auto dump = dump_of(asked);
     const auto nodes = dump.objects.nodes.size();
+    auto pressures = asked.pressures;
     if (!asked.question.may_see_nodes && !is_about_protection(asked.question.kind)) {
         hide_names(dump.objects);
+        pressures.reset();  // they go by the names
     }
     fleet::DumpFleet fleet(std::move(dump), {.machine_type = asked.levels.machine_type,
                                              .map = asked.map.get(),
                                              .layer = asked.levels.layer,
                                              .counting = asked.levels.counting,
                                              .most_refusals = most_refusals,
-                                             .pressures = asked.pressures});
+                                             .pressures = std::move(pressures)});
     return tell(fleet, asked, nodes);
 }
 

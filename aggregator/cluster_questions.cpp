@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/cluster_questions.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string_view>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "aggregator/messages.h"
 #include "aggregator/move_answers.h"
 #include "base/logging.h"
+#include "cluster/migration_numbers.h"
 #include "cluster/vm_placement.h"
 #include "wire/fleet_messages.h"
 #include "wire/json.h"
@@ -178,16 +180,28 @@ void ClusterQuestions::gather_guests(ClusterQuestion& asked) const {
     }
 }
 
+/// The VMI first, and behind it those whose migrations it may have to wait for.
 void ClusterQuestions::gather_guest(ClusterQuestion& asked) const {
     const auto& space = asked.question.space;
     const auto& name = asked.question.name;
-    if (const auto vmi = sources_.objects.vmis.find(space, name)) {
-        asked.vmis.push_back(vmi);
+    const auto vmi = sources_.objects.vmis.find(space, name);
+    if (!vmi) {
+        return;
     }
+    asked.vmis.push_back(vmi);
     const auto of_guest = [&space, &name](const auto& object) {
         return object.vmi_name == name && object.meta.space == space;
     };
-    gather_all(sources_.objects.migrations, asked.migrations, of_guest);
+    gather_all(sources_.objects.migrations, asked.migrations, [&of_guest](const auto& move) {
+        return of_guest(move) || cluster::takes_place(move.phase.view());
+    });
+    for (const auto& move : asked.migrations) {
+        const auto other =
+            sources_.objects.vmis.find(move->meta.space.view(), move->vmi_name.view());
+        if (other && std::ranges::count(asked.vmis, other) == 0) {
+            asked.vmis.push_back(other);
+        }
+    }
     gather_all(sources_.objects.launchers, asked.launchers, of_guest);
 }
 

@@ -6,7 +6,8 @@ scout_library(cluster
         host_model_placement.cpp json_stream.cpp label_check.cpp label_plan.cpp
         launcher_grace.cpp launcher_names.cpp launcher_standing.cpp level_keeper.cpp levels.cpp
         live.cpp live_placing.cpp live_records.cpp manifest_values.cpp manifests.cpp
-        migration_numbers.cpp move_calls.cpp move_forecast.cpp move_manifest.cpp move_object.cpp
+        migration_numbers.cpp move_calls.cpp move_forecast.cpp move_hindrances.cpp move_manifest.cpp
+        move_object.cpp
         move_policy.cpp move_progress.cpp move_requester.cpp name_list.cpp node_classes.cpp node_profile.cpp
         node_state.cpp object_references.cpp objects.cpp own_acts.cpp placement_rules.cpp
         policy_answer.cpp policy_body.cpp policy_lint.cpp policy_manifest.cpp policy_review.cpp

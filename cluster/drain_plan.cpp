@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "cluster/migration_numbers.h"
+#include "cluster/move_hindrances.h"
 #include "cluster/scheduling_objects.h"
 #include "cluster/vm_placement.h"
 #include "cluster/vm_protection.h"
@@ -269,16 +270,6 @@ void plan_all(const DrainPlan& plan, Planner& planner, std::vector<Leaving>& all
                           [](const Leaving& one) { return one.step.verdict == Verdict::can; });
 }
 
-/// KubeVirt takes a limit of 0 as it is (dossier §6.5).
-std::string why_none_begins(const MoveLimits& limits) {
-    const char* limit = limits.outbound == 0     ? "parallelOutboundMigrationsPerNode"
-                        : limits.in_cluster == 0 ? "parallelMigrationsPerCluster"
-                                                 : nullptr;
-    return limit == nullptr
-               ? std::string{}
-               : std::string{limit} + " of the KubeVirt object is 0: KubeVirt begins no migration";
-}
-
 void add_notes(const Placement& placement, std::vector<std::string>& notes) {
     for (const auto& note : placement.notes) {
         if (std::find(notes.begin(), notes.end(), note) == notes.end()) {
@@ -302,7 +293,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
     plan.node = (*found)->meta.name;
     const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
     plan.at_once = std::min(limits.outbound, limits.in_cluster);
-    plan.none_begins = why_none_begins(limits);
+    plan.none_begins = why_none_begins(objects);
     Protections protections;
     for (auto& each : vm_protections(objects)) {
         auto name = each.vmi;

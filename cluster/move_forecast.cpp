@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/evacuation_rules.h"
+#include "cluster/move_hindrances.h"
 #include "cluster/name_list.h"
 #include "cluster/vm_placement.h"
 #include "migration/label_syntax.h"
@@ -202,6 +203,8 @@ private:
             tell("source-absent", "node " + vmi_.node.str() +
                                       ", on which the VMI runs, is not among the objects: if it "
                                       "is gone, the migration waits without an end");
+        } else if (auto none = why_none_begins(objects_); !none.empty()) {
+            tell("limit-zero", std::move(none));
         }
         return !out_.reasons.empty();
     }

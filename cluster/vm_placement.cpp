@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cluster/migration_numbers.h"
+#include "cluster/move_hindrances.h"
 #include "cluster/node_state.h"
 #include "cluster/vm_search.h"
 #include "migration/frozen_selectors.h"
@@ -210,7 +212,9 @@ migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
         }
     }
     if (runs) {
-        placement.notes = notes_of(objects, vmi, vm, demand, search);
+        placement.notes = hindrance_notes(objects, vmi, placement);
+        std::ranges::move(notes_of(objects, vmi, vm, demand, search),
+                          std::back_inserter(placement.notes));
     }
     return placement;
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/move_hindrances.h"
 #include "cluster/node_state.h"
 #include "cluster/vm_placement.h"
 #include "migration/named_target.h"
@@ -113,6 +114,7 @@ void VmSearch::judge_node(std::size_t at, Comparison& answer) const {
     if (scheduling_) {
         scheduling_->judge(at, demand_.carried[demand_.classes.class_of(at)], answer);
     }
+    refuse_under_pressure(node, answer);
     if (!not_judged_.empty() && answer.gate != Verdict::cannot) {
         migration::leave_open(answer, {.code = ReasonCode::not_comparable,
                                        .layer = Layer::stock,

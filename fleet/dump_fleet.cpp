@@ -9,6 +9,7 @@
 
 #include "cluster/host_model_placement.h"
 #include "cluster/label_check.h"
+#include "cluster/name_list.h"
 #include "cluster/node_profile.h"
 #include "cluster/node_state.h"
 #include "cluster/settings_in_force.h"
@@ -64,6 +65,21 @@ migration::Labels shown_labels(const migration::Labels& labels) {
         }
     }
     return out;
+}
+
+void note_coming_pressure(const ToldPressures& pressures, migration::Placement& placement) {
+    std::vector<std::string> near;
+    for (const auto& [node, answer] : placement.nodes) {
+        const auto told =
+            answer.verdict == migration::Verdict::cannot ? pressures.end() : pressures.find(node);
+        if (told != pressures.end() && is_near(*told->second.report)) {
+            near.push_back(node);
+        }
+    }
+    if (!near.empty()) {
+        placement.notes.push_back("the kubelet is expected to evict pods soon on " +
+                                  cluster::first_names(near) + ": see scoutctl pressure");
+    }
 }
 
 DumpOptions options_for(const cluster::Objects& objects, const DumpWishes& wishes,
@@ -219,7 +235,11 @@ Result<migration::Placement> DumpFleet::placement_of(const FleetSubject& subject
             if (!vmi) {
                 return fail(vmi.error());
             }
-            return cluster::place_vmi(dump_.objects, **vmi, options_.map);
+            auto placement = cluster::place_vmi(dump_.objects, **vmi, options_.map);
+            if (options_.pressures) {
+                note_coming_pressure(*options_.pressures, placement);
+            }
+            return placement;
         }
         case SubjectKind::file:
             break;

@@ -35,6 +35,10 @@ Change opening(const Reason& reason) {
     if (speaks_of("node.kubernetes.io/not-ready")) {
         return {32, "mend what keeps it from being ready"};
     }
+    if (speaks_of("node.kubernetes.io/disk-pressure") ||
+        speaks_of("node.kubernetes.io/pid-pressure")) {
+        return {64, "free what its kubelet is short of"};
+    }
     if (speaks_of(label::schedulable)) {
         return {64, "see why virt-handler does not run there"};
     }

@@ -81,8 +81,10 @@ Result<KubeVirt> decode_kubevirt(JsonObject& object) {
                                Field{"architectureConfiguration", machines},
                                Field{"obsoleteCPUModels", obsolete},
                                Field{"migrations", migrations}};
-    const Nested state{"status", Field{"phase", kubevirt.phase},
+    const Nested state{"status",
+                       Field{"phase", kubevirt.phase},
                        Field{"observedKubeVirtVersion", kubevirt.observed_version},
+                       Field{"targetKubeVirtVersion", kubevirt.target_version},
                        Field{"operatorVersion", kubevirt.operator_version},
                        Field{"defaultArchitecture", kubevirt.default_architecture}};
     auto status =

@@ -60,6 +60,7 @@ struct KubeVirt {
 
     SharedText phase;  ///< of the object that is in force it is set
     SharedText observed_version;
+    SharedText target_version;  ///< another one while it is being updated
     SharedText operator_version;
     SharedText default_architecture;
     std::optional<WallTime> deletion;

@@ -6,14 +6,14 @@ scout_test(cluster
         label_writing_test.cpp launcher_grace_test.cpp launcher_standing_test.cpp
         level_keeper_property_test.cpp level_keeper_test.cpp levels_test.cpp
         migration_numbers_test.cpp move_calls_test.cpp move_forecast_test.cpp move_manifest_test.cpp
-        move_object_test.cpp node_classes_test.cpp
+        move_hindrances_test.cpp move_object_test.cpp node_classes_test.cpp
         node_profile_test.cpp node_state_test.cpp placement_rules_test.cpp
         policy_lint_test.cpp policy_review_test.cpp profile_care_test.cpp records_test.cpp
         relief_facts_test.cpp scheduling_objects_test.cpp settings_in_force_test.cpp
         target_term_test.cpp tune_calls_test.cpp tune_plan_test.cpp tuned_policy_test.cpp
         upgrade_answer_test.cpp vm_placement_test.cpp vm_protection_test.cpp vm_scheduling_test.cpp
         yaml_json_test.cpp
-    LINK scout::cluster scout::documents Boost::json simdjson::simdjson ZLIB::ZLIB)
+    LINK scout::cluster scout::documents scout::fleet Boost::json simdjson::simdjson ZLIB::ZLIB)
 
 # On a real API server: tests/bed/README.md.
 scout_test(cluster_bed

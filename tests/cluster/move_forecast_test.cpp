@@ -120,7 +120,7 @@ TEST_F(MoveForecastTest, NamedNodeIsTheOnlyCandidate) {
 
 /// The proposal's first negative test.
 TEST_F(MoveForecastTest, NodeThatTheVmsOwnSelectorKeepsOutLetsItWait) {
-    vmi().node_selector = kube::Labels({{"disk", "ssd"}});
+    vmi().node_selector = {{"disk", "ssd"}};
     to("d");
 
     const auto found = forecast();
@@ -161,7 +161,7 @@ TEST_F(MoveForecastTest, NodesThatAreAbsentOrItsOwnLetItWait) {
 
 /// Case 24, each of its sentences.
 TEST_F(MoveForecastTest, StockSelectorIsJudgedAsKubeVirtOverlaysIt) {
-    vmi().node_selector = kube::Labels({{"disk", "ssd"}});
+    vmi().node_selector = {{"disk", "ssd"}};
     request.wish.added = {{"disk", "nvme"}};
     auto found = forecast();
     EXPECT_EQ(found.verdict, MoveVerdict::ok);
@@ -187,7 +187,7 @@ TEST_F(MoveForecastTest, StockSelectorIsJudgedAsKubeVirtOverlaysIt) {
 }
 
 TEST_F(MoveForecastTest, KeysOfClusterAndCpuStayToo) {
-    objects.kubevirts[0].node_selectors = kube::Labels({{"disk", "ssd"}});
+    objects.kubevirts[0].node_selectors = {{"disk", "ssd"}};
     request.wish.added = {{"disk", "hdd"},
                           {"kubernetes.io/arch", "arm64"},
                           {"kubevirt.io/schedulable", "false"},
@@ -220,10 +220,9 @@ TEST_F(MoveForecastTest, VendorThatIsAddedReplacesTheSources) {
 /// Case 11.
 TEST_F(MoveForecastTest, StaleSelectorsAreToldFromHardwareThatIsNotThere) {
     objects.launchers[0].migration_uid = "m1";
-    objects.launchers[0].node_selector =
-        kube::Labels({{"cpu-model-migration.node.kubevirt.io/OldModel", "true"},
-                      {"cpu-feature.node.kubevirt.io/f1", "true"},
-                      {"cpu-feature.node.kubevirt.io/avx", "true"}});
+    objects.launchers[0].node_selector = {{"cpu-model-migration.node.kubevirt.io/OldModel", "true"},
+                                          {"cpu-feature.node.kubevirt.io/f1", "true"},
+                                          {"cpu-feature.node.kubevirt.io/avx", "true"}};
     to("b");
 
     const auto found = forecast();

@@ -223,8 +223,8 @@ TEST_F(VmPlacementTest, ModelThatIsNotSetIsTheOneOfTheCluster) {
 }
 
 TEST_F(VmPlacementTest, SelectorsOfClusterAndVmAreAskedFor) {
-    objects.kubevirts[0].node_selectors = kube::Labels({{"pool", "vms"}, {"disk", "hdd"}});
-    vmi().node_selector = kube::Labels({{"disk", "ssd"}});
+    objects.kubevirts[0].node_selectors = {{"pool", "vms"}, {"disk", "hdd"}};
+    vmi().node_selector = {{"disk", "ssd"}};
 
     EXPECT_THAT(stock_reasons(place(), "b"), ElementsAre("selector: disk=ssd, pool=vms"));
 }
