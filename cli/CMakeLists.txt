@@ -7,7 +7,8 @@ scout_library(cli
         completion.cpp follow_move.cpp json_parts.cpp json_text.cpp make_move.cpp matrix_rows.cpp
         move_numbers.cpp object_stream.cpp offline.cpp offline_matrix.cpp pair_stream.cpp progress.cpp
         render_cluster.cpp render_coming.cpp render_drain.cpp render_json.cpp render_json_fleet.cpp
-        render_migrate.cpp render_policy.cpp render_pressure.cpp render_records.cpp render_table.cpp
+        render_migrate.cpp render_policy.cpp render_pressure.cpp render_reach.cpp render_records.cpp
+        render_table.cpp
         render_table_fleet.cpp render_table_matrix.cpp render_tune.cpp session.cpp settings.cpp style.cpp
         subject.cpp table_parts.cpp terminal.cpp text.cpp text_sink.cpp write_levels.cpp
         yaml_text.cpp

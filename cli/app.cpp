@@ -115,22 +115,30 @@ void add_fleet_commands(CLI::App& app, Request& request) {
     add_dump_options(pressure, request);
 }
 
-void add_question_commands(CLI::App& app, Request& request) {
+void add_where_command(CLI::App& app, Request& request) {
     auto& where = add_command(app, request,
                               {"where", "say where a guest can go", run_where,
                                "  scoutctl where vm-7\n  scoutctl where host-model@n1\n"
                                "  scoutctl where vm-7.xml --on hosts/\n"
-                               "  scoutctl where shop/web-2 --from must-gather/\n"});
-    where
-        .add_option("SUBJECT", request.subject,
-                    "a guest's name or UUID, NAMESPACE/NAME of a VMI, guest/NAME@NODE, "
-                    "host-model@NODE (a host-model guest that would start there), file:PATH or a "
-                    "path (live domain XML or a host's document)")
-        ->required();
+                               "  scoutctl where shop/web-2 --from must-gather/\n"
+                               "  scoutctl where --all --live\n"});
+    where.add_option("SUBJECT", request.subject,
+                     "a guest's name or UUID, NAMESPACE/NAME of a VMI, guest/NAME@NODE, "
+                     "host-model@NODE (a host-model guest that would start there), file:PATH or a "
+                     "path (live domain XML or a host's document)");
     where.add_option("--on", request.on, "ask these hosts' documents instead of the aggregator")
         ->type_name("FILE|DIR");
     add_dump_options(where, request);
     add_machine_option(where, request);
+    where
+        .add_flag("--all", request.all_vms,
+                  "count the nodes for every VM that runs, with --from or --live")
+        ->excludes("SUBJECT")
+        ->excludes("--on");
+}
+
+void add_question_commands(CLI::App& app, Request& request) {
+    add_where_command(app, request);
     auto& why_not = add_command(app, request,
                                 {"why-not", "say why a guest cannot go to one node", run_why_not,
                                  "  scoutctl why-not vm-7 n2\n"

@@ -9,6 +9,7 @@
 #include "cli/session.h"
 #include "cli/subject.h"
 #include "cli/text.h"
+#include "cluster/vm_reach.h"
 
 /// `where` and `why-not`: one guest, and the nodes that it could go to.
 namespace scout::cli {
@@ -102,9 +103,38 @@ int why_not_document(Session& session, const Request& request, const std::string
     return show_placement(session, placement, true);
 }
 
+int where_all(Session& session) {
+    const auto map = session.map();
+    if (!map) {
+        return session.fail_with(map.error());
+    }
+    const auto dump = session.objects_of_places();
+    if (!dump) {
+        return session.fail_with(Error{dump.error()}.within("where --all"));
+    }
+    if (dump->objects.nodes.empty() || dump->objects.vmis.empty()) {
+        return session.fail_with(
+            {Errc::not_found, std::string{"where --all: expected nodes and VMIs, found no "} +
+                                  (dump->objects.nodes.empty() ? "node" : "VMI") +
+                                  ": give them too, or have the right to list them"});
+    }
+    Progress progress(session.waits_for(), session.progress());
+    const auto reach = cluster::reach_of_all(dump->objects, *map);
+    progress.end();
+    return session.show(reach);
+}
+
 }  // namespace
 
 int run_where(Session& session, const Request& request) {
+    if (request.all_vms) {
+        return where_all(session);
+    }
+    if (request.subject.empty()) {
+        return session.fail_with(
+            {Errc::invalid,
+             "where: expected a SUBJECT or --all, found neither; see scoutctl where --help"});
+    }
     const auto subject = resolve(request.subject, session.asks_cluster());
     if (!subject) {
         return session.fail_with(subject.error());

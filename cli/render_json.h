@@ -8,6 +8,7 @@
 #include "cli/answers.h"
 
 namespace scout::cluster {
+struct ClusterReach;
 struct DrainPlan;
 struct MoveForecast;
 struct PolicyAnswer;
@@ -32,6 +33,7 @@ inline constexpr int schema_version = 1;
 [[nodiscard]] boost::json::value to_json(const PressureListing& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::CauseStory& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::MoveForecast& answer);
+[[nodiscard]] boost::json::value to_json(const cluster::ClusterReach& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::DrainPlan& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::PolicyAnswer& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::PolicyLint& answer);

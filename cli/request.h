@@ -79,6 +79,7 @@ struct Request {
     std::string after;                         ///< upgrade-impact --after
     std::string node;                          ///< guests --node, protection --node
     std::string at;                            ///< stuck --at
+    bool all_vms = false;                      ///< where --all
     bool watch = false;                        ///< guests --watch
     bool check = false;                        ///< labels --check
 };

@@ -15,7 +15,7 @@ scout_library(cluster
         relief_rules.cpp running_move.cpp scheduled_pod.cpp scheduling_objects.cpp
         settings_in_force.cpp stuck_moves.cpp target_rendering.cpp target_term.cpp term_json.cpp told_events.cpp
         tune_calls.cpp tune_plan.cpp tuned_policy.cpp twofold.cpp unseen_end.cpp upgrade_answer.cpp
-        vm_placement.cpp vm_protection.cpp vm_scheduling.cpp vm_search.cpp vmi_calls.cpp
+        vm_placement.cpp vm_protection.cpp vm_reach.cpp vm_scheduling.cpp vm_search.cpp vmi_calls.cpp
         watched_records.cpp yaml_json.cpp
     PUBLIC scout::base scout::migration scout::kube
     PRIVATE Boost::json simdjson::simdjson yaml-cpp ZLIB::ZLIB)

@@ -12,7 +12,7 @@ scout_test(cluster
         relief_facts_test.cpp scheduling_objects_test.cpp settings_in_force_test.cpp
         target_term_test.cpp tune_calls_test.cpp tune_plan_test.cpp tuned_policy_test.cpp
         upgrade_answer_test.cpp vm_placement_test.cpp vm_protection_test.cpp vm_scheduling_test.cpp
-        yaml_json_test.cpp
+        vm_reach_test.cpp yaml_json_test.cpp
     LINK scout::cluster scout::documents scout::fleet Boost::json simdjson::simdjson ZLIB::ZLIB)
 
 # On a real API server: tests/bed/README.md.
