@@ -6,7 +6,8 @@ target_include_directories(scout_bench_report PUBLIC "${CMAKE_SOURCE_DIR}")
 
 scout_program(matrix_bench SOURCES matrix_bench.cpp fleet.cpp LINK scout::migration scout_bench_report)
 scout_program(levels_bench SOURCES levels_bench.cpp fleet.cpp LINK scout::cluster scout_bench_report)
-scout_program(where_bench SOURCES where_bench.cpp fleet.cpp LINK scout::aggregator scout_bench_report)
+scout_program(where_bench SOURCES where_bench.cpp fleet.cpp
+    LINK scout::aggregator scout::cli scout::wire_fleet scout_bench_report)
 scout_program(documents_bench SOURCES documents_bench.cpp
     LINK scout::documents scout_bench_report pugixml::pugixml)
 add_subdirectory(informers)
