@@ -28,6 +28,13 @@ target_compile_options(scout_flags INTERFACE
 target_compile_definitions(scout_flags INTERFACE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
 target_include_directories(scout_flags INTERFACE "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}")
 
+# Sources of tests are not optimised, whatever the libraries are that they link: half of their time to compile.
+add_library(scout_test_flags INTERFACE)
+target_compile_options(scout_test_flags INTERFACE -O0)
+# Without optimisation simdjson gives its types more members than they have in the libraries.
+target_compile_definitions(scout_test_flags INTERFACE
+    $<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:SIMDJSON_DEVELOPMENT_CHECKS=0>)
+
 # scout_library(name SOURCES … [PUBLIC …] [PRIVATE …]): one folder, one library, target scout::name.
 function(scout_library name)
     cmake_parse_arguments(arg "" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
@@ -51,7 +58,8 @@ endfunction()
 function(scout_test name)
     cmake_parse_arguments(arg "WHOLE" "LABEL" "SOURCES;LINK" ${ARGN})
     add_executable(${name}_test ${arg_SOURCES})
-    target_link_libraries(${name}_test PRIVATE scout_flags scout::test_support scout::test_main ${arg_LINK})
+    target_link_libraries(${name}_test
+        PRIVATE scout_flags scout_test_flags scout::test_support scout::test_main ${arg_LINK})
     scout_use_headers(${name}_test scout_test_headers)
     set(labels "${arg_LABEL}")
     if(NOT labels)

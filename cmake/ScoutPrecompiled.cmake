@@ -32,13 +32,15 @@ function(scout_use_headers target set)
 endfunction()
 
 if(SCOUT_PRECOMPILE)
-    if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-        message(FATAL_ERROR "SCOUT_PRECOMPILE is for clang: GCC 12 warns falsely in what was compiled before")
+    # Both options are for ccache: what was compiled in one clone is found in another.
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+        target_compile_options(scout_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
+        scout_precompile(scout_product_headers)
+    else()
+        # For tests alone: the optimiser of GCC 12 warns falsely in what was compiled before.
+        target_compile_options(scout_test_flags INTERFACE -fpch-preprocess)
     endif()
-    # For ccache: what was compiled in one clone is found in another.
-    target_compile_options(scout_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
-    scout_precompile(scout_product_headers)
     if(BUILD_TESTING)
-        scout_precompile(scout_test_headers LINK GTest::gmock)
+        scout_precompile(scout_test_headers LINK scout_test_flags GTest::gmock)
     endif()
 endif()
