@@ -14,7 +14,7 @@ namespace scout::kube {
 template <class... More>
 [[nodiscard]] Status read_migration_state(JsonValue value, MigrationState& target,
                                           const More&... more) {
-    return read_members(
+    auto status = read_members(
         value, Field{"migrationUid", target.uid}, Field{"sourceNode", target.source_node},
         Field{"sourcePod", target.source_pod}, Field{"targetNode", target.target_node},
         Field{"targetPod", target.target_pod}, Field{"mode", target.mode},
@@ -22,6 +22,9 @@ template <class... More>
         Field{"failureReason", target.failure}, Field{"startTimestamp", target.start},
         Field{"endTimestamp", target.end}, Field{"completed", target.completed},
         Field{"failed", target.failed}, Field{"abortRequested", target.abort_requested}, more...);
+    // Before 1.9 KubeVirt writes `failed` alone.
+    target.completed = target.completed || target.failed;
+    return status;
 }
 
 /// {"<pod uid>": "<node>"}

@@ -196,7 +196,7 @@ constexpr const char* full_vmi = R"({"metadata":{"name":"a","namespace":"ns","ui
                        "message":"cannot"}],
         "migrationState":{"migrationUid":"m1","sourceNode":"n1","targetNode":"n2",
           "targetPod":"virt-launcher-a-2","startTimestamp":"2026-11-27T21:39:46.5Z",
-          "completed":true,"failed":true,"mode":"PreCopy","failureReason":"no",
+          "failed":true,"mode":"PreCopy","failureReason":"no",
           "migrationConfiguration":{"allowPostCopy":true},
           "targetDirectMigrationNodePorts":{"1":2}}}})";
 
