@@ -181,7 +181,8 @@ MoveLimits move_limits(const kube::KubeVirt* kubevirt) noexcept {
 }
 
 bool takes_place(std::string_view phase) noexcept {
-    return !phase.empty() && phase != "Pending" && !kube::is_final_phase(phase);
+    return !phase.empty() && phase != "Pending" && phase != "WaitingForSync" &&
+           phase != "Synchronizing" && !kube::is_final_phase(phase);
 }
 
 unsigned slots(const kube::KubeVirt* kubevirt, std::size_t elsewhere) noexcept {

@@ -167,7 +167,8 @@ TEST(MigrationNumbersTest, PlacesAreTakenFromTheTargetPodOn) {
     for (const auto* phase : {"Scheduling", "Scheduled", "PreparingTarget", "Running"}) {
         EXPECT_TRUE(takes_place(phase)) << phase;
     }
-    for (const auto* phase : {"", "Pending", "Succeeded", "Failed"}) {
+    for (const auto* phase :
+         {"", "Pending", "WaitingForSync", "Synchronizing", "Succeeded", "Failed"}) {
         EXPECT_FALSE(takes_place(phase)) << phase;
     }
 }
