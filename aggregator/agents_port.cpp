@@ -15,6 +15,7 @@
 #include "aggregator/reports_service.h"
 #include "base/files.h"
 #include "base/logging.h"
+#include "base/shield.h"
 
 namespace scout::aggregator {
 namespace {
@@ -64,14 +65,20 @@ void AgentsPort::should_be_open(bool open) {
 }
 
 Task<> AgentsPort::run() {
+    // Wherever it is cancelled, the port is closed.
+    co_await asio::this_coro::throw_if_cancelled(false);
     for (;;) {
         if (fresh_) {
-            co_await take_certificate();
+            co_await shield(take_certificate());
         }
         if (wanted_ && certified_ && server_ == nullptr) {
             open();
         } else if (!wanted_ && server_ != nullptr) {
-            co_await close();
+            co_await shield(close());
+        }
+        const auto state = co_await asio::this_coro::cancellation_state;
+        if (state.cancelled() != asio::cancellation_type::none) {
+            break;
         }
         const bool goes_on = co_await alarm_.wait(try_again);
         if (!goes_on) {

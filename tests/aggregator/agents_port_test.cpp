@@ -109,6 +109,19 @@ TEST_F(AgentsPortTest, IsOpenWhileItShouldBeFromTheFirstCertificateOn) {
     EXPECT_EQ(port.streams(), 0U);
 }
 
+TEST_F(AgentsPortTest, IsClosedByAStopThatComesWhileACertificateIsWritten) {
+    taken.close();
+    port.should_be_open(true);
+    port.use(pair);
+    ASSERT_TRUE(run_until([this] { return takes_connections(); }));
+
+    port.use(pair);
+    loop.run_one();
+    scout::test::run_until_done(loop, scope.close());
+
+    EXPECT_FALSE(takes_connections());
+}
+
 TEST_F(AgentsPortTest, TellsWhyItIsClosedOnlyWhileItShouldBeOpen) {
     port.use(pair);
     port.should_be_open(true);
