@@ -305,6 +305,10 @@ Status check_parameters(const Question& question) {
             return fail(Errc::invalid, "expected one " + key + ", found several");
         }
     }
+    if (const auto grouped = option_of(question, "grouped");
+        !grouped.empty() && grouped != "true" && grouped != "false") {
+        return fail(Errc::invalid, "grouped: expected true or false, found " + log_value(grouped));
+    }
     if (!question.may_see_nodes && question.options.contains("target")) {
         return fail(Errc::refused, "target: only who may list nodes may name one");
     }

@@ -134,7 +134,8 @@ void add_where_command(CLI::App& app, Request& request) {
         .add_flag("--all", request.all_vms,
                   "count the nodes for every VM that runs, with --from or --live")
         ->excludes("SUBJECT")
-        ->excludes("--on");
+        ->excludes("--on")
+        ->excludes("--machine-type");
 }
 
 void add_question_commands(CLI::App& app, Request& request) {

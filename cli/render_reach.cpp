@@ -28,6 +28,7 @@ json::value to_json(const cluster::ClusterReach& answer) {
         vm["verdict"] = json_text(to_string(reach.verdict()));
         vm["can"] = reach.can;
         vm["unknown"] = reach.unknown;
+        vm["gaps"] = reach.gaps;
         vm["cannot"] = std::move(cannot);
         vms.push_back(std::move(vm));
     }
@@ -39,7 +40,7 @@ json::value to_json(const cluster::ClusterReach& answer) {
 }
 
 std::string to_table(const cluster::ClusterReach& answer, const TableStyle& style) {
-    Table table({"VM", "NODE", "LEAVES", "CAN", "UNKNOWN", "CANNOT"});
+    Table table({"VM", "NODE", "LEAVES", "CAN", "UNKNOWN", "GAPS", "CANNOT"});
     for (const auto& reach : answer.vms) {
         std::vector<std::string> cannot;
         cannot.reserve(reach.cannot.size());
@@ -52,6 +53,7 @@ std::string to_table(const cluster::ClusterReach& answer, const TableStyle& styl
              {.text = std::string{to_string(reach.verdict())}, .tone = tone_of(reach.verdict())},
              {.text = std::to_string(reach.can)},
              {.text = std::to_string(reach.unknown)},
+             {.text = std::to_string(reach.gaps)},
              {.text = cannot.empty() ? "0" : migration::join(cannot)}});
     }
     return table.text(style.colour) + "\n" + summary(answer) + "\n" + note_lines(answer.notes);

@@ -12,6 +12,7 @@
 
 #include "cluster/migration_numbers.h"
 #include "cluster/move_hindrances.h"
+#include "cluster/name_list.h"
 #include "cluster/scheduling_objects.h"
 #include "cluster/vm_placement.h"
 #include "cluster/vm_protection.h"
@@ -59,6 +60,20 @@ std::string why_not(const Placement& placement) {
         text += "; cheapest change: " + *change;
     }
     return text;
+}
+
+/// A drain aims at no node.
+void add_gaps(const Placement& placement, DrainStep& step) {
+    std::vector<std::string> gaps;
+    for (const auto& [node, answer] : placement.nodes) {
+        if (fails_there(answer)) {
+            gaps.push_back(node);
+        }
+    }
+    if (!gaps.empty() && step.in_drain != InDrain::shut_down) {
+        step.why += (step.why.empty() ? "" : "; ") +
+                    ("KubeVirt may send it to " + first_names(gaps) + ", and it would fail there");
+    }
 }
 
 /// Node to which it is being moved; empty: it is not.
@@ -164,8 +179,9 @@ seconds schedule(std::vector<Leaving>& all, unsigned at_once) {
             continue;
         }
         const auto slot = std::min_element(free_at.begin(), free_at.end());
-        one.step.begins = *slot;
-        *slot += one.step.takes.value_or(seconds{0});
+        const auto begins = moving_to(*one.vmi).empty() ? *slot : seconds{0};
+        one.step.begins = begins;
+        *slot = std::max(*slot, begins + one.step.takes.value_or(seconds{0}));
     }
     return *std::max_element(free_at.begin(), free_at.end());
 }
@@ -220,8 +236,8 @@ void add_strategy(const VmProtection& protection, DrainStep& step) {
     }
 }
 
-/// Those of the node, each placed as if it went first: those that a drain moves first, and of them
-/// the hardest to place.
+/// Those of the node, each placed as if it went first: those that move already, then those that a
+/// drain moves, and of them the hardest to place.
 std::vector<Leaving> leaving(const Objects& objects, const std::string& node,
                              const Planner& planner, const Protections& protections) {
     const bool kubevirt_known = kubevirt_in_force(objects.kubevirts) != nullptr;
@@ -239,8 +255,10 @@ std::vector<Leaving> leaving(const Objects& objects, const std::string& node,
         }
     }
     std::stable_sort(all.begin(), all.end(), [](const Leaving& a, const Leaving& b) {
-        return std::tuple{a.step.in_drain, a.step.candidates, memory_of(*b.vmi)} <
-               std::tuple{b.step.in_drain, b.step.candidates, memory_of(*a.vmi)};
+        return std::tuple{moving_to(*a.vmi).empty(), a.step.in_drain, a.step.candidates,
+                          memory_of(*b.vmi)} < std::tuple{moving_to(*b.vmi).empty(),
+                                                          b.step.in_drain, b.step.candidates,
+                                                          memory_of(*a.vmi)};
     });
     return all;
 }
@@ -252,6 +270,9 @@ void plan_all(const DrainPlan& plan, Planner& planner, std::vector<Leaving>& all
         } else {
             one.step.why = plan.none_begins;
         }
+        if (one.step.verdict == Verdict::can && one.protection != nullptr) {
+            add_forecast(*one.protection, one.step);
+        }
         if (one.step.verdict == Verdict::can && !moving_to(*one.vmi).empty()) {
             one.step.why = "it moves there already";
             if (one.step.in_drain == InDrain::awaited) {
@@ -260,14 +281,29 @@ void plan_all(const DrainPlan& plan, Planner& planner, std::vector<Leaving>& all
             continue;
         }
         if (one.protection != nullptr) {
-            if (one.step.verdict == Verdict::can) {
-                add_forecast(*one.protection, one.step);
-            }
             add_strategy(*one.protection, one.step);
         }
+        add_gaps(one.placement, one.step);
     }
     std::stable_partition(all.begin(), all.end(),
                           [](const Leaving& one) { return one.step.verdict == Verdict::can; });
+}
+
+void add_limits(const Objects& objects, DrainPlan& plan) {
+    plan.none_begins = why_none_begins(objects);
+    if (!plan.none_begins.empty()) {
+        return;
+    }
+    const auto* kubevirt = kubevirt_in_force(objects.kubevirts);
+    const auto running = running_moves(objects, plan.node);
+    const auto elsewhere = running.in_cluster - running.outbound;
+    plan.at_once = slots(kubevirt, elsewhere);
+    const auto places = move_limits(kubevirt).in_cluster;
+    if (elsewhere + slots(kubevirt, 0) > places) {
+        plan.notes.push_back("migrations out of other nodes take " + std::to_string(elsewhere) +
+                             " of the cluster's " + std::to_string(places) + " places" +
+                             (elsewhere >= places ? ": times count from when one is free" : ""));
+    }
 }
 
 void add_notes(const Placement& placement, std::vector<std::string>& notes) {
@@ -291,9 +327,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
     }
     DrainPlan plan;
     plan.node = (*found)->meta.name;
-    const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
-    plan.at_once = std::min(limits.outbound, limits.in_cluster);
-    plan.none_begins = why_none_begins(objects);
+    add_limits(objects, plan);
     Protections protections;
     for (auto& each : vm_protections(objects)) {
         auto name = each.vmi;
@@ -311,6 +345,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
             "them");
     }
     for (auto& one : all) {
+        std::erase(one.placement.notes, queue_note(objects, *one.vmi));  // the plan has its times
         add_notes(one.placement, plan.notes);
         plan.steps.push_back(std::move(one.step));
     }

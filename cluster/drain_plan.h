@@ -44,7 +44,7 @@ struct DrainStep {
 struct DrainPlan {
     std::string node;
     std::vector<DrainStep> steps;   ///< in the order of the plan; those that stay come last
-    unsigned at_once = 0;           ///< migrations out of a node, by the KubeVirt object
+    unsigned at_once = 0;           ///< by KubeVirt's limits, and what runs out of other nodes
     std::string none_begins;        ///< why KubeVirt begins none at all; empty: it does
     std::chrono::seconds takes{0};  ///< until the last that has a time has moved
     std::vector<std::string> notes;

@@ -273,7 +273,7 @@ private:
         } else if (found.verdict == Verdict::unknown) {
             ++unknown_nodes_;
             unknown_.add(answer.node, "not-certain", "it cannot be told: " + why_of(found));
-        } else if (found.gap()) {
+        } else if (fails_there(found)) {
             gaps_.add(answer.node, "gap",
                       "KubeVirt would send it there, and it would fail: " + why_of(found));
         } else {

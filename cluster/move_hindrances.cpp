@@ -10,44 +10,22 @@
 
 #include "cluster/migration_numbers.h"
 #include "cluster/name_list.h"
+#include "cluster/vm_placement.h"
 
 namespace scout::cluster {
 namespace {
 
 constexpr const char* outbound_limit = "parallelOutboundMigrationsPerNode";
 constexpr const char* cluster_limit = "parallelMigrationsPerCluster";
+constexpr std::int64_t critical_priority = 2'000'000'000;  ///< system-cluster-critical
+/// By the conditions that they come of.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 2> pressure_taints{
+    {{"DiskPressure", "node.kubernetes.io/disk-pressure"},
+     {"PIDPressure", "node.kubernetes.io/pid-pressure"}}};
 
 bool says(const kube::Node& node, std::string_view type) {
     const auto* condition = kube::find_condition(node.conditions, type);
     return condition != nullptr && condition->status == "True";
-}
-
-std::string queue_note(const Objects& objects, const kube::Vmi& vmi) {
-    if (auto none = why_none_begins(objects); !none.empty()) {
-        return none;
-    }
-    std::set<std::pair<std::string_view, std::string_view>> moving;
-    for (const auto& move : objects.migrations) {
-        if (takes_place(move.phase.view())) {
-            moving.emplace(move.meta.space.view(), move.vmi_name.view());
-        }
-    }
-    moving.erase({vmi.meta.space.view(), vmi.meta.name});
-    const auto outbound = std::ranges::count_if(objects.vmis, [&vmi, &moving](const auto& other) {
-        return other.node == vmi.node &&
-               moving.contains({other.meta.space.view(), other.meta.name});
-    });
-    const auto waits = [](auto running, const char* where, const char* name, unsigned limit) {
-        return "its migration would wait as Pending for others to end: " + std::to_string(running) +
-               " under way " + where + ", and " + name + " is " + std::to_string(limit);
-    };
-    const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
-    if (std::cmp_greater_equal(outbound, limits.outbound)) {
-        return waits(outbound, "out of its node", outbound_limit, limits.outbound);
-    }
-    return moving.size() < limits.in_cluster
-               ? ""
-               : waits(moving.size(), "in the cluster", cluster_limit, limits.in_cluster);
 }
 
 std::string memory_note(const Objects& objects, const migration::Placement& placement) {
@@ -96,12 +74,63 @@ std::string why_none_begins(const Objects& objects) {
            " of the KubeVirt object is 0: KubeVirt begins no migration";
 }
 
-void refuse_under_pressure(const kube::Node& node, migration::Comparison& answer) {
-    constexpr std::array<std::pair<std::string_view, std::string_view>, 2> taints{
-        {{"DiskPressure", "node.kubernetes.io/disk-pressure"},
-         {"PIDPressure", "node.kubernetes.io/pid-pressure"}}};
-    for (const auto& [condition, taint] : taints) {
-        if (!says(node, condition)) {
+RunningMoves running_moves(const Objects& objects, std::string_view node) {
+    std::set<std::pair<std::string_view, std::string_view>> moving;
+    for (const auto& move : objects.migrations) {
+        if (takes_place(move.phase.view())) {
+            moving.emplace(move.meta.space.view(), move.vmi_name.view());
+        }
+    }
+    const auto outbound = std::ranges::count_if(objects.vmis, [node, &moving](const auto& vmi) {
+        return vmi.node == node && moving.contains({vmi.meta.space.view(), vmi.meta.name});
+    });
+    return {.outbound = static_cast<std::size_t>(outbound), .in_cluster = moving.size()};
+}
+
+std::string queue_note(const Objects& objects, const kube::Vmi& vmi) {
+    const bool moves = std::ranges::any_of(objects.migrations, [&vmi](const auto& move) {
+        return move.vmi_name == vmi.meta.name && move.meta.space == vmi.meta.space &&
+               takes_place(move.phase.view());
+    });
+    if (moves || why_not_movable(vmi)) {
+        return {};
+    }
+    if (auto none = why_none_begins(objects); !none.empty()) {
+        return none;
+    }
+    const auto waits = [](std::size_t many, const char* where, const char* name, unsigned limit) {
+        return "its migration would wait as Pending for others to end: " + std::to_string(many) +
+               " under way " + where + ", and " + name + " is " + std::to_string(limit);
+    };
+    const auto running = running_moves(objects, vmi.node.view());
+    const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
+    if (running.outbound >= limits.outbound) {
+        return waits(running.outbound, "out of its node", outbound_limit, limits.outbound);
+    }
+    if (running.in_cluster >= limits.in_cluster) {
+        return waits(running.in_cluster, "in the cluster", cluster_limit, limits.in_cluster);
+    }
+    return {};
+}
+
+bool fails_there(const migration::Comparison& answer) {
+    const auto of_kubelet = [](const migration::Reason& reason) {
+        return reason.code == migration::ReasonCode::unschedulable &&
+               std::ranges::any_of(pressure_taints, [&reason](const auto& each) {
+                   return std::ranges::count(reason.keys, each.second) > 0;
+               });
+    };
+    return answer.gap() || (answer.gate == migration::Verdict::cannot &&
+                            std::ranges::all_of(answer.reasons, [&of_kubelet](const auto& reason) {
+                                return reason.layer != migration::Layer::stock ||
+                                       of_kubelet(reason);
+                            }));
+}
+
+void refuse_under_pressure(const kube::Node& node, std::int64_t priority,
+                           migration::Comparison& answer) {
+    for (const auto& [condition, taint] : pressure_taints) {
+        if (priority >= critical_priority || !says(node, condition)) {
             continue;
         }
         std::vector keys{std::string{taint}};

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <tuple>
 #include <unordered_map>
@@ -17,9 +16,6 @@ namespace scout::cluster {
 namespace {
 
 using migration::Verdict;
-
-/// Those that name the claims of a VM are as many as VMs.
-constexpr std::size_t most_notes = 5;
 
 struct Guest {
     const kube::Vmi* vmi = nullptr;
@@ -63,6 +59,24 @@ Sorts sorts_of(const Objects& objects, const NodeClasses& classes) {
     return out;
 }
 
+/// Those that name the claims of a VM are as many as VMs.
+std::vector<std::string> commonest(const std::map<std::string, std::size_t>& notes) {
+    constexpr std::size_t most = 5;
+    std::vector<std::string> out;
+    out.reserve(notes.size());
+    for (const auto& [note, vms] : notes) {
+        out.push_back(note);
+    }
+    std::ranges::stable_sort(out, std::greater{},
+                             [&notes](const std::string& note) { return notes.at(note); });
+    if (out.size() > most) {
+        out.resize(most);
+        out.push_back("and " + std::to_string(notes.size() - most) +
+                      " more of what is not judged of other VMs: scoutctl where VM tells of each");
+    }
+    return out;
+}
+
 class Counter {
 public:
     Counter(const Objects& objects, const migration::CpuMap* map)
@@ -83,7 +97,7 @@ public:
                 }
             }
         }
-        return {.vms = std::move(vms_), .notes = {notes_.begin(), notes_.end()}};
+        return {.vms = std::move(vms_), .notes = commonest(notes_)};
     }
 
 private:
@@ -102,7 +116,8 @@ private:
             if (&objects_.nodes[i] == guest.node) {
                 continue;
             }
-            const auto [verdict, reason] = search.outcome(i);
+            const auto [verdict, reason, gap] = search.outcome(i);
+            reach.gaps += gap ? 1U : 0U;
             if (verdict == Verdict::cannot) {
                 ++reach.cannot[reason];
             } else {
@@ -110,9 +125,10 @@ private:
             }
         }
         vms_.push_back(std::move(reach));
-        if (!search.blocked() && notes_.size() < most_notes) {
-            const auto notes = search.notes();
-            notes_.insert(notes.begin(), notes.end());
+        if (!search.blocked()) {
+            for (auto& note : search.notes()) {
+                ++notes_[std::move(note)];
+            }
         }
     }
 
@@ -122,7 +138,7 @@ private:
     std::optional<NodeClasses> by_tsc_;
     std::optional<SchedulingView> view_;
     std::vector<VmReach> vms_;
-    std::set<std::string> notes_;
+    std::map<std::string, std::size_t> notes_;  ///< with the number of their VMs
 };
 
 }  // namespace
@@ -155,6 +171,11 @@ std::string summary(const ClusterReach& reach) {
     }
     if (const auto open = count(Verdict::unknown); open > 0) {
         text += "; of " + std::to_string(open) + " it is not known";
+    }
+    if (const auto risky =
+            std::ranges::count_if(reach.vms, [](const auto& vm) { return vm.gaps > 0; });
+        risky > 0) {
+        text += "; " + std::to_string(risky) + " may be sent by KubeVirt to a node where they fail";
     }
     return text;
 }

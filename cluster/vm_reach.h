@@ -19,6 +19,7 @@ struct VmReach {
     std::string node;
     std::size_t can = 0;
     std::size_t unknown = 0;
+    std::size_t gaps = 0;  ///< of those that cannot: KubeVirt may send it there, and it fails
     std::map<migration::ReasonCode, std::size_t>
         cannot;  ///< each node once, by a reason that decides
 

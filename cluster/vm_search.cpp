@@ -59,7 +59,10 @@ CpuDemand::CpuDemand(const migration::MovingVm& vm, const NodeClasses& of_nodes,
 
 VmSearch::VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::LauncherPod* launcher,
                    const CpuDemand& demand, const SchedulingView* view)
-    : objects_(objects), demand_(demand), blocked_(why_not_movable(vmi)) {
+    : objects_(objects),
+      demand_(demand),
+      priority_(launcher == nullptr ? 0 : launcher->priority),
+      blocked_(why_not_movable(vmi)) {
     if (objects.scheduling != nullptr && !blocked_) {
         if (view == nullptr || view->has_target_of(vmi)) {
             view = &own_view_.emplace(objects, vmi);
@@ -87,12 +90,14 @@ Outcome VmSearch::outcome(std::size_t node) const {
         return {.verdict = Verdict::cannot, .reason = blocked_->code};
     }
     const auto& of_cpu = demand_.answers[demand_.classes.class_of(node)];
-    if (of_cpu.verdict == Verdict::cannot) {
+    if (of_cpu.gate == Verdict::cannot) {
         return outcome_of(of_cpu);
     }
     Comparison rest{.verdict = of_cpu.verdict, .gate = of_cpu.gate, .truth = of_cpu.truth};
     judge_node(node, rest);
-    return outcome_of(rest.verdict == of_cpu.verdict ? of_cpu : rest);
+    auto out = outcome_of(rest.verdict == of_cpu.verdict ? of_cpu : rest);
+    out.gap = fails_there(rest);
+    return out;
 }
 
 /// All that nodes of a class do not have in common.
@@ -114,7 +119,7 @@ void VmSearch::judge_node(std::size_t at, Comparison& answer) const {
     if (scheduling_) {
         scheduling_->judge(at, demand_.carried[demand_.classes.class_of(at)], answer);
     }
-    refuse_under_pressure(node, answer);
+    refuse_under_pressure(node, priority_, answer);
     if (!not_judged_.empty() && answer.gate != Verdict::cannot) {
         migration::leave_open(answer, {.code = ReasonCode::not_comparable,
                                        .layer = Layer::stock,

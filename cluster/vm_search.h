@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +36,7 @@ struct Outcome {
     migration::Verdict verdict = migration::Verdict::unknown;
     /// One that decides; of a verdict `can` it means nothing.
     migration::ReasonCode reason = migration::ReasonCode::not_comparable;
+    bool gap = false;  ///< fails_there()
 };
 
 /// Nodes are given by their places in Objects::nodes. Refers to all that it is given. One thread.
@@ -67,6 +69,7 @@ private:
 
     const Objects& objects_;
     const CpuDemand& demand_;
+    std::int64_t priority_;  ///< of its launcher
     std::optional<migration::Reason> blocked_;
     std::optional<SchedulingView> own_view_;
     std::optional<VmScheduling> scheduling_;

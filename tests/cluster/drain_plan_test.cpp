@@ -326,6 +326,41 @@ TEST_F(DrainPlanTest, WhatMovesAlreadyGoesWhereItGoes) {
     EXPECT_THAT(summary(plan()), HasSubstr("a drain moves 1 of 1 VM"));
 }
 
+TEST_F(DrainPlanTest, WhatMovesAlreadyIsWaitedFor) {
+    objects.kubevirts.front().migrations.outbound_per_node = 1;
+    add("large", 4);
+    add("moving", 2).migration.emplace().target_node = text("c");
+    for (auto& vmi : objects.vmis) {
+        vmi.conditions = {{.type = text("LiveMigratable"), .status = text("True")}};
+    }
+
+    const auto answer = plan();
+
+    ASSERT_THAT(steps(answer), ElementsAre("shop/moving > c", "shop/large > b"));
+    EXPECT_EQ(answer.steps[0].begins, std::chrono::seconds{0});
+    EXPECT_GT(answer.steps[1].begins, std::chrono::seconds{0});
+}
+
+TEST_F(DrainPlanTest, MigrationsOfOtherNodesTakeItsPlaces) {
+    add("one", 2);
+    for (int i = 0; i < 5; ++i) {
+        EXPECT_EQ(plan().at_once, i < 4 ? 2U : 1U);
+        objects.migrations.push_back(
+            {.vmi_name = text(std::to_string(i)), .phase = text("Running")});
+    }
+
+    EXPECT_THAT(plan().notes, testing::Contains(HasSubstr("5 of the cluster's 5 places: times")));
+    EXPECT_THAT(plan().notes, testing::Not(testing::Contains(HasSubstr("its migration"))));
+}
+
+TEST_F(DrainPlanTest, NamesNodesThatKubeVirtMayChooseInVain) {
+    add("one", 2);
+    objects.nodes[2] = test::node_object("c", test::plain_labels("Small"));
+
+    EXPECT_THAT(steps(plan()), ElementsAre("shop/one > b"));
+    EXPECT_EQ(plan().steps[0].why, "KubeVirt may send it to c, and it would fail there");
+}
+
 /// Its migration has a target pod, and its VMI does not tell of it yet.
 TEST_F(DrainPlanTest, WhatBeginsToMoveTakesRoomOnce) {
     add("moving", 5);

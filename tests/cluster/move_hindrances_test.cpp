@@ -48,6 +48,9 @@ TEST_F(MoveHindrancesTest, ItWaitsForThoseOfTheCluster) {
     move_another("b", "Running");
 
     EXPECT_THAT(place().notes, Contains(HasSubstr("parallelMigrationsPerCluster is 1")));
+
+    objects.migrations[0].vmi_name = text("web");
+    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("would wait")))) << "for itself";
 }
 
 TEST_F(MoveHindrancesTest, UnderALimitOfZeroNoMigrationIsOk) {
@@ -72,6 +75,13 @@ TEST_F(MoveHindrancesTest, AKubeletThatIsShortOfDiskRefusesWhateverIsTolerated) 
     wishes().tolerations = {{.op = "Exists"}};
     EXPECT_THAT(answers(), ElementsAre("b: unschedulable", "c: unschedulable"));
     EXPECT_THAT(summary(place()), HasSubstr("free what its kubelet is short of"));
+    migration::MoveRequest request;
+    request.vmi = "web";
+    EXPECT_EQ(forecast_move(objects, request, &map).value().verdict, MoveVerdict::refused)
+        << "it would not wait";
+
+    objects.launchers[0].priority = 2'000'000'000;
+    EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
 }
 
 TEST_F(MoveHindrancesTest, OneThatIsShortOfMemoryAdmitsItAndIsNamed) {

@@ -81,6 +81,16 @@ TEST_F(VmReachTest, CountsEachNodeByWhatDecides) {
               "0 of 1 running VMs can go to another node, each if it went alone; 1 cannot");
 }
 
+TEST_F(VmReachTest, CountsTheNotesThatItLeavesOut) {
+    for (int i = 0; i < 10; ++i) {
+        add_random_vm("vm" + std::to_string(i));
+        objects.vmis.back().deletion.reset();
+        told.pods.back().pod.claims = {"disk-" + std::to_string(i)};
+    }
+
+    EXPECT_THAT(reach().notes, testing::Contains(testing::HasSubstr("and 5 more")));
+}
+
 TEST_F(VmReachTest, SaysOfEachVmWhatIsSaidOfItAlone) {
     for (int i = 0; i < 30; ++i) {
         add_random_node("n" + std::to_string(i));
@@ -95,15 +105,19 @@ TEST_F(VmReachTest, SaysOfEachVmWhatIsSaidOfItAlone) {
     std::map<Verdict, std::size_t> seen;
     for (const auto& vm : all.vms) {
         std::map<Verdict, std::size_t> alone;
+        std::size_t gaps = 0;
         for (const auto& node :
              place_vmi(objects, *find_vmi(objects, vm.vmi).value(), &map).nodes) {
             ++alone[node.comparison.verdict];
+            gaps += node.comparison.gap() ? 1U : 0U;
             ++seen[node.comparison.verdict];
         }
+        EXPECT_EQ(vm.gaps, gaps) << vm.vmi;
         EXPECT_EQ(vm.can, alone[Verdict::can]) << vm.vmi;
         EXPECT_EQ(vm.unknown, alone[Verdict::unknown]) << vm.vmi;
     }
     EXPECT_EQ(seen.size(), 3U);
+    EXPECT_THAT(summary(all), testing::HasSubstr("where they fail"));
     EXPECT_TRUE(std::ranges::is_sorted(all.vms, {}, &VmReach::can));
 }
 
