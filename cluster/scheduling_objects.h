@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -95,6 +96,8 @@ struct SchedulingObjects {
     std::vector<PersistentVolume> volumes;
     std::vector<StorageClass> classes;
     std::vector<VolumeAttachment> attachments;
+    /// Nodes with a pod that could not be read, and so is not among `pods`.
+    std::set<std::string, std::less<>> with_unread_pods = {};
 };
 
 /// The same as the scheduler's view. Its nodes are in the order of `nodes`.

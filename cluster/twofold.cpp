@@ -23,7 +23,8 @@ void TakeApart::take_aside(Twofold<Main, Aside>& each, std::vector<Aside>& aside
         asides.push_back(std::move(each.aside));
         return;
     }
-    left_out_.push_back({.place = full_name(each.meta), .reason = "not placed by: " + each.fault});
+    left_out_.push_back({.place = full_name(each.meta),
+                         .reason = "what kube-scheduler goes by cannot be read: " + each.fault});
 }
 
 void TakeApart::take(std::vector<NodeAndRoom> nodes) {
@@ -43,6 +44,9 @@ void TakeApart::take(std::vector<VmiAndWishes> vmis) {
 
 void TakeApart::take(std::vector<LauncherAndPod> pods) {
     for (auto& each : pods) {
+        if (!each.fault.empty() && !each.main.is_final()) {
+            scheduling_.with_unread_pods.insert(each.main.node.str());
+        }
         take_aside(each, scheduling_.pods);
         if (!each.main.vmi_uid.empty()) {
             objects_.launchers.push_back(std::move(each.main));

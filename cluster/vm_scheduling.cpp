@@ -79,6 +79,7 @@ VmScheduling::VmScheduling(const SchedulingView& view, const kube::Vmi& vmi,
     : view_(view),
       target_(render_target(view.objects(), vmi, launcher, target, view.cluster())),
       ready_(view.filters(), target_.pod),
+      gate_judges_(!target.stock.impossible),
       knows_resources_(target_.amounts_known &&
                        std::ranges::any_of(view.cluster().nodes, [](const auto& node) {
                            return node.allocatable.has_value();
@@ -112,8 +113,9 @@ bool VmScheduling::is_tolerated_perhaps(const scheduling::Node& node) const {
 void VmScheduling::judge(std::size_t at, bool carries, migration::Comparison& answer) const {
     const bool labels_refuse = answer.gate == Verdict::cannot;
     const auto& node = view_.cluster().nodes.at(at);
-    const auto selector = labels_refuse || carries ? scheduling::NodeSelector::passed_over
-                                                   : scheduling::NodeSelector::judged;
+    const auto selector = (labels_refuse && gate_judges_) || carries
+                              ? scheduling::NodeSelector::passed_over
+                              : scheduling::NodeSelector::judged;
     for (auto& finding : ready_.judge(at, selector)) {
         auto& reason = finding.reason;
         if (is_told(reason, labels_refuse, node)) {
@@ -145,6 +147,10 @@ void VmScheduling::add_doubts(const scheduling::Node& node, migration::Compariso
     }
     for (const auto& why : target_.open) {
         migration::leave_open(answer, doubt(why, {}));
+    }
+    if (view_.objects().scheduling->with_unread_pods.contains(node.name)) {
+        migration::leave_open(answer,
+                              doubt("what one of the node's pods takes cannot be read", {}));
     }
     if (knows_resources() && !node.allocatable) {
         migration::leave_open(

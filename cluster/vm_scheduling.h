@@ -91,6 +91,7 @@ private:
     const SchedulingView& view_;
     RenderedTarget target_;
     migration::scheduling::PodFilters ready_;
+    bool gate_judges_;  ///< it looks at no label where those of the source are inconsistent
     bool knows_resources_;
 };
 

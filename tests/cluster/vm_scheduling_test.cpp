@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/scheduling_objects.h"
+#include "cluster/twofold.h"
 #include "cluster/vm_placement.h"
 #include "tests/cluster/node_objects.h"
 #include "tests/cluster/vm_scheduling_fixture.h"
@@ -41,6 +42,27 @@ TEST_F(VmSchedulingTest, ManyLabelsThatANodeLacksHideNoOtherReason) {
     add("big", "b").pod.requests = {{"cpu", 3000}};
 
     EXPECT_THAT(answers(), testing::IsSupersetOf({"b: feature", "b: resources"}));
+}
+
+TEST_F(VmSchedulingTest, ACordonHidesNoLabelWhereTheSourceIsInconsistent) {
+    auto labels = test::plain_labels();
+    labels["host-model-cpu.node.kubevirt.io/Small"] = "true";
+    objects.nodes[0] = test::node_object("a", labels);
+    labels["kubevirt.io/schedulable"] = "false";
+    objects.nodes[1] = test::node_object("b", labels);
+    objects.nodes[1].unschedulable = true;
+
+    EXPECT_THAT(answers(), testing::IsSupersetOf({"b: selector", "b: unschedulable"}));
+}
+
+TEST_F(VmSchedulingTest, APodThatCannotBeReadLeavesItsNodeOpen) {
+    LauncherAndPod pod;
+    pod.main.node = text("b");
+    pod.fault = "memory: expected a quantity";
+    std::vector<LeftOut> left_out;
+    TakeApart(objects, told, left_out).take(std::vector{pod});
+
+    EXPECT_THAT(answers(), ElementsAre("b?: not-comparable", "c: can"));
 }
 
 TEST_F(VmSchedulingTest, APodThatEndedTakesNothing) {
