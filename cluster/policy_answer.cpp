@@ -156,12 +156,30 @@ void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVir
     }
 }
 
-/// Whether the policy that is applied is one with an expiry.
-void add_tune(const Objects& objects, PolicyAnswer& answer) {
+void note_bandwidth(const kube::MigrationSettings& said, const std::string& of,
+                    PolicyAnswer& answer) {
+    const auto bandwidth = migration::Quantity::parse(said.bandwidth.view());
+    if (!said.bandwidth.empty() && !bandwidth) {
+        answer.notes.push_back("bandwidthPerMigration of " + of +
+                               " is invalid, and passed over here: " + bandwidth.error().message);
+    }
+}
+
+/// What the policy that is applied says in vain, and whether it is one with an expiry.
+void note_applied(const Objects& objects, PolicyAnswer& answer) {
     const auto found =
         std::find_if(objects.policies.begin(), objects.policies.end(),
                      [&answer](const auto& policy) { return policy.meta.name == answer.stock; });
-    if (found == objects.policies.end() || !is_tuned(*found)) {
+    if (found == objects.policies.end()) {
+        return;
+    }
+    note_bandwidth(found->settings, found->meta.name, answer);
+    if (found->settings.disable_tls) {
+        answer.notes.push_back(
+            "disableTLS of " + found->meta.name +
+            " has no effect: stock KubeVirt takes it from the KubeVirt object alone");
+    }
+    if (!is_tuned(*found)) {
         return;
     }
     answer.stock_ends = tune_end(*found);
@@ -224,7 +242,10 @@ PolicyAnswer policy_answer(const Objects& objects, const kube::Vmi& vmi) {
     answer.uncertain = space == nullptr && migration::go_by_namespaces(policies);
     answer.effective =
         numbers_of(stock.empty() ? nullptr : &stock.front().policy->overrides, memory, kubevirt);
-    add_tune(objects, answer);
+    note_applied(objects, answer);
+    if (kubevirt != nullptr) {
+        note_bandwidth(kubevirt->migrations, "the KubeVirt object", answer);
+    }
     add_notes(objects, vmi, kubevirt, memory, answer);
     return answer;
 }

@@ -20,6 +20,7 @@ struct Specification {
 
 [[nodiscard]] static Status read_json(JsonValue value, Specification& target) {
     return read_migration_settings(value, target.policy.settings,
+                                   Field{"disableTLS", target.policy.settings.disable_tls},
                                    Field{"selectors", target.policy.selectors});
 }
 

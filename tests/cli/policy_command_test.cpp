@@ -54,6 +54,26 @@ TEST(PolicyCommandTest, SaysOfTheRealDumpWhatKubeVirtRecorded) {
     EXPECT_EQ(policy.at("effective").at("progressTimeoutSeconds").at("origin"), "default");
 }
 
+TEST(PolicyCommandTest, SaysWhatThePolicySaysInVain) {
+    const scout::test::TemporaryFolder folder;
+    folder.write("a.yaml", R"(apiVersion: kubevirt.io/v1
+kind: VirtualMachineInstance
+metadata: {name: a, namespace: ns}
+---
+apiVersion: migrations.kubevirt.io/v1alpha1
+kind: MigrationPolicy
+metadata: {name: p}
+spec: {selectors: {}, disableTLS: true, bandwidthPerMigration: 64MB}
+)");
+
+    const auto policy = answer({"policy", "ns/a", "--from", folder.path().string()});
+
+    EXPECT_EQ(number(policy, "disableTLS"), false);
+    EXPECT_THAT(json::serialize(policy.at("notes")),
+                AllOf(HasSubstr("disableTLS of p has no effect"),
+                      HasSubstr("bandwidthPerMigration of p is invalid")));
+}
+
 TEST(PolicyCommandTest, ShowsWhereTheProposalsRuleIsAnotherOne) {
     const auto policy = answer({"policy", "shop/db", "--from", "policy"});
 
