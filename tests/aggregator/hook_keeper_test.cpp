@@ -69,6 +69,11 @@ protected:
         settle();
         clock.advance(25s);
     }
+    /// It does so every second, by a timer of the loop.
+    void let_it_look() {
+        loop.restart();
+        loop.run_for(1100ms);
+    }
     /// Time passes while these agents are heard of.
     void pass(std::chrono::seconds time, const std::vector<SessionId>& agents) {
         for (; time > 0s; time -= 5s) {
@@ -180,13 +185,13 @@ TEST_F(HookKeeperTest, WhatIsHeldOnANodeWithoutAgentIsLetGoOnce) {
     ASSERT_TRUE(run_until([this] { return touched().size() == 2; }));
     EXPECT_THAT(touched(), testing::UnorderedElementsAre(HasSubstr("web"), HasSubstr("db")));
     pass(5s, {3});
-    settle();
+    let_it_look();
     EXPECT_THAT(touched(), SizeIs(2));
     pass(5s, {3});
     ASSERT_TRUE(run_until([this] { return touched().size() == 3; }));
     EXPECT_THAT(touched().back(), HasSubstr("db"));
     pass(60s, {3});
-    settle();
+    let_it_look();
     EXPECT_THAT(touched(), SizeIs(3));
     EXPECT_EQ(hook->counters().released, 2U) << "VMs";
 }
@@ -212,11 +217,11 @@ TEST_F(HookKeeperTest, WhatIsBeingLetGoIsNotLetGoBeside) {
     ASSERT_TRUE(run_until([this] { return api.waiting() == 1; }));
 
     pass(15s, {1});
-    settle();
+    let_it_look();
     EXPECT_THAT(touched(), SizeIs(1));
     api.release();
     ASSERT_TRUE(run_until([this] { return hook->counters().released == 1; }));
-    settle();
+    let_it_look();
     EXPECT_THAT(touched(), SizeIs(1));
     pass(10s, {1});
     EXPECT_TRUE(run_until([this] { return touched().size() == 2; }));

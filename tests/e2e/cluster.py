@@ -35,6 +35,7 @@ class Lines:
     def __init__(self, process):
         self.process = process
         self.all = []
+        self.ended = False
         self.news = threading.Condition()
         threading.Thread(target=self.read, daemon=True).start()
 
@@ -43,6 +44,9 @@ class Lines:
             with self.news:
                 self.all.append(line)
                 self.news.notify_all()
+        with self.news:
+            self.ended = True
+            self.news.notify_all()
 
     def tell(self, line):
         self.process.stdin.write(line + "\n")
@@ -59,10 +63,10 @@ class Lines:
                     if wanted(line):
                         return line
                 left = limit - time.monotonic()
-                if left <= 0 or (self.process.poll() is not None and at == len(self.all)):
+                if left <= 0 or self.ended:
                     raise AssertionError(f"expected another line of {self.process.args[0]}; the last are\n" +
                                          "".join(self.all[-20:]))
-                self.news.wait(min(left, 1.0))
+                self.news.wait(left)
 
 
 class Service:

@@ -48,6 +48,8 @@ class CrowdTest(StoryTest):
         self.assertEqual(len(requests), len(names))
         if at(reads, 0.99) < QUIET_MS:
             self.assertLess(at(asked, 0.99), MOST_MS)
+        else:
+            print(f"p99 is not held to {MOST_MS} ms: reads take {QUIET_MS} ms or more, the machine is busy")
 
     def eviction_requests(self, names):
         """When the API server got the eviction of each VM's launcher that was no dry run: the second one. None before."""
