@@ -12,12 +12,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/files.h"
 #include "cluster/scheduling_objects.h"
 #include "kube/decode_text.h"
 #include "migration/scheduling/filters.h"
 #include "tests/cluster/random_cluster.h"
 #include "tests/support/ask_program.h"
 #include "tests/support/bed.h"
+#include "tests/support/test_data.h"
 
 namespace scout::cluster {
 namespace {
@@ -55,6 +57,29 @@ std::string kind_of(ReasonCode code) {
         default:
             return "none of the scheduler's";
     }
+}
+
+/// Finer than the scheduler's plugins.
+std::string constraint_of(const migration::Reason& reason) {
+    if (reason.code == ReasonCode::resources) {
+        return reason.keys.at(0);
+    }
+    for (const auto* words : {"ReadWriteOncePod", "cannot be reached"}) {
+        if (reason.text.find(words) != std::string::npos) {
+            return words;
+        }
+    }
+    return std::string{to_string(reason.code)};
+}
+
+json::array captured_nodes() {
+    json::array out;
+    if (const auto data = scout::test::test_data()) {
+        for (const auto* name : {"km-node01.json", "km-node02.json", "km-node03.json"}) {
+            out.push_back(json::parse(read_file(*data / "kubernetes/nodes" / name).value()));
+        }
+    }
+    return out;
 }
 
 std::string kind_of(const std::string& plugin) {
@@ -107,6 +132,7 @@ scheduling::Cluster cluster_of(const json::object& document) {
 
 struct Answer {
     Kinds kinds;
+    Kinds constraints;
     bool open = false;  ///< something cannot be told
 };
 
@@ -125,6 +151,7 @@ std::map<std::string, Answer> ours(const json::object& document) {
                 answer.open = true;
             } else {
                 answer.kinds.insert(kind_of(reason.code));
+                answer.constraints.insert(constraint_of(reason));
             }
         }
     }
@@ -152,6 +179,7 @@ struct Tally {
     int fit = 0;
     int open = 0;
     std::map<std::string, int> kinds;
+    std::map<std::string, int> constraints;
 };
 
 void compare(const json::object& document, const std::string& line, Tally& tally) {
@@ -164,6 +192,9 @@ void compare(const json::object& document, const std::string& line, Tally& tally
         tally.fit += kinds.empty() ? 1 : 0;
         for (const auto& kind : kinds) {
             ++tally.kinds[kind];
+        }
+        for (const auto& constraint : answer.constraints) {
+            ++tally.constraints[constraint];
         }
         if (answer.open && answer.kinds.empty()) {
             ++tally.open;
@@ -181,7 +212,7 @@ void compare(const json::object& document, const std::string& line, Tally& tally
 
 TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
     SCOUT_BED_OR_SKIP();
-    scout::test::RandomCluster random(seed);
+    scout::test::RandomCluster random(seed, captured_nodes());
     std::vector<json::object> documents;
     std::vector<std::string> questions;
     for (int i = 0; i < clusters; ++i) {
@@ -197,6 +228,12 @@ TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
     for (const auto& [kind, count] : tally.kinds) {
         kinds += ", " + kind + " " + std::to_string(count);
         EXPECT_GE(count * 50, tally.pairs) << kind << " decides too seldom";
+    }
+    for (const auto* constraint :
+         {"selector", "node-affinity", "pod-affinity", "pod-anti-affinity", "taint",
+          "unschedulable", "cpu", "memory", "devices.kubevirt.io/kvm", "hugepages-2Mi",
+          "ReadWriteOncePod", "cannot be reached"}) {
+        EXPECT_GE(tally.constraints[constraint] * 50, tally.pairs) << constraint;
     }
     RecordProperty("pairs", tally.pairs);
     std::printf("%d pairs of pods and nodes, %d fit, %d cannot be told%s\n", tally.pairs, tally.fit,

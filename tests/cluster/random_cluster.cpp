@@ -55,7 +55,10 @@ json::object RandomCluster::make() {
     json::array nodes;
     json::array csi_nodes;
     for (int i = 0; i < nodes_; ++i) {
-        nodes.push_back(node(i));
+        auto& made = nodes.emplace_back(node(i)).as_object();
+        if (!captured_.empty() && chance(10)) {
+            make_real(made);
+        }
         if (chance(50)) {
             json::object driver{
                 {"name", "csi.example.org"}, {"nodeID", "n"}, {"topologyKeys", json::array{}}};
@@ -119,6 +122,13 @@ json::object RandomCluster::node(int number) {
     return {{"metadata", {{"name", name}, {"labels", std::move(labels)}}},
             {"spec", std::move(spec)},
             {"status", {{"allocatable", std::move(allocatable)}}}};
+}
+
+void RandomCluster::make_real(json::object& made) {
+    const auto& real = captured_.at(random_() % captured_.size());
+    const auto& labels = real.at("metadata").at("labels").as_object();
+    made["metadata"].as_object()["labels"].as_object().insert(labels.begin(), labels.end());
+    made["status"] = real.at("status");
 }
 
 json::array RandomCluster::taints() {
@@ -242,6 +252,8 @@ json::object RandomCluster::pod(const std::string& name, bool new_one) {
     if (new_one) {
         if (chance(25)) {
             spec["nodeSelector"] = {{"disk", one_of({"ssd", "hdd"})}};
+        } else if (chance(5)) {
+            spec["nodeSelector"] = {{"cpu-feature.node.kubevirt.io/aes", "true"}};
         }
         spec["topologySpreadConstraints"] = spread();
         spec["tolerations"] = tolerations();

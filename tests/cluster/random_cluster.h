@@ -3,6 +3,7 @@
 
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <boost/json/array.hpp>
@@ -14,7 +15,9 @@ namespace scout::test {
 /// kube-scheduler's filters go by, in few enough values that it often matters.
 class RandomCluster {
 public:
-    explicit RandomCluster(std::uint64_t seed) : random_(seed) {}
+    /// `captured`: real Node objects, of which some nodes get labels and status.
+    RandomCluster(std::uint64_t seed, boost::json::array captured)
+        : random_(seed), captured_(std::move(captured)) {}
 
     /// {"nodes":[…], "pods":[…], "namespaces":[…], "persistentVolumeClaims":[…],
     /// "persistentVolumes":[…], "storageClasses":[…], "csiNodes":[…],
@@ -28,6 +31,7 @@ private:
     [[nodiscard]] std::vector<std::string> some_of(const std::vector<std::string>& words);
 
     [[nodiscard]] boost::json::object node(int number);
+    void make_real(boost::json::object& made);
     [[nodiscard]] boost::json::array taints();
     [[nodiscard]] boost::json::object pod(const std::string& name, bool new_one);
     [[nodiscard]] boost::json::object metadata(const std::string& name);
@@ -46,6 +50,7 @@ private:
     [[nodiscard]] boost::json::object claim(const std::string& space, int number);
 
     std::mt19937_64 random_;
+    boost::json::array captured_;
     int nodes_ = 0;
 };
 

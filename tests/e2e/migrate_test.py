@@ -15,6 +15,9 @@ from cluster import ROOT, SPACE, Lines
 from move_stories import MANIFEST, SENTINEL, TERM, AimedStories, MoveStories, moves
 from stories import FAILS, LONGER_THAN_ANY, TAKES, WRITES, run_stories
 
+DEFINITION = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/virtualmachineinstancemigrations.kubevirt.io"
+FIELD = "addedNodeSelectorTerm"
+
 
 class MigrateTest(MoveStories):
     """By labels, which KubeVirt knows."""
@@ -150,7 +153,8 @@ class AimedTest(AimedStories):
         self.assertEqual(judged.returncode, 1, self.said)
         self.assertIn("no-node-matches", judged.stdout)
 
-    def test_04_a_term_that_is_changed_before_its_pod_is_made_leads_nowhere(self):
+    def make_waiting(self):
+        """One to n3, behind two others until let_begin()."""
         for name in ("one", "two"):
             self.vm(name, settles=0, **{TAKES: LONGER_THAN_ANY})
             self.plain(name)
@@ -160,10 +164,17 @@ class AimedTest(AimedStories):
         move = self.make("matchFields: [{key: metadata.name, operator: In, values: [n3]}]")
         path = moves(self.space, move["metadata"]["name"])
         self.until(lambda: self.api.get(path).get("status", {}).get("phase") == "Pending")
-        self.api.merge(path, {"metadata": {"annotations": {
-            TERM: "matchFields: [{key: metadata.name, operator: In, values: [n2]}]"}}})
+        return move
+
+    def let_begin(self):
         for name in ("one", "two"):
             self.assertEqual(self.scoutctl(f"{self.space}/{name}", "--cancel").returncode, 0, self.said)
+
+    def test_04_a_term_that_is_changed_before_its_pod_is_made_leads_nowhere(self):
+        move = self.make_waiting()
+        self.api.merge(moves(self.space, move["metadata"]["name"]), {"metadata": {"annotations": {
+            TERM: "matchFields: [{key: metadata.name, operator: In, values: [n2]}]"}}})
+        self.let_begin()
         self.ended(move, "Failed", 60)
         self.assertEqual(self.read()["status"]["nodeName"], "n1")
         events = self.api.get(f"/apis/events.k8s.io/v1/namespaces/{self.space}/events")["items"]
@@ -194,6 +205,33 @@ class AimedTest(AimedStories):
         self.assertEqual(self.moves(), [])
         done = self.scoutctl(f"{self.space}/vm", "--to", "n2", "--wait")
         self.assertEqual(done.returncode, 0, "labels need nobody: " + self.said)
+
+    def test_07_the_proposals_own_field_where_it_is_served(self):
+        served = [{"op": "add", "value": {"x-kubernetes-preserve-unknown-fields": True},
+                   "path": f"/spec/versions/{number}/schema/openAPIV3Schema/properties/spec/properties/{FIELD}"}
+                  for number in range(len(self.api.get(DEFINITION)["spec"]["versions"]))]
+        self.assertEqual(self.api.call("PATCH", DEFINITION, served, "application/json-patch+json")[0], 200)
+        self.vm()
+        move = self.aimed("matchFields: [{key: metadata.name, operator: In, values: [n2]}]")
+        move["spec"][FIELD] = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["n3"]}]}]
+        # The two carriers differ, once the field is not pruned any more.
+        self.until(lambda: self.api.call("POST", moves(self.space) + "?dryRun=All", move)[0] == 422)
+        del move["metadata"]["annotations"]
+        made = self.api.make(moves(self.space), move)
+        self.assertIn(SENTINEL, made["spec"]["addedNodeSelector"])
+        self.ended(made, "Succeeded", 60)
+        self.assertEqual(self.read()["status"]["nodeName"], "n3")
+
+    def test_08_the_aggregator_is_restarted_between_migration_and_pod(self):
+        move = self.make_waiting()
+        self.stop("first")
+        (self.state / "first.log").unlink()
+        self.start_replica("first")
+        self.until(lambda: self.leader() and self.address_of("first", "https"), 60)
+        self.reach()
+        self.let_begin()
+        self.ended(move, "Succeeded", 60)
+        self.assertEqual(self.read()["status"]["nodeName"], "n3")
 
 
 if __name__ == "__main__":

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a person writes to aim a migration: any bytes as manifest, as term in an annotation and as
-// selector are read or refused with words, and what nothing is wrong with can match a node.
+// selector or quantity are read or refused with words, and what nothing is wrong with can match a
+// node.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "cluster/move_manifest.h"
 #include "cluster/term_json.h"
 #include "migration/named_target.h"
+#include "migration/quantity.h"
 #include "migration/selector_syntax.h"
 
 namespace {
@@ -66,6 +69,17 @@ void take_selector(std::string_view text) {
     judge(request);
 }
 
+void take_quantity(std::string_view text) {
+    const auto quantity = migration::Quantity::parse(text);
+    if (!quantity) {
+        expect(!quantity.error().message.empty());
+        return;
+    }
+    const auto whole = quantity->rounded_down();
+    expect(std::in_range<std::int64_t>(quantity->rounded_up()));
+    expect(migration::Quantity::parse(std::to_string(whole)) == migration::Quantity{whole});
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -77,5 +91,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     take_term(text);
     take_selector(text);
+    take_quantity(text);
     return 0;
 }
