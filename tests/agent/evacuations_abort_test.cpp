@@ -53,6 +53,35 @@ protected:
     }
 };
 
+/// From the first question on, while it is held, while it moves, and while it is given up.
+TEST_F(EvacuationsAbortTest, ALauncherWhoseLibvirtGoesAwayIsLetGoInTime) {
+    for (const int away : {0, 1, 3, 20, 32, 34}) {
+        SCOPED_TRACE(away);
+        start_agent();
+        hear_rules();
+        cluster.clear();
+        steps.clear();
+        auto& one = vm("a");
+        say("p", marked("a"));
+        EXPECT_EQ(allowed("a"), false);
+        for (int second = 0; second < 36; ++second) {
+            if (second == 2) {
+                one.moves.at(0).phase = MovePhase::running;
+                say("p", migrating("a"));
+            }
+            if (second >= away) {
+                domains["p"] = fail(Errc::unavailable, "cannot connect to libvirt");
+            }
+            live(1s);
+            tell("a");
+        }
+        EXPECT_EQ(allowed("a"), true) << why;
+        EXPECT_THAT(steps, Contains("evict").Times(1));
+        EXPECT_THAT(steps, Not(Contains("create-move")));
+        EXPECT_TRUE(one.moves.empty());
+    }
+}
+
 TEST_F(EvacuationsAbortTest, AGuestWithoutKvmIsCancelledEarlier) {
     hear_rules();
     for (const auto& [type, after] : {std::pair{"kvm", 31}, std::pair{"qemu", 22}}) {

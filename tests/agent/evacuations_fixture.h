@@ -210,7 +210,7 @@ protected:
     std::unique_ptr<prometheus::Registry> registry;
     std::unique_ptr<EvacuationMetrics> metrics;
     std::unique_ptr<Evacuations> evacuations;
-    std::map<std::string, std::optional<launcher::Domain>> domains;
+    std::map<std::string, Result<std::optional<launcher::Domain>>> domains;
     launcher::DomainStats numbers;  ///< what each launcher tells
     launcher::LauncherTable known_launchers;
     std::map<std::string, FakeVm> cluster;  ///< by UID

@@ -51,6 +51,8 @@ RUNS = (
     Run("switched to post-copy", guest(128, 100, 48),
         Settings(bandwidth=16, post_copy=True, disruption=True, limit=6)),
     Run("paused for the rest", guest(128, 100, 20), Settings(bandwidth=16, disruption=True, limit=9)),
+    Run("multifd, writes a little", guest(128, 100, 8), Settings(bandwidth=32, multifd=True)),
+    Run("multifd, faster than the link", guest(128, 100, 48), Settings(bandwidth=32, limit=8, multifd=True)),
 )
 
 
@@ -107,7 +109,7 @@ class ForecastTest(unittest.TestCase):
             print(f"{run.what:33} {made.end:>9} {made.seconds:6.1f} s, {verdicts[0]:12} "
                   f"{told['end']:>9} {told['seconds']:6.1f} s, {verdicts[1]:12} {ratio:6.2f}", flush=True)
         print(f"{right} of {len(RUNS)} verdicts are right", flush=True)
-        self.assertGreaterEqual(right, 9)
+        self.assertGreaterEqual(right, len(RUNS) - 1)
         self.assertEqual(off, [], f"times that are off by more than a factor of {FACTOR}")
 
 

@@ -26,6 +26,7 @@ class Settings:
     post_copy: bool = False
     disruption: bool = False
     limit: float | None = None
+    multifd: bool = False  # eight streams, as KubeVirt has them for launchers without a limit of CPU
     disks: bool = False  # what the guest wrote to local ones is copied, not what they are based on
 
 
@@ -53,6 +54,8 @@ def command(source: Host, target: Host, name: str, settings: Settings) -> list[s
         words.append("--auto-converge")
     if settings.post_copy:
         words.append("--postcopy")
+    if settings.multifd:
+        words += ["--parallel", "--parallel-connections", "8"]
     if settings.disks:
         words.append("--copy-storage-inc")
     if settings.bandwidth is not None:
