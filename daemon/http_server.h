@@ -125,6 +125,8 @@ public:
     [[nodiscard]] std::uint16_t port() const noexcept { return listener_.address().port(); }
     [[nodiscard]] std::string address() const { return to_text(listener_.address()); }
     [[nodiscard]] std::size_t connections() const noexcept { return connections_.size(); }
+    /// What counts against HttpLimits::all_bodies_bytes now.
+    [[nodiscard]] std::size_t bodies_bytes() const noexcept { return bodies_bytes_; }
     /// Requests for whose bodies there was no room.
     [[nodiscard]] std::uint64_t crowded_out() const noexcept { return crowded_out_; }
 

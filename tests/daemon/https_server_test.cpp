@@ -149,7 +149,7 @@ TEST_F(HttpsServerTest, TakesMegabytesWhereItMay) {
 }
 
 TEST_F(HttpsServerTest, BodiesOfAllConnectionsHaveABound) {
-    start({.body_bytes = 1U << 20U, .all_bodies_bytes = 3U << 19U});
+    start({.body_bytes = 1U << 20U, .all_bodies_bytes = 3U << 19U, .body = 1min});
     const std::string head = "POST /review HTTP/1.1\r\nContent-Length: 1048576\r\n\r\n";
     auto slow = client();
     const auto half = [&]() -> Task<> {
@@ -158,13 +158,14 @@ TEST_F(HttpsServerTest, BodiesOfAllConnectionsHaveABound) {
         co_await asio::async_write(slow, asio::buffer(most), as_result);
     };
     run(half());
-
-    std::string answer;
-    for (int i = 0; i < 1000 && answer.find("503") == std::string::npos; ++i) {
-        answer = run(exchange(post("/review", std::string(1U << 20U, 'x'))));
+    // Sent is not read: of two bodies that come at once either may be the one too many.
+    while (server->bodies_bytes() < (1U << 20U) - 2) {
+        ASSERT_GT(loop.run_one_for(1min), 0U);
     }
-    EXPECT_THAT(answer, StartsWith("HTTP/1.1 503"));
-    EXPECT_GT(server->crowded_out(), 0U);
+
+    EXPECT_THAT(run(exchange(post("/review", std::string(1U << 20U, 'x')))),
+                StartsWith("HTTP/1.1 503"));
+    EXPECT_EQ(server->crowded_out(), 1U);
     EXPECT_THAT(run(exchange(post("/review", "small"))), HasSubstr("small"));
 
     const auto rest = "xx" + get("/hello");
