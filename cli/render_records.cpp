@@ -92,6 +92,7 @@ Tone tone_of(migration::StuckState state) {
         case migration::StuckState::stale_mark:
         case migration::StuckState::unwanted:
         case migration::StuckState::not_migratable:
+        case migration::StuckState::may_run_twice:
         case migration::StuckState::node_gone:
         case migration::StuckState::two_active_pods:
         case migration::StuckState::synchronizing:

@@ -22,6 +22,7 @@ struct RecordKinds {
     RecordKinds(kube::Transport& transport, const Clock& clock)
         : nodes(transport, clock, kube::resources::nodes(), &kube::decode_node_record),
           kubevirts(transport, clock, kube::resources::kubevirts(), &kube::decode_kubevirt),
+          vms(transport, clock, virtual_machines(), &decode_vm_record),
           vmis(transport, clock, kube::resources::virtual_machine_instances(),
                &kube::decode_vmi_record),
           moves(transport, clock, kube::resources::migrations(), &kube::decode_move_record),
@@ -34,6 +35,7 @@ struct RecordKinds {
     void each(Visit visit) {
         visit(nodes);
         visit(kubevirts);
+        visit(vms);
         visit(vmis);
         visit(moves);
         visit(pods);
@@ -42,31 +44,18 @@ struct RecordKinds {
 
     Kind<kube::NodeRecord> nodes;
     Kind<kube::KubeVirt> kubevirts;
+    Kind<VmRecord> vms;
     Kind<kube::VmiRecord> vmis;
     Kind<kube::MoveRecord> moves;
     Kind<kube::PodRecord> pods;
     Kind<kube::SeenEvent> events;
 };
 
-/// With what a VM's story needs besides.
-struct StoryKinds : RecordKinds {
-    StoryKinds(kube::Transport& transport, const Clock& clock)
-        : RecordKinds(transport, clock),
-          vms(transport, clock, virtual_machines(), &decode_vm_record) {}
-
-    template <class Visit>
-    void each(Visit visit) {
-        RecordKinds::each(visit);
-        visit(vms);
-    }
-
-    Kind<VmRecord> vms;
-};
-
 void take_records(const RecordKinds& kinds, RecordDump& dump) {
     auto& records = dump.records;
     records.nodes = kinds.nodes.take(dump.left_out);
     records.kubevirts = kinds.kubevirts.take(dump.left_out);
+    records.vms = kinds.vms.take(dump.left_out);
     records.vmis = kinds.vmis.take(dump.left_out);
     records.moves = kinds.moves.take(dump.left_out);
     for (auto& pod : kinds.pods.take(dump.left_out)) {
@@ -85,21 +74,6 @@ Result<RecordDump> read_live_records(const kube::ClusterAccess& access, const Cl
     RecordDump dump;
     const auto take = [&dump](const RecordKinds& kinds) { take_records(kinds, dump); };
     if (auto known = read_kinds<RecordKinds>(access, clock, limit, progress, take); !known) {
-        return fail(std::move(known.error()));
-    }
-    dump.moment = clock.wall();
-    return dump;
-}
-
-Result<RecordDump> read_live_stories(const kube::ClusterAccess& access, const Clock& clock,
-                                     std::chrono::milliseconds limit,
-                                     const LiveProgress& progress) {
-    RecordDump dump;
-    const auto take = [&dump](const StoryKinds& kinds) {
-        take_records(kinds, dump);
-        dump.records.vms = kinds.vms.take(dump.left_out);
-    };
-    if (auto known = read_kinds<StoryKinds>(access, clock, limit, progress, take); !known) {
         return fail(std::move(known.error()));
     }
     dump.moment = clock.wall();

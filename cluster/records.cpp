@@ -164,7 +164,14 @@ RecordDump RecordReader::take() {
 
 Result<VmRecord> decode_vm_record(kube::JsonObject& object) {
     VmRecord vm;
-    auto status = object.read(metadata(vm.meta, kube::Field{"creationTimestamp", vm.creation}));
+    bool running = false;
+    std::string strategy;
+    std::string said;
+    auto status = object.read(
+        metadata(vm.meta, kube::Field{"creationTimestamp", vm.creation}),
+        kube::Nested{"spec", kube::Field{"running", running}, kube::Field{"runStrategy", strategy}},
+        kube::Nested{"status", kube::Field{"printableStatus", said}});
+    vm.kept_running = running || strategy == "Always" || said == "Running";
     return kube::decoded(std::move(vm), std::move(status));
 }
 

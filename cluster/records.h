@@ -17,10 +17,11 @@
 
 namespace scout::cluster {
 
-/// A kubevirt.io/v1 VirtualMachine, of which only the age is asked.
+/// A kubevirt.io/v1 VirtualMachine.
 struct VmRecord {
     kube::ObjectMeta meta;
     std::optional<WallTime> creation;
+    bool kept_running = false;  ///< it says Running, or starts its VMI whenever that ends
 
     bool operator==(const VmRecord&) const = default;
 };
@@ -33,7 +34,7 @@ struct VmRecord {
 struct Records {
     std::vector<kube::NodeRecord> nodes;
     std::vector<kube::KubeVirt> kubevirts;
-    std::vector<VmRecord> vms;  ///< for find_story()
+    std::vector<VmRecord> vms;
     std::vector<kube::VmiRecord> vmis;
     std::vector<kube::MoveRecord> moves;
     std::vector<kube::PodRecord> launchers;
@@ -54,15 +55,9 @@ struct RecordDump {
                                               const DumpProgress& progress = {},
                                               const DumpLimits& limits = {});
 
-/// As read_cluster(): nodes, KubeVirt objects, VMIs, their migrations, pods of virt-launcher and
-/// virt-handler, and Events.
+/// As read_cluster(): nodes, KubeVirt objects, VMs, VMIs, their migrations, pods of virt-launcher
+/// and virt-handler, and Events.
 [[nodiscard]] Result<RecordDump> read_live_records(const kube::ClusterAccess& access,
-                                                   const Clock& clock,
-                                                   std::chrono::milliseconds limit,
-                                                   const LiveProgress& progress = {});
-
-/// With VirtualMachines too, for find_story().
-[[nodiscard]] Result<RecordDump> read_live_stories(const kube::ClusterAccess& access,
                                                    const Clock& clock,
                                                    std::chrono::milliseconds limit,
                                                    const LiveProgress& progress = {});

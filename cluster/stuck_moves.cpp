@@ -147,6 +147,7 @@ private:
     const kube::KubeVirt* kubevirt_;
     std::map<std::string, const kube::VmiRecord*> vmis_;  ///< by NAMESPACE/NAME
     std::map<std::string, Moves> moves_;                  ///< by that of their VMIs
+    std::unordered_map<std::string, const VmRecord*> vms_;
     std::unordered_map<std::string_view, const kube::NodeRecord*> nodes_;
     std::unordered_map<std::string_view, const kube::PodRecord*> pods_;     ///< by uid
     std::unordered_map<std::string_view, const kube::PodRecord*> targets_;  ///< by VMIM's uid
@@ -163,6 +164,9 @@ Index::Index(const Records& records, WallTime now, bool moves_known)
       kubevirt_(kubevirt_in_force(records.kubevirts)) {
     for (const auto& vmi : records.vmis) {
         vmis_.emplace(full_name(vmi.meta), &vmi);
+    }
+    for (const auto& vm : records.vms) {
+        vms_.emplace(full_name(vm.meta), &vm);
     }
     for (const auto& node : records.nodes) {
         nodes_.emplace(node.meta.name, &node);
@@ -321,7 +325,14 @@ std::vector<migration::StuckAnswer> Index::answers() const {
     for (const auto& name : names) {
         const auto found = vmis_.find(name);
         const auto* vmi = found == vmis_.end() ? nullptr : found->second;
-        if (auto answer = migration::find_stuck(facts_of(name, vmi), around(vmi))) {
+        auto facts = facts_of(name, vmi);
+        if (const auto vm = vms_.find(name); vm != vms_.end()) {
+            facts.kept_running = vm->second->kept_running;
+            facts.made = vm->second->creation.value_or(WallTime{});
+        } else if (vmi != nullptr && !vmi->controlled) {
+            facts.made = vmi->creation.value_or(WallTime{});
+        }
+        if (auto answer = migration::find_stuck(facts, around(vmi))) {
             answers.push_back(std::move(*answer));
         }
     }

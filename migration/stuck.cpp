@@ -75,6 +75,10 @@ bool StuckJudge::judge_synchronizing() {
     if (!move_->blocked.empty()) {
         waits += "; " + move_->blocked;
     }
+    if (move_->blocked.find("broken pipe") != std::string::npos) {
+        return set(StuckState::synchronizing, waits + ": the target does not trust us",
+                   "put this cluster's kubevirt-ca into the ConfigMap kubevirt-external-ca there");
+    }
     if (!around_.handler_trouble.empty() && !move_->receives) {
         return set(StuckState::synchronizing, waits + "; " + around_.handler_trouble,
                    "mend virt-handler on node " + vm_.node + ": it tells the source's side");
@@ -230,6 +234,9 @@ std::string StuckJudge::handler_waited_for(bool preparing) const {
 }
 
 std::optional<StuckAnswer> StuckJudge::judge() {
+    if (judge_sender() || judge_receiver()) {
+        return std::move(answer_);
+    }
     if (vm_.deleting || vm_.phase == "Succeeded" || vm_.phase == "Failed") {
         return std::nullopt;
     }

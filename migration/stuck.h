@@ -31,9 +31,10 @@ enum class StuckState : std::uint8_t {
     blocked,          ///< the VMIM says by a condition what it waits for
     no_selinux,       ///< the VMI has no status.selinuxContext: no target pod can be made
     unschedulable,    ///< no node takes the target pod
-    handed_off,  ///< the virt-handlers have it, and it does not start: KubeVirt has no time-out
-    pending,     ///< not begun, and nothing that is known explains it
-    deleting,    ///< the VMIM is being deleted, and that does not end
+    handed_off,     ///< the virt-handlers have it, and it does not start: KubeVirt has no time-out
+    pending,        ///< not begun, and nothing that is known explains it
+    deleting,       ///< the VMIM is being deleted, and that does not end
+    may_run_twice,  ///< in this cluster and in another one: an alarm (case 35 d, f)
 };
 [[nodiscard]] std::string_view to_string(StuckState state) noexcept;  // "stale-mark", …
 
@@ -72,6 +73,8 @@ struct StuckVmFacts {
     bool migratable = false;
     std::string not_migratable;  ///< reason of the condition, with its message
     bool selinux_context = true;
+    bool kept_running = false;  ///< its VirtualMachine says Running, or starts it whenever it ends
+    WallTime made;  ///< its VirtualMachine, or itself if it has none; the epoch: not known
     /// Launchers that have not ended, but for targets of migrations that go on.
     std::vector<std::string> active_pods;
     /// Node to which a migration runs, by the VMI itself, whether its VMIM is known or not; empty:
@@ -130,6 +133,8 @@ struct StuckPatience {
     /// A source in Scheduling waits for the other cluster's target pod, of whose failure it never
     /// hears; over there it is given up after 300 s or 900 s.
     std::chrono::seconds far_pod{900};
+    /// KubeVirt halts the VM that has left for another cluster at once, if it does.
+    std::chrono::seconds halting{15};
 };
 
 /// It was handed off, and has not started for so long: it takes up a place until somebody ends it.

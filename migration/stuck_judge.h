@@ -9,7 +9,7 @@
 
 #include "migration/stuck.h"
 
-/// Of stuck.cpp and stuck_marks.cpp alone.
+/// Of stuck.cpp, stuck_marks.cpp and stuck_twice.cpp alone.
 namespace scout::migration {
 
 [[nodiscard]] inline std::optional<WallTime> known(WallTime time) {
@@ -42,6 +42,8 @@ public:
 
 private:
     [[nodiscard]] CancelOutlook cancel() const;
+    [[nodiscard]] bool judge_sender();
+    [[nodiscard]] bool judge_receiver();
     [[nodiscard]] bool judge_deletion();
     [[nodiscard]] bool judge_synchronizing();
     [[nodiscard]] bool judge_waiting();

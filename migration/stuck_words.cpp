@@ -39,6 +39,8 @@ std::string_view to_string(StuckState state) noexcept {
             return "pending";
         case StuckState::deleting:
             return "deleting";
+        case StuckState::may_run_twice:
+            return "may-run-twice";
     }
     return "pending";
 }
