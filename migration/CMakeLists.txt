@@ -7,7 +7,7 @@ scout_library(migration
         eviction_order.cpp eviction_thresholds.cpp feature_set.cpp frozen_selectors.cpp guest.cpp interner.cpp
         label_check.cpp label_profile.cpp label_rules.cpp label_syntax.cpp labels.cpp matrix.cpp
         migration_policy.cpp migration_settings.cpp move_job.cpp move_queue.cpp named_target.cpp
-        node_class.cpp node_pressure.cpp node_selector.cpp node_shutdown.cpp pressure_relief.cpp
+        node_class.cpp node_pressure.cpp node_selector.cpp node_shutdown.cpp packing.cpp pressure_relief.cpp
         pressure_report.cpp pressure_trend.cpp profile.cpp quantity.cpp requester.cpp scheduling/filters.cpp
         scheduling/label_selector.cpp scheduling/node_filters.cpp scheduling/node_use.cpp
         scheduling/pod_affinity.cpp scheduling/pod_index.cpp scheduling/requests.cpp
