@@ -22,9 +22,19 @@ Status read_json(kube::JsonValue value, Beat& target) {
 
 }  // namespace
 
-DumpReader::DumpReader(const DumpLimits& limits)
-    : walk_(limits, [this](kube::JsonObject& object, std::string_view group,
-                           std::string_view kind) { return decode(object, group, kind); }) {}
+DumpReader::DumpReader(const DumpLimits& limits, Onlooker onlooker)
+    : walk_(limits,
+            [this, onlooker = std::move(onlooker)](kube::JsonObject& object, std::string_view group,
+                                                   std::string_view kind) -> Result<bool> {
+                if (onlooker) {
+                    const auto text = object.raw();
+                    const auto seen = text ? onlooker(*text, group, kind) : fail(text.error());
+                    if (auto again = seen ? object.rewind() : seen; !again) {
+                        return fail(std::move(again.error()));
+                    }
+                }
+                return decode(object, group, kind);
+            }) {}
 
 Dump DumpReader::take() {
     auto kubevirts = kubevirts_.take();

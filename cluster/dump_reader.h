@@ -18,12 +18,18 @@ inline constexpr std::string_view our_group = "virt-scout.io";
 /// Takes the objects of a dump. Blocking.
 class DumpReader {
 public:
-    explicit DumpReader(const DumpLimits& limits);
+    /// Is shown the text of each object, of whatever kind; `group` as DumpWalk::Decode has it.
+    using Onlooker =
+        std::function<Status(std::string_view text, std::string_view group, std::string_view kind)>;
+
+    explicit DumpReader(const DumpLimits& limits, Onlooker onlooker = {});
 
     [[nodiscard]] Status read(const std::vector<std::filesystem::path>& paths,
                               const DumpProgress& progress) {
         return walk_.read(paths, progress);
     }
+    /// Objects and lists that come from elsewhere.
+    void read_json(const std::string& place, std::string text) { walk_.read_json(place, text); }
     [[nodiscard]] Dump take();
 
 private:

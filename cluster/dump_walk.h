@@ -42,6 +42,8 @@ public:
     /// All files behind these paths. Errors: those of dump_files().
     [[nodiscard]] Status read(const std::vector<std::filesystem::path>& paths,
                               const DumpProgress& progress);
+    /// Values one behind the other; the text may be moved to a larger place.
+    void read_json(const std::string& place, std::string& text);
     void leave_out(const std::string& place, std::string reason);
 
     /// Files that were read so far, also in vain.
@@ -51,8 +53,6 @@ public:
 
 private:
     void read_file(const std::filesystem::path& path);
-    /// Values one behind the other; the text may be moved to a larger place.
-    void read_json(const std::string& place, std::string& text);
     void read_text(const std::string& place, std::string text);
     /// `kind`: of an entry of a typed list, which need not say it again.
     void read_object(const std::string& place, kube::PaddedText text, std::string_view kind);

@@ -51,9 +51,13 @@ TscLabels tsc_labels_for(const migration::MovingVm& vm) noexcept {
 
 CpuDemand::CpuDemand(const migration::MovingVm& vm, const NodeClasses& of_nodes,
                      const migration::CpuMap* map)
+    : CpuDemand(migration::target_pod(vm), vm, of_nodes, map) {}
+
+CpuDemand::CpuDemand(migration::TargetPod next, const migration::MovingVm& running,
+                     const NodeClasses& of_nodes, const migration::CpuMap* map)
     : classes(of_nodes),
-      pod(migration::target_pod(vm)),
-      cpu(migration::assumed_guest(vm, pod, map)),
+      pod(std::move(next)),
+      cpu(migration::assumed_guest(running, migration::target_pod(running), map)),
       answers(classes.compare(migration::prepare(cpu, pod.stock, map))),
       carried(classes.carry(migration::selectors_of(pod))) {}
 

@@ -23,6 +23,9 @@ namespace scout::cluster {
 struct CpuDemand {
     CpuDemand(const migration::MovingVm& vm, const NodeClasses& of_nodes,
               const migration::CpuMap* map);
+    /// Of a guest whose next pod is not made of what it runs with: in another cluster.
+    CpuDemand(migration::TargetPod next, const migration::MovingVm& running,
+              const NodeClasses& of_nodes, const migration::CpuMap* map);
 
     const NodeClasses& classes;
     migration::TargetPod pod;

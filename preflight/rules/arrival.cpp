@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "preflight/rules/arrival.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "cluster/migration_numbers.h"
+#include "cluster/scheduling_objects.h"
+
+namespace scout::preflight {
+namespace {
+
+using migration::scheduling::Resources;
+
+/// Its launcher has KubeVirt's overhead in it, which is not computed here.
+Resources requests_of(const Departure& from, const Snapshot& offered) {
+    Resources out;
+    for (const auto& pod : offered.dump.objects.scheduling->pods) {
+        if (from.launcher != nullptr && pod.meta == from.launcher->meta) {
+            out = pod.when_new;
+        }
+    }
+    const auto domain = from.object["spec.domain"];
+    Resources own{{"cpu", domain["resources.requests.cpu"].amount("cpu")}};
+    const auto pages = domain["memory.hugepages.pageSize"];
+    own[pages ? "hugepages-" + pages.text() : "memory"] =
+        domain["resources.requests.memory"].or_else(domain["memory.guest"]).amount();
+    for (const auto* list : {"devices.gpus", "devices.hostDevices"}) {
+        for (const auto device : domain[list].items()) {
+            ++own[device["deviceName"].text()];
+        }
+    }
+    own.erase("");
+    out.merge(own);
+    return out;
+}
+
+}  // namespace
+
+bool Arrival::has_pod() const {
+    return receive && cluster::takes_place(receive["status.phase"].text());
+}
+
+bool Arrival::fails() const {
+    return std::ranges::count(findings, Severity::fail, &Finding::severity) > 0;
+}
+
+std::vector<Arrival> arrivals(const Snapshot& offered, const Snapshot& target,
+                              const std::string& target_space) {
+    std::map<std::string, Json> by_id;
+    std::map<std::pair<std::string, std::string>, Json> by_vmi;
+    for (const auto move : target.migrations()) {
+        if (const auto id = move["spec.receive.migrationID"].text();
+            !id.empty() && !move.is_deleted()) {
+            by_id[id] = by_vmi[{move.space(), move["spec.vmiName"].text()}] = move;
+        }
+    }
+    std::vector<const kube::Vmi*> vmis;
+    std::ranges::transform(offered.dump.objects.vmis, std::back_inserter(vmis),
+                           [](const auto& vmi) { return &vmi; });
+    std::vector<Arrival> out;
+    for (auto& from : departures(offered, vmis)) {
+        auto& one = out.emplace_back();
+        const auto paired = by_id[from.send["spec.sendTo.migrationID"].text()];
+        const auto wished = target_space.empty() ? from.object.space() : target_space;
+        one.space = paired ? paired.space() : wished;
+        one.name = paired ? paired["spec.vmiName"].text() : from.object.name();
+        one.receive = paired.or_else(by_vmi[{one.space, one.name}]);
+        one.vm = target.find(Kind::vm, one.space, one.name);
+        one.vmi = target.find(Kind::vmi, one.space, one.name);
+        one.model = one.vmi.or_else(one.vm["spec.template"]).or_else(from.object);
+        one.requests = requests_of(from, offered);
+        one.from = std::move(from);
+    }
+    return out;
+}
+
+}  // namespace scout::preflight

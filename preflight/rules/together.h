@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "cluster/vm_scheduling.h"
+#include "migration/packing.h"
+
+namespace scout::preflight {
+
+/// A launcher that is to come, and the nodes that would take it alone, by their places.
+struct Comer {
+    const migration::scheduling::Pod* pod = nullptr;
+    std::vector<std::size_t> nodes;
+};
+
+/// All of them into the free room of the nodes, with their anti-affinity among each
+/// other. Pure.
+[[nodiscard]] migration::Packing pack_together(const std::vector<Comer>& comers,
+                                               const cluster::SchedulingView& view);
+
+}  // namespace scout::preflight
