@@ -139,7 +139,10 @@ Result<std::unique_ptr<daemon::HttpServer>> Agent::serve(std::string_view addres
 }
 
 Status Agent::use(const CertifiedKey& certificate, WallTime until) {
-    auto used = https_->use(certificate);
+    if (probes_) {
+        probes_->use(certificate);
+    }
+    auto used = https_ ? https_->use(certificate) : Status{};
     if (used) {
         const auto seconds = std::chrono::duration<double>(until.time_since_epoch());
         metrics_.serving_certificate_expires.Add({}).Set(seconds.count());
@@ -180,6 +183,11 @@ void Agent::spawn_all(std::string host_identity) {
         return daemon::watch_loop_lag(&parts_.clock, &metrics_.loop_lag_seconds);
     });
     protect();
+    if (options_.probes) {
+        probes_ = std::make_unique<ProbeService>(parts_.loop, parts_.pool, parts_.clock,
+                                                 parts_.launchers, *options_.probes);
+        probes_->spawn(scope_);
+    }
     if (parts_.link == nullptr) {
         spdlog::warn("no aggregator-address is set: this agent reports to nobody");
         return;
@@ -205,7 +213,7 @@ void Agent::report(std::string host_identity) {
                               .link = *parts_.link,
                               .pacer = report_pacer_,
                               .metrics = metrics_,
-                              .certificate = https_ ? &certificate_ : nullptr,
+                              .certificate = https_ || probes_ ? &certificate_ : nullptr,
                               .evacuations = protection_ ? &protection_->evacuations() : nullptr,
                               .pressure = pressure_ ? &pressure_->teller() : nullptr,
                               .moves = moves_.get()};

@@ -17,6 +17,7 @@
 #include "agent/node_certificate.h"
 #include "agent/pacer.h"
 #include "agent/pressure_watch.h"
+#include "agent/probe_service.h"
 #include "agent/prober.h"
 #include "agent/protection.h"
 #include "agent/report_state.h"
@@ -57,6 +58,8 @@ struct AgentOptions {
     migration::MoveAssumptions assumed{};         ///< of moves, where nothing better is known
     std::optional<PressureConfig> pressure = {};  ///< none: the node's pressure is not looked at
     std::filesystem::path system_bus;             ///< that tells of shutdowns, if pressure is set
+    std::optional<ProbeOptions> probes =
+        {};  ///< of the network; needs a link to an aggregator that signs
     std::uint64_t seed = 0;
 };
 
@@ -110,6 +113,7 @@ private:
     Prober prober_;
     NodeCertificate certificate_;
     std::unique_ptr<Protection> protection_;
+    std::unique_ptr<ProbeService> probes_;
     std::unique_ptr<MoveWatch> moves_;
     std::unique_ptr<PressureWatch> pressure_;
     std::unique_ptr<ShutdownWatch> shutdown_;  ///< where the pressure is looked at

@@ -223,6 +223,32 @@ void add_own(SettingList& list, AgentConfig& config) {
         });
 }
 
+void add_probes(SettingList& list, AgentConfig& config) {
+    list.insert(
+        list.end(),
+        {text_setting("listen-grpc",
+                      "where the aggregator orders probes of the migration network; needs "
+                      "token-file; empty: none",
+                      config.listen_grpc),
+         text_setting(
+             "throughput-bytes",
+             "most bytes of each of the eight runs of a probe of throughput; 0: there are none",
+             config.throughput_bytes),
+         duration_setting("throughput-time", "longest time of each of them", config.throughput_time,
+                          {100ms, 3s})});
+}
+
+void check_certified(const char* key, const std::string& address, const AgentConfig& config,
+                     Faults& faults) {
+    check_listen(key, address, faults);
+    if (!address.empty() && (config.token_file.empty() || config.aggregator_address.empty())) {
+        faults.push_back(
+            {key,
+             "expected also aggregator-address and token-file: only the aggregator of a cluster, "
+             "to which a token tells who this agent is, signs certificates"});
+    }
+}
+
 }  // namespace
 
 SettingList settings_of(AgentConfig& config) {
@@ -231,6 +257,7 @@ SettingList settings_of(AgentConfig& config) {
     add_kubelet(list, config);
     add_aggregator(list, config);
     add_own(list, config);
+    add_probes(list, config);
     daemon::add_log_settings(list, config.log);
     return list;
 }
@@ -257,13 +284,10 @@ daemon::Faults validate(const AgentConfig& config) {
     check_kubelet(config, faults);
     check_aggregator(config, faults);
     check_listen("listen-http", config.listen_http, faults);
-    check_listen("listen-https", config.listen_https, faults);
-    if (!config.listen_https.empty() &&
-        (config.token_file.empty() || config.aggregator_address.empty())) {
-        faults.push_back({"listen-https",
-                          "expected also aggregator-address and token-file: only the aggregator of "
-                          "a cluster, to which a "
-                          "token tells who this agent is, signs certificates"});
+    check_certified("listen-https", config.listen_https, config, faults);
+    check_certified("listen-grpc", config.listen_grpc, config, faults);
+    if (const auto bytes = migration::Quantity::parse(config.throughput_bytes); !bytes) {
+        faults.push_back({"throughput-bytes", bytes.error().message});
     }
     return faults;
 }

@@ -42,6 +42,9 @@ struct AgentConfig {
     bool plaintext = false;
     std::string listen_http = "127.0.0.1:9291";  ///< empty: none
     std::string listen_https;                    ///< empty: none; needs token_file
+    std::string listen_grpc;  ///< for probes of the network; empty: none; needs token_file
+    std::string throughput_bytes = "2Gi";  ///< of each run of such a probe, as a quantity
+    std::chrono::milliseconds throughput_time = std::chrono::seconds{1};  ///< likewise
     std::chrono::milliseconds probe_interval = std::chrono::minutes{10};
     LogConfig log;
 };

@@ -4,6 +4,18 @@
 #include "migration/quantity.h"
 
 namespace scout::agent {
+namespace {
+
+std::optional<ProbeOptions> probes_of(const AgentConfig& config) {
+    const auto listen = wire::parse_endpoint(config.listen_grpc);
+    const auto bytes = migration::Quantity::parse(config.throughput_bytes);
+    if (!listen || !bytes) {
+        return std::nullopt;
+    }
+    return ProbeOptions{*listen, config.tls_ca, {bytes->rounded_down(), config.throughput_time}};
+}
+
+}  // namespace
 
 AgentOptions options_of(const AgentConfig& config, std::uint64_t seed) {
     const auto bandwidth = migration::Quantity::parse(config.migration_bandwidth);
@@ -21,6 +33,7 @@ AgentOptions options_of(const AgentConfig& config, std::uint64_t seed) {
         .assumed = {.bandwidth = bandwidth ? bandwidth->rounded_up() : 0},
         .pressure = pressure_of(config),
         .system_bus = system_bus_of(config),
+        .probes = probes_of(config),
         .seed = seed};
 }
 

@@ -11,11 +11,11 @@
 #include <spdlog/spdlog.h>
 
 #include "aggregator/fleet.h"
-#include "aggregator/grpc_server.h"
 #include "aggregator/reports_service.h"
 #include "base/files.h"
 #include "base/logging.h"
 #include "base/shield.h"
+#include "daemon/grpc_server.h"
 
 namespace scout::aggregator {
 namespace {
@@ -116,7 +116,8 @@ Task<> AgentsPort::take_certificate() {
 void AgentsPort::open() {
     auto reports = std::make_shared<ReportsService>(loop_, fleet_, Proof::token, &owners_,
                                                     &certificates_, desk_, standings_);
-    auto server = GrpcServer::start(loop_, settings_.endpoint, settings_.security, {reports.get()});
+    auto server =
+        daemon::GrpcServer::start(loop_, settings_.endpoint, settings_.security, {reports.get()});
     if (!server) {
         say(server.error());
         return;
@@ -136,8 +137,8 @@ void AgentsPort::say(const Error& trouble) {
 
 Task<> AgentsPort::close() {
     co_await reports_->stop();
-    std::vector<std::shared_ptr<GrpcServer>> servers{server_};
-    const bool ended = co_await GrpcServer::end(std::move(servers), &pool_, shutdown_limit);
+    std::vector<std::shared_ptr<daemon::GrpcServer>> servers{server_};
+    const bool ended = co_await daemon::GrpcServer::end(std::move(servers), &pool_, shutdown_limit);
     past_ += reports_->sessions().counters();
     if (!ended) {
         retired_.push_back(std::move(reports_));

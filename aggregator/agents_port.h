@@ -16,12 +16,15 @@
 #include "base/task.h"
 #include "wire/endpoint.h"
 
+namespace scout::daemon {
+class GrpcServer;
+}
+
 namespace scout::aggregator {
 
 class AgentCertificates;
 class EvacuationDesk;
 class Fleet;
-class GrpcServer;
 class LauncherStandings;
 class ReportsService;
 class TokenOwners;
@@ -88,7 +91,7 @@ private:
     bool wanted_ = false;
     std::string trouble_;
     std::shared_ptr<ReportsService> reports_;
-    std::shared_ptr<GrpcServer> server_;                    ///< null: closed
+    std::shared_ptr<daemon::GrpcServer> server_;            ///< null: closed
     ReportCounters past_;                                   ///< of earlier terms
     std::vector<std::shared_ptr<ReportsService>> retired_;  ///< whose calls did not end in time
 };

@@ -11,10 +11,10 @@
 #include "aggregator/cluster_side.h"
 #include "aggregator/document_nodes.h"
 #include "aggregator/fleet_service.h"
-#include "aggregator/grpc_server.h"
 #include "aggregator/reports_service.h"
 #include "aggregator/snapshot_keeper.h"
 #include "base/logging.h"
+#include "daemon/grpc_server.h"
 #include "daemon/process_metrics.h"
 #include "documents/cpu_map_files.h"
 
@@ -174,6 +174,9 @@ Task<Status> Aggregator::join_cluster() {
     auto settings = cluster_settings(std::move(*access), std::move(space));
     cluster_ = std::make_unique<ClusterSide>(loop_.get_executor(), std::move(settings), clock_);
     cluster_->answer_users(answers_pool_);
+    if (auto peers = wire::parse_endpoint(config_.listen_peers)) {
+        cluster_->check_crossings(*std::move(peers), pool_, *crossing_metrics_);
+    }
     cluster_->record_causes();
     cluster_->follow(fleet_->registry());
     if (config_.takes_tokens()) {
@@ -225,7 +228,8 @@ Status Aggregator::serve_grpc() {
     wire::Endpoint socket;
     socket.unix_path = config_.query_socket.string();
     // Who may ask need not be one who may report.
-    auto questions = GrpcServer::start(loop_.get_executor(), socket, {}, {questions_.get()});
+    auto questions =
+        daemon::GrpcServer::start(loop_.get_executor(), socket, {}, {questions_.get()});
     if (!questions) {
         return fail(std::move(questions.error()).within("query-socket"));
     }
@@ -242,8 +246,8 @@ Status Aggregator::serve_agents_and_questions() {
     if (!endpoint) {
         return fail(endpoint.error());
     }
-    auto server = GrpcServer::start(loop_.get_executor(), *endpoint, security,
-                                    {reports_.get(), questions_.get()});
+    auto server = daemon::GrpcServer::start(loop_.get_executor(), *endpoint, security,
+                                            {reports_.get(), questions_.get()});
     if (!server) {
         return fail(std::move(server.error()).within("listen-grpc"));
     }
@@ -257,9 +261,10 @@ Status Aggregator::serve_http() {
         return fail(std::move(http.error()).within("listen-http"));
     }
     http_ = std::move(*http);
-    daemon::serve_health(*http_, health_,
-                         {std::make_shared<daemon::ProcessMetrics>(clock_.wall()),
-                          std::make_shared<FleetMetrics>([this] { return facts(); })});
+    daemon::serve_health(
+        *http_, health_,
+        {std::make_shared<daemon::ProcessMetrics>(clock_.wall()), crossing_metrics_,
+         std::make_shared<FleetMetrics>([this] { return facts(); })});
     http_->start();
     return {};
 }
@@ -302,7 +307,7 @@ Task<> Aggregator::stop() {
     if (questions_ != nullptr) {
         questions_->stop();
     }
-    static_cast<void>(co_await GrpcServer::end(servers_, &pool_, shutdown_limit));
+    static_cast<void>(co_await daemon::GrpcServer::end(servers_, &pool_, shutdown_limit));
     co_await scope_.close();
     if (http_ != nullptr) {
         co_await http_->stop();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
+#include <prometheus/registry.h>
 
 #include "aggregator/config.h"
 #include "aggregator/fleet.h"
@@ -21,12 +22,15 @@
 #include "daemon/run.h"
 #include "wire/endpoint.h"
 
+namespace scout::daemon {
+class GrpcServer;
+}
+
 namespace scout::aggregator {
 
 class AgentsPort;
 class ClusterSide;
 class FleetService;
-class GrpcServer;
 class ReportsService;
 class SnapshotKeeper;
 struct ClusterSettings;
@@ -81,8 +85,10 @@ private:
     std::unique_ptr<SnapshotKeeper> snapshots_;
     std::unique_ptr<ReportsService> reports_;
     std::unique_ptr<FleetService> questions_;
-    std::vector<std::shared_ptr<GrpcServer>> servers_;
+    std::vector<std::shared_ptr<daemon::GrpcServer>> servers_;
     std::unique_ptr<daemon::HttpServer> http_;
+    std::shared_ptr<prometheus::Registry> crossing_metrics_ =
+        std::make_shared<prometheus::Registry>();
     std::unique_ptr<ClusterSide> cluster_;  ///< null without a cluster
     std::unique_ptr<AgentsPort> agents_;    ///< where they show tokens, else null
 };

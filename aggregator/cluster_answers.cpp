@@ -278,6 +278,9 @@ Result<std::string> tell(fleet::DumpFleet& fleet, const ClusterQuestion& asked, 
             return tell_matrix(fleet, nodes);
         case Kind::baseline:
             return told(fleet.baseline(options_of(question, "node")));
+        case Kind::preflight:
+        case Kind::probe:
+            break;
     }
     return fail(Errc::internal, "a question of no known kind");
 }

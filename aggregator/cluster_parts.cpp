@@ -54,7 +54,9 @@ std::uint64_t random_seed() {
 
 ClusterSide::Parts::Parts(const asio::any_io_executor& loop, ClusterSettings settings,
                           const Clock& clock)
-    : https_address(settings.https.listen),
+    : access(settings.access),
+      space(settings.space),
+      https_address(settings.https.listen),
       levels(settings.levels),
       following(settings.following),
       lease_transport(loop, settings.access, clock, {.requests = lease_calls_at_once}),

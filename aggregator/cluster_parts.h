@@ -26,6 +26,7 @@
 #include "aggregator/placement_admission.h"
 #include "aggregator/policy_admission.h"
 #include "aggregator/policy_drift.h"
+#include "aggregator/preflight_side.h"
 #include "aggregator/pressure_events.h"
 #include "aggregator/pressure_relief.h"
 #include "aggregator/target_admission.h"
@@ -75,6 +76,8 @@ struct ClusterSide::Parts {
         return https != nullptr || on_certificate != nullptr;
     }
 
+    kube::ClusterAccess access;
+    std::string space;
     std::string https_address;
     cluster::LevelOptions levels;         ///< that were given
     kube::ReflectorSettings following;    ///< likewise
@@ -112,6 +115,7 @@ struct ClusterSide::Parts {
     std::unique_ptr<LauncherStandings> standings;  ///< null: agents are told none
     std::unique_ptr<Causes> causes;                ///< null: they are not looked into
     std::unique_ptr<PressureRelief> relief;        ///< null: none is moved for what is expected
+    std::unique_ptr<PreflightSide> preflight;      ///< null: no move to another cluster is checked
     std::unique_ptr<QueryApi> queries;             ///< null: users are not answered
     std::unique_ptr<daemon::HttpServer> https;     ///< null: nothing is served
     std::function<void(const CertifiedKey&)> on_certificate;

@@ -57,6 +57,11 @@ ClusterQuestions::ClusterQuestions(Sources sources, cluster::LevelOptions levels
 }
 
 Task<Result<std::string>> ClusterQuestions::answer(Question question) {
+    if (question.kind == Kind::preflight || question.kind == Kind::probe) {
+        co_return fail(Errc::not_found,
+                       "pre-flight is not installed in this cluster: kubectl apply -k "
+                       "daemonset/overlays/preflight");
+    }
     if (auto fit = check_parameters(question); !fit) {
         co_return fail(std::move(fit.error()));
     }
@@ -176,6 +181,8 @@ void ClusterQuestions::gather_guests(ClusterQuestion& asked) const {
         case Kind::pressure:
         case Kind::matrix:
         case Kind::baseline:
+        case Kind::preflight:
+        case Kind::probe:
             break;
     }
 }

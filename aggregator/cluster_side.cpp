@@ -61,6 +61,20 @@ void ClusterSide::answer_users(BlockingPool& pool) {
         loop_, objects, [this] { return parts_->elector.leads(); }, pool, clock_);
 }
 
+void ClusterSide::check_crossings(wire::Endpoint listen, BlockingPool& pool,
+                                  prometheus::Registry& metrics) {
+    auto& parts = *parts_;
+    const auto* map = parts.levels.map;
+    parts.preflight = std::make_unique<PreflightSide>(
+        loop_,
+        PreflightSide::Sources{*parts.answers, parts.objects, parts.transport, parts.elector,
+                               parts.events, metrics, pool, clock_},
+        std::make_shared<PreflightChecker>(parts.access, parts.space,
+                                           map == nullptr ? std::nullopt : std::optional{*map}),
+        std::move(listen));
+    answer_users(*parts.preflight);
+}
+
 EvacuationDesk& ClusterSide::move_vms() {
     parts_->objects.follow_vms();
     parts_->mover = std::make_unique<Mover>(loop_, *parts_, clock_);
@@ -105,8 +119,15 @@ Status ClusterSide::start() {
         return serving;
     }
     parts_->certificates.on_certificate([this](const auto& pair) { use(pair); });
-    parts_->certificates.on_authority(
-        [this](const auto& authority) { parts_->agents.use(authority); });
+    parts_->certificates.on_authority([this](const auto& authority) {
+        parts_->agents.use(authority);
+        if (parts_->preflight != nullptr) {
+            parts_->preflight->use(authority);
+        }
+    });
+    if (parts_->preflight != nullptr) {
+        parts_->preflight->spawn(scope_);
+    }
     parts_->objects.start(scope_);
     keep("leadership", [this] { return parts_->elector.run(); });
     keep("settings", [this] { return parts_->live.run(); });
@@ -226,6 +247,9 @@ Task<> ClusterSide::stop() {
         co_await parts_->https->stop();
     }
     co_await scope_.close();
+    if (parts_->preflight != nullptr) {
+        parts_->preflight->stop();
+    }
     if (parts_->mover != nullptr) {
         co_await parts_->mover->hook.stop();
         co_await parts_->mover->desk.stop();

@@ -33,6 +33,11 @@
 #include "kube/access.h"
 #include "kube/event_recorder.h"
 #include "kube/reflector.h"
+#include "wire/endpoint.h"
+
+namespace prometheus {
+class Registry;
+}
 
 namespace scout {
 class BlockingPool;
@@ -119,6 +124,9 @@ public:
     /// The same from the cluster's objects, which are followed for it then; work is done in the
     /// pool.
     void answer_users(BlockingPool& pool);
+    /// Checks moves to other clusters and watches them, and answers those at that address. After
+    /// answer_users(pool) and before start(), once; pool and metrics outlive this.
+    void check_crossings(wire::Endpoint listen, BlockingPool& pool, prometheus::Registry& metrics);
     /// By whom VMs are moved that agents name. Before start(), once; their objects are followed for
     /// it then. Without it none is.
     [[nodiscard]] EvacuationDesk& move_vms();

@@ -54,6 +54,10 @@ void add_places(daemon::SettingList& list, Config& config) {
         "listen-https",
         "in a cluster: where the API server asks about new pods, address:port; empty: nowhere",
         config.listen_https));
+    list.push_back(daemon::text_setting(
+        "listen-peers",
+        "in a cluster: where other clusters ask, address:port; empty: no pre-flight",
+        config.listen_peers));
     list.push_back(daemon::list_setting(
         "https-names",
         "in a cluster: further names and addresses of the certificate there, for a webhook by URL",
@@ -129,6 +133,19 @@ void check_https(const Config& config, daemon::Faults& faults) {
     }
 }
 
+void check_peers(const Config& config, daemon::Faults& faults) {
+    if (config.listen_peers.empty()) {
+        return;
+    }
+    if (config.listen_https.empty() || !config.tls_cert.empty()) {
+        faults.push_back({"listen-peers",
+                          "expected also listen-https, and no tls-cert: clusters know each other "
+                          "by the authorities that their aggregators keep"});
+    } else if (auto address = daemon::parse_listen_address(config.listen_peers); !address) {
+        faults.push_back({"listen-peers", std::move(address.error().message)});
+    }
+}
+
 void check_places(const Config& config, daemon::Faults& faults) {
     if (auto grpc = check_listen(config.listen_grpc, config.security()); !grpc) {
         faults.push_back({"listen-grpc", std::move(grpc.error().message)});
@@ -143,6 +160,7 @@ void check_places(const Config& config, daemon::Faults& faults) {
         faults.push_back({"listen-http", std::move(http.error().message)});
     }
     check_https(config, faults);
+    check_peers(config, faults);
 }
 
 void check_state(const Config& config, daemon::Faults& faults) {

@@ -30,6 +30,7 @@ struct Config {
     std::string listen_http = "127.0.0.1:8080";
     std::string listen_https;              ///< of the API server's questions; empty: none
     std::vector<std::string> https_names;  ///< of the serving certificate, further ones
+    std::string listen_peers;              ///< of other clusters; empty: there is no pre-flight
     std::filesystem::path tls_ca;
     std::filesystem::path tls_cert;
     std::filesystem::path tls_key;

@@ -47,6 +47,10 @@ constexpr std::array forms{
     Form{Kind::vmi_where, {"namespaces", "+", "virtualmachineinstances", "*", "where"}},
     Form{Kind::vmi_why, {"namespaces", "+", "virtualmachineinstances", "*", "why"}},
     Form{Kind::pod_why, {"namespaces", "+", "pods", "*", "why"}},
+    Form{Kind::preflight, {"preflight"}},
+    Form{Kind::preflight, {"namespaces", "+", "preflight"}},
+    Form{Kind::preflight, {"namespaces", "+", "virtualmachineinstances", "*", "preflight"}},
+    Form{Kind::probe, {"nodes", "*", "probe"}},
     Form{Kind::matrix, {"matrix"}},
     Form{Kind::baseline, {"baseline"}},
 };
@@ -60,6 +64,7 @@ struct Served {
     std::vector<const char*> verbs;
 };
 
+/// Without `preflight`: who lists all that there is would start one.
 std::vector<Served> served_resources() {
     return {{"nodes", "node", false, "FleetNode", {"get", "list"}},
             {"nodes/where", "", false, "Where", {"get"}},
@@ -70,6 +75,8 @@ std::vector<Served> served_resources() {
             {"pods/why", "", true, "Why", {"get"}},
             {"virtualmachineinstances/protection", "", true, "Protection", {"get"}},
             {"virtualmachineinstances/migration", "", true, "MigrationProgress", {"get"}},
+            {"virtualmachineinstances/preflight", "", true, "Preflight", {"get"}},
+            {"nodes/probe", "", false, "Probe", {"get"}},
             {"protection", "protection", true, "Protection", {"list"}},
             {"pressure", "pressure", false, "NodePressure", {"list"}},
             {"matrix", "matrix", false, "Matrix", {"list"}},
@@ -241,6 +248,10 @@ std::vector<kube::AccessQuestion> needed_rights(const Question& question) {
     } else if (question.kind == Kind::vmi_where || question.kind == Kind::vmi_why ||
                question.kind == Kind::vmi_protection || question.kind == Kind::vmi_move) {
         rights.push_back({.verb = "get",
+                          .resource = vmis,
+                          .object = {.space = question.space, .name = question.name}});
+    } else if (question.kind == Kind::preflight) {
+        rights.push_back({.verb = question.name.empty() ? "list" : "get",
                           .resource = vmis,
                           .object = {.space = question.space, .name = question.name}});
     } else if (question.kind == Kind::pod_why) {

@@ -27,6 +27,8 @@ struct Question {
         pressure,     ///< of nodes
         matrix,
         baseline,
+        preflight,  ///< of the VMI, or of those of `space`, or of all
+        probe,      ///< of the network from that node
     };
 
     Kind kind = Kind::nodes;

@@ -68,8 +68,9 @@ Result<Validity> serving_validity(const StoredAuthority& stored, WallTime now,
                     .until = std::min(now + rules.serving_life, authority->until)};
 }
 
-ServingCertificate::ServingCertificate(std::vector<std::string> names, CertificateRules rules)
-    : names_(std::move(names)), rules_(rules) {}
+ServingCertificate::ServingCertificate(std::vector<std::string> names, CertificateRules rules,
+                                       CertificatePurpose purpose)
+    : names_(std::move(names)), rules_(rules), purpose_(purpose) {}
 
 Result<bool> ServingCertificate::follow(const StoredAuthority& stored, WallTime now) {
     if (!should_change(stored, now)) {
@@ -81,7 +82,7 @@ Result<bool> ServingCertificate::follow(const StoredAuthority& stored, WallTime 
     }
     auto issued = issue_certificate(stored.current, {.common_name = names_.front(),
                                                      .names = names_,
-                                                     .purpose = CertificatePurpose::server,
+                                                     .purpose = purpose_,
                                                      .validity = *validity});
     if (!issued) {
         return fail(std::move(issued.error()));

@@ -60,7 +60,8 @@ struct CertificateRules {
 class ServingCertificate {
 public:
     /// The first name is the common name too.
-    ServingCertificate(std::vector<std::string> names, CertificateRules rules);
+    ServingCertificate(std::vector<std::string> names, CertificateRules rules,
+                       CertificatePurpose purpose = CertificatePurpose::server);
 
     /// Looks at the stored authority, which must be valid. True: pair() is another one now.
     /// Errc::invalid if it cannot issue any more; what was in use stays so.
@@ -76,6 +77,7 @@ private:
 
     std::vector<std::string> names_;
     CertificateRules rules_;
+    CertificatePurpose purpose_;
     CertifiedKey pair_;
     Validity validity_;
     std::string authority_;  ///< the certificate that signed it

@@ -5,3 +5,7 @@ scout_library(daemon
         state_folder.cpp stop_signals.cpp systemd.cpp
     PUBLIC scout::base prometheus-cpp::core
     PRIVATE yaml-cpp CLI11::CLI11 PkgConfig::SYSTEMD)
+# Apart, so that who serves no gRPC does without.
+scout_library(daemon_grpc
+    SOURCES grpc_server.cpp mutual_port.cpp
+    PUBLIC scout::daemon scout::wire)

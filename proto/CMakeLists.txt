@@ -2,8 +2,8 @@
 # Generated code only; its warnings are not ours.
 set(protos kubevirt/cmd_info.proto kubevirt/cmd_v1.proto kubevirt/node_hook.proto
     virt_scout/v1/evacuation.proto virt_scout/v1/fleet.proto virt_scout/v1/move.proto
-    virt_scout/v1/pressure.proto virt_scout/v1/profile.proto virt_scout/v1/report.proto
-    virt_scout/v1/snapshot.proto)
+    virt_scout/v1/preflight.proto virt_scout/v1/pressure.proto virt_scout/v1/profile.proto
+    virt_scout/v1/report.proto virt_scout/v1/snapshot.proto)
 add_library(scout_proto STATIC ${protos})
 add_library(scout::proto ALIAS scout_proto)
 target_link_libraries(scout_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)

@@ -259,14 +259,19 @@ spec:
   variables:
     - name: ours
       expression: >-
-        ['virt-scout.io/migration-cause', 'virt-scout.io/requested-by', 'virt-scout.io/migration-mode']
+        ['virt-scout.io/migration-cause', 'virt-scout.io/requested-by', 'virt-scout.io/migration-mode',
+        'virt-scout.io/preflight-result']
     - name: notesBefore
       expression: oldObject.?metadata.annotations.orValue({})
     - name: notesAfter
       expression: object.?metadata.annotations.orValue({})
   validations:
-    - expression: request.operation in ['CREATE', 'UPDATE', 'DELETE'] && request.?subResource.orValue('') == ''
-      message: virt-scout's aggregator has no say in the status of a migration
+    - expression: >-
+        request.operation != 'UPDATE' || object.?status == oldObject.?status ||
+        (has(object.status) && has(oldObject.status) && oldObject.status.all(k, k in object.status)
+        && object.status.all(k, k == 'preFlightCheckResult' ||
+        (k in oldObject.status && oldObject.status[k] == object.status[k])))
+      message: virt-scout's aggregator has no say in the status of a migration, but for its preFlightCheckResult
       reason: Forbidden
     - expression: >-
         request.operation != 'CREATE' ||
@@ -292,7 +297,7 @@ spec:
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
-        (object.?spec == oldObject.?spec && object.?status == oldObject.?status
+        (object.?spec == oldObject.?spec
         && object.?metadata.labels == oldObject.?metadata.labels
         && object.?metadata.finalizers == oldObject.?metadata.finalizers
         && object.?metadata.ownerReferences == oldObject.?metadata.ownerReferences)

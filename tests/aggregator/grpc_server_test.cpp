@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "aggregator/grpc_server.h"
+#include "daemon/grpc_server.h"
 
 #include <array>
 #include <chrono>
@@ -51,21 +51,25 @@ protected:
         work.reset();
         turning.join();
     }
-    std::shared_ptr<GrpcServer> start(const std::string& address, const wire::Security& security,
-                                      std::chrono::milliseconds handshake_limit = 10s) {
+    std::shared_ptr<daemon::GrpcServer> start(const std::string& address,
+                                              const wire::Security& security,
+                                              std::chrono::milliseconds handshake_limit = 10s) {
         return start(address, security, reports, handshake_limit);
     }
-    std::shared_ptr<GrpcServer> start(const std::string& address, const wire::Security& security,
-                                      ReportsService& service,
-                                      std::chrono::milliseconds handshake_limit = 10s) {
-        auto server = GrpcServer::start(loop.get_executor(), wire::parse_endpoint(address).value(),
-                                        security, {&service}, handshake_limit);
+    std::shared_ptr<daemon::GrpcServer> start(const std::string& address,
+                                              const wire::Security& security,
+                                              ReportsService& service,
+                                              std::chrono::milliseconds handshake_limit = 10s) {
+        auto server =
+            daemon::GrpcServer::start(loop.get_executor(), wire::parse_endpoint(address).value(),
+                                      security, {&service}, handshake_limit);
         EXPECT_TRUE(server) << server.error().message;
         return std::move(server).value();
     }
-    void stop(const std::shared_ptr<GrpcServer>& server, std::chrono::milliseconds limit = 5s) {
+    void stop(const std::shared_ptr<daemon::GrpcServer>& server,
+              std::chrono::milliseconds limit = 5s) {
         asio::co_spawn(loop, server->stop_accepting(), asio::use_future).get();
-        GrpcServer::shut_down({server}, limit);
+        daemon::GrpcServer::shut_down({server}, limit);
         // What the last streams told the loop of their end refers to a service that may go now.
         asio::post(loop, asio::use_future).get();
     }
@@ -171,7 +175,7 @@ TEST_F(GrpcServerTest, NameWithoutAnAddressIsTold) {
     authority.issue(folder.path(), "aggregator", "");
     const auto files = server_files(folder.path());
     const std::string name(64, 'x');  // no name server is asked for a label of this length
-    const auto server = GrpcServer::start(
+    const auto server = daemon::GrpcServer::start(
         loop.get_executor(), wire::parse_endpoint(name + ":0").value(), files, {&reports});
 
     ASSERT_FALSE(server);

@@ -18,8 +18,8 @@
 #include <gmock/gmock.h>
 
 #include "agent/report_stream.h"
-#include "aggregator/grpc_server.h"
 #include "aggregator/reports_service.h"
+#include "daemon/grpc_server.h"
 #include "tests/aggregator/fake_agent.h"
 #include "tests/aggregator/fleet_fixture.h"
 #include "tests/support/run_to_end.h"
@@ -70,15 +70,16 @@ protected:
         security.tls = wire::TlsFiles{.certificate = folder.path() / "certificate.pem",
                                       .key = folder.path() / "key.pem",
                                       .side = wire::TlsSide::server};
-        server = GrpcServer::start(loop.get_executor(), wire::parse_endpoint("127.0.0.1:0").value(),
-                                   security, {&reports})
+        server = daemon::GrpcServer::start(loop.get_executor(),
+                                           wire::parse_endpoint("127.0.0.1:0").value(), security,
+                                           {&reports})
                      .value();
     }
     ~ReportsTokensTest() override {
         on_loop([this] { release_all(); });
         asio::co_spawn(loop, reports.stop(), asio::use_future).get();
         asio::co_spawn(loop, server->stop_accepting(), asio::use_future).get();
-        GrpcServer::shut_down({server}, 5s);
+        daemon::GrpcServer::shut_down({server}, 5s);
         work.reset();
         turning.join();
     }
@@ -112,7 +113,7 @@ protected:
     FakeOwners owners{loop};
     ReportsService reports{loop.get_executor(), fleet, Proof::token, &owners};
     std::jthread turning{[this] { loop.run(); }};
-    std::shared_ptr<GrpcServer> server;
+    std::shared_ptr<daemon::GrpcServer> server;
 };
 
 TEST_F(ReportsTokensTest, NothingIsReadBeforeTheOwnerIsKnown) {

@@ -55,6 +55,50 @@ spec:
             spec:
               type: object
               properties:
+                peers:
+                  description: Other clusters, for pre-flight; 'scoutctl trust import' writes them. No other is dialled.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name, caBundle]
+                    properties:
+                      name: {type: string, maxLength: 63, pattern: '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'}
+                      caBundle: {description: Authorities of its virt-scout in PEM form., type: string, maxLength: 16384}
+                      hosts:
+                        description: Of the connection URLs that lead to it, with or without a port.
+                        type: array
+                        maxItems: 32
+                        items: {type: string, maxLength: 270}
+                      address:
+                        description: host:port of its aggregators; else the URL's host and port 9287.
+                        type: string
+                        maxLength: 270
+                      namespaces:
+                        description: Of this cluster, about which it may ask; '*' is all. Without any it is not let in.
+                        type: array
+                        maxItems: 256
+                        items: {type: string, maxLength: 63}
+                      nodeNames: {description: It is told the names and labels and taints of nodes., type: boolean}
+                      throughput: {description: It may fill the path to a node to measure it., type: boolean}
+                preflight:
+                  description: Checks of moves to other clusters (docs/preflight.md). Beyond a threshold is a warning.
+                  type: object
+                  properties:
+                    maxRttMs: {description: Default 10., type: integer, minimum: 0, maximum: 60000}
+                    minBandwidthMbps: {description: Default 1000., type: integer, minimum: 1, maximum: 10000000}
+                    maxClockSkewMs: {description: Default 5000., type: integer, minimum: 0, maximum: 86400000}
+                    minCertificateMinutes: {description: Default 60., type: integer, minimum: 0, maximum: 5256000}
+                    allowLocalAddresses: {description: Loopback and link-local and metadata addresses are dialled., type: boolean}
+                    automatic: {description: Each migration with sendTo is checked., type: boolean}
+                    prometheusURL:
+                      description: Is asked for the room of storage classes that have no CSIStorageCapacity.
+                      type: string
+                      maxLength: 512
+                      pattern: ^https?://
+                    poolQuery: {description: PromQL for the free bytes of the storage class $class., type: string, maxLength: 1024}
                 levels:
                   description: The label kubevirt/host-model-migratability-level.
                   type: object

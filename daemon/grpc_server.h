@@ -27,7 +27,14 @@ namespace scout {
 class BlockingPool;
 }
 
-namespace scout::aggregator {
+namespace scout::daemon {
+
+struct GrpcLimits {
+    std::chrono::milliseconds handshake = std::chrono::seconds{10};
+    /// Of a client: agents tell at most 256 guests in one message, each with a CPU of at most 12
+    /// KiB (some 2 KiB are usual), and a profile of at most 2 MiB.
+    int message_bytes = 4 << 20;
+};
 
 /// One gRPC server on one endpoint, tuned for thousands of quiet connections. Services outlive it.
 ///
@@ -43,7 +50,12 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<GrpcServer>> start(
         const asio::any_io_executor& loop, const wire::Endpoint& endpoint,
         const wire::Security& security, const std::vector<grpc::Service*>& services,
-        std::chrono::milliseconds handshake_limit = std::chrono::seconds{10});
+        std::chrono::milliseconds handshake_limit = GrpcLimits{}.handshake);
+    /// The same with credentials that are in no files.
+    [[nodiscard]] static Result<std::unique_ptr<GrpcServer>> start_with(
+        const asio::any_io_executor& loop, const wire::Endpoint& endpoint,
+        const std::shared_ptr<grpc::ServerCredentials>& credentials,
+        const std::vector<grpc::Service*>& services, GrpcLimits limits);
     ~GrpcServer();
     GrpcServer(const GrpcServer&) = delete;
     GrpcServer& operator=(const GrpcServer&) = delete;
@@ -69,7 +81,7 @@ private:
     /// Where a server listens, before it accepts.
     struct Address {
         wire::Endpoint endpoint;  ///< with the port that was bound
-        std::vector<daemon::Listener> listeners;
+        std::vector<Listener> listeners;
         std::optional<wire::UnixSocketPlace> place;  ///< of a unix socket
     };
     using Acceptor = grpc::experimental::ExternalConnectionAcceptor;
@@ -86,4 +98,4 @@ private:
     TaskScope scope_;
 };
 
-}  // namespace scout::aggregator
+}  // namespace scout::daemon

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "aggregator/grpc_server.h"
+#include "daemon/grpc_server.h"
 
 #include <algorithm>
 #include <chrono>
@@ -17,12 +17,9 @@
 #include "base/offload.h"
 #include "base/unique_fd.h"
 
-namespace scout::aggregator {
+namespace scout::daemon {
 namespace {
 
-/// Largest message of a client: agents tell at most 256 guests in one, each with a CPU of at most
-/// 12 KiB (some 2 KiB are usual), and a profile of at most 2 MiB.
-constexpr int message_limit = 4 << 20;
 constexpr int calls_per_connection = 32;
 /// A host that vanished is noticed within 80 s, so that its connection does not stay for hours.
 constexpr int keepalive_ms = 60'000;
@@ -36,7 +33,6 @@ constexpr mode_t socket_mode = 0660;
 constexpr std::chrono::milliseconds let_go_limit{500};
 
 void tune(grpc::ServerBuilder& builder) {
-    builder.SetMaxReceiveMessageSize(message_limit);
     builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, calls_per_connection);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, keepalive_ms);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, keepalive_answer_ms);
@@ -85,16 +81,24 @@ Result<std::unique_ptr<GrpcServer>> GrpcServer::start(const asio::any_io_executo
     if (!credentials) {
         return fail(std::move(credentials.error()));
     }
+    return start_with(loop, endpoint, *credentials, services, {.handshake = handshake_limit});
+}
+
+Result<std::unique_ptr<GrpcServer>> GrpcServer::start_with(
+    const asio::any_io_executor& loop, const wire::Endpoint& endpoint,
+    const std::shared_ptr<grpc::ServerCredentials>& credentials,
+    const std::vector<grpc::Service*>& services, GrpcLimits limits) {
     auto address = listen_at(loop, endpoint);
     if (!address) {
         return fail(std::move(address.error()));
     }
     grpc::ServerBuilder builder;
     tune(builder);
+    builder.SetMaxReceiveMessageSize(limits.message_bytes);
     builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
-                               static_cast<int>(handshake_limit.count()));
+                               static_cast<int>(limits.handshake.count()));
     auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
-        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, *credentials);
+        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, credentials);
     for (auto* service : services) {
         builder.RegisterService(service);
     }
@@ -123,7 +127,7 @@ Result<GrpcServer::Address> GrpcServer::listen_at(const asio::any_io_executor& l
         if (!place) {
             return fail(std::move(place.error()));
         }
-        auto listener = daemon::Listener::at(loop, place->private_name(), socket_mode);
+        auto listener = Listener::at(loop, place->private_name(), socket_mode);
         if (!listener) {
             return fail(std::move(listener.error()).within("socket " + out.endpoint.unix_path));
         }
@@ -138,8 +142,7 @@ Result<GrpcServer::Address> GrpcServer::listen_at(const asio::any_io_executor& l
     std::vector<Error> faults;
     for (auto& address : *addresses) {
         address.port(out.endpoint.port);
-        auto listener =
-            daemon::Listener::at(loop, address, std::chrono::milliseconds{keepalive_answer_ms});
+        auto listener = Listener::at(loop, address, std::chrono::milliseconds{keepalive_answer_ms});
         if (listener) {
             out.endpoint.port = listener->address().port();
             out.listeners.push_back(std::move(*listener));
@@ -212,4 +215,4 @@ Task<bool> GrpcServer::end(std::vector<std::shared_ptr<GrpcServer>> servers, Blo
     co_return done.has_value();
 }
 
-}  // namespace scout::aggregator
+}  // namespace scout::daemon

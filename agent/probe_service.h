@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <memory>
+
+#include "base/task_scope.h"
+#include "daemon/mutual_port.h"
+#include "launcher/launchers.h"
+#include "probe/station.h"
+
+namespace scout::agent {
+
+struct ProbeOptions {
+    wire::Endpoint listen;
+    std::filesystem::path authorities;  ///< of the aggregator; read again each minute
+    probe::Allowance allowance;
+};
+
+/// Probes of the network, as the cluster's own aggregators order them. They run on gRPC's threads
+/// and their own, so that the loop stays free for VMs. Loop thread; what it is given outlives it.
+class ProbeService {
+public:
+    /// `launchers` may be null.
+    ProbeService(const asio::any_io_executor& loop, BlockingPool& pool, const Clock& clock,
+                 launcher::Launchers* launchers, ProbeOptions options);
+
+    void use(const CertifiedKey& certificate);
+    void spawn(TaskScope& scope);
+
+private:
+    class Calls;
+    [[nodiscard]] Task<> keep_trust();
+
+    BlockingPool& pool_;
+    launcher::Launchers* launchers_;
+    ProbeOptions options_;
+    std::shared_ptr<Calls> calls_;
+    daemon::MutualPort port_;
+    Alarm alarm_;
+    CertifiedKey certificate_;
+    hypervisor::Subscription news_;
+};
+
+}  // namespace scout::agent

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "aggregator/preflight_objects.h"
+
+#include <chrono>
+#include <cstddef>
+
+#include <boost/json.hpp>
+#include <spdlog/spdlog.h>
+
+#include "base/logging.h"
+#include "cluster/object_references.h"
+
+namespace scout::aggregator {
+namespace {
+
+using namespace std::chrono_literals;
+namespace json = boost::json;
+using preflight::Json;
+
+/// etcd takes objects of 1.5 MiB.
+constexpr std::size_t most_status_bytes = std::size_t{1} << 20U;
+
+preflight::Wish wish_of(Json object) {
+    const auto spec = object["spec"];
+    return {object.space(),
+            spec["vmiNames"].texts(),
+            spec["selector"].text(),
+            spec["connectionURL"].text(),
+            spec["targetNamespace"].text(),
+            spec["throughput"] == "true"};
+}
+
+/// Of many VMs the checks are left out, and then the messages too.
+std::string fitting(preflight::Report report) {
+    auto text = preflight::to_json(report);
+    for (int step = 0; step < 2 && text.size() > most_status_bytes; ++step) {
+        for (auto& vm : report.vms) {
+            auto& result = vm.pre_flight_check_result;
+            result.checks.clear();
+            result = step == 0 ? result
+                               : preflight::CheckResult{result.checked_at, result.overall_result};
+        }
+        text = preflight::to_json(report);
+    }
+    return text;
+}
+
+/// Replaces the whole, and only of the very object and generation that was checked.
+std::string status_patch(Json object, const Result<preflight::Report>& report) {
+    auto status = json::parse(fitting(
+        report ? *report : preflight::Report{preflight::Severity::fail, report.error().message}));
+    status.as_object()["observedGeneration"] = object["metadata.generation"].copy();
+    return json::serialize(json::array{
+        {{"op", "test"}, {"path", "/metadata/uid"}, {"value", object["metadata.uid"].text()}},
+        {{"op", "add"}, {"path", "/status"}, {"value", status}}});
+}
+
+}  // namespace
+
+const kube::Resource& migration_preflights() {
+    static const kube::Resource resource{"virt-scout.io", "v1alpha1", "migrationpreflights",
+                                         "MigrationPreflight"};
+    return resource;
+}
+
+PreflightObjects::PreflightObjects(const asio::any_io_executor& loop, Sources sources)
+    : sources_(std::move(sources)), alarm_(loop) {
+    sources_.objects.on_change([this](const auto& change) {
+        if (change.now) {
+            changed_.emplace(change.now->meta.space.str(), change.now->meta.name);
+            alarm_.ring();
+        } else {
+            changed_.erase({change.before->meta.space.str(), change.before->meta.name});
+        }
+    });
+}
+
+Task<> PreflightObjects::run() {
+    while (co_await alarm_.wait(10s)) {
+        const auto due = std::exchange(changed_, {});
+        for (const auto& each : due) {
+            kube::ObjectName name{each.first, each.second};
+            const bool done = co_await serve(std::move(name));
+            if (!done) {
+                changed_.insert(each);
+            }
+        }
+    }
+}
+
+Task<bool> PreflightObjects::serve(kube::ObjectName name) {
+    if (!sources_.elector.leads()) {
+        co_return false;
+    }
+    kube::Target target{migration_preflights(), name};
+    const auto text = co_await sources_.client.get(target);
+    const auto document = preflight::Document::parse(text.value_or(""));
+    const auto object = document.root();
+    if (!text || object["status.observedGeneration"] == object["metadata.generation"].text()) {
+        co_return text || !kube::may_pass(text.error());
+    }
+    auto wish = wish_of(object);
+    const auto report = co_await sources_.check(std::move(wish));
+    if (!sources_.elector.leads() || (!report && report.error().code == Errc::unavailable)) {
+        co_return false;
+    }
+    name.name = object["spec.migrationName"].text();
+    if (report && report->vms.size() == 1 && !name.name.empty()) {
+        co_await carry(name, report->vms.front());
+    }
+    target.subresource = "status";
+    const auto written = co_await sources_.client.json_patch(target, status_patch(object, report));
+    if (!written) {
+        spdlog::warn("the result of a pre-flight is not written reason={}",
+                     log_value(written.error().error.message));
+    }
+    co_return written || !kube::may_pass(written.error());
+}
+
+Task<> PreflightObjects::carry(kube::ObjectName migration, preflight::VmReport report) {
+    kube::Target target{kube::resources::migrations(), migration};
+    const auto text = co_await sources_.client.get(target);
+    const auto document = preflight::Document::parse(text.value_or(""));
+    const auto move = document.root();
+    auto& result = report.pre_flight_check_result;
+    // A migration that has overtaken its check has nothing to learn from it.
+    if (report.vmi != migration.space + "/" + move["spec.vmiName"].text() ||
+        move["spec.sendTo.connectURL"] != result.target_connection_url ||
+        move["status.phase"] == "Running" || move["status.phase"] == "Succeeded") {
+        co_return;
+    }
+    if (result.overall_result == preflight::Severity::fail) {
+        sources_.events.record({.regarding = cluster::move_reference(
+                                    migration.space, migration.name, move["metadata.uid"].text()),
+                                .warning = true,
+                                .reason = "PreflightFailed",
+                                .action = "Check",
+                                .note = result.message});
+    }
+    const auto whole = R"([{"op":"add","path":"/status/preFlightCheckResult","value":)" +
+                       preflight::to_json(result) + "}]";
+    result.checks.clear();
+    const auto in_short = json::serialize(json::value{
+        {"metadata",
+         {{"annotations", {{"virt-scout.io/preflight-result", preflight::to_json(result)}}}}}});
+    const auto annotated = co_await sources_.client.merge_patch(target, in_short);
+    if (!annotated) {
+        spdlog::warn("the result of a pre-flight is not noted on its migration reason={}",
+                     log_value(annotated.error().error.message));
+    }
+    // Stock KubeVirt has no such field, and the server refuses it.
+    target.subresource = "status";
+    static_cast<void>(co_await sources_.client.json_patch(target, whole));
+}
+
+Task<> PreflightObjects::order(kube::ObjectMeta migration, std::string vmi) {
+    if (sources_.objects.find(migration.space.view(), migration.name)) {
+        co_return;
+    }
+    const json::object owner{{"apiVersion", "kubevirt.io/v1"},
+                             {"kind", kube::resources::migrations().kind},
+                             {"name", migration.name},
+                             {"uid", migration.uid}};
+    const auto body = json::serialize(json::value{
+        {"apiVersion", "virt-scout.io/v1alpha1"},
+        {"kind", migration_preflights().kind},
+        {"metadata", {{"name", migration.name}, {"ownerReferences", json::array{owner}}}},
+        {"spec", {{"vmiNames", json::array{vmi}}, {"migrationName", migration.name}}}});
+    const kube::Target target{migration_preflights(), {.space = migration.space.str()}};
+    const auto made = co_await sources_.client.create(target, body);
+    if (!made && made.error().reason != "AlreadyExists") {
+        spdlog::warn("no pre-flight is run for a migration reason={}",
+                     log_value(made.error().error.message));
+    }
+}
+
+}  // namespace scout::aggregator

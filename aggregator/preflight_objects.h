@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/alarm.h"
+#include "kube/client.h"
+#include "kube/event_recorder.h"
+#include "kube/informer.h"
+#include "kube/leader_elector.h"
+#include "kube/objects/bare_object.h"
+#include "preflight/messages.h"
+
+namespace scout::aggregator {
+
+[[nodiscard]] const kube::Resource& migration_preflights();
+
+/// The leader runs each generation of a MigrationPreflight once, one after the other, and writes
+/// its status. Of one that names a migration the result goes there too: into its status where the
+/// schema has the field, and in short into an annotation. Loop thread; its sources outlive it.
+class PreflightObjects {
+public:
+    struct Sources {
+        kube::Informer<kube::BareObject>& objects;
+        const kube::LeaderElector& elector;
+        kube::EventRecorder& events;
+        kube::Client& client;
+        std::function<Task<Result<preflight::Report>>(preflight::Wish)> check;
+    };
+    PreflightObjects(const asio::any_io_executor& loop, Sources sources);
+
+    /// Until cancelled.
+    [[nodiscard]] Task<> run();
+    /// Makes the one of that migration, which goes with it, unless it is there.
+    [[nodiscard]] Task<> order(kube::ObjectMeta migration, std::string vmi);
+
+private:
+    /// False: to be tried again.
+    [[nodiscard]] Task<bool> serve(kube::ObjectName name);
+    [[nodiscard]] Task<> carry(kube::ObjectName migration, preflight::VmReport report);
+
+    Sources sources_;
+    Alarm alarm_;
+    std::set<std::pair<std::string, std::string>> changed_;
+};
+
+}  // namespace scout::aggregator
