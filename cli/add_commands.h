@@ -35,6 +35,8 @@ void add_record_commands(CLI::App& app, Request& request);
 void add_policy_command(CLI::App& app, Request& request);
 void add_drain_command(CLI::App& app, Request& request);
 
+/// `preflight`, `probe` and `trust`.
+void add_preflight_commands(CLI::App& app, Request& request);
 void add_migrate_command(CLI::App& app, Request& request);
 
 }  // namespace scout::cli

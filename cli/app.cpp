@@ -27,7 +27,7 @@ constexpr const char* description =
 /// Options of every command; they may stand before or behind its name.
 void add_global_options(CLI::App& app, Request& request) {
     auto& flags = request.flags;
-    app.add_option("-o,--output", flags.output, "how to write the answer")
+    app.add_option("-o,--output", flags.output, "how to write the answer; preflight has junit too")
         ->type_name("table|wide|json|yaml");
     app.add_option("--cpu-map", flags.cpu_map,
                    "libvirt's cpu_map folder (default: the configured one, else "
@@ -301,7 +301,7 @@ Result<std::pair<Settings, Format>> settle(const Request& request) {
         return fail(std::move(file.error()));
     }
     auto settings = merge(request.flags, std::move(*file));
-    auto format = parse_format(settings.output.value_or("table"));
+    auto format = parse_format(request.wants_junit() ? "table" : settings.output.value_or("table"));
     if (!format) {
         return fail(std::move(format.error()));
     }
@@ -329,6 +329,7 @@ std::unique_ptr<CLI::App> make_app(Request& request) {
     add_policy_command(*app, request);
     add_migrate_command(*app, request);
     add_drain_command(*app, request);
+    add_preflight_commands(*app, request);
     add_host_commands(*app, request);
     add_compare_command(*app, request);
     add_single_document_commands(*app, request);

@@ -17,7 +17,16 @@
 namespace scout::cli {
 namespace {
 
-/// The moment that the command line names; none: it names none. Errors: invalid.
+/// Also where there is none: an API server says so, a dump does not.
+bool has_read_moves(const cluster::RecordDump& dump, bool is_live) {
+    const auto kind = kube::display_name(kube::resources::migrations());
+    return !dump.records.moves.empty() ||
+           (is_live && std::none_of(dump.left_out.begin(), dump.left_out.end(),
+                                    [&kind](const auto& each) { return each.place == kind; }));
+}
+
+}  // namespace
+
 Result<std::optional<WallTime>> moment_of(const std::string& at) {
     if (at.empty()) {
         return std::optional<WallTime>{};
@@ -29,16 +38,6 @@ Result<std::optional<WallTime>> moment_of(const std::string& at) {
     }
     return time;
 }
-
-/// Also where there is none: an API server says so, a dump does not.
-bool has_read_moves(const cluster::RecordDump& dump, bool is_live) {
-    const auto kind = kube::display_name(kube::resources::migrations());
-    return !dump.records.moves.empty() ||
-           (is_live && std::none_of(dump.left_out.begin(), dump.left_out.end(),
-                                    [&kind](const auto& each) { return each.place == kind; }));
-}
-
-}  // namespace
 
 int run_stuck(Session& session, const Request& request) {
     const auto asked = moment_of(request.at);

@@ -57,6 +57,26 @@ struct TuneRequest {
     bool operator==(const TuneRequest&) const = default;
 };
 
+/// `preflight` and `probe`.
+struct PreflightRequest {
+    std::string space;
+    std::string selector;
+    std::string target_space;
+    std::vector<std::string> target_paths;  ///< --target-from
+    std::string observed;
+    bool throughput = false;
+};
+
+/// `trust`: how this cluster is reached, or what another one may.
+struct TrustRequest {
+    std::string space;
+    std::vector<std::string> hosts;
+    std::string address;
+    std::vector<std::string> allowed_spaces;
+    bool node_names = false;
+    bool throughput = false;
+};
+
 /// What the command line says, as it stands there; empty where it says nothing.
 struct Request {
     Settings flags;
@@ -67,6 +87,8 @@ struct Request {
     WatchRequest watch_of;  ///< debug watch
     MigrateRequest move;    ///< migrate
     TuneRequest tune;       ///< policy tune
+    PreflightRequest preflight;
+    TrustRequest trust;
 
     std::string subject;                 ///< first thing asked about: guest, node, document, shell
     std::string target;                  ///< second one: compare B, why-not TARGET
@@ -82,7 +104,12 @@ struct Request {
     bool all_vms = false;                      ///< where --all
     bool watch = false;                        ///< guests --watch
     bool check = false;                        ///< labels --check
+
+    [[nodiscard]] bool wants_junit() const;
 };
+
+/// The moment that --at names; none: it names none. Errors: invalid.
+[[nodiscard]] Result<std::optional<WallTime>> moment_of(const std::string& at);
 
 int run_nodes(Session& session, const Request& request);
 int run_node(Session& session, const Request& request);
@@ -97,6 +124,9 @@ int run_matrix(Session& session, const Request& request);
 int run_policy(Session& session, const Request& request);
 int run_migrate(Session& session, const Request& request);
 int run_drain_plan(Session& session, const Request& request);
+int run_preflight(Session& session, const Request& request);
+int run_probe(Session& session, const Request& request);
+int run_trust(Session& session, const Request& request);
 int run_baseline(Session& session, const Request& request);
 int run_upgrade_impact(Session& session, const Request& request);
 int run_compare(Session& session, const Request& request);

@@ -79,9 +79,8 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> 
     if (!objects) {
         return fail(std::move(objects.error()));
     }
-    return fleet::open_dump(std::move(*objects), wishes, [this](std::string_view line) {
-        surroundings_.tell("scoutctl: " + shown(line));
-    });
+    return fleet::open_dump(std::move(*objects), wishes,
+                            [this](std::string_view line) { tell(line); });
 }
 
 Result<cluster::Objects> Session::objects() {
@@ -111,9 +110,7 @@ Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
     }
     auto dump = read_objects<Dump>(of_files, of_server);
     if (dump) {
-        fleet::tell_left_out(dump->left_out, [this](std::string_view line) {
-            surroundings_.tell("scoutctl: " + shown(line));
-        });
+        fleet::tell_left_out(dump->left_out, [this](std::string_view line) { tell(line); });
     }
     return dump;
 }
@@ -171,6 +168,10 @@ int Session::told_all(bool written, int code) const {
         surroundings_.tell(cannot_write);
     }
     return written ? code : exit_code::error;
+}
+
+void Session::tell(std::string_view line) const {
+    surroundings_.tell("scoutctl: " + shown(line));
 }
 
 int Session::fail_with(const Error& error) const {

@@ -138,6 +138,8 @@ public:
         return show_text(to_table(event, style()) + "\n");
     }
 
+    /// A line on stderr.
+    void tell(std::string_view line) const;
     /// Says the error on stderr; always exit_code::error.
     [[nodiscard]] int fail_with(const Error& error) const;
 

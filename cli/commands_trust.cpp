@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <chrono>
+#include <utility>
+
+#include <boost/json.hpp>
+
+#include "base/certificate_facts.h"
+#include "base/files.h"
+#include "cli/api_server.h"
+#include "cli/render_preflight.h"
+#include "cli/request.h"
+#include "cli/run_task.h"
+#include "preflight/connection_url.h"
+#include "preflight/live.h"
+
+/// `trust`: one file for each cluster, which the other one imports into its ScoutConfig.
+namespace scout::cli {
+namespace {
+
+namespace json = boost::json;
+using preflight::Peer;
+
+Result<Peer> checked(Peer peer) {
+    if (peer.name.empty() || certificate_facts(peer.ca_bundle).empty()) {
+        return fail(Errc::invalid,
+                    "expected a name and the certificate of an authority, as 'scoutctl trust "
+                    "export' writes them");
+    }
+    const auto address = preflight::parse_connection_url(peer.address);
+    return address || peer.address.empty() ? Result<Peer>{std::move(peer)} : fail(address.error());
+}
+
+Result<int> export_own(Session& session, const Request& request, preflight::Api& api) {
+    const auto& asked = request.trust;
+    const auto published = api.get(
+        kube::object_path(kube::resources::config_maps(),
+                          {asked.space.empty() ? "virt-scout" : asked.space, "virt-scout-ca"}));
+    auto own = published
+                   ? checked({request.target, published->root()["data"].member("ca.crt").text(),
+                              asked.hosts, asked.address})
+                   : fail(published.error());
+    if (!own) {
+        return fail(own.error());
+    }
+    preflight::SnapshotReader reader;
+    api.read(preflight::Kind::kubevirt, {}, reader);
+    for (const auto& each : reader.so_far().kubevirt()["status.synchronizationAddresses"].texts()) {
+        if (const auto url = preflight::parse_connection_url(each)) {
+            own->hosts.push_back(url->host);
+        }
+    }
+    for (const auto& each : certificate_facts(own->ca_bundle)) {
+        session.tell("SHA-256 " + each.fingerprint + ", expires " + rfc3339(each.validity.until));
+    }
+    return session.show_text(to_json_text(preflight::Document::parse(preflight::to_json(*own))
+                                              .root()
+                                              .only("name caBundle hosts address")));
+}
+
+/// What a peer may is said here, whatever its file says. Server-side apply by a manager for each
+/// peer leaves the others, and all else of the ScoutConfig, as they are.
+Result<int> import_peer(Session& session, const Request& request,
+                        const kube::ClusterAccess& access) {
+    auto peer = read_file(request.target).and_then(&preflight::from_json<Peer>).and_then(&checked);
+    if (!peer) {
+        return fail(peer.error());
+    }
+    peer->namespaces = request.trust.allowed_spaces;
+    peer->node_names = request.trust.node_names;
+    peer->throughput = request.trust.throughput;
+    const json::value config{
+        {"apiVersion", "virt-scout.io/v1alpha1"},
+        {"kind", "ScoutConfig"},
+        {"metadata", {{"name", "default"}}},
+        {"spec", {{"peers", json::array(1, json::parse(preflight::to_json(*peer)))}}}};
+    ApiServer server(access, session.clock());
+    const auto applied = run_task(
+        server.loop,
+        server.client.apply({kube::resources::scout_configs(), {.name = "default"}},
+                            json::serialize(config), {"scoutctl-trust-" + peer->name, true}));
+    return applied ? Result<int>{session.show(PeerListing{{*peer}})} : fail(applied.error().error);
+}
+
+Result<int> trust(Session& session, const Request& request) {
+    const auto& what = request.subject;
+    if (request.target.empty() ? what != "list" : what != "export" && what != "import") {
+        return fail(Errc::invalid, "expected export NAME, import FILE or list");
+    }
+    const auto access = access_to_change(request.dump.access);
+    if (!access) {
+        return fail(access.error());
+    }
+    if (what == "import") {
+        return import_peer(session, request, *access);
+    }
+    preflight::Api api(*access, {session.clock(), std::chrono::seconds{30}});
+    if (what == "export") {
+        return export_own(session, request, api);
+    }
+    return preflight::read_settings(api).map(
+        [&session](const auto& settings) { return session.show(PeerListing{settings.peers}); });
+}
+
+}  // namespace
+
+int run_trust(Session& session, const Request& request) {
+    auto code = trust(session, request);
+    return code ? *code : session.fail_with(std::move(code.error()).within("trust"));
+}
+
+}  // namespace scout::cli
