@@ -18,6 +18,7 @@ from daemons import DaemonsTest
 
 ROOT = Path(__file__).resolve().parents[2]
 SPACE = "virt-scout"
+API_SERVICE = "/apis/apiregistration.k8s.io/v1/apiservices/v1alpha1.query.virt-scout.io"
 OURS = f"system:serviceaccount:{SPACE}:"
 AUDIT = f"""apiVersion: audit.k8s.io/v1
 kind: Policy
@@ -174,6 +175,7 @@ class ClusterTest(DaemonsTest):
     replicas = ("first",)
     without = ()  # names of definitions that this KubeVirt has not
     config = {}  # the spec of the ScoutConfig
+    manifests = "daemonset/base"
     standin_options = ()
     scheduler = False  # the cluster's own, and not the stand-in, places target pods
 
@@ -188,11 +190,8 @@ class ClusterTest(DaemonsTest):
                 (cls.disks / node / part).mkdir(parents=True)
         cls.start_bed()
         cls.apply_definitions()
-        cls.standin = cls.child([cls.launchers_program, "kubevirt", "--kubeconfig", cls.kubeconfig,
-                                 "--disks", cls.disks, f"--scheduler={str(cls.scheduler).lower()}",
-                                 *cls.standin_options])
-        cls.standin.wait(lambda line: '"ready"' in line)
-        cls.kubectl("apply", "-k", ROOT / "daemonset/base")
+        cls.play_kubevirt()
+        cls.kubectl("apply", "-k", ROOT / cls.manifests)
         cls.prepare()
         cls.api.make("/apis/virt-scout.io/v1alpha1/scoutconfigs", {
             "apiVersion": "virt-scout.io/v1alpha1", "kind": "ScoutConfig", "metadata": {"name": "default"},
@@ -204,6 +203,22 @@ class ClusterTest(DaemonsTest):
         cls.until(lambda: cls.api.get(trust) and cls.address_of(cls.leader(), "grpc"))
         for node in cls.nodes if cls.agents is None else cls.agents:
             cls.start_agent(node)
+
+    @classmethod
+    def play_kubevirt(cls):
+        cls.standin = cls.child([cls.launchers_program, "kubevirt", "--kubeconfig", cls.kubeconfig,
+                                 "--disks", cls.disks, f"--scheduler={str(cls.scheduler).lower()}",
+                                 *cls.standin_options])
+        cls.standin.wait(lambda line: '"ready"' in line)
+
+    @classmethod
+    def serve_queries(cls, port):
+        """The API server finds our query API at that port of this machine."""
+        cls.kubectl("delete", "service", "-n", SPACE, "virt-scout-aggregator")
+        cls.kubectl("create", "service", "externalname", "-n", SPACE, "virt-scout-aggregator",
+                    "--external-name", "localhost")
+        cls.kubectl("apply", "-k", ROOT / "daemonset/query-api")
+        cls.api.merge(API_SERVICE, {"spec": {"service": {"port": port}}})
 
     @classmethod
     def prepare(cls):
@@ -334,8 +349,8 @@ class ClusterTest(DaemonsTest):
 
     @classmethod
     def address_of(cls, name, key):
-        """The last one counts: "127.0.0.1:PORT" as the log has it behind KEY=."""
-        found = re.findall(rf" {key}=(127\.0\.0\.1:\d+)", cls.whole_log_of(name))
+        """The last one counts: "ADDRESS:PORT" as the log has it behind KEY=."""
+        found = re.findall(rf" {key}=([\d.]+:\d+)", cls.whole_log_of(name))
         return found[-1] if found else ""
 
     @classmethod

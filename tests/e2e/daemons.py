@@ -50,10 +50,15 @@ class DaemonsTest(unittest.TestCase):
         """virt-scout-NAME, or another program of ours under that name."""
         log = (cls.state / f"{name}.log").open("ab")
         cls.daemons[name] = subprocess.Popen(
-            [cls.bin / f"virt-scout-{program or name}", "--listen-http", "127.0.0.1:0",
+            [*cls.entering(name), cls.bin / f"virt-scout-{program or name}", "--listen-http", "127.0.0.1:0",
              "--state-dir", cls.state / name, *options],
             stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **environment})
         log.close()
+
+    @classmethod
+    def entering(cls, _name):
+        """The words before that daemon's command, which lead to its host."""
+        return []
 
     @classmethod
     def stop(cls, name, sent=signal.SIGTERM):

@@ -29,7 +29,6 @@ PODS = f"/api/v1/namespaces/{SPACE}/pods"
 CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
 PROFILES = "/apis/virt-scout.io/v1alpha1/cpuprofiles"
 ROLES = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
-API_SERVICE = "/apis/apiregistration.k8s.io/v1/apiservices/v1alpha1.query.virt-scout.io"
 QUESTIONS = "/apis/query.virt-scout.io/v1alpha1"
 LEVEL = "kubevirt/host-model-migratability-level"
 PROFILE = "virt-scout.io/cpu-profile"
@@ -82,11 +81,7 @@ class FleetTest(ClusterTest):
         cls.kubectl("patch", "mutatingwebhookconfiguration", "virt-scout-first", "-p", json.dumps({"webhooks": [
             {"name": "first.virt-scout.io",
              "clientConfig": {"service": None, "url": f"https://{cls.service.address}/first"}}]}))
-        cls.kubectl("delete", "service", "-n", SPACE, "virt-scout-aggregator")
-        cls.kubectl("create", "service", "externalname", "-n", SPACE, "virt-scout-aggregator",
-                    "--external-name", "localhost")
-        cls.kubectl("apply", "-k", ROOT / "daemonset/query-api")
-        cls.api.merge(API_SERVICE, {"spec": {"service": {"port": int(cls.service.address.rsplit(":", 1)[1])}}})
+        cls.serve_queries(int(cls.service.address.rsplit(":", 1)[1]))
 
     @classmethod
     def setUpClass(cls):

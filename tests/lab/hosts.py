@@ -170,6 +170,10 @@ class Lab:
         if first.stdout.readline() != word + "\n":
             raise LabError(f"{host.name} did not carry out {word}:\n{host.log()}")
 
+    def network_of(self, host: Host) -> str:
+        """The file of its network namespace."""
+        return f"/proc/{self._first[host.name].pid}/ns/net"
+
     def run_on(self, host: Host, script: str, *words: str) -> subprocess.Popen:
         """bash with the script, as a process of the host; its output can be read."""
         spaces = f"/proc/{self._first[host.name].pid}/ns"

@@ -1,0 +1,350 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Pre-flight between two clusters (two_clusters.py). Story: six faults are found and repaired, and the guest moves.
+Faults: strangers, peers and paths that fail, and what carries a result.
+
+usage: preflight_test.py BIN LAUNCHERS BED [Story | Faults] [unittest options]
+environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+"""
+
+import base64
+import http.client
+import json
+import os
+import signal
+import socket
+import ssl
+import time
+from concurrent.futures import ThreadPoolExecutor
+from xml.etree import ElementTree
+
+import guests
+import moves
+from launchers import Launcher
+from relay import relayed
+from two_clusters import (CONFIG, DEFINITIONS, URL, East, Listener, TwoClustersTest, West, codes, run,
+                          run_in_own_network)
+
+VMI = "/apis/kubevirt.io/v1/namespaces/shop/virtualmachineinstances/db"
+LAUNCHER = "/api/v1/namespaces/shop/pods/virt-launcher-db"
+
+
+def in_shop(version, kind, name, **rest):
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": "shop"}, **rest}
+
+
+def details(result, category):
+    return next(each for each in result["checks"] if each["category"] == category)["details"]
+
+
+class Story(TwoClustersTest):
+    def show(self, *more):
+        done = East.scoutctl("preflight", "shop/db", "--to", URL, *more)
+        print("\n$ scoutctl preflight shop/db --to", URL, *more, f"\n{done.stdout}{done.stderr}", flush=True)
+        return done.returncode
+
+    def start_guest(self):
+        """It has no disk, so neither has its VMI from now on."""
+        guests.start(East.host, guests.Guest("shop_db", memory=256, fill=236, set=8, rate=2))
+        vmi = East.api.merge(VMI, {"spec": {"volumes": None, "domain": {"memory": {"guest": "256Mi"},
+                                                                       "devices": {"disks": None}}}})
+        self.addCleanup(Launcher(East.launchers_program, East.host, "shop_db", East.api.get(LAUNCHER)["metadata"]["uid"],
+                                 vmi["metadata"]["uid"]).close)
+        East.until(lambda: "dirtyBytesPerSecond" in details(self.check(), "VersionAndConfig"))
+
+    def test_six_faults_are_found_and_repaired_and_the_guest_moves(self):
+        print("\n==> six things are broken: the way back to east's sync port, east's trust, the MTU of a switch port,\n"
+              "    the name of a DataVolume, a quota, a CPU feature of west's nodes")
+        East.believe()
+        East.close_sync_port()
+        run("ip link set west mtu 1500")
+        made = [West.put(in_shop("cdi.kubevirt.io/v1beta1", "DataVolume", "db-root")),
+                West.put(in_shop("v1", "ResourceQuota", "room", spec={"hard": {"requests.memory": "8Gi"}},
+                                 status={"hard": {"requests.memory": "8Gi"}, "used": {"requests.memory": "5Gi"}}))]
+        for node in West.nodes:
+            West.api.merge(f"/api/v1/nodes/{node}", {"metadata": {"labels": {"cpu-feature.node.kubevirt.io/aes": None}}})
+        before = East.store(), West.store()
+
+        self.assertEqual(self.show(), 1)
+        result = self.check()
+        self.assertEqual(codes(result), {"source-address", "target-untrusted", "mtu", "name-taken", "quota", "no-node"})
+        self.assertEqual(codes(result, "warnings"), set())
+        self.assertEqual(details(result, "TargetReadiness")["quotaExceededBytes"], "1335885824")
+        self.assertEqual(East.store(), before[0])
+        self.assertEqual(West.store(), before[1])
+
+        print("==> nothing was created on either side; all six are repaired")
+        East.believe(West)
+        run("ip link set west mtu 9000")
+        for path in made:
+            West.api.call("DELETE", path)
+        for node in West.nodes:
+            West.put(West.objects[f"Node/{node}"])
+        self.assertEqual(self.show(), 0)
+
+        print("==> the path is slowed to 300 Mbit/s and measured, and the guest moves", flush=True)
+        run("tc qdisc add dev west root tbf rate 300mbit burst 256k latency 50ms")
+        self.start_guest()
+        result = self.check("--throughput")
+        self.assertEqual(result["overallResult"], "Pass", result)
+        move = moves.migrate(East.host, West.host, "shop_db")
+        self.assertEqual(guests.state(West.host, "shop_db"), ("running", "migrated"), move.error)
+        forecast = float(details(result, "VersionAndConfig")["expectedSeconds"])
+        print(f"    {details(result, 'Network')['bandwidthMbps']} Mbit/s measured, {forecast} s forecast; it runs in "
+              f"west after {move.seconds:.1f} s, {move.seconds / forecast:.2f} x")
+        copying = move.job["time_elapsed"] / 1000
+        self.assertTrue(copying / 1.5 < forecast < copying * 1.5, copying)
+
+
+class Faults(TwoClustersTest):
+    def peer_at(self, address):
+        self.addCleanup(East.know, West)
+        East.know(West, address=address)
+
+    def listen(self, address, serve):
+        self.addCleanup(Listener(address, serve).close)
+
+    def configure(self, side, **settings):
+        self.addCleanup(side.api.merge, CONFIG, {"spec": {"preflight": dict.fromkeys(settings)}})
+        side.api.merge(CONFIG, {"spec": {"preflight": settings}})
+
+    def make(self, side, given):
+        path = side.put(given)
+        self.addCleanup(side.api.call, "DELETE", path)
+        return path
+
+    def metrics(self):
+        server = http.client.HTTPConnection(East.address, 8080)
+        self.addCleanup(server.close)
+        server.request("GET", "/metrics")
+        return server.getresponse().read().decode()
+
+    def test_a_peer_is_told_what_it_is_allowed_and_no_more(self):
+        self.addCleanup(West.know, East, *self.rights)
+        self.assertNotRegex(json.dumps(East.answer("preflight", "--all", "--to", URL)), r"\bw[12]\b")
+        self.assertIn("does not let", self.check("--target-namespace=kubevirt")["error"])
+        West.know(East, "--allow-namespace=*", "--allow-node-names")
+        result = self.check("--throughput")
+        self.assertEqual(details(result, "Scheduling")["nodeNames"], "w1, w2")
+        self.assertIn("does not allow", result["message"])
+
+    def test_only_imported_peers_are_dialled_and_no_local_addresses(self):
+        self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
+        dialled = []
+        self.listen(("127.0.0.1", 9287), dialled.append)
+        self.peer_at("localhost:9287")
+        self.assertIn("loopback", self.check()["error"])
+        self.assertEqual(dialled, [])
+
+    def test_strangers_and_agents_of_the_peer_are_not_answered(self):
+        for part, text in East.api.get("/api/v1/namespaces/virt-scout/secrets/virt-scout-ca")["data"].items():
+            (East.state / f"own-{part}").write_bytes(base64.b64decode(text))
+        run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=e1 -addext subjectAltName=DNS:e1",
+            f"-CA {East.state}/own-ca.crt -CAkey {East.state}/own-ca.key",
+            f"-out {East.state}/node.crt -keyout {East.state}/node.key")
+        for address, method in (((West.address, 9287), "Preflight/Check"), ((East.host.address, 9290), "Probe/Admit")):
+            with self.assertRaises(OSError):
+                self.call(address, method, "sync")
+            self.assertIn(b"certificate of an aggregator", self.call(address, method, "node"))
+
+    @staticmethod
+    def call(address, method, identity):
+        """The frames that answer an empty message, up to its status."""
+        def frame(kind, flags, stream, body):
+            return len(body).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + body
+
+        headers = {":method": "POST", ":scheme": "https", ":path": f"/virt_scout.v1.{method}", ":authority": "any",
+                   "content-type": "application/grpc", "te": "trailers"}
+        block = "".join(f"\0{len(key):c}{key}{len(value):c}{value}" for key, value in headers.items()).encode()
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.set_alpn_protocols(["h2"])
+        context.load_cert_chain(East.state / f"{identity}.crt", East.state / f"{identity}.key")
+        with context.wrap_socket(socket.create_connection(address, 20)) as peer:
+            peer.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 4, 1, block) +
+                         frame(0, 1, 1, bytes(5)))
+            heard = b""
+            while b"grpc-status" not in heard:
+                heard += (more := peer.recv(65536))
+                if not more:
+                    raise ConnectionError(heard)
+            return heard
+
+    def test_whatever_listens_there_ends_in_a_result(self):
+        def drip(peer):
+            peer.sendall(b"\x16\x03\x03\x30\x00")
+            while peer.send(b"x"):
+                time.sleep(0.1)
+
+        for port, (serve, word) in enumerate(((lambda peer: None, "reset"), (drip, "silent"),
+                                              (lambda peer: peer.send(peer.recv(9999)[::-1]), "silent")), 7000):
+            self.listen((West.address, port), serve)
+            self.peer_at(f"{West.address}:{port}")
+            result = self.check(to=f"{West.address}:{port}")
+            self.assertEqual((result["overallResult"], codes(result)), ("Fail", {"connect-url"}))
+            self.assertIn("the target's aggregator", result["error"])
+            self.assertIn(word, result["checks"][0]["message"])
+
+    def cut_peer(self, passes):
+        """The peer behind a relay that asks `passes` before each piece of its answers."""
+        def serve(near):
+            with socket.create_connection((West.address, 9287)) as far, ThreadPoolExecutor(1) as pool:
+                pool.submit(lambda: [far.sendall(piece) for piece in iter(lambda: near.recv(65536), b"")])
+                for number, piece in enumerate(iter(lambda: far.recv(400), b"")):
+                    if not passes(number):
+                        break
+                    near.sendall(piece)
+                near.shutdown(socket.SHUT_RDWR)
+
+        self.listen((West.address, 7100), serve)
+        self.peer_at(f"{West.address}:7100")
+
+    def test_the_peer_closes_at_every_step(self):
+        pieces = 0
+        self.cut_peer(lambda number: number < pieces)
+        while "error" in (result := self.check()):
+            self.assertEqual((result["overallResult"], len(result["checks"]), codes(result)), ("Fail", 8, set()))
+            self.assertLess(pieces := pieces + 1, 100)
+        self.assertGreater(pieces, 5)
+        East.until(lambda: self.check()["overallResult"] == "Pass")
+
+    def test_the_vm_is_deleted_in_the_middle(self):
+        for each in ("Pod/virt-launcher-db", "VirtualMachineInstance/db"):
+            self.addCleanup(East.put, East.objects[each])
+        self.cut_peer(lambda _: East.api.call("DELETE", VMI))
+        self.assertEqual(codes(self.check()), {"not-running"})
+
+    def test_without_its_aggregator_the_targets_distrust_is_still_seen(self):
+        West.believe()
+        self.assertEqual(West.stop("first")[1], 0)
+        result = self.check()
+        West.believe(East)
+        West.start_replica("first")
+        self.assertEqual(codes(result), {"source-untrusted"})
+        East.until(lambda: self.check()["overallResult"] == "Pass")
+
+    def test_an_aggregator_stops_in_time_while_its_peer_hangs(self):
+        hangs = []
+        self.cut_peer(lambda number: number < 6 or hangs.append(True) or time.sleep(20))
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(East.scoutctl, "preflight", "shop/db", "--to", URL)
+            East.until(lambda: hangs)
+            seconds, code = East.stop("first", signal.SIGTERM)
+        East.start_replica("first")
+        East.until(lambda: East.scoutctl("probe", "e1", "e2").returncode == 0)
+        self.assertEqual(code, 0)
+        self.assertLess(seconds, 5)
+
+    def test_each_address_of_a_name_is_tried(self):
+        (East.state / "hosts").write_text(f"127.0.0.1 localhost\n10.83.0.2 west.example\n{West.address} west.example\n")
+        run(f"mount --bind {East.state}/hosts /etc/hosts")
+        self.addCleanup(run, "umount /etc/hosts")
+        result = self.check(to="https://west.example:9185")
+        self.assertEqual((result["overallResult"], codes(result, "warnings")), ("Warning", {"connect-url"}), result)
+
+    def test_a_firewall_between_the_nodes(self):
+        rule = f"to {East.host.address} blackhole"
+        run(West.enter, "ip rule add", rule)
+        self.addCleanup(run, West.enter, "ip rule delete", rule)
+        result = self.check()
+        self.assertEqual(codes(result), {"ports"})
+        self.assertIn("filtered", result["message"])
+
+    def test_a_smaller_mtu_that_tcp_knows_of_is_no_black_hole(self):
+        run(West.enter, "ip link set cable mtu 1450")
+        self.addCleanup(run, West.enter, "ip link set cable mtu 9000")
+        result = self.check()
+        self.assertEqual((codes(result), details(result, "Network")["pathMtuBytes"]), (set(), "1450"))
+
+    def test_delay_and_loss_are_no_black_hole(self):
+        if not os.path.exists("/dev/net/tun"):
+            self.skipTest("no /dev/net/tun")
+        with relayed("west", delay=0.02, every=3):
+            result = self.check()
+        self.assertEqual(codes(result), set())
+        self.assertTrue(40 <= float(details(result, "Network")["rttMs"]) < 80, result)
+        self.assertGreaterEqual(int(details(result, "Network")["lossPercent"]), 20)
+
+    def test_rights_and_admission_are_asked_of_the_server(self):
+        for words in (("clusterrolebinding", "kubevirt"), ("rolebinding", "preflight", "-n", "shop")):
+            (West.state / words[0]).write_text(West.kubectl("get", *words, "-o", "json"))
+            self.addCleanup(West.kubectl, "create", "-f", West.state / words[0])
+            West.kubectl("delete", *words)
+        result = self.check()
+        self.assertEqual(codes(result), {"rights"})
+        self.assertIn("admission not tried", json.dumps(result))
+
+    def test_prometheus_tells_the_room_of_a_pool(self):
+        def serve(peer):
+            value = "1073741824" if b"fast" in peer.recv(9999) else "NaN"
+            body = json.dumps({"data": {"result": [{"value": [1, value]}]}})
+            peer.sendall(f"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}"
+                         .encode())
+
+        self.listen((West.address, 9090), serve)
+        self.configure(West, prometheusURL=f"http://{West.address}:9090")
+        self.addCleanup(West.put, West.objects["CSIStorageCapacity/fast"])
+        West.kubectl("delete", "csistoragecapacity", "-n", "kubevirt", "fast")
+        self.assertEqual(codes(self.check()), {"storage-full"})
+
+    def test_a_hundred_at_once_are_answered_or_refused(self):
+        path = f"/apis/query.virt-scout.io/v1alpha1/namespaces/shop/preflight?to={URL}"
+        with ThreadPoolExecutor(100) as pool:
+            self.assertEqual(set(pool.map(lambda _: East.api.call("GET", path)[0], range(100))), {200, 429})
+        self.assertRegex(self.metrics(), r'preflight_checks_total\{category="Network",result="Pass"\} [1-9]')
+        suites = ElementTree.fromstring(East.scoutctl("preflight", "--all", "-l", "app=shop", "--to", URL, "-o", "junit").stdout)
+        self.assertEqual([(each.get("name"), each.get("failures"), len(each)) for each in suites], [("shop/db", "0", 8)])
+
+    def send(self, name, phase):
+        return self.make(East, in_shop("kubevirt.io/v1", "VirtualMachineInstanceMigration", name, spec={
+            "vmiName": "db", "sendTo": {"migrationID": name, "connectURL": URL}}, status={"phase": phase}))
+
+    def test_a_migration_is_checked_by_itself_and_again_on_request(self):
+        self.configure(East, automatic=True)
+        move = self.send("out", "Pending")
+        own = "/apis/virt-scout.io/v1alpha1/namespaces/shop/migrationpreflights/out"
+        East.until(lambda: "status" in (East.api.get(own) or {}))
+        self.assertEqual(codes(East.api.get(own)["status"]["vms"][0]["preFlightCheckResult"], "warnings"), {"no-receiver"})
+        self.assertIn('"Warning"', East.api.get(move)["metadata"]["annotations"]["virt-scout.io/preflight-result"])
+
+        definition = East.api.get(path := f"{DEFINITIONS}/virtualmachineinstancemigrations.kubevirt.io")
+        for version in definition["spec"]["versions"]:
+            version["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"]["preFlightCheckResult"] = {
+                "type": "object", "x-kubernetes-preserve-unknown-fields": True}
+        East.api.merge(path, {"spec": definition["spec"]})
+        self.make(West, in_shop("cdi.kubevirt.io/v1beta1", "DataVolume", "db-root"))
+        East.api.merge(own, {"spec": {"run": 2}})
+        East.until(lambda: East.api.get(own)["status"]["overallResult"] == "Fail")
+        self.assertEqual(codes(East.api.get(move)["status"]["preFlightCheckResult"]), {"name-taken"})
+
+    def test_the_aggregators_new_rights_are_fenced(self):
+        status = self.send("fenced", "Pending") + "/status"
+        East.kubectl("create", "role", "-n", "shop", "look", "--verb=get", "--resource=vmim/status")  # kubectl does first
+        East.kubectl("create", "rolebinding", "-n", "shop", "look", "--role=look", "--group=system:serviceaccounts")
+        (East.state / "vm.json").write_text(json.dumps(self.vm("Halted")))
+        for words in (("patch", "vmim", "-n", "shop", "fenced", "--subresource=status", "--type=merge", "-p",
+                       '{"status": {"phase": "Failed"}}'), ("create", "-f", East.state / "vm.json")):
+            with self.assertRaisesRegex(AssertionError, "no say in the status|but as a dry run"):
+                East.kubectl("--as=system:serviceaccount:virt-scout:virt-scout-aggregator", *words)
+        self.assertEqual(East.api.get(status)["status"]["phase"], "Pending")
+
+    @staticmethod
+    def vm(strategy):
+        return in_shop("kubevirt.io/v1", "VirtualMachine", "db",
+                       spec={"runStrategy": strategy, "template": {"spec": {"domain": {"devices": {}}}}})
+
+    def test_a_vm_that_may_run_twice_is_an_alarm(self):
+        self.make(East, self.vm("Always"))
+        self.addCleanup(East.api.merge, VMI, {"status": {"phase": "Running"}})
+        move = self.send("left", "Synchronizing")
+        East.api.merge(f"{move}/status", {"status": {"phase": "Succeeded"}})
+        East.api.merge(VMI, {"status": {"phase": "Succeeded"}})
+        East.until(lambda: "virt_scout_vms_may_run_twice 1" in self.metrics() and
+                   "MayRunTwice" in East.kubectl("get", "events", "-n", "shop"))
+        self.assertEqual(East.answer("stuck", "--live")["stuck"][0]["state"], "may-run-twice")
+        East.put(self.vm("Halted"))
+        East.until(lambda: "virt_scout_vms_may_run_twice 0" in self.metrics())
+
+
+if __name__ == "__main__":
+    run_in_own_network(__doc__)
