@@ -91,20 +91,23 @@ public:
             return wire::to_grpc(ticket.error());
         }
         const Budget budget(clock_, 45s, [call] { return call->IsCancelled(); });
+        auto path = station.probe(*std::move(ticket), request->asker(), budget);
+        if (!path || request->pod_uid().empty()) {
+            return told(path, *answer);
+        }
         const auto load = std::make_shared<std::promise<GuestLoad>>();
         auto weighed = load->get_future();
         door.post([start = start_weighing, pod = request->pod_uid(), load] { start(pod, load); });
         const auto weighing = budget.part(3s);
-        auto path = station.probe(*std::move(ticket), request->asker(), budget);
+
         while (weighed.wait_for(Budget::glance) != std::future_status::ready) {
             if (weighing.over()) {
                 return told(path, *answer);
             }
         }
-        if (const auto guest = weighed.get(); path) {
-            path->dirty_bytes_per_second = guest.dirty_bytes_per_second;
-            path->resident_bytes = guest.resident_bytes;
-        }
+        const auto guest = weighed.get();
+        path->dirty_bytes_per_second = guest.dirty_bytes_per_second;
+        path->resident_bytes = guest.resident_bytes;
         return told(path, *answer);
     }
 
@@ -124,7 +127,7 @@ ProbeService::ProbeService(const asio::any_io_executor& loop, BlockingPool& pool
       launchers_(launchers),
       options_(std::move(options)),
       calls_(std::make_shared<Calls>(loop, options_.allowance, clock)),
-      port_(loop, pool, options_.listen, calls_, "probes"),
+      port_(loop, pool, options_.listen, calls_, "probes", 64 << 10),
       alarm_(loop) {}
 
 void ProbeService::use(const CertifiedKey& certificate) {

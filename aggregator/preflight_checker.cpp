@@ -25,6 +25,8 @@ using preflight::Peer;
 
 /// Of a check's time, so that the sync ports are still tried when the peer hangs.
 constexpr auto peer_limit = 25s;
+/// They are told of each VM.
+constexpr std::size_t most_shared_bytes = std::size_t{16} << 10U;
 
 /// Where a check goes.
 struct Route {
@@ -75,6 +77,10 @@ Result<Answer> ask_target(Api& api, const Route& route, const CertifiedKey& own,
         answer = may ? ask_peer({address, daemon::aggregator_name, route.authorities, own}, offer,
                                 bulk, budget)
                      : fail(may.error());
+        if (answer &&
+            preflight::to_json(Answer{.shared = answer->shared}).size() > most_shared_bytes) {
+            return fail(Errc::invalid, "the target's findings about itself are too long");
+        }
         if (answer || (may && answer.error().code != Errc::unavailable)) {
             return answer;
         }
@@ -136,6 +142,22 @@ Callee PreflightChecker::ours() const {
     return ours_;
 }
 
+Result<Peer> PreflightChecker::caller(const preflight::Settings& settings,
+                                      const std::string& certificate, SteadyTime now) const {
+    const auto peer = std::ranges::find_if(settings.peers, [&certificate](const Peer& each) {
+        return check_signature(certificate, each.ca_bundle).has_value();
+    });
+    if (peer == settings.peers.end()) {
+        return fail(Errc::refused, "the target has not imported this cluster");
+    }
+    const std::lock_guard guard(lock_);
+    auto& rate =
+        rates_.try_emplace(peer->name, kube::RateLimitConfig{.per_second = 1}, now).first->second;
+    return rate.reserve(kube::Urgency::normal, now, 0s)
+               ? Result<Peer>{*peer}
+               : fail(Errc::refused, "this cluster asks too often: ask about many VMs at once");
+}
+
 Result<Callee> PreflightChecker::agent_on(Api& api, const std::string& node) const {
     const auto pods = api.get(kube::collection_path(kube::resources::pods(), space_) +
                               kube::Query{}
@@ -180,7 +202,9 @@ Result<probe::Path> PreflightChecker::measure(Api& api, const preflight::Departu
     const auto may =
         address ? probe::may_dial(*address, limits.allow_local_addresses) : fail(address.error());
     const auto agent = may ? agent_on(api, vm.vmi->node.str()) : fail(may.error());
-    return agent ? ask_to_measure(*agent, *answer.ticket, vm.pod["metadata.uid"].text(),
+    // Measuring a guest would hold up a migration of it that is about to begin.
+    const auto guest = vm.send ? "" : vm.pod["metadata.uid"].text();
+    return agent ? ask_to_measure(*agent, *answer.ticket, guest,
                                   "pre-flight of " + vm.object.space() + "/" + vm.object.name(),
                                   api.budget())
                  : fail(agent.error());
@@ -224,11 +248,9 @@ Result<Answer> PreflightChecker::answer(preflight::Offer offer, const std::strin
     if (!settings) {
         return fail(Errc::unavailable, "the target cannot read its settings");
     }
-    const auto peer = std::ranges::find_if(settings->peers, [&certificate](const Peer& each) {
-        return check_signature(certificate, each.ca_bundle).has_value();
-    });
-    if (peer == settings->peers.end()) {
-        return fail(Errc::refused, "the target has not imported this cluster");
+    const auto peer = caller(*settings, certificate, budget.clock().steady());
+    if (!peer) {
+        return fail(peer.error());
     }
     progress("reading the cluster");
     const auto offered = preflight::open_offer(std::move(offer.objects));
@@ -240,11 +262,11 @@ Result<Answer> PreflightChecker::answer(preflight::Offer offer, const std::strin
         return fail(target.error());
     }
     progress("judging");
-    auto answer =
-        preflight::judge_target(*offered, target->snapshot, target->inquiry,
-                                {offer.target_space, map_ ? &*map_ : nullptr, peer->node_names});
+    auto answer = preflight::judge_target(*offered, target->snapshot, target->inquiry,
+                                          {offer.target_space, map_ ? &*map_ : nullptr,
+                                           peer->node_names, [&budget] { return budget.over(); }});
     progress("dialling back");
-    answer.dialled = preflight::dial_sync_ports(
+    answer.dialled = preflight::dial_back(
         api, offered->kubevirt()["status.synchronizationAddresses"].texts(), settings->preflight);
     keep(admit(api, node_to_probe(answer, target->snapshot), offer.throughput && peer->throughput,
                "peer " + peer->name),

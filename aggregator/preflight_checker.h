@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "aggregator/preflight_client.h"
 #include "kube/access.h"
+#include "kube/rate_limit.h"
 #include "migration/cpu_map.h"
 
 namespace scout::preflight {
@@ -48,6 +50,10 @@ public:
 
 private:
     [[nodiscard]] Callee ours() const;
+    /// Who calls, if it may now: a hundred times in a row, then once a second.
+    [[nodiscard]] Result<preflight::Peer> caller(const preflight::Settings& settings,
+                                                 const std::string& certificate,
+                                                 SteadyTime now) const;
     [[nodiscard]] Result<Callee> agent_on(preflight::Api& api, const std::string& node) const;
     [[nodiscard]] Result<probe::Ticket> admit(preflight::Api& api, const std::string& node,
                                               bool throughput, const std::string& asker) const;
@@ -59,7 +65,8 @@ private:
     std::string space_;
     std::optional<migration::CpuMap> map_;
     mutable std::mutex lock_;
-    Callee ours_;  ///< without address and name
+    mutable std::map<std::string, kube::RateLimit> rates_;  ///< by peer
+    Callee ours_;                                           ///< without address and name
 };
 
 }  // namespace scout::aggregator

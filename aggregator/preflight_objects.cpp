@@ -30,7 +30,6 @@ preflight::Wish wish_of(Json object) {
             spec["throughput"] == "true"};
 }
 
-/// Of many VMs the checks are left out, and then the messages too.
 std::string fitting(preflight::Report report) {
     auto text = preflight::to_json(report);
     for (int step = 0; step < 2 && text.size() > most_status_bytes; ++step) {
@@ -45,17 +44,23 @@ std::string fitting(preflight::Report report) {
     return text;
 }
 
-/// Replaces the whole, and only of the very object and generation that was checked.
-std::string status_patch(Json object, const Result<preflight::Report>& report) {
-    auto status = json::parse(fitting(
-        report ? *report : preflight::Report{preflight::Severity::fail, report.error().message}));
-    status.as_object()["observedGeneration"] = object["metadata.generation"].copy();
-    return json::serialize(json::array{
-        {{"op", "test"}, {"path", "/metadata/uid"}, {"value", object["metadata.uid"].text()}},
-        {{"op", "add"}, {"path", "/status"}, {"value", status}}});
+/// Replaces the whole, and only of the very object that was checked.
+std::string status_patch(Json object, const Result<WrittenReport>& checked) {
+    return fmt::format(
+        R"([{{"op": "test", "path": "/metadata/uid", "value": "{}"}},
+        {{"op": "add", "path": "/status", "value": {}}},
+        {{"op": "add", "path": "/status/observedGeneration", "value": {}}}])",
+        object["metadata.uid"].text(),
+        checked ? checked->json : fitting({preflight::Severity::fail, checked.error().message}),
+        object["metadata.generation"].text());
 }
 
 }  // namespace
+
+WrittenReport write_report(preflight::Report report, bool for_status) {
+    auto text = for_status ? fitting(report) : preflight::to_json(report);
+    return {std::move(report), std::move(text)};
+}
 
 const kube::Resource& migration_preflights() {
     static const kube::Resource resource{"virt-scout.io", "v1alpha1", "migrationpreflights",
@@ -67,7 +72,7 @@ PreflightObjects::PreflightObjects(const asio::any_io_executor& loop, Sources so
     : sources_(std::move(sources)), alarm_(loop) {
     sources_.objects.on_change([this](const auto& change) {
         if (change.now) {
-            changed_.emplace(change.now->meta.space.str(), change.now->meta.name);
+            changed_[{change.now->meta.space.str(), change.now->meta.name}] = 0;
             alarm_.ring();
         } else {
             changed_.erase({change.before->meta.space.str(), change.before->meta.name});
@@ -79,16 +84,17 @@ Task<> PreflightObjects::run() {
     while (co_await alarm_.wait(10s)) {
         const auto due = std::exchange(changed_, {});
         for (const auto& each : due) {
-            kube::ObjectName name{each.first, each.second};
-            const bool done = co_await serve(std::move(name));
+            kube::ObjectName name{each.first.first, each.first.second};
+            const bool done = co_await serve(std::move(name), each.second >= 2);
             if (!done) {
-                changed_.insert(each);
+                changed_.emplace(each.first,
+                                 sources_.elector.leads() ? std::min(each.second + 1, 2) : 0);
             }
         }
     }
 }
 
-Task<bool> PreflightObjects::serve(kube::ObjectName name) {
+Task<bool> PreflightObjects::serve(kube::ObjectName name, bool last_try) {
     if (!sources_.elector.leads()) {
         co_return false;
     }
@@ -100,16 +106,19 @@ Task<bool> PreflightObjects::serve(kube::ObjectName name) {
         co_return text || !kube::may_pass(text.error());
     }
     auto wish = wish_of(object);
-    const auto report = co_await sources_.check(std::move(wish));
-    if (!sources_.elector.leads() || (!report && report.error().code == Errc::unavailable)) {
+    const auto checked = co_await sources_.check(std::move(wish));
+    const bool may_pass = checked
+                              ? !checked->report.vms.front().pre_flight_check_result.error.empty()
+                              : checked.error().code == Errc::unavailable;
+    if (!sources_.elector.leads() || (may_pass && !last_try)) {
         co_return false;
     }
     name.name = object["spec.migrationName"].text();
-    if (report && report->vms.size() == 1 && !name.name.empty()) {
-        co_await carry(name, report->vms.front());
+    if (checked && checked->report.vms.size() == 1 && !name.name.empty()) {
+        co_await carry(name, checked->report.vms.front());
     }
     target.subresource = "status";
-    const auto written = co_await sources_.client.json_patch(target, status_patch(object, report));
+    const auto written = co_await sources_.client.json_patch(target, status_patch(object, checked));
     if (!written) {
         spdlog::warn("the result of a pre-flight is not written reason={}",
                      log_value(written.error().error.message));
@@ -153,19 +162,20 @@ Task<> PreflightObjects::carry(kube::ObjectName migration, preflight::VmReport r
     static_cast<void>(co_await sources_.client.json_patch(target, whole));
 }
 
-Task<> PreflightObjects::order(kube::ObjectMeta migration, std::string vmi) {
-    if (sources_.objects.find(migration.space.view(), migration.name)) {
+Task<> PreflightObjects::order(kube::ObjectMeta migration, std::string vmi, bool stuck) {
+    const auto name = migration.name + (stuck ? "-stuck" : "");
+    if (sources_.objects.find(migration.space.view(), name)) {
         co_return;
     }
     const json::object owner{{"apiVersion", "kubevirt.io/v1"},
                              {"kind", kube::resources::migrations().kind},
                              {"name", migration.name},
                              {"uid", migration.uid}};
-    const auto body = json::serialize(json::value{
-        {"apiVersion", "virt-scout.io/v1alpha1"},
-        {"kind", migration_preflights().kind},
-        {"metadata", {{"name", migration.name}, {"ownerReferences", json::array{owner}}}},
-        {"spec", {{"vmiNames", json::array{vmi}}, {"migrationName", migration.name}}}});
+    const auto body = json::serialize(
+        json::value{{"apiVersion", "virt-scout.io/v1alpha1"},
+                    {"kind", migration_preflights().kind},
+                    {"metadata", {{"name", name}, {"ownerReferences", json::array{owner}}}},
+                    {"spec", {{"vmiNames", json::array{vmi}}, {"migrationName", migration.name}}}});
     const kube::Target target{migration_preflights(), {.space = migration.space.str()}};
     const auto made = co_await sources_.client.create(target, body);
     if (!made && made.error().reason != "AlreadyExists") {

@@ -73,7 +73,7 @@ private:
         const auto queued = enter(calls_, budget.part(0s));
         const auto running = queued ? enter(checks_, budget.part(10s)) : nullptr;
         if (!running) {
-            return fail(Errc::unavailable, "too many checks at once: try again");
+            return fail(Errc::refused, "too many checks at once: try again");
         }
         auto offer = preflight::from_json<preflight::Offer>(text);
         return offer ? checker_->answer(*std::move(offer), *certificate, progress, budget)

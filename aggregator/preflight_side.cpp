@@ -70,11 +70,11 @@ PreflightSide::PreflightSide(const asio::any_io_executor& loop, Sources sources,
       certificate_({daemon::aggregator_name}, {}, CertificatePurpose::both),
       settings_changed_(loop),
       port_(loop, sources.pool, std::move(listen), make_preflight_service(checker_, sources.clock),
-            "peers"),
+            "peers", daemon::peer_message_bytes),
       preflights_(sources.transport, sources.clock, {.resource = migration_preflights()},
                   &kube::decode_bare, {.seed = std::random_device{}()}),
       objects_(loop, {preflights_, sources.elector, sources.events, client_,
-                      std::bind_front(&PreflightSide::check, this)}),
+                      std::bind_front(&PreflightSide::check, this, true)}),
       crossings_(loop,
                  {sources.objects.migrations, sources.elector, sources.events, client_,
                   std::bind_front(&PreflightSide::sending, this),
@@ -135,7 +135,7 @@ Task<> PreflightSide::follow_settings() {
 /// Of one that is stuck the other side knows the reason, as a rule.
 Task<> PreflightSide::sending(kube::MoveRecord move, bool stuck) {
     if (settings_.preflight.automatic || (stuck && !settings_.peers.empty())) {
-        co_await objects_.order(move.meta, move.vmi_name.str());
+        co_await objects_.order(move.meta, move.vmi_name.str(), stuck);
     }
 }
 
@@ -154,20 +154,23 @@ Task<Result<T>> PreflightSide::in_turn(
     co_return co_await offload(threads_, check_limit + 5s, std::move(bound));
 }
 
-Task<Result<preflight::Report>> PreflightSide::check(preflight::Wish wish) {
-    std::function work = [wish = std::move(wish)](const PreflightChecker& checker,
-                                                  const Budget& budget) {
-        return checker.check(wish, budget);
+Task<Result<WrittenReport>> PreflightSide::check(bool for_status, preflight::Wish wish) {
+    std::function work = [wish = std::move(wish), for_status](const PreflightChecker& checker,
+                                                              const Budget& budget) {
+        return checker.check(wish, budget).map([for_status](preflight::Report&& report) {
+            return write_report(std::move(report), for_status);
+        });
     };
-    auto report = co_await in_turn(std::move(work));
-    for (const auto& vm : report ? std::span{report->vms} : std::span<preflight::VmReport>{}) {
+    auto checked = co_await in_turn(std::move(work));
+    for (const auto& vm :
+         checked ? std::span{checked->report.vms} : std::span<preflight::VmReport>{}) {
         for (const auto& each : vm.pre_flight_check_result.checks) {
             checks_
                 .Add({{"category", each.category}, {"result", std::string{to_string(each.result)}}})
                 .Increment();
         }
     }
-    co_return report;
+    co_return checked;
 }
 
 Task<Result<std::string>> PreflightSide::answer(Question question) {
@@ -179,8 +182,8 @@ Task<Result<std::string>> PreflightSide::answer(Question question) {
         co_return fail(wish.error());
     }
     if (question.kind == Question::Kind::preflight) {
-        const auto report = co_await check(*wish);
-        co_return report.map(&preflight::to_json<preflight::Report>);
+        auto checked = co_await check(false, *wish);
+        co_return checked ? Result<std::string>{std::move(checked->json)} : fail(checked.error());
     }
     std::function work = [from = question.name, to = wish->url, throughput = wish->throughput](
                              const PreflightChecker& checker, const Budget& budget) {

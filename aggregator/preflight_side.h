@@ -50,7 +50,7 @@ private:
     template <class T>
     [[nodiscard]] Task<Result<T>> in_turn(
         std::function<Result<T>(const PreflightChecker&, const Budget&)> work);
-    [[nodiscard]] Task<Result<preflight::Report>> check(preflight::Wish wish);
+    [[nodiscard]] Task<Result<WrittenReport>> check(bool for_status, preflight::Wish wish);
     [[nodiscard]] Task<> follow_settings();
     [[nodiscard]] Task<> sending(kube::MoveRecord move, bool stuck);
 

@@ -22,6 +22,9 @@ namespace json = boost::json;
 
 /// Of one list: what is read of an empty entry takes a hundred times its bytes.
 inline constexpr std::size_t most_entries = 4096;
+/// Of one document, for lists nest; counted by braces and commas, before anything is built.
+inline constexpr std::ptrdiff_t most_objects = 250'000;
+inline constexpr std::ptrdiff_t most_values = 1'000'000;
 
 /// "targetConnectionURL" for "target_connection_url".
 [[nodiscard]] inline std::string key_of(std::string_view member) {
@@ -106,6 +109,11 @@ template <class T>
 /// Errors: invalid.
 template <class T>
 [[nodiscard]] Result<T> parse(std::string_view text) {
+    if (std::ranges::count(text, '{') + std::ranges::count(text, '[') > most_objects ||
+        std::ranges::count(text, ',') > most_values) {
+        return fail(Errc::invalid,
+                    "the document has too many entries: ask about fewer VMs at once");
+    }
     json::error_code error;
     const auto value = json::parse(text, error);
     if (error) {

@@ -101,6 +101,10 @@ void add_trust_command(CLI::App& app, Request& request) {
                     "import: the peer may ask about it; * for all (default: none)")
         ->type_name("NAME")
         ->allow_extra_args(false);
+    command
+        .add_option("--fingerprint", asked.fingerprint,
+                    "import: as export has shown it; needed to give a known peer another authority")
+        ->type_name("SHA256");
     command.add_flag("--allow-node-names", asked.node_names,
                      "import: it is told names, labels and taints of nodes");
     command.add_flag("--allow-throughput", asked.throughput,

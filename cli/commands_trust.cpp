@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -26,6 +27,8 @@ Result<Peer> checked(Peer peer) {
                     "expected a name and the certificate of an authority, as 'scoutctl trust "
                     "export' writes them");
     }
+    // The current one alone: a fingerprint then stands for all that is trusted.
+    peer.ca_bundle = certificate_facts(peer.ca_bundle).front().pem;
     const auto address = preflight::parse_connection_url(peer.address);
     return address || peer.address.empty() ? Result<Peer>{std::move(peer)} : fail(address.error());
 }
@@ -49,21 +52,53 @@ Result<int> export_own(Session& session, const Request& request, preflight::Api&
             own->hosts.push_back(url->host);
         }
     }
-    for (const auto& each : certificate_facts(own->ca_bundle)) {
-        session.tell("SHA-256 " + each.fingerprint + ", expires " + rfc3339(each.validity.until));
-    }
+    const auto authority = certificate_facts(own->ca_bundle).front();
+    session.tell("SHA-256 " + authority.fingerprint + ", expires " +
+                 rfc3339(authority.validity.until));
     return session.show_text(to_json_text(preflight::Document::parse(preflight::to_json(*own))
                                               .root()
                                               .only("name caBundle hosts address")));
 }
 
+/// A file is another's word: it takes no known peer's name, hosts or authority.
+Status check_place(const Peer& peer, const std::vector<Peer>& known,
+                   const std::string& fingerprint) {
+    if (!fingerprint.empty() &&
+        fingerprint != certificate_facts(peer.ca_bundle).front().fingerprint) {
+        return fail(Errc::refused, "the file has an authority of another fingerprint");
+    }
+    const auto overlap = [](const std::string& a, const std::string& b) {
+        const auto host_of = [](const std::string& text) {
+            return preflight::parse_connection_url(text).value_or(preflight::HostPort{}).host;
+        };
+        return a == b || host_of(a) == b || a == host_of(b);
+    };
+    for (const auto& other : known) {
+        const bool same_authority = other.ca_bundle == peer.ca_bundle;
+        if (other.name == peer.name && !same_authority && fingerprint.empty()) {
+            return fail(Errc::refused, "the peer " + other.name +
+                                           " has another authority: give the --fingerprint that "
+                                           "its admin tells you to replace it");
+        }
+        if (other.name != peer.name &&
+            (same_authority ||
+             std::ranges::find_first_of(peer.hosts, other.hosts, overlap) != peer.hosts.end())) {
+            return fail(Errc::refused, "the file has a host or the authority of the peer " +
+                                           other.name + ": take it out of one of them");
+        }
+    }
+    return {};
+}
+
 /// What a peer may is said here, whatever its file says. Server-side apply by a manager for each
 /// peer leaves the others, and all else of the ScoutConfig, as they are.
-Result<int> import_peer(Session& session, const Request& request,
-                        const kube::ClusterAccess& access) {
+Result<int> import_peer(Session& session, const Request& request, const kube::ClusterAccess& access,
+                        const std::vector<Peer>& known) {
     auto peer = read_file(request.target).and_then(&preflight::from_json<Peer>).and_then(&checked);
-    if (!peer) {
-        return fail(peer.error());
+    if (auto free =
+            peer ? check_place(*peer, known, request.trust.fingerprint) : fail(peer.error());
+        !free) {
+        return fail(std::move(free.error()));
     }
     peer->namespaces = request.trust.allowed_spaces;
     peer->node_names = request.trust.node_names;
@@ -90,15 +125,17 @@ Result<int> trust(Session& session, const Request& request) {
     if (!access) {
         return fail(access.error());
     }
-    if (what == "import") {
-        return import_peer(session, request, *access);
-    }
+
     preflight::Api api(*access, {session.clock(), std::chrono::seconds{30}});
     if (what == "export") {
         return export_own(session, request, api);
     }
-    return preflight::read_settings(api).map(
-        [&session](const auto& settings) { return session.show(PeerListing{settings.peers}); });
+    const auto settings = preflight::read_settings(api);
+    if (!settings) {
+        return fail(settings.error());
+    }
+    return what == "import" ? import_peer(session, request, *access, settings->peers)
+                            : session.show(PeerListing{settings->peers});
 }
 
 }  // namespace

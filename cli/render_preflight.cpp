@@ -188,7 +188,8 @@ json::value to_json(const PeerListing& listing) {
 }
 
 std::string to_table(const PeerListing& listing, const TableStyle& style) {
-    Table table({"PEER", "HOSTS", "MAY ASK ABOUT", "IMPORT ANEW AT", "EXPIRES", "SHA-256"});
+    Table table(
+        {"PEER", "HOSTS", "ADDRESS", "MAY ASK ABOUT", "IMPORT ANEW AT", "EXPIRES", "SHA-256"});
     for (const auto& peer : listing.peers) {
         auto authorities = certificate_facts(peer.ca_bundle);
         if (authorities.empty()) {
@@ -197,6 +198,7 @@ std::string to_table(const PeerListing& listing, const TableStyle& style) {
         for (const auto& each : authorities) {
             table.add({{peer.name},
                        {migration::join(peer.hosts)},
+                       {peer.address},
                        {peer.namespaces.empty() ? "nothing" : migration::join(peer.namespaces)},
                        {renewal_of(each.validity)},
                        {rfc3339(each.validity.until)},

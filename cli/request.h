@@ -72,6 +72,7 @@ struct TrustRequest {
     std::string space;
     std::vector<std::string> hosts;
     std::string address;
+    std::string fingerprint;
     std::vector<std::string> allowed_spaces;
     bool node_names = false;
     bool throughput = false;

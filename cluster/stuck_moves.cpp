@@ -332,6 +332,9 @@ std::vector<migration::StuckAnswer> Index::answers() const {
         } else if (vmi != nullptr && !vmi->controlled) {
             facts.made = vmi->creation.value_or(WallTime{});
         }
+        for (const auto& each : vmi == nullptr ? std::vector<kube::PhaseTime>{} : vmi->phases) {
+            facts.running_since = each.phase == "Running" ? each.at : facts.running_since;
+        }
         if (auto answer = migration::find_stuck(facts, around(vmi))) {
             answers.push_back(std::move(*answer));
         }

@@ -8,6 +8,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <grpcpp/resource_quota.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
@@ -32,7 +34,14 @@ constexpr mode_t socket_mode = 0660;
 /// For gRPC to end by force what did not end by itself.
 constexpr std::chrono::milliseconds let_go_limit{500};
 
-void tune(grpc::ServerBuilder& builder) {
+void tune(grpc::ServerBuilder& builder, const GrpcLimits& limits) {
+    if (limits.wary) {
+        builder.SetResourceQuota(grpc::ResourceQuota{}.SetMaxThreads(32).Resize(
+            4 * static_cast<std::size_t>(limits.message_bytes) + (16U << 20U)));
+    }
+    builder.SetMaxReceiveMessageSize(limits.message_bytes);
+    builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+                               static_cast<int>(limits.handshake.count()));
     builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, calls_per_connection);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, keepalive_ms);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, keepalive_answer_ms);
@@ -93,10 +102,7 @@ Result<std::unique_ptr<GrpcServer>> GrpcServer::start_with(
         return fail(std::move(address.error()));
     }
     grpc::ServerBuilder builder;
-    tune(builder);
-    builder.SetMaxReceiveMessageSize(limits.message_bytes);
-    builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
-                               static_cast<int>(limits.handshake.count()));
+    tune(builder, limits);
     auto acceptor = builder.experimental().AddExternalConnectionAcceptor(
         grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, credentials);
     for (auto* service : services) {
@@ -114,6 +120,9 @@ Result<std::unique_ptr<GrpcServer>> GrpcServer::start_with(
     }
     std::unique_ptr<GrpcServer> out{
         new GrpcServer(loop, std::move(*address), std::move(acceptor), std::move(server))};
+    if (limits.wary) {
+        out->scope_.spawn("grpc ration", [made = out.get()] { return made->ration(); });
+    }
     out->accept();
     return out;
 }
@@ -169,10 +178,23 @@ GrpcServer::GrpcServer(const asio::any_io_executor& loop, Address address,
 
 GrpcServer::~GrpcServer() = default;
 
+/// With the limit of a handshake this bounds the descriptors that strangers hold.
+Task<> GrpcServer::ration() {
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    for (;;) {
+        accepts_left_ = 50;
+        timer.expires_after(std::chrono::seconds{1});
+        co_await timer.async_wait(as_result);
+    }
+}
+
 void GrpcServer::accept() {
     for (auto& listener : address_.listeners) {
         scope_.spawn("grpc accept", [this, &listener] {
             return listener.accept_all([this](UniqueFd peer) {
+                if (accepts_left_-- <= 0) {
+                    return;
+                }
                 // Before the server's start and after its shutdown gRPC would leave it open:
                 // hence stop_accepting() first.
                 Acceptor::NewConnectionParameters connection;

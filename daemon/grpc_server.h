@@ -2,6 +2,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -34,6 +36,9 @@ struct GrpcLimits {
     /// Of a client: agents tell at most 256 guests in one message, each with a CPU of at most 12
     /// KiB (some 2 KiB are usual), and a profile of at most 2 MiB.
     int message_bytes = 4 << 20;
+    /// For callers who are not ours: 32 threads, the memory of four messages and 16 MiB, and 50 new
+    /// connections a second.
+    bool wary = false;
 };
 
 /// One gRPC server on one endpoint, tuned for thousands of quiet connections. Services outlive it.
@@ -91,8 +96,10 @@ private:
     GrpcServer(const asio::any_io_executor& loop, Address address,
                std::unique_ptr<Acceptor> acceptor, std::unique_ptr<grpc::Server> server);
     void accept();
+    [[nodiscard]] Task<> ration();
 
     Address address_;
+    std::int64_t accepts_left_ = std::numeric_limits<std::int64_t>::max();
     std::unique_ptr<Acceptor> acceptor_;
     std::unique_ptr<grpc::Server> server_;
     TaskScope scope_;

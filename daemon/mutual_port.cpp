@@ -27,12 +27,13 @@ Result<std::string> aggregator_of(const grpc::ServerContext& call) {
 
 MutualPort::MutualPort(const asio::any_io_executor& loop, BlockingPool& pool,
                        wire::Endpoint endpoint, std::shared_ptr<grpc::Service> service,
-                       std::string name)
+                       std::string name, int message_bytes)
     : loop_(loop),
       pool_(pool),
       endpoint_(std::move(endpoint)),
       service_(std::move(service)),
       name_(std::move(name)),
+      message_bytes_(message_bytes),
       alarm_(loop) {}
 
 void MutualPort::use(CertifiedKey own, std::string authorities) {
@@ -68,8 +69,9 @@ void MutualPort::open() {
         GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
     options.pem_root_certs = authorities_;
     options.pem_key_cert_pairs.push_back({own_.key, own_.chain});
-    auto server = GrpcServer::start_with(loop_, endpoint_, grpc::SslServerCredentials(options),
-                                         {service_.get()}, {.message_bytes = peer_message_bytes});
+    auto server =
+        GrpcServer::start_with(loop_, endpoint_, grpc::SslServerCredentials(options),
+                               {service_.get()}, {.message_bytes = message_bytes_, .wary = true});
     if (!server) {
         spdlog::error("the port for {} stays closed reason={}", name_,
                       log_value(server.error().message));

@@ -33,7 +33,7 @@ inline constexpr int peer_message_bytes = 16 << 20;
 class MutualPort {
 public:
     MutualPort(const asio::any_io_executor& loop, BlockingPool& pool, wire::Endpoint endpoint,
-               std::shared_ptr<grpc::Service> service, std::string name);
+               std::shared_ptr<grpc::Service> service, std::string name, int message_bytes);
 
     /// `authorities`: of clients, PEM.
     void use(CertifiedKey own, std::string authorities);
@@ -50,6 +50,7 @@ private:
     wire::Endpoint endpoint_;
     std::shared_ptr<grpc::Service> service_;
     std::string name_;  ///< in the log
+    int message_bytes_;
     Alarm alarm_;
     CertifiedKey own_;
     std::string authorities_;

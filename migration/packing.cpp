@@ -2,11 +2,14 @@
 #include "migration/packing.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <map>
+#include <numeric>
 #include <string_view>
 #include <utility>
 
+#include "base/number.h"
 #include "migration/scheduling/node_use.h"
 
 namespace scout::migration {
@@ -19,7 +22,15 @@ public:
     Search(const std::vector<PackingVm>& vms, const std::vector<PackingNode>& nodes);
 
     [[nodiscard]] Packing run() && {
-        place(0, 0);
+        for (int pass = 0; pass < 4; ++pass) {
+            place_greedily(pass >= 2);
+            std::reverse(order_.begin(), order_.end());
+        }
+        const auto surplus = order_.size() - most_that_fit();
+        if (least_left_over_ > surplus) {
+            place(0, 0);
+        }
+        best_.too_many = surplus > 0 || (best_.best && least_left_over_ > 0);
         return std::move(best_);
     }
 
@@ -27,6 +38,8 @@ private:
     using Amounts = std::vector<std::int64_t>;
 
     void order();
+    [[nodiscard]] std::size_t most_that_fit() const;
+    void place_greedily(bool spread);
     void place(std::size_t turn, std::size_t left_over);
     [[nodiscard]] bool fits(std::size_t vm, std::size_t node);
     void book(std::size_t vm, std::size_t node, std::int64_t times);
@@ -51,6 +64,7 @@ Search::Search(const std::vector<PackingVm>& vms, const std::vector<PackingNode>
             order_.push_back(vm);
         }
     }
+    std::erase_if(all, [](const auto& each) { return each.second == 0; });
     for (const auto& [name, sum] : all) {
         for (const auto vm : order_) {
             asked_[vm].push_back(scheduling::amount_of(vms[vm].requests, name));
@@ -96,6 +110,59 @@ void Search::book(std::size_t vm, std::size_t node, std::int64_t times) {
     }
 }
 
+/// By each resource alone, if the smallest were taken: for all nodes together, and for each anew.
+std::size_t Search::most_that_fit() const {
+    auto most = order_.size();
+    for (std::size_t resource = 0; most > 0 && resource < free_.front().size(); ++resource) {
+        std::vector<std::uint64_t> sums;
+        std::ranges::transform(order_, std::back_inserter(sums), [this, resource](auto vm) {
+            return static_cast<std::uint64_t>(asked_[vm][resource]);
+        });
+        std::ranges::sort(sums);
+        std::partial_sum(sums.begin(), sums.end(), sums.begin(), &saturated_sum);
+        const auto within = [&sums](std::uint64_t room) {
+            return static_cast<std::size_t>(std::ranges::upper_bound(sums, room) - sums.begin());
+        };
+        std::uint64_t all = 0;
+        std::size_t by_nodes = 0;
+        for (const auto& node : free_) {
+            all = saturated_sum(all, static_cast<std::uint64_t>(node[resource]));
+            by_nodes += within(static_cast<std::uint64_t>(node[resource]));
+        }
+        most = std::min({most, by_nodes, within(all)});
+    }
+    return most;
+}
+
+/// Each on the first node that takes it, or on the one of which it takes the least share.
+void Search::place_greedily(bool spread) {
+    const auto before = free_;
+    std::size_t left_over = 0;
+    for (std::size_t turn = 0; turn < order_.size() && left_over < least_left_over_; ++turn) {
+        const auto vm = order_[turn];
+        double least = std::numeric_limits<double>::max();
+        for (const auto node : vms_[vm].nodes) {
+            double share = 0;
+            for (std::size_t i = 0; spread && i < asked_[vm].size(); ++i) {
+                share +=
+                    static_cast<double>(asked_[vm][i]) / (static_cast<double>(free_[node][i]) + 1);
+            }
+            if (share < least && fits(vm, node)) {
+                least = share;
+                now_[vm] = node;
+            }
+        }
+        if (const auto node = now_[vm]) {
+            book(vm, *node, 1);
+        } else {
+            ++left_over;
+        }
+    }
+    place(order_.size(), left_over);
+    now_.assign(now_.size(), std::nullopt);
+    free_ = before;
+}
+
 void Search::place(std::size_t turn, std::size_t left_over) {
     if (left_over >= least_left_over_) {
         return;
@@ -110,7 +177,7 @@ void Search::place(std::size_t turn, std::size_t left_over) {
         if (left_over >= least_left_over_) {
             return;
         }
-        if (steps_ > most_steps && !best_.nodes.empty()) {
+        if (steps_ > most_steps) {
             best_.best = false;
             return;
         }
@@ -140,7 +207,13 @@ std::chrono::milliseconds time_of_all(const std::vector<TimedMove>& moves, unsig
     std::vector<Time> of_cluster(places(in_all));
     std::map<std::string_view, std::vector<Time>> of_nodes;
     Time on_wire{0};
+    // Node after node in rounds: one that waits for its node holds no place of the cluster.
+    std::map<std::string_view, std::size_t> rounds;
+    std::multimap<std::size_t, const TimedMove&> in_turn;
     for (const auto& move : moves) {
+        in_turn.emplace(rounds[move.node]++, move);
+    }
+    for (const auto& [round, move] : in_turn) {
         auto& of_node = of_nodes.try_emplace(move.node, places(per_node)).first->second;
         auto& here = *std::ranges::min_element(of_node);
         auto& anywhere = *std::ranges::min_element(of_cluster);

@@ -33,10 +33,11 @@ struct PackingVm {
 
 struct Packing {
     std::vector<std::optional<std::size_t>> nodes;  ///< of each VM; none: it is left over
-    bool best = true;  ///< no placement leaves fewer over; else the search was cut short
+    bool best = true;       ///< no placement leaves fewer over; else the search was cut short
+    bool too_many = false;  ///< it is certain that no placement takes all that have nodes
 };
 
-/// Places as many as can be: first fit of the largest, then branch and bound for some hundred
+/// Places as many as can be: four greedy passes, then branch and bound for some hundred
 /// milliseconds' worth of steps, which is enough to try all for 8 VMs on 4 nodes. Recurses as deep
 /// as there are VMs.
 [[nodiscard]] Packing pack(const std::vector<PackingVm>& vms,
@@ -48,7 +49,7 @@ struct TimedMove {
     std::chrono::milliseconds on_wire{0};  ///< the part of that for which it fills the path
 };
 
-/// Until all have moved, in their order, with so many at once out of a node and in all (at least
+/// Until all have moved, with so many at once out of a node and in all (at least
 /// one is assumed), over one path that they share.
 [[nodiscard]] std::chrono::milliseconds time_of_all(const std::vector<TimedMove>& moves,
                                                     unsigned per_node, unsigned in_all);

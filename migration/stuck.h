@@ -74,6 +74,7 @@ struct StuckVmFacts {
     std::string not_migratable;  ///< reason of the condition, with its message
     bool selinux_context = true;
     bool kept_running = false;  ///< its VirtualMachine says Running, or starts it whenever it ends
+    WallTime running_since;     ///< the epoch: not known
     WallTime made;  ///< its VirtualMachine, or itself if it has none; the epoch: not known
     /// Launchers that have not ended, but for targets of migrations that go on.
     std::vector<std::string> active_pods;

@@ -37,8 +37,11 @@ bool StuckJudge::judge_sender() {
 
 /// A true receiver does not run before its migration does.
 bool StuckJudge::judge_receiver() {
-    if (move_ == nullptr || !move_->receives || vm_.phase != "Running" ||
-        move_->phase == "Running" || move_->phase == "TargetReady") {
+    if (move_ == nullptr || !move_->receives || vm_.phase != "Running") {
+        return false;
+    }
+    const bool ran_before = known(vm_.running_since) && vm_.running_since < move_->created;
+    if (!ran_before && (move_->phase == "Running" || move_->phase == "TargetReady")) {
         return false;
     }
     answer_.since = known(move_->created);

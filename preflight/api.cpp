@@ -14,15 +14,6 @@
 #include "kube/resolve.h"
 
 namespace scout::preflight {
-namespace {
-
-void note(Kind kind, const Error& error, SnapshotReader& into) {
-    if (error.code != Errc::not_found) {
-        into.so_far().unread.emplace(kind, error.message);
-    }
-}
-
-}  // namespace
 
 struct Api::Parts {
     Parts(const kube::ClusterAccess& access, const Clock& clock)
@@ -33,6 +24,7 @@ struct Api::Parts {
     kube::HttpTransport transport;
     kube::Client client;
     kube::Reviews reviews{client};
+    std::set<std::string> asked;  ///< by read_one()
 };
 
 Api::Api(const kube::ClusterAccess& access, Budget budget)
@@ -83,8 +75,9 @@ void Api::read(Kind kind, const kube::Selection& selection, SnapshotReader& into
         auto page = kube::plain(wait_for(parts_->client.get_path(path + query)));
         const auto list = page ? kube::split_list(kube::PaddedText::of(*page)) : fail(page.error());
         if (!list) {
-            note(kind, more.empty() ? list.error() : Error{Errc::unavailable, list.error().message},
-                 into);
+            if (!more.empty() || list.error().code != Errc::not_found) {
+                into.so_far().unread.emplace(kind, list.error().message);
+            }
             return;
         }
         more = list->continue_token;
@@ -93,13 +86,15 @@ void Api::read(Kind kind, const kube::Selection& selection, SnapshotReader& into
 }
 
 void Api::read_one(Kind kind, const kube::ObjectName& object, SnapshotReader& into) {
-    if (into.so_far().find(kind, object.space, object.name)) {
+    auto& closed = into.so_far().closed;
+    if (closed.contains({kind, object.space}) ||
+        !parts_->asked.insert(kube::object_path(resource_of(kind), object)).second) {
         return;
     }
     if (auto text = wait_for(parts_->client.get({resource_of(kind), object}))) {
         into.read_json(object.name, *std::move(text));
-    } else {
-        note(kind, text.error().error, into);
+    } else if (text.error().error.code != Errc::not_found) {
+        closed.emplace(kind, object.space);
     }
 }
 

@@ -29,6 +29,7 @@ public:
     /// Into the reader, page by page. What fails is noted there as unread; a kind that the server
     /// has not has no objects.
     void read(Kind kind, const kube::Selection& selection, SnapshotReader& into);
+    /// Each object is asked for once.
     void read_one(Kind kind, const kube::ObjectName& object, SnapshotReader& into);
 
     /// Without a user: whether we may.

@@ -16,6 +16,9 @@ std::string HostPort::text() const {
 Result<HostPort> parse_connection_url(std::string_view text) {
     constexpr std::size_t longest = 270;  // a name has 253 bytes at most
     constexpr std::uint16_t unstated = 443;
+    if (constexpr std::string_view of_grpc = "dns:///"; text.starts_with(of_grpc)) {
+        text.remove_prefix(of_grpc.size());
+    }
     const auto url = kube::parse_url(
         std::string{text.find("://") == std::string_view::npos ? "https://" : ""}.append(text));
     if (text.size() > longest || !url || url->scheme != "https" || url->user_info ||

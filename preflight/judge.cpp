@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include "base/logging.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/move_hindrances.h"
 #include "cluster/vm_placement.h"
@@ -66,9 +67,9 @@ void judge_surroundings(Arrival& vm, const Snapshot& target, const Inquiry& inqu
         target.kubevirt()["spec.configuration.migrations.matchSELinuxLevelOnMigration"] !=
             "false") {
         vm.say(category::vm_state)
-            .fail("selinux",
-                  "the VMI has no status.selinuxContext, without which the target makes no pod: "
-                  "see virt-handler of its node");
+            .at(vm.from.object["status.conditions"] ? Severity::fail : Severity::warning, "selinux",
+                "the VMI has no status.selinuxContext, without which the target makes no pod: "
+                "see virt-handler of its node");
     }
 }
 
@@ -96,6 +97,31 @@ probe::Path judge_source(const Snapshot& source, const Answer& answer, const Evi
                : probe::Path{};
 }
 
+/// KubeVirt takes 256 disks or networks, and no name is longer than a label's key.
+bool is_modest(Json value, int depth = 0) {
+    const auto items = value.items();
+    const auto members = value.members();
+    if (items.empty() && members.empty()) {
+        return value.text().size() <= 1024;
+    }
+    return depth < 16 && items.size() <= 256 && members.size() <= 512 &&
+           std::ranges::all_of(
+               items, [depth](Json each) { return is_modest(each, depth + 1); }) &&
+           std::ranges::all_of(
+               members,
+               [depth](const auto& each) {
+                   return each.first.size() <= 320 && is_modest(each.second, depth + 1);
+               });
+}
+
+Findings judge_leaving(const Departure& vm, const Snapshot& source,
+                       const std::vector<Json>& unfinished) {
+    Findings out;
+    judge_departure(vm, source, out);
+    judge_migrations(unfinished, {vm.object.space(), vm.object.name()}, vm.send, "source", out);
+    return out;
+}
+
 /// Silence is no pass.
 VmAnswer heard_of(const std::string& vmi, const Answer& answer) {
     const auto found = std::ranges::find(answer.vms, vmi, &VmAnswer::vmi);
@@ -109,7 +135,7 @@ VmAnswer heard_of(const std::string& vmi, const Answer& answer) {
     return heard;
 }
 
-void sum_up(Report& report) {
+void count_results(Report& report) {
     std::map<Severity, std::size_t> counts;
     for (const auto& vm : report.vms) {
         ++counts[vm.pre_flight_check_result.overall_result];
@@ -121,6 +147,15 @@ void sum_up(Report& report) {
 
 }  // namespace
 
+Offer make_offer(const Snapshot& source, std::vector<Departure> vms, const Wish& wish) {
+    const auto unfinished = source.migrations();
+    for (auto& vm : vms) {
+        vm.stays = std::ranges::count(judge_leaving(vm, source, unfinished), Severity::fail,
+                                      &Finding::severity) > 0;
+    }
+    return {protocol_version, offered_objects(source, vms), wish.target_space, wish.throughput};
+}
+
 Result<Snapshot> open_offer(std::string objects) {
     SnapshotReader reader;
     reader.read_json("the offer", std::move(objects));
@@ -130,6 +165,16 @@ Result<Snapshot> open_offer(std::string objects) {
                     fmt::format("expected an offer of 1 to {} VMIs that can be read, found {}",
                                 most_vms, count));
     }
+    for (const auto& [kind, named] : offered.documents) {
+        for (const auto& [name, object] : named) {
+            if (!is_modest(object.root())) {
+                return fail(
+                    Errc::invalid,
+                    fmt::format("{} {} has a list, a text or a depth beyond what is checked",
+                                resource_of(kind).kind, log_value(name.second)));
+            }
+        }
+    }
     return offered;
 }
 
@@ -138,6 +183,8 @@ Answer judge_target(const Snapshot& offered, const Snapshot& target, const Inqui
     auto answer = answer_for_all(offered, target);
     auto vms = arrivals(offered, target, terms.space);
     const auto unfinished = target.migrations();
+    Storage storage(target, inquiry.pools);
+    Quotas quotas(target);
     std::set<std::pair<std::string, std::string>> names;
     for (auto& vm : vms) {
         if (!names.emplace(vm.space, vm.name).second) {
@@ -149,10 +196,12 @@ Answer judge_target(const Snapshot& offered, const Snapshot& target, const Inqui
         judge_migrations(unfinished, {vm.space, vm.name}, vm.receive, "target", vm.findings);
         judge_references(vm, offered, target);
         judge_surroundings(vm, target, inquiry);
+        auto alone = vm;
+        quotas.judge(alone, storage.judge(alone));
+        vm.from.stays = alone.fails();
     }
-    const auto nodes = judge_nodes(vms, offered, target, terms.map, terms.names);
-    Storage storage(target, inquiry.pools);
-    Quotas quotas(target);
+    const auto nodes = judge_nodes(vms, offered, target, terms);
+
     for (auto& vm : vms) {
         const auto claims = storage.judge(vm);
         quotas.judge(vm, claims);
@@ -178,9 +227,7 @@ Report make_report(const Snapshot& source, const std::vector<Departure>& vms,
     for (const auto& vm : vms) {
         auto [name, node, findings] = heard_of(cluster::full_name(vm.vmi->meta), answer);
         append(findings, shared);
-        judge_departure(vm, source, findings);
-        judge_migrations(unfinished, {vm.object.space(), vm.object.name()}, vm.send, "source",
-                         findings);
+        append(findings, judge_leaving(vm, source, unfinished));
         if (evidence.gone.contains(name)) {
             Say(findings, category::vm_state)
                 .fail("not-running", "the VMI was deleted while it was checked");
@@ -202,7 +249,7 @@ Report make_report(const Snapshot& source, const std::vector<Departure>& vms,
                                                              answer.parallel_migrations))
                                       .count();
     }
-    sum_up(report);
+    count_results(report);
     return report;
 }
 
@@ -233,9 +280,13 @@ Result<Report> check_offline(const Snapshot& source, const Snapshot& target, con
                       .map([&target, &wish, map](const Snapshot& offered) {
                           return judge_target(offered, target, {}, {wish.target_space, map, true});
                       });
+    auto url = url_of(wish, *vms);
+    if (url.empty() && !observed.from_source.ports.empty()) {
+        url = observed.from_source.ports.front().name;
+    }
     return make_report(
         source, *vms,
-        {url_of(wish, *vms), std::move(answer), std::move(observed), settings->preflight, now});
+        {std::move(url), std::move(answer), std::move(observed), settings->preflight, now});
 }
 
 }  // namespace scout::preflight

@@ -9,6 +9,7 @@
 
 #include "migration/cpu_map.h"
 #include "preflight/offer.h"
+#include "preflight/rules/nodes.h"
 
 /// The rules in their order: the target judges an offer, the source makes a report of its answer.
 /// Aggregators and dumps go through the same. Pure; any thread.
@@ -20,13 +21,10 @@ struct Inquiry {
     std::map<std::string, std::int64_t> pools;   ///< free bytes by storage class
 };
 
-struct TargetTerms {
-    std::string space;  ///< Offer::target_space
-    const migration::CpuMap* map = nullptr;
-    bool names = false;  ///< findings may tell names, labels and taints
-};
-
-/// Errors: invalid, unless it has 1 to most_vms VMIs.
+[[nodiscard]] Offer make_offer(const Snapshot& source, std::vector<Departure> vms,
+                               const Wish& wish);
+/// Errors: invalid, unless it has 1 to most_vms VMIs, and no object beyond what KubeVirt would
+/// take.
 [[nodiscard]] Result<Snapshot> open_offer(std::string objects);
 
 /// All of the answer but what is probed. Its VMs have their nodes, whatever `terms.names` is.

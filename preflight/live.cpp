@@ -13,11 +13,14 @@
 
 #include <fmt/core.h>
 
+#include "base/certificate_facts.h"
 #include "base/logging.h"
 #include "cluster/vm_placement.h"
 #include "kube/query.h"
+#include "migration/selector_syntax.h"
 #include "preflight/connection_url.h"
 #include "preflight/rules/arrival.h"
+#include "preflight/rules/sync.h"
 #include "probe/sync_port.h"
 
 namespace scout::preflight {
@@ -37,15 +40,34 @@ void read_kubevirt(Api& api, SnapshotReader& reader) {
     }
 }
 
-void read_references(Api& api, Json spec, const std::string& space, SnapshotReader& reader) {
-    for (const auto& each : references(spec, space)) {
-        api.read_one(each.kind, {each.space, each.name}, reader);
+bool may_ask(const Peer& peer, const std::string& space) {
+    return kube::is_path_segment(space) &&
+           std::ranges::any_of(peer.namespaces,
+                               [&space](const auto& each) { return each == "*" || each == space; });
+}
+
+/// A network may be that of any namespace: the peer does not choose which is looked into.
+void read_references(Api& api, const Arrival& vm, const Peer& peer, SnapshotReader& reader) {
+    for (const auto& each : references(vm.model["spec"], vm.space)) {
+        if (vm.has_receiver() || each.kind != Kind::network || may_ask(peer, each.space)) {
+            api.read_one(each.kind, {each.space, each.name}, reader);
+        } else {
+            reader.so_far().closed.emplace(each.kind, each.space);
+        }
     }
 }
 
-kube::Selection selection_of(const Wish& wish) {
-    return {wish.space, wish.selector,
-            wish.names.size() == 1 ? "metadata.name=" + wish.names.front() : ""};
+Status read_vmis(Api& api, const Wish& wish, SnapshotReader& reader) {
+    if (const auto term = migration::parse_selector(wish.selector);
+        !wish.selector.empty() && !term) {
+        return fail(term.error());
+    }
+    api.read(Kind::vmi,
+             {wish.space, wish.selector,
+              wish.names.size() == 1 ? "metadata.name=" + wish.names.front() : ""},
+             reader);
+    const auto& unread = reader.so_far().unread;
+    return unread.empty() ? Status{} : fail(Errc::unavailable, unread.begin()->second);
 }
 
 void ask_rights(Api& api, const std::string& of_kubevirt, const std::string& space, Say say) {
@@ -149,9 +171,13 @@ Result<Settings> read_settings(Api& api) {
 Result<Snapshot> read_source(Api& api, const Wish& wish) {
     SnapshotReader reader;
     const auto& known = reader.so_far();
-    api.read(Kind::vmi, selection_of(wish), reader);
-    if (!known.unread.empty()) {
-        return fail(Errc::unavailable, known.unread.begin()->second);
+    if (auto read = read_vmis(api, wish, reader); !read) {
+        return fail(std::move(read.error()));
+    }
+    if (wish.names.size() == 1 && known.documents.empty()) {
+        return fail(Errc::not_found,
+                    fmt::format("there is no VMI {}/{}: only a VM that runs can be moved",
+                                wish.space, wish.names.front()));
     }
     read_kubevirt(api, reader);
     api.read(Kind::migration_policy, {}, reader);
@@ -173,19 +199,20 @@ Result<Snapshot> read_source(Api& api, const Wish& wish) {
                      reader);
             api.read(Kind::claim, {vmi.space()}, reader);
         }
-        read_references(api, vmi["spec"], vmi.space(), reader);
+        for (const auto& each : references(vmi["spec"], vmi.space())) {
+            api.read_one(each.kind, {each.space, each.name}, reader);
+        }
     }
     return reader.take();
 }
 
 std::set<std::string> gone_since(Api& api, const Wish& wish, const std::vector<Departure>& vms) {
     SnapshotReader reader;
-    api.read(Kind::vmi, selection_of(wish), reader);
+    const auto read = read_vmis(api, wish, reader);
     std::set<std::string> gone;
     for (const auto& vm : vms) {
         const auto now = reader.so_far().find(Kind::vmi, vm.object.space(), vm.object.name());
-        if (reader.so_far().unread.empty() &&
-            (now["metadata.uid"] != vm.vmi->meta.uid || now.is_deleted())) {
+        if (read && (now["metadata.uid"] != vm.vmi->meta.uid || now.is_deleted())) {
             gone.insert(cluster::full_name(vm.vmi->meta));
         }
     }
@@ -199,10 +226,7 @@ Result<Target> read_target(Api& api, const Snapshot& offered, const std::string&
     read_kubevirt(api, reader);
     Inquiry inquiry;
     for (const auto& vm : arrivals(offered, known, target_space)) {
-        if (!kube::is_path_segment(vm.space) ||
-            std::ranges::none_of(peer.namespaces, [&vm](const auto& each) {
-                return each == "*" || each == vm.space;
-            })) {
+        if (!may_ask(peer, vm.space)) {
             return fail(
                 Errc::refused,
                 fmt::format(
@@ -229,10 +253,28 @@ Result<Target> read_target(Api& api, const Snapshot& offered, const std::string&
         }
     }
     for (const auto& vm : arrivals(offered, known, target_space)) {
-        read_references(api, vm.model["spec"], vm.space, reader);
+        read_references(api, vm, peer, reader);
     }
     inquiry.pools = ask_pools(known, limits, api.budget());
     return Target{reader.take(), std::move(inquiry)};
+}
+
+Dialled dial_back(Api& api, std::vector<std::string> addresses, const Limits& limits) {
+    std::erase_if(addresses, [](const auto& each) {
+        const auto url = parse_connection_url(each);
+        return !url || !probe::parse_address(url->host);
+    });
+    addresses.resize(std::min<std::size_t>(addresses.size(), 4));
+    auto out = dial_sync_ports(api, addresses, limits);
+    for (auto& port : out.ports) {
+        for (auto& dial : port.dials) {
+            if (const auto chain = certificate_facts(dial.certificate);
+                !chain.empty() && !is_of_sync_controller(chain.front().subject)) {
+                dial = {dial.address, probe::Reach::silent, "something else listens there"};
+            }
+        }
+    }
+    return out;
 }
 
 Dialled dial_sync_ports(Api& api, const std::vector<std::string>& names, const Limits& limits) {
@@ -246,9 +288,11 @@ Dialled dial_sync_ports(Api& api, const std::vector<std::string>& names, const L
         auto& port = out.ports.emplace_back(probe::SyncPort{.name = name});
         const auto addresses = addresses_of(api, name);
         if (!addresses) {
-            port.dials.push_back(
-                {name, api.budget().over() ? probe::Reach::untried : probe::Reach::unresolved,
-                 addresses.error().message});
+            port.dials.push_back({name,
+                                  api.budget().over() || addresses.error().code == Errc::timed_out
+                                      ? probe::Reach::untried
+                                      : probe::Reach::unresolved,
+                                  addresses.error().message});
             continue;
         }
         port.consistent = addresses_of(api, name) == *addresses;

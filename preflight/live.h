@@ -14,7 +14,7 @@ namespace scout::preflight {
 /// Errors: unavailable, invalid.
 [[nodiscard]] Result<Settings> read_settings(Api& api);
 
-/// Errors: unavailable, if its VMIs cannot be read.
+/// Errors: unavailable, if its VMIs cannot be read; not_found; invalid.
 [[nodiscard]] Result<Snapshot> read_source(Api& api, const Wish& wish);
 /// Those of them that are there no more, as NAMESPACE/NAME.
 [[nodiscard]] std::set<std::string> gone_since(Api& api, const Wish& wish,
@@ -33,5 +33,9 @@ struct Target {
 /// Addresses are checked after they are resolved, and dialled as they were checked.
 [[nodiscard]] Dialled dial_sync_ports(Api& api, const std::vector<std::string>& names,
                                       const Limits& limits);
+
+/// The same for a peer, which shall not explore our network by it: four literal addresses, and no
+/// certificates but those of synchronization controllers.
+[[nodiscard]] Dialled dial_back(Api& api, std::vector<std::string> addresses, const Limits& limits);
 
 }  // namespace scout::preflight

@@ -38,7 +38,8 @@ constexpr std::string_view of_vmi =
     "spec.volumes.sysprep status.phase status.nodeName status.machine status.memory "
     "status.topologyHints "
     "status.selinuxContext status.conditions.type status.conditions.status "
-    "status.migrationState.migrationUid";
+    "status.migrationState.migrationUid spec.domain.devices.rng spec.volumes.serviceAccount "
+    "spec.volumes.ephemeral";
 constexpr std::string_view of_claim =
     "spec.accessModes spec.resources spec.storageClassName spec.volumeMode status.capacity";
 constexpr std::string_view of_kubevirt =
@@ -133,6 +134,7 @@ std::vector<Departure> departures(const Snapshot& source,
         one.launcher = cluster::launcher_of(source.dump.objects, *vmi);
         one.node = cluster::find_node(source.dump.objects, vmi->node.view()).value_or(nullptr);
         one.object = source.find(Kind::vmi, space, vmi->meta.name);
+        one.stays = one.object["stays"] == "true";
         one.pod = one.launcher == nullptr ? Json{}
                                           : source.find(Kind::pod, space, one.launcher->meta.name);
         for (const auto volume : one.object["spec.volumes"].items()) {
@@ -158,11 +160,13 @@ Result<std::vector<Departure>> choose(const Snapshot& source, const Wish& wish) 
     return departures(source, *vmis);
 }
 
-Offer make_offer(const Snapshot& source, const std::vector<Departure>& vms, const Wish& wish) {
+std::string offered_objects(const Snapshot& source, const std::vector<Departure>& vms) {
     Bag bag;
     bag.put(source.kubevirt(), of_kubevirt);
     for (const auto& vm : vms) {
-        bag.put(vm.object, of_vmi);
+        if (auto* kept = bag.put(vm.object, of_vmi); kept != nullptr && vm.stays) {
+            (*kept)["stays"] = true;
+        }
         bag.put(vm.pod, "metadata.labels spec status.phase");
         bag.put(vm.send, "spec.vmiName spec.sendTo.migrationID");
         bag.put(vm.state_claim, fmt::format("metadata.labels.{} {}", state_label, of_claim));
@@ -174,13 +178,13 @@ Offer make_offer(const Snapshot& source, const std::vector<Departure>& vms, cons
         }
         for (const auto& each : references(vm.object["spec"], vm.object.space())) {
             const auto object = source.find(each.kind, each.space, each.name);
-            if (auto* kept = bag.put(object, "digest");
+            if (auto* kept = bag.put(object, each.kind == Kind::claim ? of_claim : "digest");
                 kept != nullptr && each.kind == Kind::network) {
                 (*kept)["spec"] = {{"config", fmt::format(R"({{"mtu":{}}})", mtu_of(object))}};
             }
         }
     }
-    return {protocol_version, bag.text(), wish.target_space, wish.throughput};
+    return bag.text();
 }
 
 std::vector<Reference> references(Json spec, const std::string& space) {
@@ -189,8 +193,10 @@ std::vector<Reference> references(Json spec, const std::string& space) {
         const char* path;
         Kind kind;
     };
-    constexpr std::array<Way, 12> ways{
-        {{"volumes", "secret.secretName", Kind::secret},
+    constexpr std::array<Way, 14> ways{
+        {{"volumes", "serviceAccount.serviceAccountName", Kind::service_account},
+         {"volumes", "ephemeral.persistentVolumeClaim.claimName", Kind::claim},
+         {"volumes", "secret.secretName", Kind::secret},
          {"volumes", "configMap.name", Kind::config_map},
          {"volumes", "sysprep.secret.name", Kind::secret},
          {"volumes", "sysprep.configMap.name", Kind::config_map},
@@ -212,6 +218,7 @@ std::vector<Reference> references(Json spec, const std::string& space) {
     for (const auto network : spec["networks"].items()) {
         out.push_back(network_of(network, space));
     }
+    out.push_back({Kind::priority_class, {}, spec["priorityClassName"].text()});
     std::erase_if(out, [](const Reference& each) { return each.name.empty(); });
     return out;
 }

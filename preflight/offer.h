@@ -24,6 +24,7 @@ struct Departure {
     Json pod;
     Json send;                           ///< its migration with sendTo, if there is one
     Json state_claim;                    ///< of its TPM and EFI, if they persist
+    bool stays = false;                  ///< it is known to fail, and takes no room from others
     std::map<std::string, Json> claims;  ///< by the names of its volumes; nothing: not known
 };
 
@@ -35,8 +36,8 @@ struct Departure {
 
 /// Takes what is listed and nothing else: no annotations, cloud-init data, images or addresses of
 /// guests; of Secrets and ConfigMaps names and digests.
-[[nodiscard]] Offer make_offer(const Snapshot& source, const std::vector<Departure>& vms,
-                               const Wish& wish);
+[[nodiscard]] std::string offered_objects(const Snapshot& source,
+                                          const std::vector<Departure>& vms);
 
 struct Reference {
     Kind kind{};

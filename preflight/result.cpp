@@ -16,6 +16,7 @@ namespace {
 /// Results lie in objects of the API server.
 constexpr std::size_t longest_text = 1024;
 constexpr std::size_t most_lines = 20;
+constexpr std::size_t most_alike = 10;
 constexpr std::size_t most_details = 64;
 
 void append(std::string& list, char between, std::string_view more) {
@@ -63,6 +64,12 @@ std::string_view to_string(Severity severity) noexcept {
 }
 
 void Say::at(Severity severity, std::string_view code, std::string_view message) const {
+    const auto alike = [this, severity, code](const Finding& each) {
+        return each.severity == severity && each.code == code && each.category == category_;
+    };
+    if (!code.empty() && std::cmp_greater_equal(std::ranges::count_if(*out_, alike), most_alike)) {
+        return;
+    }
     out_->push_back(
         {category_, severity, std::string{code}, std::string{head_of(message, longest_text)}, {}});
 }
@@ -71,7 +78,9 @@ void Say::detail(std::string_view key, std::string_view value) const {
     if (out_->empty() || out_->back().category != category_) {
         pass({});
     }
-    out_->back().details.emplace(key, value);
+    if (auto& details = out_->back().details; details.size() < most_details) {
+        details.emplace(key, value);
+    }
 }
 
 CheckResult sum_up(Findings findings, std::string url, std::string error, WallTime now) {
@@ -86,10 +95,14 @@ CheckResult sum_up(Findings findings, std::string url, std::string error, WallTi
                        {},           "All checks passed", std::move(error)};
     for (const auto* name : category::all) {
         const auto& check = result.checks.emplace_back(check_of(name, findings));
-        if (check.result > result.overall_result) {
-            result.overall_result = check.result;
-            result.message = check.message.substr(0, check.message.find('\n'));
-        }
+        result.overall_result = std::max(result.overall_result, check.result);
+    }
+    // What was found tells more than what was not looked at.
+    const auto first = std::ranges::max_element(findings, {}, [](const Finding& each) {
+        return std::pair{each.severity, each.code != "not-tried" && each.code != "not-known"};
+    });
+    if (result.overall_result != Severity::pass) {
+        result.message = head_of(first->message, longest_text);
     }
     if (!result.error.empty()) {
         result.overall_result = Severity::fail;

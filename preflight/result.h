@@ -44,7 +44,7 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-/// Adds findings of one category.
+/// Adds findings of one category; of one code the first ten.
 class Say {
 public:
     Say(Findings& out, const char* category) noexcept : out_(&out), category_(category) {}

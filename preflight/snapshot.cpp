@@ -43,7 +43,7 @@ const std::map<Kind, KindRow>& rows() {
         {Kind::config_map, {known::config_maps(), "digest data.ca-bundle"}},
         {Kind::cpu_profile, {known::cpu_profiles()}},
         {Kind::csi_node, {{storage, "v1", "csinodes", "CSINode", false}}},
-        {Kind::data_volume, {{cdi, "v1beta1", "datavolumes", "DataVolume"}, "spec"}},
+        {Kind::data_volume, {{cdi, "v1beta1", "datavolumes", "DataVolume"}, "spec status.phase"}},
         {Kind::kubevirt, {known::kubevirts(), whole}},
         {Kind::limit_range, {{"", "v1", "limitranges", "LimitRange"}, "spec"}},
         {Kind::migration, {known::migrations(), "spec status.phase"}},
@@ -56,22 +56,26 @@ const std::map<Kind, KindRow>& rows() {
          {{"networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy"}, "spec"}},
         {Kind::node, {known::nodes()}},
         {Kind::pod, {known::pods(), of_pod}},
+        {Kind::priority_class,
+         {{"scheduling.k8s.io", "v1", "priorityclasses", "PriorityClass", false}, "kind"}},
         {Kind::quota, {{"", "v1", "resourcequotas", "ResourceQuota"}, whole}},
         {Kind::resource_claim, {{devices, "v1", "resourceclaims", "ResourceClaim"}, "spec"}},
         {Kind::resource_claim_template,
          {{devices, "v1", "resourceclaimtemplates", "ResourceClaimTemplate"}, "spec"}},
         {Kind::secret, {known::secrets(), "digest"}},
+        {Kind::service_account, {{"", "v1", "serviceaccounts", "ServiceAccount"}, "kind"}},
         {Kind::space, {known::namespaces(), "status"}},
         {Kind::storage_class,
          {{storage, "v1", "storageclasses", "StorageClass", false}, "metadata.annotations"}},
         {Kind::storage_profile,
          {{cdi, "v1beta1", "storageprofiles", "StorageProfile", false}, "status"}},
         {Kind::vm, {{"kubevirt.io", "v1", "virtualmachines", "VirtualMachine"}, "spec"}},
-        {Kind::vmi, {known::virtual_machine_instances(), "metadata.annotations spec status"}},
+        {Kind::vmi, {known::virtual_machine_instances(), "metadata.annotations spec status stays"}},
         {Kind::volume, {{"", "v1", "persistentvolumes", "PersistentVolume", false}}}};
     return all;
 }
 
+/// Sixteen bits: enough to see a difference, too few to confirm a guessed password by.
 std::string digest_of(Json object) {
     std::map<std::string, std::string> sorted;
     for (const auto* part : {"data", "binaryData"}) {
@@ -79,7 +83,7 @@ std::string digest_of(Json object) {
             sorted[key] = value.text();
         }
     }
-    return sha256_hex(boost::json::serialize(boost::json::value_from(sorted)));
+    return sha256_hex(boost::json::serialize(boost::json::value_from(sorted))).substr(0, 4);
 }
 
 }  // namespace
@@ -109,7 +113,8 @@ std::vector<Json> Snapshot::all(Kind kind, const std::string& space) const {
 }
 
 bool Snapshot::knows(Kind kind, const std::string& space) const {
-    return live ? !unread.contains(kind) : !all(kind, space).empty();
+    return live ? !unread.contains(kind) && !closed.contains({kind, space})
+                : !all(kind, space).empty();
 }
 
 Json Snapshot::kubevirt() const {

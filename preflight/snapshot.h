@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,10 +39,12 @@ enum class Kind : std::uint8_t {
     network_policy,
     node,
     pod,
+    priority_class,
     quota,
     resource_claim,
     resource_claim_template,
     secret,
+    service_account,
     space,
     storage_class,
     storage_profile,
@@ -60,7 +63,9 @@ struct Snapshot {
     cluster::Dump dump;
     std::map<Kind, std::map<std::pair<std::string, std::string>, Document>> documents;
     bool live = false;                   ///< all that is needed was asked for
-    std::map<Kind, std::string> unread;  ///< in vain, and why
+    std::map<Kind, std::string> unread;  ///< listed in vain, and why
+    /// Namespaces in which single objects could not be read.
+    std::set<std::pair<Kind, std::string>> closed;
 
     [[nodiscard]] Json find(Kind kind, const std::string& space, const std::string& name) const;
     /// Of that namespace, or of all; in the order of their names.

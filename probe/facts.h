@@ -50,7 +50,7 @@ struct RoundTrips {
 /// Sizes of IP packets in one direction. Where less passes than is sent, the path is a black hole.
 struct PathMtu {
     std::uint32_t sent_bytes = 0;  ///< by TCP, after all that interfaces, MSS and ICMP have told it
-    std::uint32_t passed_bytes = 0;  ///< the largest that came through unfragmented
+    std::uint32_t passed_bytes = 0;  ///< the largest that came through whole; 0: not known
 
     [[nodiscard]] bool is_black_hole() const noexcept { return passed_bytes < sent_bytes; }
 };

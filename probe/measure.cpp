@@ -55,6 +55,8 @@ public:
         return hear(number_).has_value();
     }
     [[nodiscard]] std::optional<std::int64_t> clock_ahead_ms() const { return ahead_ms_; }
+    /// Makes a hundred of them, the rest at once: on a long path few were timed.
+    void count_losses(RoundTrips& trips);
     [[nodiscard]] PathMtu mtu(bool back, std::uint32_t segment_bytes);
 
 private:
@@ -100,6 +102,18 @@ std::optional<std::uint32_t> Pinger::hear(std::uint32_t from) {
         }
     }
     return std::nullopt;
+}
+
+void Pinger::count_losses(RoundTrips& trips) {
+    const auto first = number_ + 1;
+    auto awaited = most_trips - trips.sent;
+    for (; trips.sent < most_trips; ++trips.sent) {
+        send(0, 0);
+    }
+    while (awaited > 0 && hear(first)) {
+        --awaited;
+    }
+    trips.lost += awaited;
 }
 
 /// A small one follows each large one: its answer tells at once, however slow the path is.
@@ -209,8 +223,19 @@ void Prober::time(Link& echo, Path& path) const {
     path.udp = time_trips(budget_, [&pinger] { return pinger.ping(); });
     path.clock_ahead_ms = pinger.clock_ahead_ms();
     if (path.udp.lost < path.udp.sent) {
+        pinger.count_losses(path.udp);
         path.mtu = pinger.mtu(false, echo.segment_bytes());
         path.mtu_back = pinger.mtu(true, echo.segment_bytes());
+    } else if (path.stream.lost == 0) {
+        // Migrations need TCP alone, which tells whether full packets pass, though not what would.
+        const auto sent =
+            std::min(echo.segment_bytes() + (address_.is_v6() ? 40 : 20), largest_packet);
+        std::vector<char> full(largest_packet);
+        const auto stalling = budget_.part(answer_limit);
+        const bool passes = echo.write(full, stalling) && echo.read(full, stalling);
+        if (passes || stalling.over()) {
+            path.mtu = path.mtu_back = {sent, passes ? sent : 0};
+        }
     }
 }
 
@@ -234,6 +259,12 @@ std::uint64_t Prober::stream(std::size_t number, Run* run, SSL_CTX* tls) const {
 
 void Prober::fill(Path& path) const {
     const auto tls = make_tls_context();
+    // Slow start takes some ten round trips, and a fifth of a run is left out.
+    if (path.stream.p50_us / 1000 * 50 > ticket_.run_ms) {
+        path.cut_short =
+            "the path is long, and may carry more than was measured: raise throughput-time of both "
+            "agents";
+    }
     for (std::size_t number = 0; number < runs.size(); ++number) {
         Run run(ticket_);
         auto measured = runs.at(number);

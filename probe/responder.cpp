@@ -29,6 +29,7 @@ using namespace std::chrono_literals;
 /// A hole for one port proves nothing of the next one that virt-handler gets.
 constexpr std::size_t listeners = 4;
 constexpr std::size_t most_connections = 24;
+constexpr std::size_t most_echoed = std::size_t{4} * largest_packet;
 constexpr unsigned most_datagrams = 2000;
 /// A prober that is kept out cannot say that it is done.
 constexpr auto first_visit_limit = 10s;
@@ -148,7 +149,10 @@ void Responder::converse(Link link, const Budget& budget) {
     if (asked == ask_end) {
         ended_ = true;
     } else if (asked == ask_echo) {
-        while (link.write(bytes_of(asked), budget) && link.read(bytes_of(asked), budget)) {
+        std::vector<char> room(largest_packet, asked);
+        for (std::size_t size = 1; size > 0 && (echoed_ += size) < most_echoed &&
+                                   link.write(std::span{room}.first(size), budget);) {
+            size = link.read_some(room, budget);
         }
     } else if (const auto number = static_cast<unsigned char>(asked);
                number < runs_.size() && link.write(bytes_of(asked), budget)) {

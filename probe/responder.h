@@ -42,6 +42,7 @@ private:
     std::deque<Run> runs_;
     std::vector<char> packet_ = std::vector<char>(largest_packet);
     unsigned datagrams_ = 0;
+    std::atomic<std::size_t> echoed_ = 0;
     std::atomic<bool> visited_ = false;
     std::atomic<bool> ended_ = false;
     std::jthread thread_;

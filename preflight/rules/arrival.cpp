@@ -8,21 +8,15 @@
 
 #include "cluster/migration_numbers.h"
 #include "cluster/scheduling_objects.h"
+#include "migration/scheduling/node_use.h"
 
 namespace scout::preflight {
 namespace {
 
 using migration::scheduling::Resources;
 
-/// Its launcher has KubeVirt's overhead in it, which is not computed here.
-Resources requests_of(const Departure& from, const Snapshot& offered) {
-    Resources out;
-    for (const auto& pod : offered.dump.objects.scheduling->pods) {
-        if (from.launcher != nullptr && pod.meta == from.launcher->meta) {
-            out = pod.when_new;
-        }
-    }
-    const auto domain = from.object["spec.domain"];
+/// What a specification asks for by itself.
+Resources stated(Json domain) {
     Resources own{{"cpu", domain["resources.requests.cpu"].amount("cpu")}};
     const auto pages = domain["memory.hugepages.pageSize"];
     own[pages ? "hugepages-" + pages.text() : "memory"] =
@@ -33,7 +27,25 @@ Resources requests_of(const Departure& from, const Snapshot& offered) {
         }
     }
     own.erase("");
-    out.merge(own);
+    return own;
+}
+
+/// Its launcher has KubeVirt's overhead in it, which is not computed here. What the receiver asks
+/// for beyond the source comes on top.
+Resources requests_of(const Departure& from, Json model, const Snapshot& offered) {
+    Resources out;
+    for (const auto& pod : offered.dump.objects.scheduling->pods) {
+        if (from.launcher != nullptr && pod.meta == from.launcher->meta) {
+            out = pod.when_new;
+        }
+    }
+    auto here = stated(from.object["spec.domain"]);
+    out.insert(here.begin(), here.end());
+    auto more = stated(model["spec.domain"]);
+    for (auto& [name, amount] : more) {
+        amount = std::max<std::int64_t>(0, amount - here[name]);
+    }
+    migration::scheduling::add(out, more);
     return out;
 }
 
@@ -44,7 +56,7 @@ bool Arrival::has_pod() const {
 }
 
 bool Arrival::fails() const {
-    return std::ranges::count(findings, Severity::fail, &Finding::severity) > 0;
+    return from.stays || std::ranges::count(findings, Severity::fail, &Finding::severity) > 0;
 }
 
 std::vector<Arrival> arrivals(const Snapshot& offered, const Snapshot& target,
@@ -71,7 +83,7 @@ std::vector<Arrival> arrivals(const Snapshot& offered, const Snapshot& target,
         one.vm = target.find(Kind::vm, one.space, one.name);
         one.vmi = target.find(Kind::vmi, one.space, one.name);
         one.model = one.vmi.or_else(one.vm["spec.template"]).or_else(from.object);
-        one.requests = requests_of(from, offered);
+        one.requests = requests_of(from, one.model, offered);
         one.from = std::move(from);
     }
     return out;

@@ -129,10 +129,8 @@ void judge_cluster(const Snapshot& cluster, std::string_view side, Findings& out
     const Say say(out, category::config);
     const Say ready(out, side == "target" ? category::readiness : category::config);
     for (const auto& [kind, why] : cluster.unread) {
-        if (kind != Kind::secret && kind != Kind::config_map) {
-            ready.warn("not-known", fmt::format("{} of the {} are not judged: {}",
-                                                resource_of(kind).plural, side, why));
-        }
+        ready.warn("not-known", fmt::format("{} of the {} are not judged: {}",
+                                            resource_of(kind).plural, side, why));
     }
     if (const auto count = cluster.dump.left_out.size(); count > 0) {
         ready.warn("not-known",
@@ -200,9 +198,9 @@ void judge_migrations(const std::vector<Json>& unfinished, const kube::ObjectNam
             }
         } else if (!id.empty() && id_of(move) == id &&
                    bool{move["spec.sendTo"]} == bool{own["spec.sendTo"]}) {
-            say.fail("id-taken", fmt::format("the migrationID {} is that of another VM's migration "
-                                             "in the {} too: choose a new one",
-                                             id, side));
+            say.fail("id-taken", fmt::format("its migrationID is that of another VM's migration in "
+                                             "the {} too: choose a new one",
+                                             side));
         }
     }
 }

@@ -109,7 +109,8 @@ void judge_departure(const Departure& vm, const Snapshot& source, Findings& out)
         judge_node(vm, source, {out, category::vm_state});
     }
     const auto url = vm.send["spec.sendTo.connectURL"].text();
-    if (vm.send && (url.find('/') != std::string::npos || !parse_connection_url(url))) {
+    if (vm.send && (url.find('/', url.starts_with("dns:///") ? 7 : 0) != std::string::npos ||
+                    !parse_connection_url(url))) {
         Say(out, category::network)
             .fail("url-form", fmt::format("expected sendTo.connectURL in the form host:port, found "
                                           "'{}', which KubeVirt cannot dial: make VMIM {} anew",

@@ -246,14 +246,15 @@ std::vector<Visitor> visitors_of(std::vector<Arrival>& vms, const Snapshot& targ
     return out;
 }
 
-void tell_packed(const Visitor& visitor, bool placed, bool best) {
+void tell_packed(const Visitor& visitor, bool placed, const migration::Packing& packing) {
     if (!placed) {
         visitor.vm->say(category::capacity)
-            .fail("left-over",
-                  fmt::format("it fits alone, but room or anti-affinity leave no node for it "
-                              "beside the others{}",
-                              best ? "" : ", in the best placement that was found in time"));
-    } else if (!visitor.pod.spread.empty() || !visitor.pod.affinity.empty()) {
+            .at(packing.too_many ? Severity::fail : Severity::warning, "left-over",
+                fmt::format("it fits alone, but room or anti-affinity leave no node for it beside "
+                            "the others{}",
+                            packing.best ? "" : ", in the best placement that was found in time"));
+    } else if (visitor.pod.anti_affinity.size() > most_terms_together ||
+               !visitor.pod.spread.empty() || !visitor.pod.affinity.empty()) {
         visitor.vm->say(category::scheduling)
             .warn("not-known",
                   "its pod affinity and topology spread are judged without the VMs that move with "
@@ -264,20 +265,22 @@ void tell_packed(const Visitor& visitor, bool placed, bool best) {
 }  // namespace
 
 std::vector<std::string> judge_nodes(std::vector<Arrival>& vms, const Snapshot& offered,
-                                     const Snapshot& target, const migration::CpuMap* map,
-                                     bool names) {
+                                     const Snapshot& target, const TargetTerms& terms) {
     auto objects = target.dump.objects;
     const auto told = std::make_shared<cluster::SchedulingObjects>(*objects.scheduling);
     objects.scheduling = told;
     const auto visitors = visitors_of(vms, target, *told);
     const cluster::SchedulingView view(objects);
-    Judge judge(offered.dump.objects, view, map, names);
+    Judge judge(offered.dump.objects, view, terms.map, terms.names);
     std::vector<Comer> comers;
     std::vector<std::string> placed(vms.size());
     const auto place = [&placed, &vms](const Visitor& of) -> auto& {
         return placed[static_cast<std::size_t>(of.vm - vms.data())];
     };
     for (const auto& visitor : visitors) {
+        if (terms.given_up()) {
+            return placed;
+        }
         auto nodes = judge.nodes_of(visitor);
         place(visitor) = nodes.empty() ? "" : objects.nodes[nodes.front()].meta.name;
         std::erase_if(nodes,
@@ -291,7 +294,7 @@ std::vector<std::string> judge_nodes(std::vector<Arrival>& vms, const Snapshot& 
     for (std::size_t i = 0; i < visitors.size(); ++i) {
         if (const auto node = packing.nodes[i]; !comers[i].nodes.empty()) {
             place(visitors[i]) = node ? objects.nodes[*node].meta.name : "";
-            tell_packed(visitors[i], node.has_value(), packing.best);
+            tell_packed(visitors[i], node.has_value(), packing);
         }
     }
     return placed;

@@ -22,7 +22,9 @@ std::string in_ms(std::uint32_t us) {
 bool judge_ports(const probe::Path& path, Say say) {
     std::vector<std::string> closed;
     for (const auto& [port, reach] : path.ports) {
-        if (reach != probe::Reach::open) {
+        if (reach == probe::Reach::untried) {
+            say.warn("not-tried", fmt::format("port {} of the target's node was not tried", port));
+        } else if (reach != probe::Reach::open) {
             closed.push_back(fmt::format("{} {}", port, to_string(reach)));
         }
     }
@@ -40,6 +42,9 @@ bool judge_ports(const probe::Path& path, Say say) {
 void judge_times(const probe::Path& path, const Limits& limits, Say say) {
     const bool by_udp = path.udp.lost < path.udp.sent;
     const auto& trips = by_udp ? path.udp : path.stream;
+    if (!by_udp) {
+        say.warn("not-tried", "loss and clocks are not known: let UDP pass between the agents");
+    }
     if (trips.p50_us > std::uint64_t{limits.max_rtt_ms} * 1000) {
         say.warn("rtt", fmt::format("a round trip takes {} ms, expected {} at most",
                                     in_ms(trips.p50_us), limits.max_rtt_ms));
@@ -75,16 +80,19 @@ bool judge_mtu(const probe::Path& path, Say say) {
     const bool back = path.mtu_back.is_black_hole();
     if (there || back) {
         const auto& mtu = there ? path.mtu : path.mtu_back;
-        say.fail("mtu", fmt::format(
-                            "path MTU black hole {}: packets of {} bytes are sent, and those above "
-                            "{} vanish without a word; give the interfaces and all between one MTU",
-                            there && back ? "both ways"
-                            : there       ? "towards the target"
-                                          : "towards the source",
-                            mtu.sent_bytes, mtu.passed_bytes));
+        say.fail(
+            "mtu",
+            fmt::format(
+                "path MTU black hole {}: packets of {} bytes are sent, and {} vanish without a "
+                "word; give the interfaces and all between one MTU",
+                mtu.passed_bytes == 0 ? "one way or both"
+                : there && back       ? "both ways"
+                : there               ? "towards the target"
+                                      : "towards the source",
+                mtu.sent_bytes,
+                mtu.passed_bytes == 0 ? "they" : fmt::format("those above {}", mtu.passed_bytes)));
     } else if (path.mtu.passed_bytes == 0 || path.mtu_back.passed_bytes == 0) {
-        say.warn("not-tried",
-                 "path MTU, loss and clocks are not known: let UDP pass between the agents");
+        say.warn("not-tried", "the path MTU is not known");
     }
     say.detail("pathMtuBytes", path.mtu.passed_bytes);
     say.detail("pathMtuBackBytes", path.mtu_back.passed_bytes);

@@ -2,6 +2,7 @@
 #include "preflight/rules/quota.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <iterator>
 #include <string_view>
@@ -40,35 +41,49 @@ std::vector<Json> containers_of(Json pod) {
     return all;
 }
 
-/// Under a quota on limits KubeVirt gives a guest that has none twice its memory, and its CPUs.
-Resources limits_of(const Arrival& vm) {
-    Resources sum;
+constexpr std::array limited{"cpu", "memory", "ephemeral-storage"};
+
+/// As it is admitted; 0: it has none. Under a quota on limits KubeVirt gives a guest without one
+/// twice its memory, and its CPUs; else the default of a LimitRange applies.
+std::int64_t limit_of(Json container, const std::string& resource, const Arrival& vm,
+                      const Snapshot& target) {
+    auto limit = container["resources.limits"][resource];
+    const auto demands = [&resource](Json quota) {
+        return bool{quota["spec.hard"].member("limits." + resource)};
+    };
+    if (container["name"] == "compute" && !limit && resource != "ephemeral-storage" &&
+        std::ranges::any_of(target.all(Kind::quota, vm.space), demands)) {
+        std::int64_t cpus = 1000;
+        for (const auto* part : {"sockets", "cores", "threads"}) {
+            cpus *=
+                std::clamp<std::int64_t>(vm.from.object["spec.domain.cpu"][part].amount(), 1, 4096);
+        }
+        return resource == "cpu" ? cpus : 2 * container["resources.requests.memory"].amount();
+    }
+    for (const auto range : target.all(Kind::limit_range, vm.space)) {
+        const auto entry = range["spec.limits"].find("type", "Container");
+        limit = limit.or_else(entry["default"][resource]).or_else(entry["max"][resource]);
+    }
+    return limit.amount(resource);
+}
+
+std::int64_t pod_limit(const std::string& resource, const Arrival& vm, const Snapshot& target) {
+    std::int64_t sum = 0;
     for (const auto container : containers_of(vm.from.pod)) {
-        Resources own;
-        for (const auto& [name, limit] : container["resources.limits"].members()) {
-            own["limits." + name] = limit.amount(name);
-        }
-        if (container["name"] == "compute") {
-            std::int64_t cpus = 1000;
-            for (const auto* part : {"sockets", "cores", "threads"}) {
-                cpus *= std::clamp<std::int64_t>(vm.from.object["spec.domain.cpu"][part].amount(),
-                                                 1, 4096);
-            }
-            own.insert({{"limits.cpu", cpus},
-                        {"limits.memory", 2 * container["resources.requests.memory"].amount()}});
-        }
-        add(sum, own);
+        sum += limit_of(container, resource, vm, target);
     }
     return sum;
 }
 
 /// By the names that quotas have for it. What is there already they have counted.
-Resources usage_of(const Arrival& vm, const std::vector<NewClaim>& claims) {
+Resources usage_of(const Arrival& vm, const std::vector<NewClaim>& claims, const Snapshot& target) {
     Resources usage{{"count/virtualmachines.kubevirt.io", vm.has_receiver() ? 0 : 1},
                     {"count/virtualmachineinstances.kubevirt.io", vm.vmi ? 0 : 1},
                     {"count/virtualmachineinstancemigrations.kubevirt.io", vm.receive ? 0 : 1}};
     if (!vm.has_pod()) {
-        usage.merge(limits_of(vm));
+        for (const std::string resource : limited) {
+            usage["limits." + resource] = pod_limit(resource, vm, target);
+        }
         usage["pods"] = usage["count/pods"] = 1;
         for (const auto& [name, amount] : vm.requests) {
             usage[name] = usage["requests." + name] = amount;
@@ -110,27 +125,26 @@ struct Bounded {
     std::int64_t limit = 0;
 };
 
-std::vector<Bounded> bounded_by(Json entry, const Arrival& vm,
-                                const std::vector<NewClaim>& claims) {
+std::vector<Bounded> bounded_by(Json entry, const Arrival& vm, const std::vector<NewClaim>& claims,
+                                const Snapshot& target) {
     std::vector<Bounded> out;
-    for (const auto* resource : {"cpu", "memory", "ephemeral-storage"}) {
-        if (entry["type"] == "Pod") {
-            out.push_back({"its launcher", resource, amount_of(vm.requests, resource)});
+    for (const auto* resource : limited) {
+        if (entry["type"] == "Pod" && vm.from.pod) {
+            out.push_back({"its launcher", resource, amount_of(vm.requests, resource),
+                           pod_limit(resource, vm, target)});
         } else if (entry["type"] == "Container") {
             for (const auto each : containers_of(vm.from.pod)) {
                 out.push_back({"the container " + each["name"].text(), resource,
                                each["resources.requests"][resource]
                                    .or_else(entry["defaultRequest"][resource])
                                    .amount(resource),
-                               each["resources.limits"][resource]
-                                   .or_else(entry["default"][resource])
-                                   .amount(resource)});
+                               limit_of(each, resource, vm, target)});
             }
         }
     }
     for (const auto& claim : claims) {
         if (entry["type"] == "PersistentVolumeClaim") {
-            out.push_back({"the claim " + claim.name, "storage", claim.bytes});
+            out.push_back({"the claim " + claim.name, "storage", claim.bytes, claim.bytes});
         }
     }
     return out;
@@ -150,11 +164,14 @@ void judge_bounds(const std::string& range, Json entry, const Bounded& each, Say
         }
     };
     check("min", [&each](auto least) { return each.request < least; });
-    check("max", [&each](auto most) { return std::max(each.request, each.limit) > most; });
+    check("max", [&each](auto most) {
+        return each.limit == 0 || std::max(each.request, each.limit) > most;
+    });
     check("default", [&each](auto /*limit*/) { return each.request > each.limit; });
     const auto thousandths = entry["maxLimitRequestRatio"][each.resource].amount("cpu");
     check("maxLimitRequestRatio", [&each, thousandths](auto /*ratio*/) {
-        return each.limit * 1000 / each.request > thousandths;
+        return each.limit == 0 ||
+               std::min(each.limit, std::int64_t{1} << 52U) * 1000 / each.request > thousandths;
     });
 }
 
@@ -162,7 +179,7 @@ void judge_bounds(const std::string& range, Json entry, const Bounded& each, Say
 
 void Quotas::judge(Arrival& vm, const std::vector<NewClaim>& claims) const {
     const auto say = vm.say(category::readiness);
-    const auto usage = usage_of(vm, claims);
+    const auto usage = usage_of(vm, claims, target_);
     for (const auto quota : target_.all(Kind::quota, vm.space)) {
         const auto booked = booked_.find({vm.space, quota.name()});
         for (const auto& [name, hard] :
@@ -187,7 +204,7 @@ void Quotas::judge(Arrival& vm, const std::vector<NewClaim>& claims) const {
     }
     for (const auto range : target_.all(Kind::limit_range, vm.space)) {
         for (const auto entry : range["spec.limits"].items()) {
-            for (const auto& each : bounded_by(entry, vm, claims)) {
+            for (const auto& each : bounded_by(entry, vm, claims, target_)) {
                 judge_bounds(range.name(), entry, each, say);
             }
         }
@@ -197,7 +214,7 @@ void Quotas::judge(Arrival& vm, const std::vector<NewClaim>& claims) const {
 void Quotas::book(const Arrival& vm, const std::vector<NewClaim>& claims) {
     for (const auto quota : target_.all(Kind::quota, vm.space)) {
         if (applies(quota, vm)) {
-            add(booked_[{vm.space, quota.name()}], usage_of(vm, claims));
+            add(booked_[{vm.space, quota.name()}], usage_of(vm, claims, target_));
         }
     }
 }

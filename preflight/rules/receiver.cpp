@@ -20,7 +20,8 @@ namespace {
 using GuestView = std::map<std::string, std::string>;
 
 void flatten(Json value, const std::string& path, GuestView& view) {
-    if (!value || value == "[]") {
+    constexpr std::size_t longest_path = 256;
+    if (!value || path.size() > longest_path || value == "[]") {
         return;
     }
     const auto text = value.text();
@@ -56,10 +57,21 @@ GuestView guest_view(Json spec) {
                         memory.amount());
     }
     flatten(spec["architecture"], "architecture", view);
+    if (const auto most = domain["memory.maxGuest"]) {
+        view["memory.maxGuest"] = std::to_string(most.amount());
+    }
+    for (const auto& [kind, terms] : domain["launchSecurity"].members()) {
+        view["launchSecurity"] = kind;
+    }
+    for (const auto network : spec["networks"].items()) {
+        view[fmt::format("networks[{}]", network["name"].text())] =
+            network["pod"] ? "pod" : "multus";
+    }
     for (const auto* field :
          {"cpu.model", "cpu.sockets", "cpu.cores", "cpu.threads", "cpu.features",
           "cpu.dedicatedCpuPlacement", "cpu.numa", "memory.hugepages", "machine.type",
-          "firmware.bootloader.efi", "firmware.uuid", "devices.tpm"}) {
+          "firmware.bootloader.efi", "firmware.uuid", "devices.tpm", "devices.rng",
+          "cpu.maxSockets", "features.smm"}) {
         flatten(domain[field], field, view);
     }
     add_devices(domain, "disks", {"disk.bus", "cdrom.bus", "lun.bus", "serial"}, view);
@@ -74,8 +86,9 @@ GuestView guest_view(Json spec) {
 
 /// What it means that the field is not there.
 std::string unstated(std::string_view path) {
-    constexpr std::array<std::pair<std::string_view, const char*>, 9> defaults{
-        {{".sockets", "1"},
+    constexpr std::array<std::pair<std::string_view, const char*>, 10> defaults{
+        {{"cpu.model", "host-model"},
+         {".sockets", "1"},
          {".cores", "1"},
          {".threads", "1"},
          {"].model", "virtio"},
@@ -122,11 +135,9 @@ void judge_ids(const Arrival& vm, Say say) {
                                             "the source waits for one without end",
                                             sent));
     } else if (vm.from.send && sent != awaited) {
-        say.fail(
-            "ids-differ",
-            fmt::format(
-                "the source sends with the migrationID {}, the target receives {}: make them equal",
-                sent, awaited));
+        say.fail("ids-differ", fmt::format("the source sends with the migrationID {}, VMIM {} of "
+                                           "the target receives another: make them equal",
+                                           sent, vm.receive.name()));
     }
 }
 
@@ -135,11 +146,13 @@ void judge_reference(Arrival& vm, const Reference& needed, const Snapshot& offer
     const bool of_device =
         needed.kind == Kind::resource_claim || needed.kind == Kind::resource_claim_template;
     const auto say = vm.say(of_device ? category::special : category::readiness);
-    const auto what =
-        fmt::format("{} {}/{}", resource_of(needed.kind).kind, needed.space, needed.name);
+    const auto what = fmt::format("{} {}{}{}", resource_of(needed.kind).kind, needed.space,
+                                  needed.space.empty() ? "" : "/", needed.name);
     const auto there = target.find(needed.kind, needed.space, needed.name);
     const auto here = offered.find(needed.kind, vm.from.object.space(), needed.name);
-    if (!there && !target.knows(needed.kind, needed.kind == Kind::config_map ? needed.space : "")) {
+    if (!there &&
+        !target.knows(needed.kind,
+                      target.live || needed.kind == Kind::config_map ? needed.space : "")) {
         say.warn("not-known", what + " was not read in the target: see that it is there");
     } else if (!there && (here || !needed.optional)) {
         say.at(needed.optional ? Severity::warning : Severity::fail, "missing",
@@ -216,7 +229,7 @@ void judge_receiver(Arrival& vm) {
                              "kubevirt.io/create-migration-target, and starts by itself",
                              name));
     } else {
-        say.pass("its receiver waits, with the same specification");
+        say.pass("its receiver waits, with the same CPU, memory, firmware and devices");
     }
     compare_specs(vm, say);
 }

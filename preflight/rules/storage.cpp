@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/byte_text.h"
+#include "cluster/scheduling_objects.h"
 
 namespace scout::preflight {
 namespace {
@@ -21,7 +22,9 @@ std::string size_text(std::int64_t bytes) {
 /// A provisioner may give more than is asked, and a block device is copied whole.
 void judge_size(const std::string& name, std::int64_t bytes, Json source, Say say) {
     const bool certain = bytes < source["spec.resources.requests.storage"].amount();
-    if (bytes < size_of(source)) {
+    if (bytes == 0) {
+        say.warn("not-known", fmt::format("the size of the claim {} is not stated", name));
+    } else if (bytes < size_of(source)) {
         say.at(
             certain || source["spec.volumeMode"] == "Block" ? Severity::fail : Severity::warning,
             "volume-size",
@@ -30,10 +33,30 @@ void judge_size(const std::string& name, std::int64_t bytes, Json source, Say sa
     }
 }
 
+auto users_of(const Snapshot& cluster) {
+    std::map<std::pair<std::string, std::string>, std::set<std::string>> users;
+    for (const auto kind : {Kind::vm, Kind::vmi}) {
+        for (const auto vm : cluster.all(kind)) {
+            for (const auto volume : vm["spec.template"].or_else(vm)["spec.volumes"].items()) {
+                users[{vm.space(), claim_of(volume)}].insert(vm.name());
+            }
+        }
+    }
+    for (const auto& each : cluster.dump.objects.scheduling->pods) {
+        for (const auto& claim : each.pod.claims) {
+            if (!each.final && !each.pod.labels.contains("kubevirt.io") &&
+                !each.pod.labels.contains("cdi.kubevirt.io")) {
+                users[{each.pod.space, claim}].emplace();
+            }
+        }
+    }
+    return users;
+}
+
 }  // namespace
 
 Storage::Storage(const Snapshot& target, const std::map<std::string, std::int64_t>& pools)
-    : target_(target) {
+    : target_(target), users_(users_of(target)) {
     for (const auto* mark : {"storageclass.kubernetes.io/is-default-class",
                              "storageclass.kubevirt.io/is-default-virt-class"}) {
         for (const auto each : target.all(Kind::storage_class)) {
@@ -75,9 +98,45 @@ std::vector<NewClaim> Storage::judge(Arrival& vm) const {
             claims.push_back(*std::move(claim));
         }
     }
+    for (const auto volume : vm.model["spec.volumes"].items()) {
+        if (vm.has_receiver() && !claim_of(volume).empty()) {
+            judge_others(vm, volume);
+        }
+    }
     judge_room(claims, say);
-    judge_state(vm);
+    judge_persistent_state(vm);
     return claims;
+}
+
+/// A migration writes over the receiver's claims, whoever else has data there.
+void Storage::judge_others(Arrival& vm, Json volume) const {
+    const auto name = claim_of(volume);
+    if (!vm.from.claims.contains(volume["name"].text())) {
+        vm.say(category::vm_state)
+            .fail("spec-differs",
+                  fmt::format("the volume {} has a claim in the receiver and none in the source",
+                              volume["name"].text()));
+    }
+    const auto users = users_.find({vm.space, name});
+    if (users != users_.end() && users->second.size() > users->second.count(vm.name)) {
+        const auto disk = vm.model["spec.domain.devices.disks"].find("name", volume["name"].text());
+        vm.say(category::readiness)
+            .at(disk["cdrom"] || disk["shareable"] == "true" ? Severity::warning : Severity::fail,
+                "name-taken",
+                fmt::format("another VM or pod of the target uses the claim {}, over which the "
+                            "migration would write: give the receiver one of its own",
+                            name));
+    }
+    const auto claim = target_.find(Kind::claim, vm.space, name);
+    if (claim.is_deleted() || claim["status.phase"] == "Lost" ||
+        target_.find(Kind::data_volume, vm.space, name)["status.phase"] == "Failed") {
+        vm.say(category::capacity)
+            .fail(
+                "missing",
+                fmt::format(
+                    "the receiver's claim {} is lost, has failed or is being deleted: make it anew",
+                    name));
+    }
 }
 
 std::optional<NewClaim> Storage::judge_volume(Arrival& vm, const std::string& name,
@@ -100,7 +159,14 @@ std::optional<NewClaim> Storage::judge_volume(Arrival& vm, const std::string& na
         judge_size(name, size_of(claim), source, say);
         return std::nullopt;
     }
-    const auto made_of = data.or_else(model)["spec"];
+    return judge_new(vm, name, source, data.or_else(model)["spec"]);
+}
+
+/// `made_of`: the specification of its DataVolume, if it has one.
+std::optional<NewClaim> Storage::judge_new(Arrival& vm, const std::string& name, Json source,
+                                           Json made_of) const {
+    const auto say = vm.say(category::capacity);
+    const auto claim = target_.find(Kind::claim, vm.space, name);
     const auto spec = vm.has_receiver()
                           ? claim["spec"].or_else(made_of["storage"]).or_else(made_of["pvc"])
                           : source["spec"];
@@ -119,7 +185,8 @@ std::optional<NewClaim> Storage::judge_volume(Arrival& vm, const std::string& na
         .bytes = vm.has_receiver() ? spec["resources.requests.storage"].amount() : size_of(source),
         .in_quota = bool{claim}};
     // To the size in spec.storage CDI adds what a file system takes.
-    const bool grows = !claim && made_of["storage"];
+    const bool grows = !claim && made_of["storage"] &&
+                       spec["volumeMode"].or_else(source["spec.volumeMode"]) != "Block";
     judge_size(name, grows ? made.bytes + made.bytes / 14 : made.bytes, source, say);
     if (!judge_class(made, spec, say)) {
         made.storage_class.clear();
@@ -199,7 +266,7 @@ void Storage::book(const std::vector<NewClaim>& claims) {
 
 /// libvirt takes state on a shared file system on both ends for one and the same, and does not
 /// send it. KubeVirt makes the claim ReadWriteMany where the class offers that, or is configured.
-void Storage::judge_state(Arrival& vm) const {
+void Storage::judge_persistent_state(Arrival& vm) const {
     const auto domain = vm.from.object["spec.domain"];
     const bool of_tpm = domain["devices.tpm.persistent"] == "true";
     if (!of_tpm && domain["firmware.bootloader.efi.persistent"] != "true") {

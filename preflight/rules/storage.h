@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,9 +40,12 @@ private:
 
     [[nodiscard]] std::optional<NewClaim> judge_volume(Arrival& vm, const std::string& name,
                                                        Json source) const;
+    [[nodiscard]] std::optional<NewClaim> judge_new(Arrival& vm, const std::string& name,
+                                                    Json source, Json made_of) const;
     [[nodiscard]] bool judge_class(const NewClaim& claim, Json spec, Say say) const;
     void judge_room(const std::vector<NewClaim>& claims, Say say) const;
-    void judge_state(Arrival& vm) const;
+    void judge_others(Arrival& vm, Json volume) const;
+    void judge_persistent_state(Arrival& vm) const;
     /// None: no StorageProfile tells.
     [[nodiscard]] std::optional<bool> offers(const std::string& storage_class,
                                              std::string_view access, std::string_view mode) const;
@@ -49,6 +53,8 @@ private:
     const Snapshot& target_;
     std::string default_class_;
     std::map<std::string, Room> rooms_;
+    /// By namespace and claim: the names of VMs, and an empty one for pods of no VM.
+    std::map<std::pair<std::string, std::string>, std::set<std::string>> users_;
 };
 
 }  // namespace scout::preflight

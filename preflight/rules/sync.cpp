@@ -21,16 +21,28 @@ using probe::Reach;
 constexpr std::string_view served_name =
     "CN=kubevirt.io:system:node:virt-synchronization-controller";
 
+/// Under that name, or as an address of another.
+probe::SyncPort seen_of(const std::string& name, const Dialled& dialled) {
+    probe::SyncPort seen{.dials = {{.address = name}}};
+    for (const auto& port : dialled.ports) {
+        if (port.name == name && !port.dials.empty()) {
+            return port;
+        }
+        if (const auto dial = std::ranges::find(port.dials, name, &Dial::address);
+            dial != port.dials.end()) {
+            seen.dials = {*dial};
+        }
+    }
+    return seen;
+}
+
 void judge_path(const char* code, const char* path, const std::vector<std::string>& names,
                 const SyncSide& from, Say say) {
     std::vector<std::string> closed;
     std::size_t open = 0;
     bool all_tried = true;
     for (const auto& name : names) {
-        const auto port = std::ranges::find(from.dialled.ports, name, &probe::SyncPort::name);
-        const auto seen = port == from.dialled.ports.end() || port->dials.empty()
-                              ? probe::SyncPort{.dials = {{.address = name}}}
-                              : *port;
+        const auto seen = seen_of(name, from.dialled);
         for (const auto& dial : seen.dials) {
             all_tried = all_tried && dial.reach != Reach::untried;
             if (dial.reach == Reach::open) {
@@ -103,7 +115,7 @@ bool Trust::judge_served(const CertificateFacts& served, Say say) const {
     judge_time(served, "Certificate", say);
     say.detail(fmt::format("{}CertificateIssuer", whose), served.issuer);
     say.detail(fmt::format("{}CertificateKey", whose), served.key);
-    if ((served.subject + ",").find(fmt::format("{},", served_name)) == std::string::npos) {
+    if (!is_of_sync_controller(served.subject)) {
         say.fail("certificate-name",
                  fmt::format("expected {} at the {}'s sync port, found {}: something else listens "
                              "there, or ends TLS on the way",
@@ -153,6 +165,10 @@ void Trust::judge(Findings& out) const {
 }
 
 }  // namespace
+
+bool is_of_sync_controller(const std::string& subject) {
+    return (subject + ",").find(fmt::format("{},", served_name)) != std::string::npos;
+}
 
 void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& target,
                 const Limits& limits, WallTime now, Findings& out) {

@@ -16,6 +16,9 @@ struct SyncSide {
     const Dialled& dialled;  ///< from this side
 };
 
+/// Of the subject of a certificate that is served.
+[[nodiscard]] bool is_of_sync_controller(const std::string& subject);
+
 /// The three paths between the controllers, and the trust of each in the other (design §8; dossier
 /// §16). `url`: as "host:port"; may be empty.
 void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& target,

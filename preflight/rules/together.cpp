@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -45,7 +46,8 @@ std::set<std::string_view> between(const scheduling::Pod& one, const scheduling:
                                    const scheduling::Cluster& cluster) {
     std::set<std::string_view> out;
     for (const auto& [pod, far] : {std::pair{&one, &other}, std::pair{&other, &one}}) {
-        for (const auto& term : pod->anti_affinity) {
+        for (const auto& term : std::span{pod->anti_affinity}.first(
+                 std::min(pod->anti_affinity.size(), most_terms_together))) {
             if (shuns(*pod, term, *far, cluster)) {
                 out.insert(term.topology);
             }

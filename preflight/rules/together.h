@@ -9,6 +9,9 @@
 
 namespace scout::preflight {
 
+/// Of anti-affinity, for each VM: every one is held against every other VM.
+inline constexpr std::size_t most_terms_together = 3;
+
 /// A launcher that is to come, and the nodes that would take it alone, by their places.
 struct Comer {
     const migration::scheduling::Pod* pod = nullptr;

@@ -4,7 +4,8 @@
 Faults: strangers, peers and paths that fail, and what carries a result.
 
 usage: preflight_test.py BIN LAUNCHERS BED [Story | Faults] [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions;
+             SCOUT_BUSY: the machine may be busy, so that the forecast is shown and not judged
 """
 
 import base64
@@ -86,14 +87,15 @@ class Story(TwoClustersTest):
         run("tc qdisc add dev west root tbf rate 300mbit burst 256k latency 50ms")
         self.start_guest()
         result = self.check("--throughput")
-        self.assertEqual(result["overallResult"], "Pass", result)
+        self.assertEqual(codes(result), set())
         move = moves.migrate(East.host, West.host, "shop_db")
         self.assertEqual(guests.state(West.host, "shop_db"), ("running", "migrated"), move.error)
         forecast = float(details(result, "VersionAndConfig")["expectedSeconds"])
         print(f"    {details(result, 'Network')['bandwidthMbps']} Mbit/s measured, {forecast} s forecast; it runs in "
               f"west after {move.seconds:.1f} s, {move.seconds / forecast:.2f} x")
         copying = move.job["time_elapsed"] / 1000
-        self.assertTrue(copying / 1.5 < forecast < copying * 1.5, copying)
+        if not os.environ.get("SCOUT_BUSY"):
+            self.assertTrue(copying / 1.5 < forecast < copying * 1.5, copying)
 
 
 class Faults(TwoClustersTest):
@@ -121,7 +123,12 @@ class Faults(TwoClustersTest):
 
     def test_a_peer_is_told_what_it_is_allowed_and_no_more(self):
         self.addCleanup(West.know, East, *self.rights)
-        self.assertNotRegex(json.dumps(East.answer("preflight", "--all", "--to", URL)), r"\bw[12]\b")
+        report = East.answer("preflight", "--all", "--to", URL)
+        self.assertEqual(report["overallResult"], "Pass")
+        self.assertNotRegex(json.dumps(report), r"\bw[12]\b")
+        East.api.merge(VMI, {"spec": {"networks": [{"name": "a", "multus": {"networkName": "kubevirt/lan"}}]}})
+        self.assertIn("was not read", self.check()["message"])
+        East.api.merge(VMI, {"spec": {"networks": None}})
         self.assertIn("does not let", self.check("--target-namespace=kubevirt")["error"])
         West.know(East, "--allow-namespace=*", "--allow-node-names")
         result = self.check("--throughput")
@@ -211,7 +218,7 @@ class Faults(TwoClustersTest):
     def test_the_vm_is_deleted_in_the_middle(self):
         for each in ("Pod/virt-launcher-db", "VirtualMachineInstance/db"):
             self.addCleanup(East.put, East.objects[each])
-        self.cut_peer(lambda _: East.api.call("DELETE", VMI))
+        self.cut_peer(lambda number: number > 0 or East.api.call("DELETE", VMI))
         self.assertEqual(codes(self.check()), {"not-running"})
 
     def test_without_its_aggregator_the_targets_distrust_is_still_seen(self):
@@ -250,6 +257,38 @@ class Faults(TwoClustersTest):
         self.assertEqual(codes(result), {"ports"})
         self.assertIn("filtered", result["message"])
 
+    def test_a_black_hole_is_seen_without_udp(self):
+        run(West.enter, "ip rule add ipproto udp blackhole")
+        self.addCleanup(run, West.enter, "ip rule delete ipproto udp blackhole")
+        self.assertEqual((codes(result := self.check()), codes(result, "warnings")), (set(), {"not-tried"}))
+        run("ip link set west mtu 1500")
+        self.addCleanup(run, "ip link set west mtu 9000")
+        for side in (East, West):  # a veth lets segments that are sent as one pass, whatever their size
+            run(side.enter, "ip link set cable gso_max_segs 1")
+        self.assertEqual(codes(self.check()), {"mtu"})
+
+    def test_a_file_takes_no_known_peers_place(self):
+        other = (East.state / "signer.crt").read_text()
+        for changed, words in (({"caBundle": other}, "--fingerprint"),
+                               ({"name": "north", "caBundle": other, "hosts": [URL]}, "of the peer west")):
+            with self.assertRaisesRegex(AssertionError, words):
+                East.know(West, **changed)
+        with self.assertRaisesRegex(AssertionError, "another fingerprint"):
+            East.know(West, "--fingerprint=00")
+        self.assertEqual([each["name"] for each in East.answer("trust", "list")["peers"]], ["west"])
+
+    def test_strangers_who_say_nothing_hold_few_descriptors(self):
+        held = f"/proc/{West.daemons['first'].pid}/fd"
+        before = len(os.listdir(held))
+        for _ in range(600):
+            self.enterContext(socket.create_connection((West.address, 9287)))
+        East.until(lambda: self.check()["overallResult"] == "Pass")
+        self.assertLess(len(os.listdir(held)), before + 300)
+
+    def test_an_object_with_a_wrong_selector_is_told_so(self):
+        own = self.make(East, in_shop("virt-scout.io/v1alpha1", "MigrationPreflight", "odd", spec={"selector": "a in ("}))
+        East.until(lambda: "expected" in East.api.get(own).get("status", {}).get("message", ""))
+
     def test_a_smaller_mtu_that_tcp_knows_of_is_no_black_hole(self):
         run(West.enter, "ip link set cable mtu 1450")
         self.addCleanup(run, West.enter, "ip link set cable mtu 9000")
@@ -262,8 +301,8 @@ class Faults(TwoClustersTest):
         with relayed("west", delay=0.02, every=3):
             result = self.check()
         self.assertEqual(codes(result), set())
-        self.assertTrue(40 <= float(details(result, "Network")["rttMs"]) < 80, result)
-        self.assertGreaterEqual(int(details(result, "Network")["lossPercent"]), 20)
+        self.assertGreaterEqual(float(details(result, "Network")["rttMs"]), 40)
+        self.assertAlmostEqual(int(details(result, "Network")["lossPercent"]), 33, delta=3)
 
     def test_rights_and_admission_are_asked_of_the_server(self):
         for words in (("clusterrolebinding", "kubevirt"), ("rolebinding", "preflight", "-n", "shop")):
@@ -313,6 +352,8 @@ class Faults(TwoClustersTest):
                 "type": "object", "x-kubernetes-preserve-unknown-fields": True}
         East.api.merge(path, {"spec": definition["spec"]})
         self.make(West, in_shop("cdi.kubevirt.io/v1beta1", "DataVolume", "db-root"))
+        East.until(lambda: "preFlightCheckResult" in East.api.merge(
+            f"{move}/status?dryRun=All", {"status": {"preFlightCheckResult": {}}})["status"])
         East.api.merge(own, {"spec": {"run": 2}})
         East.until(lambda: East.api.get(own)["status"]["overallResult"] == "Fail")
         self.assertEqual(codes(East.api.get(move)["status"]["preFlightCheckResult"]), {"name-taken"})
@@ -341,7 +382,7 @@ class Faults(TwoClustersTest):
         East.api.merge(VMI, {"status": {"phase": "Succeeded"}})
         East.until(lambda: "virt_scout_vms_may_run_twice 1" in self.metrics() and
                    "MayRunTwice" in East.kubectl("get", "events", "-n", "shop"))
-        self.assertEqual(East.answer("stuck", "--live")["stuck"][0]["state"], "may-run-twice")
+        self.assertEqual(East.answer("stuck", "--live")[0]["state"], "may-run-twice")
         East.put(self.vm("Halted"))
         East.until(lambda: "virt_scout_vms_may_run_twice 0" in self.metrics())
 

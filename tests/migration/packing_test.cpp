@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <numeric>
 #include <optional>
 #include <random>
 #include <vector>
@@ -86,11 +87,34 @@ TEST(PackingTest, EqualsExhaustiveSearch) {
     }
 }
 
-TEST(PackingTest, ASearchThatIsCutShortSaysSo) {
-    const std::vector<PackingVm> vms(50, {.requests = {{"cpu", 2}}, .nodes = {0, 1, 2, 3}});
-    const auto found = pack(vms, std::vector<PackingNode>(4, {.free = {{"cpu", 21}}}));
-    EXPECT_FALSE(found.best);
-    EXPECT_EQ(std::count(found.nodes.begin(), found.nodes.end(), std::nullopt), 10);
+/// So many VMs of each size.
+Packing pack_sizes(const std::map<std::int64_t, std::size_t>& sizes, std::size_t nodes) {
+    std::vector<std::size_t> any(nodes);
+    std::iota(any.begin(), any.end(), 0);
+    std::vector<PackingVm> vms;
+    for (const auto& [size, count] : sizes) {
+        vms.insert(vms.end(), count, {{{"memory", size}}, any});
+    }
+    return pack(vms, std::vector<PackingNode>(nodes, {.free = {{"memory", 16}}}));
+}
+
+TEST(PackingTest, DoesWhatFirstFitOfTheLargestCannot) {
+    EXPECT_EQ(std::ranges::count(pack_sizes({{6, 20}, {5, 40}}, 20).nodes, Places::value_type{}),
+              0);
+    const auto found = pack_sizes({{16, 10}, {1, 160}}, 10);
+    EXPECT_EQ(std::ranges::count(found.nodes, Places::value_type{}), 10);
+    EXPECT_TRUE(found.best && found.too_many);
+}
+
+TEST(PackingTest, ASearchThatIsCutShortClaimsNothing) {
+    const auto found = pack_sizes({{9, 21}, {1, 1}}, 20);
+    EXPECT_FALSE(found.best || found.too_many);
+}
+
+TEST(PackingTest, NodesAreLeftSideBySideWhateverTheOrder) {
+    std::vector<TimedMove> moves(4, {"n1", 10s});
+    moves.resize(8, {"n2", 10s});
+    EXPECT_EQ(time_of_all(moves, 1, 2), 40s);
 }
 
 TEST(PackingTest, TheNarrowestOfNodeClusterAndPathDecidesTheTime) {

@@ -64,6 +64,8 @@ TEST_F(RunTwiceTest, Case35dAReceiverThatRunsAlready) {
     EXPECT_TRUE(alarms());
     vm.moves[0].phase = "Running";
     EXPECT_FALSE(alarms());
+    vm.running_since = now - 1h;
+    EXPECT_TRUE(alarms());
 }
 
 TEST_F(RunTwiceTest, Case35bABrokenPipeIsDistrust) {

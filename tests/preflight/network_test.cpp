@@ -141,6 +141,25 @@ TEST_F(PreflightNetworkTest, TheOfferHasNoSecretsAndNoBulk) {
     EXPECT_LT(offer.size(), 5000U);
 }
 
+TEST(PreflightBoundsTest, WhatPeersSendIsBounded) {
+    const auto vmi = [](const std::string& spec) {
+        return R"({"kind": "VirtualMachineInstance", "metadata": {"name": "a"}, "spec": {)" + spec +
+               "}}";
+    };
+    const auto list = [](const std::string& entry, int count) {
+        std::string all = "[" + entry;
+        while (--count > 0) {
+            all += "," + entry;
+        }
+        return all + "]";
+    };
+    EXPECT_TRUE(open_offer(vmi(R"("networks":)" + list("{}", 256))));
+    EXPECT_FALSE(open_offer(vmi(R"("networks":)" + list("{}", 257))));
+    EXPECT_FALSE(open_offer(vmi('"' + std::string(1000, 'k') + R"(": 1)")));
+    EXPECT_FALSE(from_json<Answer>(R"({"vms":)" +
+                                   list(R"({"findings":)" + list("{}", 1000) + "}", 300) + "}"));
+}
+
 TEST(ConnectionUrlTest, HasAHostAndAPortAndNothingElse) {
     EXPECT_EQ(parse_connection_url("west").value().text(), "west:443");
     EXPECT_EQ(parse_connection_url("https://[fd00::1]:9185/").value().text(), "[fd00::1]:9185");

@@ -117,8 +117,9 @@ TEST_F(PreflightObjectsTest, Case35TheReceiver) {
 TEST_F(PreflightObjectsTest, Case35eSpecificationsAsTheGuestSeesThem) {
     make_receiver();
     for (const std::string other :
-         {"memory: {guest: 64Mi}", "cpu: {cores: 2}", "cpu: {model: Nehalem}", "devices: {tpm: {}}",
-          "firmware: {bootloader: {efi: {}}}", "devices: {disks: []}",
+         {"memory: {guest: 64Mi}", "cpu: {cores: 2}", "cpu: {maxSockets: 8}",
+          "memory: {maxGuest: 9Gi}", "devices: {rng: {}}", "cpu: {model: Nehalem}",
+          "devices: {tpm: {}}", "firmware: {bootloader: {efi: {}}}", "devices: {disks: []}",
           "devices: {interfaces: [{name: a}]}"}) {
         EXPECT_EQ(with(west, vmi, "spec: {domain: {" + other + "}}"), "VMState:spec-differs")
             << other;
@@ -205,6 +206,7 @@ TEST_F(PreflightObjectsTest, QuotasAndLimitRanges) {
     EXPECT_EQ(with(west, "ResourceQuota/q", "spec: {hard: {pods: 0}, scopes: [BestEffort]}"), "");
     for (const std::string entry :
          {"Container, default: {memory: 1Gi}", "Container, min: {cpu: 1}",
+          "Pod, max: {memory: 40Gi}", "Container, maxLimitRequestRatio: {cpu: 9}",
           "Pod, max: {memory: 4Gi}", "PersistentVolumeClaim, max: {storage: 1Gi}"}) {
         EXPECT_EQ(with(west, "LimitRange/r", "spec: {limits: [{type: " + entry + "}]}"),
                   "TargetReadiness:limit-range")
@@ -212,6 +214,10 @@ TEST_F(PreflightObjectsTest, QuotasAndLimitRanges) {
     }
     EXPECT_EQ(
         with(west, "LimitRange/r", "spec: {limits: [{type: Container, default: {memory: 5Gi}}]}"),
+        "");
+    west.set("ResourceQuota/q", "spec: {hard: {limits.memory: 9Gi}}");
+    EXPECT_EQ(
+        with(west, "LimitRange/r", "spec: {limits: [{type: Container, default: {memory: 1Gi}}]}"),
         "");
 }
 
@@ -240,6 +246,31 @@ TEST_F(PreflightObjectsTest, ManyShareNodesQuotaAndStorage) {
     EXPECT_EQ(report().message, "4 pass, 0 with warnings, 3 fail");
     west.set("CSIStorageCapacity/fast", "capacity: 25Gi");
     EXPECT_EQ(report().message, "2 pass, 0 with warnings, 5 fail");
+}
+
+TEST_F(PreflightObjectsTest, WhatTheReceiverHasOfItsOwn) {
+    make_receiver();
+    EXPECT_EQ(with(west, "VirtualMachineInstance/other",
+                   "spec: {volumes: [{name: a, dataVolume: {name: db-root}}]}"),
+              "TargetReadiness:name-taken");
+    EXPECT_EQ(with(west, "Pod/other",
+                   "spec: {volumes: [{name: a, persistentVolumeClaim: {claimName: db-root}}]}"),
+              "TargetReadiness:name-taken");
+    EXPECT_EQ(with(west, vmi, "spec: {domain: {resources: {requests: {cpu: '32'}}}}"),
+              "Capacity:no-node");
+    EXPECT_EQ(with(west, vmi, "spec: {priorityClassName: high}"), "TargetReadiness:missing");
+    EXPECT_EQ(with(west, "DataVolume/db-root", "status: {phase: Failed}"), "Capacity:missing");
+    EXPECT_EQ(with(east, move, "spec: {sendTo: {connectURL: 'dns:///t:9185'}}"), "");
+}
+
+TEST_F(PreflightObjectsTest, WhoCannotGoTakesNoRoom) {
+    multiply(8);
+    east.set(move, "spec: {vmiName: db}");
+    east.set(
+        "Pod/db1",
+        "spec: {containers: [{name: compute, resources: {requests: {cpu: '2', memory: 4346Mi}}}]}");
+    west.set("ResourceQuota/q", "spec: {hard: {cpu: 1}}");
+    EXPECT_EQ(report().message, "6 pass, 0 with warnings, 2 fail");
 }
 
 TEST_F(PreflightObjectsTest, ManyKeepApartFromEachOther) {

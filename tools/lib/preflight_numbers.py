@@ -57,6 +57,7 @@ class Numbers(TwoClustersTest):
     def test_probes(self):
         # `scoutctl probe` is for nodes of one cluster.
         East.stop("e2")
+        West.stop("w2")  # has that port
         East.host, East.enter, home = West.host, West.enter, (East.host, East.enter)
         East.start_agent("e2")
         East.host, East.enter = home
@@ -101,7 +102,7 @@ class Numbers(TwoClustersTest):
         begun = time.perf_counter()
         report = East.answer("preflight", "--all", "--to", URL)
         seconds = time.perf_counter() - begun
-        self.assertGreater(int(report["message"].split()[0]), 0.9 * VMS, report["vms"][0])
+        self.assertRegex(report["message"], r" \d{1,2} fail")
         peak = max(memory_kib(side.daemons["first"].pid, "VmHWM") for side in (East, West)) / 1024
         row(f"pre-flight of {VMS} VMs for {NODES} nodes", f"{seconds:.1f} s", "-", "-", "< 10 s", seconds < 10)
         row("the same, peak of either aggregator", f"{peak:.0f} MiB", "-", "-", "< 300 MiB", peak < 300)
