@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <poll.h>
+#include <sys/syscall.h>
 
 #include "base/system_text.h"
 
@@ -142,6 +143,14 @@ std::size_t Link::read_some(std::span<char> into, const Budget& budget) {
     return persist(POLLIN, budget, [this, into]() -> ssize_t {
         return tls_ ? SSL_read(tls(), into.data(), static_cast<int>(into.size()))
                     : ::recv(descriptor(), into.data(), into.size(), 0);
+    });
+}
+
+std::size_t Link::skip(const Budget& budget) {
+    // Not recv(), which sanitizers take to write to its buffer.
+    return persist(POLLIN, budget, [this] {
+        return ::syscall(SYS_recvfrom, descriptor(), nullptr, std::size_t{1} << 20U, MSG_TRUNC,
+                         nullptr, nullptr);
     });
 }
 

@@ -44,6 +44,8 @@ public:
 
     /// 0: the end, a fault, or the budget is over.
     [[nodiscard]] std::size_t read_some(std::span<char> into, const Budget& budget);
+    /// The same without a copy, of a stream without TLS.
+    [[nodiscard]] std::size_t skip(const Budget& budget);
     [[nodiscard]] bool read(std::span<char> into, const Budget& budget);
     [[nodiscard]] bool write(std::span<const char> bytes, const Budget& budget);
 

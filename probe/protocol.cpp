@@ -23,6 +23,20 @@ std::span<const char> block() {
     return made;
 }
 
+/// A part for one thread that asks the whole now and then, not for each block: that may take a
+/// system call.
+Budget glancing(const Budget& whole, std::chrono::milliseconds limit) {
+    return {whole.clock(), limit, [&whole, next = SteadyTime{}]() mutable {
+                if (const auto now = whole.clock().steady(); now >= next) {
+                    if (whole.over()) {
+                        return true;
+                    }
+                    next = now + Budget::glance;
+                }
+                return false;
+            }};
+}
+
 }  // namespace
 
 bool Run::count(std::size_t bytes, SteadyTime now, std::chrono::milliseconds limit) {
@@ -44,16 +58,17 @@ void Run::send(Link& link, const Budget& budget) {
     // Full segments, as long as there is more.
     const int off = 0;
     ::setsockopt(link.descriptor(), IPPROTO_TCP, TCP_NODELAY, &off, sizeof off);
-    const auto sending = budget.part(time_);
+    const auto sending = glancing(budget, time_);
     while (count(block_bytes, budget.clock().steady(), time_) && link.write(block(), sending)) {
     }
     ::shutdown(link.descriptor(), SHUT_WR);
 }
 
 void Run::receive(Link& link, const Budget& budget) {
-    std::vector<char> room(link.tls() == nullptr ? block_bytes : SSL3_RT_MAX_PLAIN_LENGTH);
-    const auto receiving = budget.part(time_ + answer_limit);
-    while (const auto bytes = link.read_some(room, receiving)) {
+    std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> room{};
+    const auto receiving = glancing(budget, time_ + answer_limit);
+    while (const auto bytes =
+               link.tls() == nullptr ? link.skip(receiving) : link.read_some(room, receiving)) {
         if (!count(bytes, budget.clock().steady(), time_)) {
             return;
         }

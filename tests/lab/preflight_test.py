@@ -38,6 +38,20 @@ def details(result, category):
     return next(each for each in result["checks"] if each["category"] == category)["details"]
 
 
+def to_west(port, passes=lambda _: True):
+    """Serves as a relay that asks `passes` before each piece of the answers, by its number."""
+    def serve(near):
+        with socket.create_connection((West.address, port)) as far, ThreadPoolExecutor(1) as pool:
+            pool.submit(lambda: [far.sendall(piece) for piece in iter(lambda: near.recv(65536), b"")])
+            for number, piece in enumerate(iter(lambda: far.recv(400), b"")):
+                if not passes(number):
+                    break
+                near.sendall(piece)
+            near.shutdown(socket.SHUT_RDWR)
+
+    return serve
+
+
 class Story(TwoClustersTest):
     def show(self, *more):
         done = East.scoutctl("preflight", "shop/db", "--to", URL, *more)
@@ -143,25 +157,37 @@ class Faults(TwoClustersTest):
         self.assertIn("loopback", self.check()["error"])
         self.assertEqual(dialled, [])
 
-    def test_strangers_and_agents_of_the_peer_are_not_answered(self):
+    @staticmethod
+    def certify(file, name):
+        """By the authority of east's aggregator."""
         for part, text in East.api.get("/api/v1/namespaces/virt-scout/secrets/virt-scout-ca")["data"].items():
             (East.state / f"own-{part}").write_bytes(base64.b64decode(text))
-        run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=e1 -addext subjectAltName=DNS:e1",
+        run(f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={name} -addext subjectAltName=DNS:{name}",
             f"-CA {East.state}/own-ca.crt -CAkey {East.state}/own-ca.key",
-            f"-out {East.state}/node.crt -keyout {East.state}/node.key")
+            f"-out {East.state}/{file}.crt -keyout {East.state}/{file}.key")
+
+    def test_garbage_of_a_known_peer_is_refused_in_words(self):
+        self.certify("peer", "virt-scout-aggregator")
+        for text, words in ((b"\xff{", b"expected JSON"), (b'{"objects": 1}', b"another type"),
+                            (b'{"objects": "[[["}', b"expected an offer")):
+            self.assertIn(words, self.call((West.address, 9287), "Preflight/Check", "peer", bytes([10, len(text)]) + text))
+        self.assertEqual(self.check()["overallResult"], "Pass")
+
+    def test_strangers_and_agents_of_the_peer_are_not_answered(self):
+        self.certify("node", "e1")
         for address, method in (((West.address, 9287), "Preflight/Check"), ((East.host.address, 9290), "Probe/Admit")):
             with self.assertRaises(OSError):
                 self.call(address, method, "sync")
             self.assertIn(b"certificate of an aggregator", self.call(address, method, "node"))
 
     @staticmethod
-    def call(address, method, identity):
-        """The frames that answer an empty message, up to its status."""
+    def call(address, method, identity, message=b""):
+        """The frames that answer the message, up to its status."""
         def frame(kind, flags, stream, body):
             return len(body).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + body
 
         headers = {":method": "POST", ":scheme": "https", ":path": f"/virt_scout.v1.{method}", ":authority": "any",
-                   "content-type": "application/grpc", "te": "trailers"}
+                   "content-type": "application/grpc", "te": "trailers", "grpc-timeout": "20S"}
         block = "".join(f"\0{len(key):c}{key}{len(value):c}{value}" for key, value in headers.items()).encode()
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
@@ -169,7 +195,7 @@ class Faults(TwoClustersTest):
         context.load_cert_chain(East.state / f"{identity}.crt", East.state / f"{identity}.key")
         with context.wrap_socket(socket.create_connection(address, 20)) as peer:
             peer.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 4, 1, block) +
-                         frame(0, 1, 1, bytes(5)))
+                         frame(0, 1, 1, len(message).to_bytes(5) + message))
             heard = b""
             while b"grpc-status" not in heard:
                 heard += (more := peer.recv(65536))
@@ -193,17 +219,7 @@ class Faults(TwoClustersTest):
             self.assertIn(word, result["checks"][0]["message"])
 
     def cut_peer(self, passes):
-        """The peer behind a relay that asks `passes` before each piece of its answers."""
-        def serve(near):
-            with socket.create_connection((West.address, 9287)) as far, ThreadPoolExecutor(1) as pool:
-                pool.submit(lambda: [far.sendall(piece) for piece in iter(lambda: near.recv(65536), b"")])
-                for number, piece in enumerate(iter(lambda: far.recv(400), b"")):
-                    if not passes(number):
-                        break
-                    near.sendall(piece)
-                near.shutdown(socket.SHUT_RDWR)
-
-        self.listen((West.address, 7100), serve)
+        self.listen((West.address, 7100), to_west(9287, passes))
         self.peer_at(f"{West.address}:7100")
 
     def test_the_peer_closes_at_every_step(self):
@@ -243,11 +259,40 @@ class Faults(TwoClustersTest):
         self.assertLess(seconds, 5)
 
     def test_each_address_of_a_name_is_tried(self):
-        (East.state / "hosts").write_text(f"127.0.0.1 localhost\n10.83.0.2 west.example\n{West.address} west.example\n")
-        run(f"mount --bind {East.state}/hosts /etc/hosts")
-        self.addCleanup(run, "umount /etc/hosts")
+        live = [f"10.83.0.{last}" for last in range(100, 109)]
+        for address in live:
+            run(f"ip address add {address}/24 dev switch")
+        self.name_west([West.host.address, *live], live)
         result = self.check(to="https://west.example:9185")
         self.assertEqual((result["overallResult"], codes(result, "warnings")), ("Warning", {"connect-url"}), result)
+        self.assertIn("9 more can be reached", result["message"])
+
+    def test_a_target_that_has_ipv6_alone(self):
+        run("ip address add fd00:83::2/128 dev lo nodad")
+        self.name_west(["fd00:83::2"], ["fd00:83::2"])
+        self.assertEqual(self.check(to="west.example:9185")["message"], "All checks passed")
+
+    def name_west(self, addresses, live):
+        (East.state / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{each} west.example\n" for each in addresses))
+        run(f"mount --bind {East.state}/hosts /etc/hosts")
+        self.addCleanup(run, "umount /etc/hosts")
+        for address in live:
+            for port in (9185, 9287):
+                self.listen((address, port), to_west(port))
+
+    def test_a_certificate_expires_in_the_middle(self):
+        def expire(number):
+            if number == 0:
+                run(f"openssl x509 -in {West.state}/good.crt -days -1 -CA {West.state}/signer.crt",
+                    f"-CAkey {West.state}/signer.key -out {West.state}/sync.crt")
+                West.believe(East)
+            return True
+
+        (West.state / "sync.crt").rename(West.state / "good.crt")
+        self.addCleanup(West.believe, East)
+        self.addCleanup((West.state / "good.crt").rename, West.state / "sync.crt")
+        self.cut_peer(expire)
+        self.assertEqual(codes(self.check()), {"expired"})
 
     def test_a_firewall_between_the_nodes(self):
         rule = f"to {East.host.address} blackhole"

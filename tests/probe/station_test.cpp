@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
+#include <future>
 #include <string>
 #include <utility>
 #include <vector>
@@ -140,6 +141,18 @@ TEST_F(StationTest, AMigrationEndsItAndTheBucketRunsDry) {
     EXPECT_THAT(admit(true).withheld, HasSubstr("migrates"));
     far.set_migrating(false);
     EXPECT_EQ(admit(true).withheld, "");
+}
+
+TEST_F(StationTest, AMigrationOnTheProbersNodeEndsItsStreams) {
+    Station endless{{.bytes = std::uint64_t{1} << 50U, .time = 40s}, clock};
+    auto path = std::async(std::launch::async, [this, &endless] {
+        return near.probe(endless.admit("127.0.0.1", true, "test").value(), "test", budget);
+    });
+    static_cast<void>(path.wait_for(300ms));
+    near.set_migrating(true);
+
+    const auto ended = path.get();
+    EXPECT_THAT(ended ? ended->cut_short : ended.error().message, HasSubstr("migrat"));
 }
 
 TEST_F(StationTest, ATimeThatIsOverIsNoFaultOfThePath) {
