@@ -100,7 +100,7 @@ template <class T>
     } else {
         auto value = json::try_value_to<T>(from);
         if (value) {
-            into = *std::move(value);
+            into = std::move(*value);
         }
         return value.has_value();
     }

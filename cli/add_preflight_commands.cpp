@@ -6,6 +6,28 @@
 namespace scout::cli {
 namespace {
 
+void add_offline_options(CLI::App& command, Request& request) {
+    auto& asked = request.preflight;
+    auto* from =
+        command
+            .add_option("--from", request.dump.paths,
+                        "a dump of the source instead of its aggregator (may be given again)")
+            ->type_name("FILE|DIR")
+            ->allow_extra_args(false);
+    from->needs(command.add_option("--target-from", asked.target_paths, "the same of the target")
+                    ->type_name("FILE|DIR")
+                    ->allow_extra_args(false)
+                    ->needs(from));
+    command
+        .add_option("--observed", asked.observed,
+                    "what probes have seen, as 'scoutctl probe -o json' writes it")
+        ->type_name("FILE")
+        ->needs(from);
+    command.add_option("--at", request.at, "judge certificates at this moment (default: now)")
+        ->type_name("TIME")
+        ->needs(from);
+}
+
 void add_preflight_command(CLI::App& app, Request& request) {
     auto& asked = request.preflight;
     auto& command = add_command(
@@ -34,27 +56,10 @@ void add_preflight_command(CLI::App& app, Request& request) {
                     "where they are to be (default: the same)")
         ->type_name("NAME");
     add_access_options(command, request.dump.access);
-    auto* from =
-        command
-            .add_option("--from", request.dump.paths,
-                        "a dump of the source instead of its aggregator (may be given again)")
-            ->type_name("FILE|DIR")
-            ->allow_extra_args(false);
-    from->needs(command.add_option("--target-from", asked.target_paths, "the same of the target")
-                    ->type_name("FILE|DIR")
-                    ->allow_extra_args(false)
-                    ->needs(from));
-    command
-        .add_option("--observed", asked.observed,
-                    "what probes have seen, as 'scoutctl probe -o json' writes it")
-        ->type_name("FILE")
-        ->needs(from);
-    command.add_option("--at", request.at, "judge certificates at this moment (default: now)")
-        ->type_name("TIME")
-        ->needs(from);
+    add_offline_options(command, request);
     command
         .add_flag("--throughput", asked.throughput, "fill the path for some seconds to measure it")
-        ->excludes(from);
+        ->excludes("--from");
 }
 
 void add_probe_command(CLI::App& app, Request& request) {
@@ -67,6 +72,22 @@ void add_probe_command(CLI::App& app, Request& request) {
     command.add_flag("--throughput", request.preflight.throughput,
                      "fill the path for some seconds to measure it");
     add_access_options(command, request.dump.access);
+}
+
+void add_import_options(CLI::App& command, TrustRequest& asked) {
+    command
+        .add_option("--allow-namespace", asked.allowed_spaces,
+                    "import: the peer may ask about it; * for all (default: none)")
+        ->type_name("NAME")
+        ->allow_extra_args(false);
+    command
+        .add_option("--fingerprint", asked.fingerprint,
+                    "import: as export has shown it; needed to give a known peer another authority")
+        ->type_name("SHA256");
+    command.add_flag("--allow-node-names", asked.node_names,
+                     "import: it is told names, labels and taints of nodes");
+    command.add_flag("--allow-throughput", asked.throughput,
+                     "import: it may fill the path to measure it");
 }
 
 void add_trust_command(CLI::App& app, Request& request) {
@@ -96,19 +117,7 @@ void add_trust_command(CLI::App& app, Request& request) {
         .add_option("--address", asked.address,
                     "export: of the aggregators (default: the URL's host, port 9287)")
         ->type_name("HOST:PORT");
-    command
-        .add_option("--allow-namespace", asked.allowed_spaces,
-                    "import: the peer may ask about it; * for all (default: none)")
-        ->type_name("NAME")
-        ->allow_extra_args(false);
-    command
-        .add_option("--fingerprint", asked.fingerprint,
-                    "import: as export has shown it; needed to give a known peer another authority")
-        ->type_name("SHA256");
-    command.add_flag("--allow-node-names", asked.node_names,
-                     "import: it is told names, labels and taints of nodes");
-    command.add_flag("--allow-throughput", asked.throughput,
-                     "import: it may fill the path to measure it");
+    add_import_options(command, asked);
     add_access_options(command, request.dump.access);
 }
 

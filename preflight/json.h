@@ -9,7 +9,7 @@
 #include <vector>
 
 namespace boost::json {
-class value;
+class value;  // NOLINT(readability-identifier-naming): the library's own
 }
 
 namespace scout::preflight {

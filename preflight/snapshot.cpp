@@ -28,6 +28,7 @@ constexpr std::string_view of_pod =
     "status.conditions.type "
     "status.conditions.status";
 
+// NOLINTNEXTLINE(readability-function-size): one table
 const std::map<Kind, KindRow>& rows() {
     namespace known = kube::resources;
     constexpr const char* storage = "storage.k8s.io";

@@ -373,11 +373,11 @@ TEST_F(QueryApiTest, DiscoveryNeedsNoRightAndListsWhatThereIs) {
         EXPECT_FALSE(resource.at("verbs").as_array().empty());
     }
     EXPECT_THAT(
-        names,
-        ElementsAre("nodes", "nodes/where", "nodes/upgradeimpact", "virtualmachineinstances",
-                    "virtualmachineinstances/where", "virtualmachineinstances/why", "pods/why",
-                    "virtualmachineinstances/protection", "virtualmachineinstances/migration",
-                    "protection", "pressure", "matrix", "baseline"));
+        names, ElementsAre("nodes", "nodes/where", "nodes/upgradeimpact", "virtualmachineinstances",
+                           "virtualmachineinstances/where", "virtualmachineinstances/why",
+                           "pods/why", "virtualmachineinstances/protection",
+                           "virtualmachineinstances/migration", "virtualmachineinstances/preflight",
+                           "nodes/probe", "protection", "pressure", "matrix", "baseline"));
     EXPECT_TRUE(api.specs.empty());
 }
 

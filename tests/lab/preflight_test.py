@@ -283,11 +283,13 @@ class Faults(TwoClustersTest):
     def test_a_certificate_expires_in_the_middle(self):
         def expire(number):
             if number == 0:
-                run(f"openssl x509 -in {West.state}/good.crt -days -1 -CA {West.state}/signer.crt",
+                run("openssl x509 -new -subj /CN=kubevirt.io:system:node:virt-synchronization-controller -days -1",
+                    f"-force_pubkey {West.state}/sync.pub -CA {West.state}/signer.crt",
                     f"-CAkey {West.state}/signer.key -out {West.state}/sync.crt")
                 West.believe(East)
             return True
 
+        run(f"openssl pkey -in {West.state}/sync.key -pubout -out {West.state}/sync.pub")
         (West.state / "sync.crt").rename(West.state / "good.crt")
         self.addCleanup(West.believe, East)
         self.addCleanup((West.state / "good.crt").rename, West.state / "sync.crt")

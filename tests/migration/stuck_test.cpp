@@ -432,6 +432,7 @@ TEST(StuckTest, SourceThatNeverHearsOfItsTargetIsTold) {
     EXPECT_EQ(asked(vm, {.now = noon + 901s}).state, StuckState::synchronizing);
     EXPECT_FALSE(find_stuck(vm, {.now = noon + 899s}));
     vm.moves[0].receives = true;
+    vm.phase = "Scheduling";
     EXPECT_FALSE(find_stuck(vm, {.now = noon + 901s}));
 }
 

@@ -104,7 +104,7 @@ TEST_F(StationTest, TheProbedSideSetsTheBounds) {
         auto link = Link::dial(at(ticket.ports[0]), SOCK_STREAM, budget).value();
         EXPECT_TRUE(link.write(ticket.token + raw_back, budget));
         std::size_t all = 0;
-        for (std::vector<char> room(1 << 16); const auto more = link.read_some(room, budget);) {
+        while (const auto more = link.skip(budget)) {
             all += more;
         }
         return all;
