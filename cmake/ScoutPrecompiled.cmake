@@ -22,6 +22,21 @@ function(scout_precompile set)
     add_library(${set} OBJECT "${CMAKE_BINARY_DIR}/no_source.cpp")
     target_link_libraries(${set} PRIVATE scout_flags tl::expected Boost::headers ${arg_LINK})
     target_precompile_headers(${set} PRIVATE ${${set}})
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+        scout_sum_headers(${set})
+    endif()
+endfunction()
+
+# scout_sum_headers(SET): clang writes absolute paths into what it precompiles. With CCACHE_PCH_EXTSUM ccache goes by
+# this sum of the headers' text instead, which is as old as the last configuration.
+function(scout_sum_headers set)
+    set(stem "${CMAKE_BINARY_DIR}/CMakeFiles/${set}.dir/cmake_pch.hxx.pch")
+    list(JOIN ${set} "\n#include " includes)
+    file(WRITE "${stem}.in" "#include ${includes}\n")
+    execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -std=c++20 -E -P -dD -x c++ "${stem}.in"
+        OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+    string(SHA256 sum "${text}")
+    file(CONFIGURE OUTPUT "${stem}.sum" CONTENT "${sum}")
 endfunction()
 
 # scout_use_headers(TARGET SET): TARGET reads SET as it was compiled, if it was.
@@ -32,9 +47,10 @@ function(scout_use_headers target set)
 endfunction()
 
 if(SCOUT_PRECOMPILE)
-    # Both options are for ccache: what was compiled in one clone is found in another.
+    # These options are for ccache: what was compiled in one clone is found in another.
     if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
         target_compile_options(scout_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
+        set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
         scout_precompile(scout_product_headers)
     else()
         # For tests alone: the optimiser of GCC 12 warns falsely in what was compiled before.

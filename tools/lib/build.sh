@@ -3,7 +3,7 @@
 # Configuring, building and testing one preset. Needs common.sh.
 
 # A clone of the tree in another folder finds in the compiler cache what this one has compiled.
-export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1
+export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
 
 # build PRESET TARGET… -- CMAKE-OPTION…
 build() {
