@@ -9,7 +9,6 @@
 #include <vector>
 
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
@@ -271,41 +270,38 @@ TEST_F(PolicyAdmissionTest, WhatNoPolicyLooksLikePassesSoon) {
         << "an empty value is told of each";
 }
 
-/// The budget is 10 ms on the loop; many times that here, for builds with sanitizers. Counted in
-/// time of the processor: that of the wall is also that of others.
-TEST_F(PolicyAdmissionTest, OneAmongAThousandTakesLittleMoreThanItsReading) {
+/// A policy is judged on the loop: neither its labels times the others nor the square of its labels
+/// may be the cost. The work is held against itself, as sanitizers slow our code and no library's,
+/// and counted in time of the processor: that of the wall is also that of others.
+TEST_F(PolicyAdmissionTest, TimeGrowsWithTheLabelsAndHardlyWithAThousandOthers) {
+    const auto taken = [this](const json::object& labels) {
+        const auto body = test::review({.group = "migrations.kubevirt.io",
+                                        .kind = "MigrationPolicy",
+                                        .object = policy("z", choosing(labels))});
+        auto least = std::numeric_limits<std::clock_t>::max();
+        for (int i = 0; i < 9; ++i) {
+            const auto begin = std::clock();
+            EXPECT_EQ(post(body).status, 200U);
+            least = std::min(least, std::clock() - begin);
+        }
+        return least;
+    };
+    const auto twentieth = taken(empty_labels(350));
+    const auto alone = taken(empty_labels(7'000));
     std::vector<json::object> others;
     for (int i = 0; i < 1000; ++i) {
         others.push_back(policy("p" + std::to_string(i),
                                 choosing({{"app", std::to_string(i)}, {"env", "prod"}})));
     }
     know(others);
-    const auto usual = test::review({.group = "migrations.kubevirt.io",
-                                     .kind = "MigrationPolicy",
-                                     .object = policy("z", choosing({{"app", "7"}}))});
-    const auto large = test::review({.group = "migrations.kubevirt.io",
-                                     .kind = "MigrationPolicy",
-                                     .object = policy("z", choosing(empty_labels(7'000)))});
+    const auto among_others = taken(empty_labels(7'000));
 
-    const auto least_of = [](const auto& work) {
-        auto least = std::numeric_limits<std::clock_t>::max();
-        for (int i = 0; i < 5; ++i) {
-            const auto begin = std::clock();
-            work();
-            least = std::min(least, std::clock() - begin);
-        }
-        return least;
-    };
-    const auto taken = [this, &least_of](const std::string& body) {
-        return least_of([this, &body] { EXPECT_EQ(post(body).status, 200U); });
-    };
-    const auto read = least_of([&large] { EXPECT_TRUE(json::parse(large).is_object()); });
-    const auto of_large = taken(large);
-    const auto of_usual = taken(usual);
-    EXPECT_LT(of_large, 50 * std::max<std::clock_t>(read, 100)) << "reading it took " << read;
-    EXPECT_LT(of_usual, std::max<std::clock_t>(of_large, 1000));
-    RecordProperty("usual_us", std::to_string(of_usual));
-    RecordProperty("large_us", std::to_string(of_large));
+    EXPECT_LT(alone, 100 * twentieth) << "20 times if linear, 400 times if square";
+    EXPECT_LT(among_others, 4 * alone);
+    EXPECT_LT(taken({{"app", "7"}}), alone) << "a usual policy among the others";
+    RecordProperty("twentieth_us", std::to_string(twentieth));
+    RecordProperty("alone_us", std::to_string(alone));
+    RecordProperty("among_others_us", std::to_string(among_others));
 }
 
 }  // namespace
