@@ -14,8 +14,8 @@
 namespace scout::kube {
 
 /// The endpoints of a host, an address or a name, in the order of the system's resolver, at least
-/// one. Waits no longer than the limit: a resolver that hangs is left behind, and holds up nobody
-/// but the end of the process. Errors: unavailable, timed_out, cancelled.
+/// one. Waits no longer than the limit: a resolver that hangs is left behind, on one of four
+/// threads that the process has for them. Errors: unavailable, timed_out, cancelled.
 [[nodiscard]] Task<Result<std::vector<asio::ip::tcp::endpoint>>> resolve(
     std::string host, std::uint16_t port, std::chrono::milliseconds limit);
 

@@ -272,10 +272,22 @@ class Faults(TwoClustersTest):
         self.name_west(["fd00:83::2"], ["fd00:83::2"])
         self.assertEqual(self.check(to="west.example:9185")["message"], "All checks passed")
 
+    def test_a_name_server_that_never_answers(self):
+        self.enterContext(socket.socket(type=socket.SOCK_DGRAM)).bind((West.address, 53))
+        self.in_etc("resolv.conf", f"nameserver {West.address}\noptions timeout:30 attempts:2\n")
+        result = self.check(to="west.example:9185")
+        self.assertEqual((result["overallResult"], len(result["checks"])), ("Fail", 8))
+        self.assertIn("resolve west.example", result["error"])
+
+    def in_etc(self, name, text):
+        if not os.path.exists(f"/etc/{name}"):
+            self.skipTest(f"no /etc/{name}")
+        (East.state / name).write_text(text)
+        run(f"mount --bind {East.state}/{name} /etc/{name}")
+        self.addCleanup(run, f"umount /etc/{name}")
+
     def name_west(self, addresses, live):
-        (East.state / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{each} west.example\n" for each in addresses))
-        run(f"mount --bind {East.state}/hosts /etc/hosts")
-        self.addCleanup(run, "umount /etc/hosts")
+        self.in_etc("hosts", "127.0.0.1 localhost\n" + "".join(f"{each} west.example\n" for each in addresses))
         for address in live:
             for port in (9185, 9287):
                 self.listen((address, port), to_west(port))
