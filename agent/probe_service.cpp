@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <spdlog/spdlog.h>
 
@@ -68,6 +69,20 @@ grpc::Status told(const Result<T>& answer, v1::Document& into) {
 
 }  // namespace
 
+Task<> heed_migrations(launcher::Launchers* launchers, probe::Station* station) {
+    Alarm pause(co_await asio::this_coro::executor);
+    for (bool again = true; again;) {
+        std::vector<std::string> pods;
+        for (const auto& [pod, launcher] : launchers->launchers().launchers()) {
+            pods.push_back(pod);
+        }
+        co_await launchers->ask_now(std::move(pods), 500ms);
+        station->set_migrating(migrates(launchers->launchers()));
+        const bool wanted = co_await pause.wait(500ms);
+        again = wanted && station->fills_path();
+    }
+}
+
 class ProbeService::Calls final : public v1::Probe::Service {
 public:
     Calls(const asio::any_io_executor& loop, probe::Allowance allowance, const Clock& clock)
@@ -77,6 +92,9 @@ public:
                        v1::Document* answer) override {
         return told(daemon::aggregator_of(*call).and_then([this,
                                                            request](const auto& /*certificate*/) {
+            if (request->throughput()) {
+                door.post(on_throughput);
+            }
             return station.admit(request->pod_address(), request->throughput(), request->asker());
         }),
                     *answer);
@@ -89,6 +107,9 @@ public:
                              : fail(caller.error());
         if (!ticket) {
             return wire::to_grpc(ticket.error());
+        }
+        if (ticket->run_bytes > 0) {
+            door.post(on_throughput);
         }
         const Budget budget(clock_, 45s, [call] { return call->IsCancelled(); });
         auto path = station.probe(*std::move(ticket), request->asker(), budget);
@@ -116,6 +137,7 @@ public:
     /// Set before the first call; for the loop.
     std::function<void(const std::string&, const std::shared_ptr<std::promise<GuestLoad>>&)>
         start_weighing;
+    std::function<void()> on_throughput;  ///< likewise
 
 private:
     const Clock& clock_;
@@ -128,7 +150,8 @@ ProbeService::ProbeService(const asio::any_io_executor& loop, BlockingPool& pool
       options_(std::move(options)),
       calls_(std::make_shared<Calls>(loop, options_.allowance, clock)),
       port_(loop, pool, options_.listen, calls_, "probes", 64 << 10),
-      alarm_(loop) {}
+      alarm_(loop),
+      throughput_asked_(loop) {}
 
 void ProbeService::use(const CertifiedKey& certificate) {
     certificate_ = certificate;
@@ -144,12 +167,20 @@ void ProbeService::spawn(TaskScope& scope) {
                         [launchers, pod, load] { return weigh(launchers, pod, load); });
         }
     };
+    calls_->on_throughput = [this] { throughput_asked_.ring(); };
     if (launchers_ != nullptr) {
+        scope.spawn("probes beside migrations", [this] { return give_way(); });
         news_ = launchers_->watch_launchers(
             [this](const auto& table) { calls_->station.set_migrating(migrates(table)); });
     }
     scope.spawn("port of probes", [this] { return port_.run(); });
     scope.spawn("trust of probes", [this] { return keep_trust(); });
+}
+
+Task<> ProbeService::give_way() {
+    while (co_await throughput_asked_.wait(24h)) {
+        co_await heed_migrations(launchers_, &calls_->station);
+    }
 }
 
 Task<> ProbeService::keep_trust() {

@@ -17,6 +17,10 @@ struct ProbeOptions {
     probe::Allowance allowance;
 };
 
+/// Asks all launchers now, and twice a second while the station fills the path: their usual round
+/// would tell of a migration when the probe is over. Loop thread; both outlive it.
+[[nodiscard]] Task<> heed_migrations(launcher::Launchers* launchers, probe::Station* station);
+
 /// Probes of the network, as the cluster's own aggregators order them. They run on gRPC's threads
 /// and their own, so that the loop stays free for VMs. Loop thread; what it is given outlives it.
 class ProbeService {
@@ -31,6 +35,7 @@ public:
 private:
     class Calls;
     [[nodiscard]] Task<> keep_trust();
+    [[nodiscard]] Task<> give_way();
 
     BlockingPool& pool_;
     launcher::Launchers* launchers_;
@@ -38,6 +43,7 @@ private:
     std::shared_ptr<Calls> calls_;
     daemon::MutualPort port_;
     Alarm alarm_;
+    Alarm throughput_asked_;
     CertifiedKey certificate_;
     hypervisor::Subscription news_;
 };

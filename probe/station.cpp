@@ -31,16 +31,24 @@ Station::Station(Allowance allowance, const Clock& clock)
 
 Station::~Station() = default;
 
+bool Station::any_fills() const {
+    return filling_ || std::ranges::any_of(responders_, [](const auto& each) {
+               return !each->ended() && each->ticket().run_bytes > 0;
+           });
+}
+
+bool Station::fills_path() {
+    const std::lock_guard guard(lock_);
+    return any_fills();
+}
+
 void Station::allow(Ticket& ticket) {
     const auto now = clock_.steady();
-    const auto fills = [](const auto& each) {
-        return !each->ended() && each->ticket().run_bytes > 0;
-    };
     if (allowance_.bytes == 0) {
         ticket.withheld = "an agent allows no probes of throughput";
     } else if (migrating_) {
         ticket.withheld = "throughput is not measured while a VM migrates on one of the nodes";
-    } else if (filling_ || std::ranges::any_of(responders_, fills)) {
+    } else if (any_fills()) {
         ticket.withheld = "another probe of throughput runs on one of the nodes: try again";
     } else if (refilled_ > now + (in_a_row - 1) * refill) {
         ticket.withheld = "throughput was measured too often: try again in a minute";

@@ -44,10 +44,14 @@ public:
 
     /// True ends probes of throughput at once.
     void set_migrating(bool migrating) noexcept { migrating_ = migrating; }
+    /// One of them runs, or is admitted.
+    [[nodiscard]] bool fills_path();
 
 private:
     /// Cuts the ticket's throughput down to what may be. Under the lock.
     void allow(Ticket& ticket);
+    /// Under the lock.
+    [[nodiscard]] bool any_fills() const;
 
     Allowance allowance_;
     const Clock& clock_;
