@@ -15,6 +15,7 @@
 
 #include "base/files.h"
 #include "base/logging.h"
+#include "probe/address.h"
 #include "probe/facts_json.h"
 #include "virt_scout/v1/preflight.grpc.pb.h"
 #include "wire/status.h"
@@ -113,6 +114,9 @@ public:
         }
         const Budget budget(clock_, 45s, [call] { return call->IsCancelled(); });
         auto path = station.probe(*std::move(ticket), request->asker(), budget);
+        if (const auto own = probe::parse_address(request->pod_address()); own && path) {
+            path->source_pod_mtu_bytes = probe::mtu_of(*own);
+        }
         if (!path || request->pod_uid().empty()) {
             return told(path, *answer);
         }

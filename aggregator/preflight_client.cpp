@@ -98,6 +98,7 @@ Result<probe::Path> ask_to_measure(const Callee& agent, const probe::Ticket& tic
     request.set_asker(asker);
     request.mutable_ticket()->set_json(preflight::to_json(ticket));
     request.set_pod_uid(pod_uid);
+    request.set_pod_address(agent.address.address().to_string());
     return call<probe::Path>(
         "the source's agent", budget, [&agent, &request](auto* context, auto* answer) {
             return v1::Probe::Stub(channel_to(agent)).Measure(context, request, answer);

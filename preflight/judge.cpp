@@ -232,6 +232,7 @@ Report make_report(const Snapshot& source, const std::vector<Departure>& vms,
             Say(findings, category::vm_state)
                 .fail("not-running", "the VMI was deleted while it was checked");
         }
+        judge_pod_network(vm.object["spec"], evidence.observed, findings);
         auto move = judge_stream(vm, source, path, evidence.limits, findings);
         path.dirty_bytes_per_second = path.resident_bytes = std::nullopt;
         auto result = sum_up(std::move(findings), evidence.url,

@@ -11,9 +11,12 @@
 
 #include <fmt/core.h>
 #include <ifaddrs.h>
+#include <net/if.h>
+#include <sys/ioctl.h>
 
 #include "base/logging.h"
 #include "base/releaser.h"
+#include "base/unique_fd.h"
 #include "probe/facts.h"
 
 namespace scout::probe {
@@ -105,6 +108,14 @@ std::string interface_of(const Address& address) {
         }
     }
     return {};
+}
+
+std::uint32_t mtu_of(const Address& address) {
+    const UniqueFd any{::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+    ifreq asked{};
+    interface_of(address).copy(asked.ifr_name, IFNAMSIZ - 1);
+    return ::ioctl(any.get(), SIOCGIFMTU, &asked) == 0 ? static_cast<std::uint32_t>(asked.ifr_mtu)
+                                                       : 0;
 }
 
 }  // namespace scout::probe

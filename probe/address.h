@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -27,5 +28,7 @@ using Endpoint = boost::asio::ip::tcp::endpoint;
 [[nodiscard]] std::optional<Address> migration_address();
 /// The interface that has it; empty if none has.
 [[nodiscard]] std::string interface_of(const Address& address);
+/// Of that interface, in bytes; 0 if there is none.
+[[nodiscard]] std::uint32_t mtu_of(const Address& address);
 
 }  // namespace scout::probe

@@ -76,6 +76,8 @@ struct Path {
     RoundTrips stream;
     PathMtu mtu;
     PathMtu mtu_back;
+    std::uint32_t source_pod_mtu_bytes = 0;  ///< of the pod network, which need not be this path
+    std::uint32_t target_pod_mtu_bytes = 0;
     std::optional<std::int64_t> clock_ahead_ms;  ///< the target's
     std::vector<Throughput> throughput;
     std::optional<std::uint64_t> dirty_bytes_per_second;  ///< of the guest that was named
@@ -87,6 +89,7 @@ struct Path {
 struct Ticket {
     std::string address;  ///< a literal one
     std::string interface;
+    std::uint32_t pod_mtu_bytes = 0;
     std::string token;  ///< shown with each connection and datagram
     std::vector<std::uint16_t> ports;
     std::uint16_t udp_port = 0;

@@ -16,9 +16,10 @@ BOOST_DESCRIBE_STRUCT(Throughput, (), (back, tls, streams, bits_per_second))
 BOOST_DESCRIBE_STRUCT(PortReach, (), (port, reach))
 BOOST_DESCRIBE_STRUCT(Path, (),
                       (source_interface, target_interface, ports, udp, stream, mtu, mtu_back,
-                       clock_ahead_ms, throughput, dirty_bytes_per_second, resident_bytes,
-                       cut_short))
+                       source_pod_mtu_bytes, target_pod_mtu_bytes, clock_ahead_ms, throughput,
+                       dirty_bytes_per_second, resident_bytes, cut_short))
 BOOST_DESCRIBE_STRUCT(Ticket, (),
-                      (address, interface, token, ports, udp_port, run_bytes, run_ms, withheld))
+                      (address, interface, pod_mtu_bytes, token, ports, udp_port, run_bytes, run_ms,
+                       withheld))
 
 }  // namespace scout::probe

@@ -312,7 +312,9 @@ Result<Path> measure(const Ticket& ticket, const Budget& budget) {
         ticket.ports.empty() || ticket.ports.size() > most_ports) {
         return fail(Errc::invalid, "expected a ticket with an address, a token and 1 to 8 ports");
     }
-    Path path{.target_interface = ticket.interface, .cut_short = ticket.withheld};
+    Path path{.target_interface = ticket.interface,
+              .target_pod_mtu_bytes = ticket.pod_mtu_bytes,
+              .cut_short = ticket.withheld};
     if (const auto route = Link::dial({*address, ticket.ports.front()}, SOCK_DGRAM, budget)) {
         path.source_interface = interface_of(route->local().address());
     }

@@ -66,7 +66,9 @@ Result<Ticket> Station::admit(const std::string& pod_address, bool throughput,
         return fail(of_pod.error());
     }
     const auto address = migration_address().value_or(*of_pod);
-    Ticket terms{.address = address.to_string(), .interface = interface_of(address)};
+    Ticket terms{.address = address.to_string(),
+                 .interface = interface_of(address),
+                 .pod_mtu_bytes = mtu_of(*of_pod)};
     const std::lock_guard guard(lock_);
     std::erase_if(responders_, [](const auto& each) { return each->ended(); });
     if (responders_.size() == at_once) {

@@ -157,4 +157,36 @@ bool judge_migration_path(const Observed& observed, const std::array<std::string
     return passes;
 }
 
+void judge_guest_mtu(const std::string& network, std::int64_t here, std::int64_t there,
+                     bool certain, Say say) {
+    constexpr std::int64_t usual = 1500;
+    if ((here == 0 ? usual : here) <= (there == 0 ? usual : there)) {
+        return;
+    }
+    const auto said = [](std::int64_t mtu) {
+        return mtu == 0 ? "no stated MTU" : fmt::format("MTU {}", mtu);
+    };
+    say.at(certain ? Severity::fail : Severity::warning, "guest-mtu",
+           fmt::format(
+               "the guest's network {} has {}, and {} in the target: larger packets would be lost",
+               network, said(here), said(there)));
+    say.detail("guestMtuBytes", here);
+    say.detail("targetNetworkMtuBytes", there);
+}
+
+void judge_pod_network(Json spec, const Observed& observed, Findings& out) {
+    const auto& path = observed.path;
+    if (!path || path->source_pod_mtu_bytes == 0 || path->target_pod_mtu_bytes == 0) {
+        return;
+    }
+    for (const auto network : spec["networks"].items()) {
+        if (const auto name = network["name"].text(); network["pod"]) {
+            // A plugin may bind it to a network of the namespace, which no agent has.
+            const auto plugin = spec["domain.devices.interfaces"].find("name", name)["binding"];
+            judge_guest_mtu(name, path->source_pod_mtu_bytes, path->target_pod_mtu_bytes, !plugin,
+                            {out, category::network});
+        }
+    }
+}
+
 }  // namespace scout::preflight

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "preflight/json.h"
 #include "preflight/messages.h"
 
 namespace scout::preflight {
@@ -17,5 +18,13 @@ bool judge_migration_path(const Observed& observed, const std::array<std::string
 
 /// Bits per second from source to target, of such a run or the nearest; 0: there is none.
 [[nodiscard]] std::uint64_t bandwidth_of(const probe::Path& path, bool tls, bool many_streams);
+
+/// A guest keeps the MTU that its network of that name gave it. In bytes; 0: none is stated.
+/// `certain`: these are the numbers that count.
+void judge_guest_mtu(const std::string& network, std::int64_t here, std::int64_t there,
+                     bool certain, Say say);
+
+/// The same for the pod networks, as the agents have them. `spec`: of a VMI.
+void judge_pod_network(Json spec, const Observed& observed, Findings& out);
 
 }  // namespace scout::preflight

@@ -12,6 +12,7 @@
 #include <fmt/core.h>
 
 #include "base/byte_text.h"
+#include "preflight/rules/path.h"
 
 namespace scout::preflight {
 namespace {
@@ -169,7 +170,6 @@ void judge_reference(Arrival& vm, const Reference& needed, const Snapshot& offer
 
 /// A guest keeps the MTU that it was started with (case 22).
 void judge_guest_mtu(Arrival& vm, const Snapshot& offered, const Snapshot& target) {
-    constexpr std::int64_t usual = 1500;
     const auto say = vm.say(category::network);
     for (const auto network : vm.from.object["spec.networks"].items()) {
         const auto from = network_of(network, vm.from.object.space());
@@ -177,17 +177,7 @@ void judge_guest_mtu(Arrival& vm, const Snapshot& offered, const Snapshot& targe
             network_of(vm.model["spec.networks"].find("name", network["name"].text()), vm.space);
         const auto here = mtu_of(offered.find(from.kind, from.space, from.name));
         const auto there = mtu_of(target.find(to.kind, to.space, to.name));
-        if ((here == 0 ? usual : here) > (there == 0 ? usual : there)) {
-            const auto said = [](std::int64_t mtu) {
-                return mtu == 0 ? "no stated MTU" : fmt::format("MTU {}", mtu);
-            };
-            say.at(here == 0 || there == 0 ? Severity::warning : Severity::fail, "guest-mtu",
-                   fmt::format("the guest's network {} has {}, and {} in the target: larger "
-                               "packets would be lost",
-                               network["name"].text(), said(here), said(there)));
-            say.detail("guestMtuBytes", here);
-            say.detail("targetNetworkMtuBytes", there);
-        }
+        judge_guest_mtu(network["name"].text(), here, there, here > 0 && there > 0, say);
     }
 }
 

@@ -353,6 +353,9 @@ class Faults(TwoClustersTest):
         self.addCleanup(run, West.enter, "ip link set cable mtu 9000")
         result = self.check()
         self.assertEqual((codes(result), details(result, "Network")["pathMtuBytes"]), (set(), "1450"))
+        self.addCleanup(East.api.merge, VMI, {"spec": {"networks": None}})
+        East.api.merge(VMI, {"spec": {"networks": [{"name": "default", "pod": {}}]}})
+        self.assertIn("default has MTU 9000, and MTU 1450 in the target", self.check()["message"])
 
     def test_delay_and_loss_are_no_black_hole(self):
         if not os.path.exists("/dev/net/tun"):

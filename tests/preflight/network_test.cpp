@@ -170,6 +170,20 @@ TEST(ConnectionUrlTest, HasAHostAndAPortAndNothingElse) {
     EXPECT_FALSE(parse_connection_url(std::string(300, 'a')));
 }
 
+TEST_F(PreflightNetworkTest, Case22AGuestKeepsTheMtuOfThePodNetwork) {
+    const auto* vmi = "VirtualMachineInstance/db";
+    path.source_pod_mtu_bytes = 1500;
+    path.target_pod_mtu_bytes = 1400;
+    EXPECT_EQ(codes(), "") << "it has no network";
+    east.set(vmi, "spec: {networks: [{name: a, pod: {}}]}");
+    EXPECT_EQ(codes(), "Network:guest-mtu");
+    east.set(vmi,
+             "spec: {domain: {devices: {interfaces: [{name: a, binding: {name: l2bridge}}]}}}");
+    EXPECT_EQ(codes(), "Network?guest-mtu");
+    path.target_pod_mtu_bytes = 8900;
+    EXPECT_EQ(codes(), "");
+}
+
 }  // namespace
 
 }  // namespace scout::preflight
