@@ -81,6 +81,9 @@ Result<Listener> Listener::at(const asio::any_io_executor& loop, const tcp::endp
     auto socket = open_socket(address.data()->sa_family);
     if (!socket) {
         const int error = errno;
+        if (error == EAFNOSUPPORT && address.address() == asio::ip::address_v6::any()) {
+            return at(loop, {tcp::v4(), address.port()}, silence);
+        }
         return cannot_listen(to_text(address), error);
     }
     set_option(socket, SOL_SOCKET, SO_REUSEADDR, 1);

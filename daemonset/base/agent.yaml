@@ -41,8 +41,8 @@ spec:
           command: [virt-scout-agent]
           args:
             - --node-name=$(NODE_NAME)
-            - --listen-http=0.0.0.0:9291
-            - --listen-https=0.0.0.0:9292
+            - --listen-http=[::]:9291
+            - --listen-https=[::]:9292
             - --aggregator-address=virt-scout-aggregator.$(POD_NAMESPACE).svc:9286
             - --tls-ca=/etc/virt-scout/ca/ca.crt
             - --token-file=/var/run/secrets/virt-scout/token

@@ -42,9 +42,9 @@ spec:
           args:
             - --cluster
             - --cluster-namespace=$(POD_NAMESPACE)
-            - --listen-http=0.0.0.0:8080
-            - --listen-https=0.0.0.0:8443
-            - --listen-grpc=0.0.0.0:9286
+            - --listen-http=[::]:8080
+            - --listen-https=[::]:8443
+            - --listen-grpc=[::]:9286
             - --query-socket=
             - --snapshot-file=
           env:

@@ -2,17 +2,23 @@
 #include "daemon/listener.h"
 
 #include <array>
+#include <cstddef>
 #include <stdexcept>
+#include <thread>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include "base/task_scope.h"
 #include "tests/support/no_descriptor_left.h"
@@ -184,6 +190,33 @@ TEST_F(ListenerTest, NobodyIsQueuedAfterTheClose) {
 TEST(ListenerTextTest, Ipv6IsInBrackets) {
     EXPECT_EQ(to_text({asio::ip::make_address("::1"), 9291}), "[::1]:9291");
     EXPECT_EQ(to_text({asio::ip::make_address("10.0.0.1"), 1}), "10.0.0.1:1");
+}
+
+/// For the calling thread, as a kernel that was booted with ipv6.disable=1.
+bool forbid_ipv6() {
+    std::array<sock_filter, 6> rules{{
+        {BPF_LD | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+        {BPF_JMP | BPF_JEQ, 0, 3, SYS_socket},
+        {BPF_LD | BPF_ABS, 0, 0, offsetof(seccomp_data, args)},
+        {BPF_JMP | BPF_JEQ, 0, 1, AF_INET6},
+        {BPF_RET, 0, 0, SECCOMP_RET_ERRNO | EAFNOSUPPORT},
+        {BPF_RET, 0, 0, SECCOMP_RET_ALLOW},
+    }};
+    const sock_fprog program{rules.size(), rules.data()};
+    return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+TEST_F(ListenerTest, AllAddressesAreThoseOfIpv4WhereTheKernelHasNoIpv6) {
+    std::thread([this] {
+        if (!forbid_ipv6()) {
+            GTEST_SKIP() << "no seccomp here";
+        }
+        const auto all = Listener::at(loop.get_executor(), {tcp::v6(), 0}, 1s);
+        ASSERT_TRUE(all) << all.error().message;
+        EXPECT_EQ(all->address().address().to_string(), "0.0.0.0");
+        EXPECT_FALSE(Listener::at(loop.get_executor(), {asio::ip::address_v6::loopback(), 0}, 1s));
+    }).join();
 }
 
 }  // namespace

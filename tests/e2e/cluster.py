@@ -324,7 +324,7 @@ class ClusterTest(DaemonsTest):
         """Of its first container; addresses become loopback's, with a port that the kernel chooses."""
         made = cls.api.get(f"/apis/apps/v1/namespaces/{SPACE}/{kind}/{name}")
         given = made["spec"]["template"]["spec"]["containers"][0]["args"]
-        return [re.sub(r"=0\.0\.0\.0:\d+$", "=127.0.0.1:0", each.replace("$(POD_NAMESPACE)", SPACE)) for each in given]
+        return [re.sub(r"=\[::\]:\d+$", "=127.0.0.1:0", each.replace("$(POD_NAMESPACE)", SPACE)) for each in given]
 
     @classmethod
     def token_of(cls, account, **more):

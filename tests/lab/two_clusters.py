@@ -142,7 +142,7 @@ class Cluster(ClusterTest):
                      {"name": "agent", "image": "none", "ports": [{"name": "probes", "containerPort": port}]}]}})
         pods = cls.host.folder / "pods" if node == cls.nodes[0] else cls.disks / node / "pods"
         pods.mkdir(exist_ok=True)
-        super().start_agent(node, f"--listen-grpc=0.0.0.0:{port}", f"--pods-dir={pods}", "--libvirt-uri=test:///default",
+        super().start_agent(node, f"--listen-grpc=[::]:{port}", f"--pods-dir={pods}", "--libvirt-uri=test:///default",
                             *more)
 
     @classmethod

@@ -57,7 +57,7 @@ as_account() {
 # that the kernel chooses: all pods share this machine.
 arguments_of() {
     kubectl get -n virt-scout "$1" -o 'jsonpath={range .spec.template.spec.containers[0].args[*]}{@}{"\n"}{end}' |
-        sed -e 's/\$(POD_NAMESPACE)/virt-scout/' -e 's/=0\.0\.0\.0:[0-9]*$/=127.0.0.1:0/'
+        sed -e 's/\$(POD_NAMESPACE)/virt-scout/' -e 's/=\[::\]:[0-9]*$/=127.0.0.1:0/'
 }
 
 # start_replica NAME: sets NAME_pid. The webhook calls it by address, not by the Service.

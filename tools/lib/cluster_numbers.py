@@ -64,7 +64,7 @@ class Cluster:
         found = json.loads(self.kubectl(
             "get", "-n", "virt-scout", "deployment/virt-scout-aggregator", "-o",
             "jsonpath={.spec.template.spec.containers[0].args}"))
-        return [re.sub(r"=0\.0\.0\.0:\d+$", "=127.0.0.1:0", word).replace(
+        return [re.sub(r"=\[::\]:\d+$", "=127.0.0.1:0", word).replace(
             "$(POD_NAMESPACE)", "virt-scout") for word in found]
 
 

@@ -15,7 +15,7 @@ patches:
     patch: |-
       - op: add
         path: /spec/template/spec/containers/0/args/-
-        value: --listen-peers=0.0.0.0:9287
+        value: --listen-peers=[::]:9287
       - op: add
         path: /spec/template/spec/containers/0/ports/-
         value: {name: peers, containerPort: 9287}
@@ -25,7 +25,7 @@ patches:
     patch: |-
       - op: add
         path: /spec/template/spec/containers/0/args/-
-        value: --listen-grpc=0.0.0.0:9290
+        value: --listen-grpc=[::]:9290
       # The aggregator finds it by its name.
       - op: add
         path: /spec/template/spec/containers/0/ports/-
