@@ -14,6 +14,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <spdlog/spdlog.h>
 
 #include "probe/measure.h"
 #include "probe/protocol.h"
@@ -40,7 +41,12 @@ public:
 
 class StationTest : public testing::Test {
 protected:
-    StationTest() { static_cast<void>(std::signal(SIGPIPE, SIG_IGN)); }
+    /// As the agent does before it has threads. ThreadSanitizer cannot see the guard under which
+    /// spdlog makes its logger.
+    StationTest() {
+        static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+        spdlog::set_level(spdlog::level::info);
+    }
 
     [[nodiscard]] Ticket admit(bool throughput) {
         return far.admit("127.0.0.1", throughput, "test").value();
