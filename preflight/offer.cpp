@@ -234,6 +234,12 @@ std::string claim_of(Json volume) {
     return volume["persistentVolumeClaim.claimName"].or_else(volume["dataVolume.name"]).text();
 }
 
+bool is_copied(Json spec, std::string_view volume) {
+    const auto disk = spec["domain.devices.disks"].find("name", volume);
+    return !spec["domain.devices.filesystems"].find("name", volume) && !disk["cdrom"] &&
+           disk["disk"].or_else(disk["lun"])["readonly"] != "true";
+}
+
 std::int64_t size_of(Json claim) {
     return claim["status.capacity.storage"]
         .or_else(claim["spec.resources.requests.storage"])

@@ -51,6 +51,9 @@ struct Reference {
 [[nodiscard]] Reference network_of(Json network, const std::string& space);
 /// Of an entry of its volumes; empty: it has none.
 [[nodiscard]] std::string claim_of(Json volume);
+/// Whether a migration carries the data of that volume of a specification along: not those of
+/// CD-ROMs, read-only disks and virtiofs (live-migration-source.go, getDiskTargetsForMigration()).
+[[nodiscard]] bool is_copied(Json spec, std::string_view volume);
 /// What a claim holds, or asks for.
 [[nodiscard]] std::int64_t size_of(Json claim);
 /// What a NetworkAttachmentDefinition says; 0: nothing.

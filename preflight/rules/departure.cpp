@@ -49,6 +49,29 @@ void judge_state(const Departure& vm, Say say) {
     }
 }
 
+void judge_shared_disks(Json spec, Say say) {
+    for (const auto volume : spec["volumes"].items()) {
+        const auto name = volume["name"].text();
+        const auto disk = spec["domain.devices.disks"].find("name", name);
+        if (volume["hostDisk.shared"] == "true") {
+            say.warn("not-copied", fmt::format("the shared hostDisk {} is not copied: see that the "
+                                               "target's nodes have that very file",
+                                               name));
+        } else if (disk["shareable"] == "true" && is_copied(spec, name)) {
+            say.fail("shared-disk",
+                     fmt::format("the disk {} is shareable: the VM would go on with a copy, and "
+                                 "who shares it with the original; detach it first",
+                                 name));
+        } else if (disk["lun"]) {
+            say.warn(
+                "shared-disk",
+                fmt::format(
+                    "the disk {} is a LUN: its identity and reservations do not move with its data",
+                    name));
+        }
+    }
+}
+
 void judge_node(const Departure& vm, const Snapshot& source, Say say) {
     if (vm.node == nullptr) {
         const bool known = source.knows(Kind::node) || !source.dump.objects.nodes.empty();
@@ -84,7 +107,9 @@ migration::MigrationLoad load_of(const Departure& vm, const probe::Path& path,
     const auto memory = cluster::memory_of(*vm.vmi);
     std::uint64_t disks = 0;
     for (const auto& [volume, claim] : vm.claims) {
-        disks = saturated_sum(disks, static_cast<std::uint64_t>(size_of(claim)));
+        if (is_copied(vm.object["spec"], volume)) {
+            disks = saturated_sum(disks, static_cast<std::uint64_t>(size_of(claim)));
+        }
     }
     const auto resident = std::min(memory, path.resident_bytes.value_or(memory));
     return {.memory = {resident, resident, memory},
@@ -105,6 +130,7 @@ cluster::MigrationNumbers numbers_of(const kube::Vmi& vmi, const cluster::Object
 
 void judge_departure(const Departure& vm, const Snapshot& source, Findings& out) {
     judge_state(vm, {out, category::vm_state});
+    judge_shared_disks(vm.object["spec"], {out, category::vm_state});
     if (vm.vmi->phase == "Running") {
         judge_node(vm, source, {out, category::vm_state});
     }

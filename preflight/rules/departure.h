@@ -9,8 +9,8 @@ namespace scout::preflight {
 /// That the VM can leave: its state, its node, and the form of its migration (dossier §16).
 void judge_departure(const Departure& vm, const Snapshot& source, Findings& out);
 
-/// How its migration would go over that path, by the policy that will apply, with all of its
-/// claims copied along. Where no bandwidth was measured the least of the limits is assumed.
+/// How its migration would go over that path, by the policy that will apply, with its disks copied
+/// along. Where no bandwidth was measured the least of the limits is assumed.
 migration::TimedMove judge_stream(const Departure& vm, const Snapshot& source,
                                   const probe::Path& path, const Limits& limits, Findings& out);
 

@@ -94,6 +94,9 @@ std::vector<NewClaim> Storage::judge(Arrival& vm) const {
                 fmt::format("the source's claim of the volume {} is not known, nor so its size",
                             volume));
         }
+        if (!is_copied(vm.from.object["spec"], volume) && judge_uncopied(vm, volume, name)) {
+            continue;
+        }
         if (auto claim = judge_volume(vm, name, source)) {
             claims.push_back(*std::move(claim));
         }
@@ -108,6 +111,20 @@ std::vector<NewClaim> Storage::judge(Arrival& vm) const {
     return claims;
 }
 
+bool Storage::judge_uncopied(Arrival& vm, const std::string& volume,
+                             const std::string& name) const {
+    const auto claim = target_.find(Kind::claim, vm.space, name);
+    const bool loses_files =
+        vm.from.object["spec.domain.devices.filesystems"].find("name", volume) &&
+        target_.knows(Kind::claim) && claim["status.phase"] != "Bound";
+    vm.say(category::vm_state)
+        .at(loses_files ? Severity::fail : Severity::warning, "not-copied",
+            fmt::format("KubeVirt copies no CD-ROM, read-only disk or virtiofs: see that the claim "
+                        "{} of the target has the data of the volume {} beforehand",
+                        name, volume));
+    return claim || target_.find(Kind::data_volume, vm.space, name);
+}
+
 /// A migration writes over the receiver's claims, whoever else has data there.
 void Storage::judge_others(Arrival& vm, Json volume) const {
     const auto name = claim_of(volume);
@@ -118,14 +135,13 @@ void Storage::judge_others(Arrival& vm, Json volume) const {
                               volume["name"].text()));
     }
     const auto users = users_.find({vm.space, name});
-    if (users != users_.end() && users->second.size() > users->second.count(vm.name)) {
-        const auto disk = vm.model["spec.domain.devices.disks"].find("name", volume["name"].text());
+    if (users != users_.end() && users->second.size() > users->second.count(vm.name) &&
+        is_copied(vm.model["spec"], volume["name"].text())) {
         vm.say(category::readiness)
-            .at(disk["cdrom"] || disk["shareable"] == "true" ? Severity::warning : Severity::fail,
-                "name-taken",
-                fmt::format("another VM or pod of the target uses the claim {}, over which the "
-                            "migration would write: give the receiver one of its own",
-                            name));
+            .fail("name-taken",
+                  fmt::format("another VM or pod of the target uses the claim {}, over which the "
+                              "migration would write: give the receiver one of its own",
+                              name));
     }
     const auto claim = target_.find(Kind::claim, vm.space, name);
     if (claim.is_deleted() || claim["status.phase"] == "Lost" ||

@@ -2,53 +2,13 @@
 #include <algorithm>
 #include <string>
 
-#include "tests/preflight/two_clusters.h"
+#include "tests/preflight/objects_fixture.h"
 
 namespace scout::preflight {
 namespace {
 
 using testing::HasSubstr;
 using testing::Not;
-
-constexpr const char* vmi = "VirtualMachineInstance/db";
-constexpr const char* vm = "VirtualMachine/db";
-constexpr const char* move = "VirtualMachineInstanceMigration/move";
-constexpr const char* kubevirt = "KubeVirt/kubevirt";
-constexpr const char* launcher = "Pod/virt-launcher-db";
-
-class PreflightObjectsTest : public TwoClusters {
-protected:
-    /// What is found with that one change, which is taken back.
-    [[nodiscard]] std::string with(Dump& dump, const char* object, const std::string& yaml) const {
-        const auto before = dump;
-        dump.set(object, yaml);
-        auto found = codes();
-        dump = before;
-        return found;
-    }
-
-    void make_receiver() {
-        west.copy(east, vmi, "db");
-        west.set(vmi,
-                 "metadata: {annotations: {kubevirt.io/create-migration-target: 'true'}}, status: "
-                 "{phase: WaitingForSync, nodeName: null}");
-        west.set(vm, "spec: {runStrategy: WaitAsReceiver}");
-        west.copy(east, "PersistentVolumeClaim/db-root", "db-root");
-        west.set("PersistentVolumeClaim/db-root", "status: null");
-        west.set(move, "spec: {vmiName: db, receive: {migrationID: one}}");
-        east.set(move, "spec: {vmiName: db, sendTo: {migrationID: one, connectURL: 't:9185'}}");
-    }
-
-    void multiply(int vms) {
-        for (int i = 1; i < vms; ++i) {
-            const auto name = "db" + std::to_string(i);
-            east.copy(east, vmi, name);
-            east.copy(east, launcher, name);
-            east.set("Pod/" + name,
-                     "metadata: {labels: {kubevirt.io/created-by: copy-" + name + "}}");
-        }
-    }
-};
 
 TEST_F(PreflightObjectsTest, Clusters) {
     const auto* off = "spec: {configuration: {developerConfiguration: null}}";
@@ -100,7 +60,7 @@ TEST_F(PreflightObjectsTest, StateOfTheVm) {
 TEST_F(PreflightObjectsTest, Case35TheReceiver) {
     make_receiver();
     EXPECT_EQ(codes(), "");
-    EXPECT_EQ(with(east, move, "spec: {sendTo: {connectURL: 'https://t:9185'}}"),
+    EXPECT_EQ(with(east, move, "spec: {sendTo: {connectURL: 'https://10.83.0.2:9185'}}"),
               "Network:url-form");
     EXPECT_EQ(with(west, vmi, "status: {phase: Running}"), "VMState:receiver-running");
     EXPECT_EQ(with(west, vmi, "metadata: {annotations: null}"), "VMState:receiver-unmarked");
@@ -260,7 +220,7 @@ TEST_F(PreflightObjectsTest, WhatTheReceiverHasOfItsOwn) {
               "Capacity:no-node");
     EXPECT_EQ(with(west, vmi, "spec: {priorityClassName: high}"), "TargetReadiness:missing");
     EXPECT_EQ(with(west, "DataVolume/db-root", "status: {phase: Failed}"), "Capacity:missing");
-    EXPECT_EQ(with(east, move, "spec: {sendTo: {connectURL: 'dns:///t:9185'}}"), "");
+    EXPECT_EQ(with(east, move, "spec: {sendTo: {connectURL: 'dns:///10.83.0.2:9185'}}"), "");
 }
 
 TEST_F(PreflightObjectsTest, WhoCannotGoTakesNoRoom) {

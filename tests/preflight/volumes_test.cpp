@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <string>
+
+#include "tests/preflight/objects_fixture.h"
+
+namespace scout::preflight {
+namespace {
+
+class PreflightVolumesTest : public PreflightObjectsTest {
+protected:
+    static constexpr const char* claim = "PersistentVolumeClaim/db-root";
+
+    [[nodiscard]] std::string with_devices(const std::string& yaml) {
+        return with(east, vmi, "spec: {domain: {devices: {" + yaml + "}}}");
+    }
+};
+
+TEST_F(PreflightVolumesTest, WhatIsNotCopiedHasToBeThere) {
+    const auto* files = "disks: null, filesystems: [{name: root, virtiofs: {}}]";
+    const auto* cdrom = "disks: [{name: root, cdrom: {}}]";
+    west.copy(east, claim, "another");
+    EXPECT_EQ(with_devices(files), "VMState:not-copied");
+    EXPECT_EQ(with_devices(cdrom), "VMState?not-copied");
+    EXPECT_EQ(with_devices("disks: [{name: root, disk: {readonly: true}}]"), "VMState?not-copied");
+    EXPECT_EQ(with(east, vmi, "spec: {volumes: [{name: root, hostDisk: {shared: true}}]}"),
+              "VMState?not-copied");
+    west.copy(east, claim, "db-root");
+    EXPECT_EQ(codes(), "TargetReadiness:name-taken");
+    EXPECT_EQ(with_devices(files), "VMState?not-copied");
+    EXPECT_EQ(with_devices(cdrom), "VMState?not-copied");
+}
+
+TEST_F(PreflightVolumesTest, WhatIsNotCopiedTakesNoTime) {
+    const auto seconds = [this] {
+        return std::stod(check("VersionAndConfig").details.at("expectedSeconds"));
+    };
+    const auto with_disk = seconds();
+    east.set(vmi, "spec: {domain: {devices: {disks: [{name: root, cdrom: {}}]}}}");
+    EXPECT_NEAR(with_disk - seconds(), 10.7, 1);  // 10 GiB at 1 GB/s
+}
+
+TEST_F(PreflightVolumesTest, ASharedDiskWouldBecomeTwo) {
+    EXPECT_EQ(with_devices("disks: [{name: root, shareable: true}]"), "VMState:shared-disk");
+    EXPECT_EQ(with_devices("disks: [{name: root, lun: {}}]"), "VMState?shared-disk");
+}
+
+}  // namespace
+
+}  // namespace scout::preflight
