@@ -80,6 +80,12 @@ Resources usage_of(const Arrival& vm, const std::vector<NewClaim>& claims, const
     Resources usage{{"count/virtualmachines.kubevirt.io", vm.has_receiver() ? 0 : 1},
                     {"count/virtualmachineinstances.kubevirt.io", vm.vmi ? 0 : 1},
                     {"count/virtualmachineinstancemigrations.kubevirt.io", vm.receive ? 0 : 1}};
+    if (!vm.has_receiver()) {
+        usage["count/datavolumes.cdi.kubevirt.io"] =
+            std::ranges::count_if(claims, [&vm](const auto& each) {
+                return bool{vm.model["spec.volumes"].find("dataVolume.name", each.name)};
+            });
+    }
     if (!vm.has_pod()) {
         for (const std::string resource : limited) {
             usage["limits." + resource] = pod_limit(resource, vm, target);

@@ -2,6 +2,7 @@
 #include "preflight/rules/storage.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include <fmt/core.h>
@@ -20,7 +21,7 @@ std::string size_text(std::int64_t bytes) {
 }
 
 /// A provisioner may give more than is asked, and a block device is copied whole.
-void judge_size(const std::string& name, std::int64_t bytes, Json source, Say say) {
+void judge_size(const std::string& name, std::int64_t bytes, Json mode, Json source, Say say) {
     const bool certain = bytes < source["spec.resources.requests.storage"].amount();
     if (bytes == 0) {
         say.warn("not-known", fmt::format("the size of the claim {} is not stated", name));
@@ -30,6 +31,12 @@ void judge_size(const std::string& name, std::int64_t bytes, Json source, Say sa
             "volume-size",
             fmt::format("the claim {} has {} in the target, and {} in the source: make it as large",
                         name, size_text(bytes), size_text(size_of(source))));
+    } else if (source["spec.volumeMode"] == "Block" && mode != "Block" &&
+               bytes < size_of(source) + size_of(source) / 17) {
+        say.warn("volume-size",
+                 fmt::format("the claim {} is a file system in the target, which takes room "
+                             "itself: make it 6 % larger than the source's device of {}",
+                             name, size_text(size_of(source))));
     }
 }
 
@@ -64,14 +71,12 @@ Storage::Storage(const Snapshot& target, const std::map<std::string, std::int64_
         }
     }
     for (const auto each : target.all(Kind::capacity)) {
-        auto& room = rooms_[each["storageClassName"].text()];
-        room.all = std::min(
-            endless, room.all + each["capacity"].or_else(each["maximumVolumeSize"]).amount());
-        room.largest =
-            std::max(room.largest, each["maximumVolumeSize"].or_else(each["capacity"]).amount());
+        rooms_[each["storageClassName"].text()].push_back(
+            {each["capacity"].or_else(each["maximumVolumeSize"]).amount(),
+             each["maximumVolumeSize"].or_else(each["capacity"]).amount()});
     }
     for (const auto& [name, bytes] : pools) {
-        rooms_.try_emplace(name, Room{bytes, bytes});
+        rooms_.try_emplace(name, 1, Room{bytes, bytes});
     }
 }
 
@@ -172,7 +177,7 @@ std::optional<NewClaim> Storage::judge_volume(Arrival& vm, const std::string& na
         return std::nullopt;
     }
     if (claim["status.phase"] == "Bound") {
-        judge_size(name, size_of(claim), source, say);
+        judge_size(name, size_of(claim), claim["spec.volumeMode"], source, say);
         return std::nullopt;
     }
     return judge_new(vm, name, source, data.or_else(model)["spec"]);
@@ -201,9 +206,10 @@ std::optional<NewClaim> Storage::judge_new(Arrival& vm, const std::string& name,
         .bytes = vm.has_receiver() ? spec["resources.requests.storage"].amount() : size_of(source),
         .in_quota = bool{claim}};
     // To the size in spec.storage CDI adds what a file system takes.
-    const bool grows = !claim && made_of["storage"] &&
-                       spec["volumeMode"].or_else(source["spec.volumeMode"]) != "Block";
-    judge_size(name, grows ? made.bytes + made.bytes / 14 : made.bytes, source, say);
+    const bool by_cdi = !claim && made_of["storage"];
+    const auto mode = spec["volumeMode"].or_else(by_cdi ? source["spec.volumeMode"] : Json{});
+    judge_size(name, made.bytes + (by_cdi && mode != "Block" ? made.bytes / 14 : 0), mode, source,
+               say);
     if (!judge_class(made, spec, say)) {
         made.storage_class.clear();
     }
@@ -246,14 +252,18 @@ std::optional<bool> Storage::offers(const std::string& storage_class, std::strin
     });
 }
 
-void Storage::judge_room(const std::vector<NewClaim>& claims, Say say) const {
+std::map<std::string, Storage::Room> Storage::needs_of(const std::vector<NewClaim>& claims) {
     std::map<std::string, Room> needs;
     for (const auto& claim : claims) {
         auto& need = needs[claim.storage_class];
         need = {std::min(endless, need.all + claim.bytes), std::max(need.largest, claim.bytes)};
     }
     needs.erase("");
-    for (const auto& [name, need] : needs) {
+    return needs;
+}
+
+void Storage::judge_room(const std::vector<NewClaim>& claims, Say say) const {
+    for (const auto& [name, need] : needs_of(claims)) {
         const auto room = rooms_.find(name);
         if (room == rooms_.end()) {
             say.warn(
@@ -261,21 +271,25 @@ void Storage::judge_room(const std::vector<NewClaim>& claims, Say say) const {
                 fmt::format("the free room of the storage class {} is unknown, and {} are needed: "
                             "it has no CSIStorageCapacity, and preflight.prometheusURL told none",
                             name, size_text(need.all)));
-        } else if (need.all > room->second.all || need.largest > room->second.largest) {
-            say.fail("storage-full",
-                     fmt::format(
-                         "{} of the storage class {} are needed, and {} are left, {} in one piece",
-                         size_text(need.all), name, size_text(room->second.all),
-                         size_text(std::min(room->second.largest, room->second.all))));
+        } else if (std::ranges::none_of(room->second, std::bind_front(&Room::fits, need))) {
+            const auto most = std::ranges::max(room->second, {}, &Room::all);
+            say.fail("storage-full", fmt::format("{} of the storage class {} are needed, and at "
+                                                 "most {} are left for one node, {} in one piece",
+                                                 size_text(need.all), name, size_text(most.all),
+                                                 size_text(std::min(most.largest, most.all))));
         }
         say.detail(fmt::format("storageBytes.{}", name), need.all);
     }
 }
 
 void Storage::book(const std::vector<NewClaim>& claims) {
-    for (const auto& claim : claims) {
-        if (const auto room = rooms_.find(claim.storage_class); room != rooms_.end()) {
-            room->second.all -= claim.bytes;
+    for (const auto& [name, need] : needs_of(claims)) {
+        if (const auto room = rooms_.find(name); room != rooms_.end()) {
+            const auto segment =
+                std::ranges::find_if(room->second, std::bind_front(&Room::fits, need));
+            if (segment != room->second.end()) {
+                segment->all -= need.all;
+            }
         }
     }
 }

@@ -36,7 +36,14 @@ private:
     struct Room {
         std::int64_t all = 0;
         std::int64_t largest = 0;  ///< of one volume
+
+        [[nodiscard]] bool fits(const Room& into) const noexcept {
+            return all <= into.all && largest <= into.largest;
+        }
     };
+
+    /// By storage class.
+    [[nodiscard]] static std::map<std::string, Room> needs_of(const std::vector<NewClaim>& claims);
 
     [[nodiscard]] std::optional<NewClaim> judge_volume(Arrival& vm, const std::string& name,
                                                        Json source) const;
@@ -55,7 +62,8 @@ private:
 
     const Snapshot& target_;
     std::string default_class_;
-    std::map<std::string, Room> rooms_;
+    /// By storage class, for each segment of its topology: the volumes of a VM lie in one.
+    std::map<std::string, std::vector<Room>> rooms_;
     /// By namespace and claim: the names of VMs, and an empty one for pods of no VM.
     std::map<std::pair<std::string, std::string>, std::set<std::string>> users_;
 };

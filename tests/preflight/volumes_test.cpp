@@ -44,6 +44,33 @@ TEST_F(PreflightVolumesTest, ASharedDiskWouldBecomeTwo) {
     EXPECT_EQ(with_devices("disks: [{name: root, lun: {}}]"), "VMState?shared-disk");
 }
 
+TEST_F(PreflightVolumesTest, ADeviceNeedsALargerFileSystem) {
+    make_receiver();
+    east.set(claim, "spec: {volumeMode: Block}");
+    EXPECT_EQ(codes(), "Capacity?volume-size");
+    west.set(claim, "status: {phase: Bound}");
+    EXPECT_EQ(codes(), "Capacity?volume-size");
+    EXPECT_EQ(with(west, claim, "status: {capacity: {storage: 11Gi}}"), "");
+    EXPECT_EQ(with(west, claim, "spec: {volumeMode: Block}"), "");
+}
+
+TEST_F(PreflightVolumesTest, TheRoomOfTwoNodesIsNotOne) {
+    west.set("CSIStorageCapacity/fast", "capacity: 16Gi");
+    west.copy(west, "CSIStorageCapacity/fast", "of-w2");
+    east.copy(east, claim, "data");
+    EXPECT_EQ(with(east, vmi,
+                   "spec: {volumes: [{name: root, dataVolume: {name: db-root}}, {name: data, "
+                   "dataVolume: {name: data}}]}"),
+              "Capacity:storage-full");
+    multiply(3);
+    EXPECT_EQ(report().message, "2 pass, 0 with warnings, 1 fail");
+}
+
+TEST_F(PreflightVolumesTest, DataVolumesCountInQuotas) {
+    EXPECT_EQ(with(west, "ResourceQuota/q", "spec: {hard: {count/datavolumes.cdi.kubevirt.io: 0}}"),
+              "TargetReadiness:quota");
+}
+
 }  // namespace
 
 }  // namespace scout::preflight
