@@ -39,7 +39,8 @@ constexpr std::string_view of_vmi =
     "status.topologyHints "
     "status.selinuxContext status.conditions.type status.conditions.status "
     "status.migrationState.migrationUid spec.domain.devices.rng spec.volumes.serviceAccount "
-    "spec.volumes.ephemeral";
+    "spec.volumes.ephemeral spec.domain.devices.networkInterfaceMultiqueue "
+    "spec.domain.devices.blockMultiQueue spec.domain.devices.autoattachVSOCK";
 constexpr std::string_view of_claim =
     "spec.accessModes spec.resources spec.storageClassName spec.volumeMode status.capacity";
 constexpr std::string_view of_kubevirt =
@@ -181,6 +182,8 @@ std::string offered_objects(const Snapshot& source, const std::vector<Departure>
             if (auto* kept = bag.put(object, each.kind == Kind::claim ? of_claim : "digest");
                 kept != nullptr && each.kind == Kind::network) {
                 (*kept)["spec"] = {{"config", fmt::format(R"({{"mtu":{}}})", mtu_of(object))}};
+                (*kept)["metadata"].as_object()["annotations"] =
+                    json::object{{network_resource, object.annotation(network_resource).text()}};
             }
         }
     }

@@ -15,6 +15,9 @@ namespace scout::preflight {
 /// Of the claim with the TPM and EFI state of the VM that it names.
 inline constexpr const char* state_label = "persistent-state-for";
 
+/// Of a NetworkAttachmentDefinition: what a launcher asks its node for, once for each interface.
+inline constexpr const char* network_resource = "k8s.v1.cni.cncf.io/resourceName";
+
 /// One VM in its cluster. Refers to the snapshot.
 struct Departure {
     const kube::Vmi* vmi = nullptr;
@@ -34,8 +37,8 @@ struct Departure {
 /// Errors: not_found; invalid (the selector, a name of several, more than most_vms).
 [[nodiscard]] Result<std::vector<Departure>> choose(const Snapshot& source, const Wish& wish);
 
-/// Takes what is listed and nothing else: no annotations, cloud-init data, images or addresses of
-/// guests; of Secrets and ConfigMaps names and digests.
+/// Takes what is listed and nothing else: no annotations but network_resource, no cloud-init data,
+/// images or addresses of guests; of Secrets and ConfigMaps names and digests.
 [[nodiscard]] std::string offered_objects(const Snapshot& source,
                                           const std::vector<Departure>& vms);
 

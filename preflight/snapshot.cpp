@@ -52,7 +52,7 @@ const std::map<Kind, KindRow>& rows() {
         {Kind::network,
          {{"k8s.cni.cncf.io", "v1", "network-attachment-definitions",
            "NetworkAttachmentDefinition"},
-          "spec"}},
+          "metadata.annotations spec"}},
         {Kind::network_policy,
          {{"networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy"}, "spec"}},
         {Kind::node, {known::nodes()}},

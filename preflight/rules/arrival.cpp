@@ -49,6 +49,24 @@ Resources requests_of(const Departure& from, Json model, const Snapshot& offered
     return out;
 }
 
+/// The bridge or the pool of SR-IOV that is asked for is that of the target's network.
+void attach_networks(Arrival& vm, const Snapshot& offered, const Snapshot& target) {
+    Resources anew;
+    for (const auto network : vm.from.object["spec.networks"].items()) {
+        const auto name = network["name"].text();
+        const auto from = network_of(network, vm.from.object.space());
+        const auto to = network_of(vm.model["spec.networks"].find("name", name), vm.space);
+        vm.networks.push_back({name, offered.find(from.kind, from.space, from.name),
+                               target.find(to.kind, to.space, to.name)});
+        if (const auto& pair = vm.networks.back(); pair.target) {
+            vm.requests.erase(pair.source.annotation(network_resource).text());
+            ++anew[pair.target.annotation(network_resource).text()];
+        }
+    }
+    anew.erase("");
+    vm.requests.merge(anew);
+}
+
 }  // namespace
 
 bool Arrival::has_pod() const {
@@ -85,6 +103,7 @@ std::vector<Arrival> arrivals(const Snapshot& offered, const Snapshot& target,
         one.model = one.vmi.or_else(one.vm["spec.template"]).or_else(from.object);
         one.requests = requests_of(from, one.model, offered);
         one.from = std::move(from);
+        attach_networks(one, offered, target);
     }
     return out;
 }

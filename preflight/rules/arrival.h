@@ -9,6 +9,13 @@
 
 namespace scout::preflight {
 
+/// The NetworkAttachmentDefinitions of one of a VM's networks; nothing: none, or not known.
+struct NetworkPair {
+    std::string name;
+    Json source;
+    Json target;
+};
+
 /// One VM as the target sees it. Refers to the snapshots of offer and target.
 struct Arrival {
     Departure from;
@@ -20,6 +27,7 @@ struct Arrival {
     Json model;    ///< metadata and spec that it will have: of `vmi`, of `vm`'s template, or as it
                    ///< has now
     migration::scheduling::Resources requests;  ///< of its launcher; without one, the least
+    std::vector<NetworkPair> networks;
     Findings findings;
 
     [[nodiscard]] bool has_receiver() const noexcept { return vm || vmi; }

@@ -47,6 +47,17 @@ void add_devices(Json domain, const char* list, std::initializer_list<const char
     }
 }
 
+/// Claims are compared with their storage, and the guest sees no memory dump.
+void add_volumes(Json spec, GuestView& view) {
+    for (const auto volume : spec["volumes"].items()) {
+        for (const auto& [kind, source] : volume.members()) {
+            if (kind != "name" && kind != "memoryDump" && claim_of(volume).empty()) {
+                view[fmt::format("volumes[{}]", volume["name"].text())] = kind;
+            }
+        }
+    }
+}
+
 GuestView guest_view(Json spec) {
     GuestView view;
     const auto domain = spec["domain"];
@@ -72,9 +83,11 @@ GuestView guest_view(Json spec) {
          {"cpu.model", "cpu.sockets", "cpu.cores", "cpu.threads", "cpu.features",
           "cpu.dedicatedCpuPlacement", "cpu.numa", "memory.hugepages", "machine.type",
           "firmware.bootloader.efi", "firmware.uuid", "devices.tpm", "devices.rng",
-          "cpu.maxSockets", "features.smm"}) {
+          "cpu.maxSockets", "features.smm", "features.hyperv", "devices.networkInterfaceMultiqueue",
+          "devices.blockMultiQueue", "devices.autoattachVSOCK"}) {
         flatten(domain[field], field, view);
     }
+    add_volumes(spec, view);
     add_devices(domain, "disks", {"disk.bus", "cdrom.bus", "lun.bus", "serial"}, view);
     add_devices(domain, "interfaces",
                 {"model", "macAddress", "pciAddress", "bridge", "masquerade", "sriov", "binding"},
@@ -87,7 +100,7 @@ GuestView guest_view(Json spec) {
 
 /// What it means that the field is not there.
 std::string unstated(std::string_view path) {
-    constexpr std::array<std::pair<std::string_view, const char*>, 10> defaults{
+    constexpr std::array<std::pair<std::string_view, const char*>, 13> defaults{
         {{"cpu.model", "host-model"},
          {".sockets", "1"},
          {".cores", "1"},
@@ -97,6 +110,9 @@ std::string unstated(std::string_view path) {
          {".secureBoot", "true"},
          {".enabled", "true"},
          {".persistent", "false"},
+         {"Multiqueue", "false"},
+         {"MultiQueue", "false"},
+         {"VSOCK", "false"},
          {".dedicatedCpuPlacement", "false"}}};
     const auto* found = std::ranges::find_if(
         defaults, [path](const auto& each) { return path.ends_with(each.first); });
@@ -168,16 +184,21 @@ void judge_reference(Arrival& vm, const Reference& needed, const Snapshot& offer
     }
 }
 
-/// A guest keeps the MTU that it was started with (case 22).
-void judge_guest_mtu(Arrival& vm, const Snapshot& offered, const Snapshot& target) {
-    const auto say = vm.say(category::network);
-    for (const auto network : vm.from.object["spec.networks"].items()) {
-        const auto from = network_of(network, vm.from.object.space());
-        const auto to =
-            network_of(vm.model["spec.networks"].find("name", network["name"].text()), vm.space);
-        const auto here = mtu_of(offered.find(from.kind, from.space, from.name));
-        const auto there = mtu_of(target.find(to.kind, to.space, to.name));
-        judge_guest_mtu(network["name"].text(), here, there, here > 0 && there > 0, say);
+void judge_networks(Arrival& vm, Json kubevirt) {
+    for (const auto& [name, source, target] : vm.networks) {
+        const auto here = mtu_of(source);
+        const auto there = mtu_of(target);
+        judge_guest_mtu(name, here, there, here > 0 && there > 0, vm.say(category::network));
+    }
+    for (const auto interface : vm.model["spec.domain.devices.interfaces"].items()) {
+        if (const auto plugin = interface["binding.name"].text();
+            kubevirt && !plugin.empty() &&
+            !kubevirt["spec.configuration.network.binding"].member(plugin)) {
+            vm.say(category::readiness)
+                .fail("missing", fmt::format("the binding plugin {} is missing in the target: add "
+                                             "it to network.binding of its KubeVirt object",
+                                             plugin));
+        }
     }
 }
 
@@ -241,7 +262,7 @@ void judge_references(Arrival& vm, const Snapshot& offered, const Snapshot& targ
     for (const auto& needed : references(vm.model["spec"], vm.space)) {
         judge_reference(vm, needed, offered, target);
     }
-    judge_guest_mtu(vm, offered, target);
+    judge_networks(vm, target.kubevirt());
 }
 
 }  // namespace scout::preflight

@@ -242,6 +242,42 @@ TEST_F(PreflightObjectsTest, ManyKeepApartFromEachOther) {
     EXPECT_EQ(report().message, "2 pass, 0 with warnings, 1 fail");
 }
 
+TEST_F(PreflightObjectsTest, ANetworkAsksForTheTargetsDevice) {
+    const auto* network = "NetworkAttachmentDefinition/lan";
+    east.set(vmi, "spec: {networks: [{name: a, multus: {networkName: lan}}]}");
+    east.set(launcher,
+             "spec: {containers: [{name: compute, resources: {requests: {a.io/east: '1'}}}]}");
+    east.set(network,
+             "metadata: {annotations: {k8s.v1.cni.cncf.io/resourceName: a.io/east, note: CANARY}}");
+    west.set(network, "spec: {}");
+    EXPECT_EQ(codes(), "");
+    west.set(network, "metadata: {annotations: {k8s.v1.cni.cncf.io/resourceName: a.io/west}}");
+    EXPECT_EQ(codes(), "SpecialResources:no-node");
+    EXPECT_EQ(with(west, "Node/w2", "status: {allocatable: {a.io/west: '1'}}"), "");
+    const auto source = east.read();
+    EXPECT_THAT(offered_objects(source, choose(source, wish).value()), Not(HasSubstr("CANARY")));
+}
+
+TEST_F(PreflightObjectsTest, ABindingPluginHasToBeRegistered) {
+    east.set(vmi, "spec: {domain: {devices: {interfaces: [{name: a, binding: {name: passt}}]}}}");
+    EXPECT_EQ(codes(), "TargetReadiness:missing");
+    EXPECT_EQ(with(west, kubevirt, "spec: {configuration: {network: {binding: {passt: {}}}}}"), "");
+}
+
+TEST_F(PreflightObjectsTest, QueuesSocketsEnlightenmentsAndKindsOfVolumesAreCompared) {
+    make_receiver();
+    for (const auto* change :
+         {"spec: {domain: {devices: {networkInterfaceMultiqueue: true}}}",
+          "spec: {domain: {devices: {blockMultiQueue: true}}}",
+          "spec: {domain: {devices: {autoattachVSOCK: true}}}",
+          "spec: {domain: {features: {hyperv: {relaxed: {}}}}}",
+          "spec: {volumes: [{name: root, dataVolume: {name: db-root}}, {name: init, emptyDisk: "
+          "{}}, {name: keys, secret: {secretName: keys}}]}"}) {
+        EXPECT_EQ(with(east, vmi, change), "VMState:spec-differs") << change;
+    }
+    EXPECT_EQ(with(west, vmi, "spec: {domain: {devices: {autoattachVSOCK: false}}}"), "");
+}
+
 }  // namespace
 
 }  // namespace scout::preflight
