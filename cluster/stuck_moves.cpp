@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <string>
 #include <string_view>
@@ -11,6 +10,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "cluster/kubevirt_version.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/objects.h"
 #include "cluster/vm_placement.h"
@@ -57,18 +57,6 @@ bool is_running(const kube::MoveRecord& move) {
 
 std::string name_in(const kube::MoveRecord& move) {
     return move.meta.space.str() + "/" + move.vmi_name.str();
-}
-
-/// "v1.6.3" and older.
-bool is_before_1_7(std::string_view version) {
-    if (!version.starts_with("v1.")) {
-        return version.starts_with("v0.");
-    }
-    version.remove_prefix(3);
-    unsigned minor = 0;
-    const auto [end, error] =
-        std::from_chars(version.data(), version.data() + version.size(), minor);
-    return error == std::errc{} && minor < 7;
 }
 
 /// The first field of the migrationState that a move between clusters needs and neither VMIM nor
@@ -292,7 +280,7 @@ StuckSurroundings Index::around(const kube::VmiRecord* vmi) const {
     around.outbound_limit = limits.outbound;
     around.cluster_limit = limits.in_cluster;
     if (kubevirt_ != nullptr) {
-        around.cancel_served = !is_before_1_7(kubevirt_->observed_version.view());
+        around.cancel_served = minor_version(kubevirt_->observed_version.view()).value_or(7) >= 7;
     }
     if (vmi == nullptr) {
         return around;

@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "cluster/kubevirt_version.h"
 #include "cluster/name_list.h"
 #include "migration/scheduling/label_selector.h"
 
@@ -119,6 +120,14 @@ void judge_controllers(const Snapshot& cluster, std::string_view side, Say say) 
     }
 }
 
+/// After 1.9 it is Beta, and so on unless it is disabled (featuregate.IsEnabled()).
+bool has_gate(Json kubevirt) {
+    const auto said = kubevirt["spec.configuration.developerConfiguration"];
+    return said["featureGates"].contains(gate) ||
+           (cluster::minor_version(kubevirt["status.observedKubeVirtVersion"].text()) > 9U &&
+            !said["disabledFeatureGates"].contains(gate));
+}
+
 std::string id_of(Json move) {
     return move["spec.sendTo"].or_else(move["spec.receive"])["migrationID"].text();
 }
@@ -143,7 +152,7 @@ void judge_cluster(const Snapshot& cluster, std::string_view side, Findings& out
                fmt::format("no KubeVirt object of the {} is found", side));
         return;
     }
-    if (!kubevirt["spec.configuration.developerConfiguration.featureGates"].contains(gate)) {
+    if (!has_gate(kubevirt)) {
         say.fail("gate", fmt::format("the feature gate {} is off in the {}: add it to featureGates "
                                      "of its KubeVirt object",
                                      gate, side));

@@ -278,6 +278,15 @@ TEST_F(PreflightObjectsTest, QueuesSocketsEnlightenmentsAndKindsOfVolumesAreComp
     EXPECT_EQ(with(west, vmi, "spec: {domain: {devices: {autoattachVSOCK: false}}}"), "");
 }
 
+TEST_F(PreflightObjectsTest, AfterKubeVirt19TheGateNeedNotBeListed) {
+    west.set(kubevirt, "spec: {configuration: null}, status: {observedKubeVirtVersion: v1.10.0}");
+    EXPECT_EQ(codes(), "VersionAndConfig?version");
+    EXPECT_THAT(with(west, kubevirt,
+                     "spec: {configuration: {developerConfiguration: {disabledFeatureGates: "
+                     "[DecentralizedLiveMigration]}}}"),
+                HasSubstr(":gate"));
+}
+
 }  // namespace
 
 }  // namespace scout::preflight

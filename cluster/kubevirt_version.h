@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace scout::cluster {
+
+/// 9 of KubeVirt's "v1.9.0", 0 of all before 1.0; none of what is neither. Pure.
+[[nodiscard]] std::optional<unsigned> minor_version(std::string_view version);
+
+}  // namespace scout::cluster
