@@ -33,14 +33,22 @@ cluster::MoveLimits move_limits(const Snapshot& of) {
     return cluster::move_limits(cluster::kubevirt_in_force(of.dump.objects.kubevirts));
 }
 
+/// As a pod of another namespace has to name it; empty: there is none.
+std::string migration_network(Json kubevirt) {
+    const auto name = kubevirt["spec.configuration.migrations.network"].text();
+    return name.empty() || name.find('/') != std::string::npos ? name
+                                                               : kubevirt.space() + "/" + name;
+}
+
 Answer answer_for_all(const Snapshot& offered, const Snapshot& target) {
     const auto kubevirt = target.kubevirt();
     Answer answer{.version = protocol_version,
                   .ca_bundle = target.ca_bundle(),
                   .sync_addresses = kubevirt["status.synchronizationAddresses"].texts(),
-                  .migration_network = kubevirt["spec.configuration.migrations.network"].text(),
+                  .migration_network = migration_network(kubevirt),
                   .parallel_migrations = move_limits(target).in_cluster};
-    judge_cluster(target, "target", answer.shared);
+    judge_cluster(target, "target", offered.kubevirt()["status.synchronizationAddresses"].texts(),
+                  answer.shared);
     judge_configs(offered.kubevirt(), kubevirt, answer.shared);
     const Say say(answer.shared, category::readiness);
     if (const auto why = cluster::why_none_begins(target.dump.objects); !why.empty()) {
@@ -76,11 +84,13 @@ void judge_surroundings(Arrival& vm, const Snapshot& target, const Inquiry& inqu
 /// What holds for every VM on the source's side. Answers what is known of the migration's path.
 probe::Path judge_source(const Snapshot& source, const Answer& answer, const Evidence& evidence,
                          Findings& out) {
-    judge_cluster(source, "source", out);
+    auto far = answer.sync_addresses;
+    far.insert(far.begin(), evidence.url);
+    judge_cluster(source, "source", far, out);
     const auto kubevirt = source.kubevirt();
     const auto& seen = evidence.observed;
     const SyncSide here{source.ca_bundle(), kubevirt["status.synchronizationAddresses"].texts(),
-                        kubevirt["spec.configuration.migrations.network"].text(), seen.from_source};
+                        migration_network(kubevirt), seen.from_source};
     const SyncSide there{answer.ca_bundle, answer.sync_addresses, answer.migration_network,
                          seen.from_target};
     judge_sync(parse_connection_url(evidence.url).map(&HostPort::text).value_or(""), here, there,
@@ -228,6 +238,7 @@ Report make_report(const Snapshot& source, const std::vector<Departure>& vms,
         auto [name, node, findings] = heard_of(cluster::full_name(vm.vmi->meta), answer);
         append(findings, shared);
         append(findings, judge_leaving(vm, source, unfinished));
+        judge_url(vm, evidence.url, findings);
         if (evidence.gone.contains(name)) {
             Say(findings, category::vm_state)
                 .fail("not-running", "the VMI was deleted while it was checked");
@@ -245,10 +256,9 @@ Report make_report(const Snapshot& source, const std::vector<Departure>& vms,
         report.vms.push_back({std::move(name), std::move(node), std::move(result)});
     }
     if (!path.throughput.empty() && !moves.empty()) {
-        report.expected_seconds = std::chrono::ceil<std::chrono::seconds>(
-                                      migration::time_of_all(moves, move_limits(source).outbound,
-                                                             answer.parallel_migrations))
-                                      .count();
+        const auto time =
+            migration::time_of_all(moves, move_limits(source).outbound, answer.parallel_migrations);
+        report.expected_seconds = std::chrono::ceil<std::chrono::seconds>(time).count();
     }
     count_results(report);
     return report;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
 
 #include <fmt/core.h>
@@ -10,6 +11,7 @@
 #include "cluster/kubevirt_version.h"
 #include "cluster/name_list.h"
 #include "migration/scheduling/label_selector.h"
+#include "preflight/connection_url.h"
 
 namespace scout::preflight {
 namespace {
@@ -87,7 +89,8 @@ void judge_flow(const Snapshot& cluster, std::string_view side, const Flow& flow
     }
 }
 
-void judge_network(const Snapshot& cluster, std::string_view side, Say say) {
+void judge_network(const Snapshot& cluster, std::string_view side, std::span<const std::string> far,
+                   Say say) {
     const auto kubevirt = cluster.kubevirt();
     const auto addresses = kubevirt["status.synchronizationAddresses"].texts();
     say.detail(fmt::format("{}SyncAddresses", side), cluster::first_names(addresses));
@@ -101,7 +104,11 @@ void judge_network(const Snapshot& cluster, std::string_view side, Say say) {
         const auto own = kubevirt["spec.synchronizationPort"].amount();
         const auto port = own == 0 ? 9185 : own;
         judge_flow(cluster, side, {synchronizer, true, port, port}, say);
-        judge_flow(cluster, side, {synchronizer, false, port, port}, say);
+        for (const auto& address : far.first(std::min<std::size_t>(far.size(), 8))) {
+            if (const auto url = parse_connection_url(address)) {
+                judge_flow(cluster, side, {synchronizer, false, url->port, url->port}, say);
+            }
+        }
         // The ports that Linux chooses from.
         judge_flow(cluster, side, {"virt-handler", side == "target", 32768, 60999}, say);
     }
@@ -134,7 +141,8 @@ std::string id_of(Json move) {
 
 }  // namespace
 
-void judge_cluster(const Snapshot& cluster, std::string_view side, Findings& out) {
+void judge_cluster(const Snapshot& cluster, std::string_view side,
+                   const std::vector<std::string>& far, Findings& out) {
     const Say say(out, category::config);
     const Say ready(out, side == "target" ? category::readiness : category::config);
     for (const auto& [kind, why] : cluster.unread) {
@@ -158,7 +166,7 @@ void judge_cluster(const Snapshot& cluster, std::string_view side, Findings& out
                                      gate, side));
         return;
     }
-    judge_network(cluster, side, {out, category::network});
+    judge_network(cluster, side, far, {out, category::network});
     judge_controllers(cluster, side, ready);
 }
 

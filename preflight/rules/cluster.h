@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -11,8 +12,9 @@ namespace scout::preflight {
 
 /// What both clusters must have, whichever VM moves: gate, controllers, an address, NetworkPolicies
 /// that let migrations through (dossier §6.6, §8); and what of it could not be read. `side`:
-/// "source" or "target". Pure, as all rules.
-void judge_cluster(const Snapshot& cluster, std::string_view side, Findings& out);
+/// "source" or "target". `far`: the sync ports that it will dial. Pure, as all rules.
+void judge_cluster(const Snapshot& cluster, std::string_view side,
+                   const std::vector<std::string>& far, Findings& out);
 
 /// Versions and settings of the two KubeVirt objects against each other.
 void judge_configs(Json source, Json target, Findings& out);

@@ -144,6 +144,18 @@ void judge_departure(const Departure& vm, const Snapshot& source, Findings& out)
     }
 }
 
+void judge_url(const Departure& vm, std::string_view checked, Findings& out) {
+    const auto own = parse_connection_url(vm.send["spec.sendTo.connectURL"].text());
+    if (own && own->text() != parse_connection_url(checked).map(&HostPort::text).value_or("")) {
+        Say(out, category::network)
+            .warn(
+                "other-url",
+                fmt::format(
+                    "VMIM {} dials {}, which was not tried: check the VM by itself, without a URL",
+                    vm.send.name(), own->text()));
+    }
+}
+
 migration::TimedMove judge_stream(const Departure& vm, const Snapshot& source,
                                   const probe::Path& path, const Limits& limits, Findings& out) {
     const bool tls = source.kubevirt()["spec.configuration.migrations.disableTLS"] != "true";

@@ -122,6 +122,16 @@ bool Trust::judge_served(const CertificateFacts& served, Say say) const {
                              served_name, whose, served.subject));
         return true;
     }
+    const auto signs = [&served](const SyncSide& side) {
+        const auto bundle = certificate_facts(side.ca_bundle);
+        return !bundle.empty() && check_signature(served.pem, bundle.front().pem);
+    };
+    if (signs(far) && !own.ca_bundle.empty() && !signs(own)) {
+        say.fail("wrong-cluster",
+                 fmt::format("at the {}'s sync port the {} reaches its own controller: see the "
+                             "address, and whether the clusters' networks overlap",
+                             whose, other));
+    }
     return far.ca_bundle.empty() || check_signature(served.pem, far.ca_bundle).has_value();
 }
 

@@ -85,6 +85,8 @@ TEST_F(PreflightNetworkTest, ServedCertificatesAreJudged) {
     EXPECT_EQ(codes(), "Network:expired");
     to_west().certificate = served(authority("west"));
     EXPECT_EQ(codes(), "Network:target-untrusted");
+    to_west().certificate = served(east_ca);
+    EXPECT_EQ(codes(), "Network:wrong-cluster");
     to_west().certificate = west_ca.chain;
     EXPECT_EQ(codes(), "Network:certificate-name");
 }

@@ -287,6 +287,23 @@ TEST_F(PreflightObjectsTest, AfterKubeVirt19TheGateNeedNotBeListed) {
                 HasSubstr(":gate"));
 }
 
+TEST_F(PreflightObjectsTest, WhatIsJudgedIsWhatKubeVirtWillDial) {
+    make_receiver();
+    EXPECT_EQ(with(east, move, "spec: {sendTo: {connectURL: '10.83.0.2:9999'}}"),
+              "Network?other-url");
+    const auto* policy = "NetworkPolicy/out";
+    east.set(kubevirt, "spec: {synchronizationPort: '9200'}");
+    east.set(policy,
+             "metadata: {namespace: kubevirt}, spec: {policyTypes: [Egress], egress: [{ports: "
+             "[{port: 9200, endPort: 65535}]}]}");
+    EXPECT_EQ(codes(), "Network:network-policy");
+    EXPECT_EQ(with(east, policy,
+                   "spec: {egress: [{ports: [{port: 9185}, {port: 32768, endPort: 65535}]}]}"),
+              "");
+    east.set(kubevirt, "spec: {configuration: {migrations: {network: fast}}}");
+    EXPECT_THAT(check("Network").message, HasSubstr(" kubevirt/fast@migration0"));
+}
+
 }  // namespace
 
 }  // namespace scout::preflight
