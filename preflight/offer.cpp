@@ -124,6 +124,13 @@ std::vector<Departure> departures(const Snapshot& source,
             beside[{move.space(), move["spec.vmiName"].text()}].send = move;
         }
     }
+    for (const auto move : source.all(Kind::migration)) {
+        constexpr std::string_view made = "metadata.creationTimestamp";
+        if (move["status.phase"] == "Succeeded" && (move["spec.sendTo"] || move["spec.receive"])) {
+            auto& last = beside[{move.space(), move["spec.vmiName"].text()}].crossed;
+            last = move[made].text() < last[made].text() ? last : move;
+        }
+    }
     for (const auto claim : source.all(Kind::claim)) {
         beside[{claim.space(), claim.label(state_label).text()}].state_claim = claim;
     }

@@ -26,6 +26,7 @@ struct Departure {
     Json object;                                  ///< the VMI
     Json pod;
     Json send;                           ///< its migration with sendTo, if there is one
+    Json crossed;                        ///< the last that has taken it to or from another cluster
     Json state_claim;                    ///< of its TPM and EFI, if they persist
     bool stays = false;                  ///< it is known to fail, and takes no room from others
     std::map<std::string, Json> claims;  ///< by the names of its volumes; nothing: not known

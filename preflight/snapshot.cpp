@@ -47,7 +47,7 @@ const std::map<Kind, KindRow>& rows() {
         {Kind::data_volume, {{cdi, "v1beta1", "datavolumes", "DataVolume"}, "spec status.phase"}},
         {Kind::kubevirt, {known::kubevirts(), whole}},
         {Kind::limit_range, {{"", "v1", "limitranges", "LimitRange"}, "spec"}},
-        {Kind::migration, {known::migrations(), "spec status.phase"}},
+        {Kind::migration, {known::migrations(), "metadata.creationTimestamp spec status.phase"}},
         {Kind::migration_policy, {known::migration_policies()}},
         {Kind::network,
          {{"k8s.cni.cncf.io", "v1", "network-attachment-definitions",

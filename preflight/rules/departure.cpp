@@ -44,6 +44,15 @@ void judge_state(const Departure& vm, Say say) {
                                               condition["message"].text()));
         }
     }
+    if (vm.object["status.changedBlockTracking.backupStatus"]) {
+        say.warn("backup", "a backup of the VM runs, and no migration begins before its end");
+    }
+    if (vm.crossed["spec.sendTo"]) {
+        say.warn(
+            "may-run-twice",
+            fmt::format("VMIM {} has moved a VM of its name away already: see 'scoutctl stuck'",
+                        vm.crossed.name()));
+    }
     if (const auto& state = vm.vmi->migration; state && state->is_under_way() && !vm.send) {
         say.fail("other-migration", "the VM is being migrated: wait for the end of that");
     }

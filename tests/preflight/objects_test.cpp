@@ -304,6 +304,19 @@ TEST_F(PreflightObjectsTest, WhatIsJudgedIsWhatKubeVirtWillDial) {
     EXPECT_THAT(check("Network").message, HasSubstr(" kubevirt/fast@migration0"));
 }
 
+TEST_F(PreflightObjectsTest, ABackupAndAnEarlierMoveAreTold) {
+    EXPECT_EQ(with(east, vmi, "status: {changedBlockTracking: {backupStatus: {backupName: a}}}"),
+              "VMState?backup");
+    east.set(move,
+             "metadata: {creationTimestamp: '2026-01-01T00:00:00Z'}, spec: {vmiName: db, sendTo: "
+             "{}}, status: {phase: Succeeded}");
+    EXPECT_EQ(codes(), "VMState?may-run-twice");
+    east.set("VirtualMachineInstanceMigration/back",
+             "metadata: {creationTimestamp: '2026-01-02T00:00:00Z'}, spec: {vmiName: db, receive: "
+             "{}}, status: {phase: Succeeded}");
+    EXPECT_EQ(codes(), "");
+}
+
 }  // namespace
 
 }  // namespace scout::preflight
