@@ -219,10 +219,11 @@ Result<preflight::Report> PreflightChecker::check(const preflight::Wish& wish,
     if (!route) {
         return fail(route.error());
     }
+    auto offer = preflight::make_offer(*source, *vms, wish);
+    offer.same_space_only = wish.same_space_only && !route->limits.allow_other_namespaces;
     preflight::Evidence evidence{
         .url = preflight::url_of(wish, *vms),
-        .answer = ask_target(api, *route, ours().own, preflight::make_offer(*source, *vms, wish),
-                             vms->size() > 1),
+        .answer = ask_target(api, *route, ours().own, offer, vms->size() > 1),
         .limits = route->limits};
     auto& seen = evidence.observed;
     std::vector names{route->sync_port};
@@ -254,9 +255,9 @@ Result<Answer> PreflightChecker::answer(preflight::Offer offer, const std::strin
     }
     progress("reading the cluster");
     const auto offered = preflight::open_offer(std::move(offer.objects));
-    const auto target = offered ? preflight::read_target(api, *offered, offer.target_space, *peer,
-                                                         settings->preflight)
-                                : fail(offered.error());
+    const auto target =
+        offered ? preflight::read_target(api, *offered, offer, *peer, settings->preflight)
+                : fail(offered.error());
     spdlog::info("pre-flight asked peer={} refused={}", log_value(peer->name), !target);
     if (!target) {
         return fail(target.error());

@@ -22,12 +22,13 @@ constexpr std::size_t most_status_bytes = std::size_t{1} << 20U;
 
 preflight::Wish wish_of(Json object) {
     const auto spec = object["spec"];
-    return {object.space(),
-            spec["vmiNames"].texts(),
-            spec["selector"].text(),
-            spec["connectionURL"].text(),
-            spec["targetNamespace"].text(),
-            spec["throughput"] == "true"};
+    return {.space = object.space(),
+            .names = spec["vmiNames"].texts(),
+            .selector = spec["selector"].text(),
+            .url = spec["connectionURL"].text(),
+            .target_space = spec["targetNamespace"].text(),
+            .throughput = spec["throughput"] == "true",
+            .same_space_only = true};
 }
 
 std::string fitting(preflight::Report report) {
@@ -107,10 +108,10 @@ Task<bool> PreflightObjects::serve(kube::ObjectName name, bool last_try) {
     }
     auto wish = wish_of(object);
     const auto checked = co_await sources_.check(std::move(wish));
-    const bool may_pass = checked
-                              ? !checked->report.vms.front().pre_flight_check_result.error.empty()
-                              : checked.error().code == Errc::unavailable;
-    if (!sources_.elector.leads() || (may_pass && !last_try)) {
+    const bool transient = checked
+                               ? !checked->report.vms.front().pre_flight_check_result.error.empty()
+                               : checked.error().code == Errc::unavailable;
+    if (!sources_.elector.leads() || (transient && !last_try)) {
         co_return false;
     }
     name.name = object["spec.migrationName"].text();

@@ -62,6 +62,17 @@ Answer answer_for_all(const Snapshot& offered, const Snapshot& target) {
     return answer;
 }
 
+void judge_names(std::vector<Arrival>& vms) {
+    std::set<std::pair<std::string, std::string>> names;
+    for (auto& vm : vms) {
+        if (!names.emplace(vm.space, vm.name).second) {
+            vm.say(category::readiness)
+                .fail("name-taken",
+                      "the name is taken by another of the VMs that go to that namespace");
+        }
+    }
+}
+
 void judge_surroundings(Arrival& vm, const Snapshot& target, const Inquiry& inquiry) {
     if (const auto asked = inquiry.namespaces.find(vm.space); asked != inquiry.namespaces.end()) {
         append(vm.findings, asked->second);
@@ -181,7 +192,7 @@ Result<Snapshot> open_offer(std::string objects) {
                 return fail(
                     Errc::invalid,
                     fmt::format("{} {} has a list, a text or a depth beyond what is checked",
-                                resource_of(kind).kind, log_value(name.second)));
+                                resource_of(kind).kind, log_value(name.first + "/" + name.second)));
             }
         }
     }
@@ -192,16 +203,14 @@ Answer judge_target(const Snapshot& offered, const Snapshot& target, const Inqui
                     const TargetTerms& terms) {
     auto answer = answer_for_all(offered, target);
     auto vms = arrivals(offered, target, terms.space);
+    std::erase_if(vms, [&inquiry](const Arrival& vm) {
+        return inquiry.refused.contains(cluster::full_name(vm.from.vmi->meta));
+    });
     const auto unfinished = target.migrations();
     Storage storage(target, inquiry.pools);
     Quotas quotas(target);
-    std::set<std::pair<std::string, std::string>> names;
+    judge_names(vms);
     for (auto& vm : vms) {
-        if (!names.emplace(vm.space, vm.name).second) {
-            vm.say(category::readiness)
-                .fail("name-taken",
-                      "the name is taken by another of the VMs that go to that namespace");
-        }
         judge_receiver(vm);
         judge_migrations(unfinished, {vm.space, vm.name}, vm.receive, "target", vm.findings);
         judge_references(vm, offered, target);
@@ -221,6 +230,9 @@ Answer judge_target(const Snapshot& offered, const Snapshot& target, const Inqui
         }
         answer.vms.push_back({cluster::full_name(vm.from.vmi->meta), nodes[answer.vms.size()],
                               std::move(vm.findings)});
+    }
+    for (const auto& [vmi, why] : inquiry.refused) {
+        answer.vms.push_back({vmi, {}, why});
     }
     return answer;
 }

@@ -19,6 +19,7 @@ namespace scout::preflight {
 struct Inquiry {
     std::map<std::string, Findings> namespaces;  ///< rights and admission in each
     std::map<std::string, std::int64_t> pools;   ///< free bytes by storage class
+    std::map<std::string, Findings> refused;  ///< VMs that are not judged, NAMESPACE/NAME, and why
 };
 
 [[nodiscard]] Offer make_offer(const Snapshot& source, std::vector<Departure> vms,

@@ -46,6 +46,32 @@ bool may_ask(const Peer& peer, const std::string& space) {
                                [&space](const auto& each) { return each == "*" || each == space; });
 }
 
+/// The namespaces that are looked into, and the VMs that are not judged. A peer that may ask about
+/// none learns nothing.
+Result<Inquiry> sort_out(const std::vector<Arrival>& vms, const Offer& offer, const Peer& peer) {
+    constexpr const char* forbidden =
+        "the target does not let this cluster ask about the namespace to which the VM is to go: "
+        "its admin allows that with 'scoutctl trust import --allow-namespace'";
+    if (std::ranges::none_of(vms, [&peer](const auto& vm) { return may_ask(peer, vm.space); })) {
+        return fail(Errc::refused, forbidden);
+    }
+    Inquiry inquiry;
+    for (const auto& vm : vms) {
+        const auto name = cluster::full_name(vm.from.vmi->meta);
+        if (!may_ask(peer, vm.space)) {
+            Say(inquiry.refused[name], category::readiness).fail("not-allowed", forbidden);
+        } else if (offer.same_space_only && vm.space != vm.from.object.space()) {
+            Say(inquiry.refused[name], category::readiness)
+                .warn("not-allowed",
+                      "it goes to another namespace, of which a MigrationPreflight is told only "
+                      "with preflight.allowOtherNamespaces: use 'scoutctl preflight'");
+        } else {
+            inquiry.namespaces[vm.space];
+        }
+    }
+    return inquiry;
+}
+
 /// A network may be that of any namespace: the peer does not choose which is looked into.
 void read_references(Api& api, const Arrival& vm, const Peer& peer, SnapshotReader& reader) {
     for (const auto& each : references(vm.model["spec"], vm.space)) {
@@ -219,23 +245,16 @@ std::set<std::string> gone_since(Api& api, const Wish& wish, const std::vector<D
     return gone;
 }
 
-Result<Target> read_target(Api& api, const Snapshot& offered, const std::string& target_space,
-                           const Peer& peer, const Limits& limits) {
+Result<Target> read_target(Api& api, const Snapshot& offered, const Offer& offer, const Peer& peer,
+                           const Limits& limits) {
     SnapshotReader reader;
     const auto& known = reader.so_far();
     read_kubevirt(api, reader);
-    Inquiry inquiry;
-    for (const auto& vm : arrivals(offered, known, target_space)) {
-        if (!may_ask(peer, vm.space)) {
-            return fail(
-                Errc::refused,
-                fmt::format(
-                    "the target does not let this cluster ask about the namespace to which {} is "
-                    "to go: its admin allows that with 'scoutctl trust import --allow-namespace'",
-                    log_value(vm.from.object.name())));
-        }
-        inquiry.namespaces[vm.space];
+    auto allowed = sort_out(arrivals(offered, known, offer.target_space), offer, peer);
+    if (!allowed) {
+        return fail(allowed.error());
     }
+    auto& inquiry = *allowed;
     for (const auto kind :
          {Kind::node, Kind::cpu_profile, Kind::storage_class, Kind::storage_profile, Kind::capacity,
           Kind::volume, Kind::csi_node, Kind::attachment, Kind::claim}) {
@@ -252,8 +271,10 @@ Result<Target> read_target(Api& api, const Snapshot& offered, const std::string&
             ask_admission(api, space, {findings, category::readiness});
         }
     }
-    for (const auto& vm : arrivals(offered, known, target_space)) {
-        read_references(api, vm, peer, reader);
+    for (const auto& vm : arrivals(offered, known, offer.target_space)) {
+        if (!inquiry.refused.contains(cluster::full_name(vm.from.vmi->meta))) {
+            read_references(api, vm, peer, reader);
+        }
     }
     inquiry.pools = ask_pools(known, limits, api.budget());
     return Target{reader.take(), std::move(inquiry)};

@@ -25,9 +25,8 @@ struct Target {
     Inquiry inquiry;
 };
 /// Errors: refused, for a namespace that the peer may not ask about.
-[[nodiscard]] Result<Target> read_target(Api& api, const Snapshot& offered,
-                                         const std::string& target_space, const Peer& peer,
-                                         const Limits& limits);
+[[nodiscard]] Result<Target> read_target(Api& api, const Snapshot& offered, const Offer& offer,
+                                         const Peer& peer, const Limits& limits);
 
 /// Each address of each of these "host:port", all at once; of 8 names, and 16 addresses of each.
 /// Addresses are checked after they are resolved, and dialled as they were checked.

@@ -12,7 +12,7 @@ BOOST_DESCRIBE_STRUCT(CheckResult, (),
                       (checked_at, overall_result, target_connection_url, checks, message, error))
 BOOST_DESCRIBE_STRUCT(VmReport, (), (vmi, node, pre_flight_check_result))
 BOOST_DESCRIBE_STRUCT(Report, (), (overall_result, message, expected_seconds, vms))
-BOOST_DESCRIBE_STRUCT(Offer, (), (version, objects, target_space, throughput))
+BOOST_DESCRIBE_STRUCT(Offer, (), (version, objects, target_space, throughput, same_space_only))
 BOOST_DESCRIBE_STRUCT(VmAnswer, (), (vmi, node, findings))
 BOOST_DESCRIBE_STRUCT(Dialled, (), (has_migration_interface, ports))
 BOOST_DESCRIBE_STRUCT(Answer, (),
@@ -23,7 +23,8 @@ BOOST_DESCRIBE_STRUCT(Peer, (),
                       (name, ca_bundle, hosts, address, namespaces, node_names, throughput))
 BOOST_DESCRIBE_STRUCT(Limits, (),
                       (max_rtt_ms, min_bandwidth_mbps, max_clock_skew_ms, min_certificate_minutes,
-                       allow_local_addresses, automatic, prometheus_url, pool_query))
+                       allow_local_addresses, allow_other_namespaces, automatic, prometheus_url,
+                       pool_query))
 BOOST_DESCRIBE_STRUCT(Settings, (), (preflight, peers))
 
 template <class T>

@@ -29,6 +29,7 @@ struct Wish {
     std::string url;                 ///< empty: sendTo.connectURL of the VM's migration
     std::string target_space;        ///< empty: that of the receiver, else the same
     bool throughput = false;
+    bool same_space_only = false;  ///< who asks may have rights in no other
 };
 
 /// From the source to the target.
@@ -37,6 +38,7 @@ struct Offer {
     std::string objects;  ///< JSON, stripped of all that no rule reads
     std::string target_space;
     bool throughput = false;
+    bool same_space_only = false;
 };
 
 struct VmAnswer {
@@ -91,7 +93,8 @@ struct Limits {
     std::uint32_t max_clock_skew_ms = 5000;
     std::uint32_t min_certificate_minutes = 60;  ///< KubeVirt's own last a day
     bool allow_local_addresses = false;
-    bool automatic = false;  ///< for each migration with sendTo
+    bool allow_other_namespaces = false;  ///< else objects wish same_space_only
+    bool automatic = false;               ///< for each migration with sendTo
     std::string prometheus_url;
     /// Free bytes of the storage class $class.
     std::string pool_query =

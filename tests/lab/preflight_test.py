@@ -344,6 +344,23 @@ class Faults(TwoClustersTest):
         East.until(lambda: self.check()["overallResult"] == "Pass")
         self.assertLess(len(os.listdir(held)), before + 300)
 
+    def test_a_tenant_learns_nothing_of_another_namespace_and_fails_nobody_else(self):
+        East.kubectl("create", "namespace", "other")
+        vmi = East.objects["VirtualMachineInstance/db"]
+        self.make(East, vmi | {"metadata": {"name": "db", "namespace": "other"}})
+        self.assertEqual({each["vmi"]: codes(each["preFlightCheckResult"])
+                          for each in East.answer("preflight", "--all", "--to", URL)["vms"]},
+                         {"other/db": {"not-allowed"}, "shop/db": set()})
+        self.make(West, in_shop("cdi.kubevirt.io/v1beta1", "DataVolume", "db-root"))
+        own = self.make(East, in_shop("virt-scout.io/v1alpha1", "MigrationPreflight", "", metadata={
+            "name": "peep", "namespace": "other"}, spec={"connectionURL": URL, "targetNamespace": "shop"}))
+        East.until(lambda: "status" in East.api.get(own))
+        self.assertIn("allowOtherNamespaces", told := json.dumps(East.api.get(own)["status"]))
+        self.assertNotIn("shop", told)
+        self.configure(East, allowOtherNamespaces=True)
+        East.api.merge(own, {"spec": {"run": 2}})
+        East.until(lambda: "DataVolume shop/db-root" in json.dumps(East.api.get(own)["status"]))
+
     def test_an_object_with_a_wrong_selector_is_told_so(self):
         own = self.make(East, in_shop("virt-scout.io/v1alpha1", "MigrationPreflight", "odd", spec={"selector": "a in ("}))
         East.until(lambda: "expected" in East.api.get(own).get("status", {}).get("message", ""))

@@ -92,6 +92,9 @@ spec:
                     maxClockSkewMs: {description: Default 5000., type: integer, minimum: 0, maximum: 86400000}
                     minCertificateMinutes: {description: Default 60., type: integer, minimum: 0, maximum: 5256000}
                     allowLocalAddresses: {description: Loopback and link-local and metadata addresses are dialled., type: boolean}
+                    allowOtherNamespaces:
+                      description: A MigrationPreflight is told about other namespaces of the target than its own.
+                      type: boolean
                     automatic: {description: Each migration with sendTo is checked., type: boolean}
                     prometheusURL:
                       description: Is asked for the room of storage classes that have no CSIStorageCapacity.
