@@ -11,6 +11,7 @@
 #include "base/logging.h"
 #include "daemon/mutual_port.h"
 #include "kube/query.h"
+#include "migration/label_syntax.h"
 #include "preflight/connection_url.h"
 #include "preflight/live.h"
 
@@ -37,22 +38,25 @@ struct Route {
 };
 
 Result<Route> route_to(Api& api, const std::string& connection_url) {
+    if (connection_url.empty()) {
+        return fail(Errc::invalid,
+                    "no migration says where the VM is to go: give --to, or connectionURL");
+    }
     const auto url = preflight::parse_connection_url(connection_url);
     const auto settings = url ? preflight::read_settings(api) : fail(url.error());
     if (!settings) {
         return fail(settings.error());
     }
-    for (const auto& host : {url->text(), url->host}) {
-        for (const auto& peer : settings->peers) {
-            // Without authorities gRPC would believe the machine's.
-            if (std::ranges::count(peer.hosts, host) > 0 && validity_of(peer.ca_bundle)) {
-                const auto address = peer.address.empty()
-                                         ? HostPort{url->host, preflight::peer_port}
-                                         : preflight::parse_connection_url(peer.address);
-                return address ? Result<Route>{{url->text(), *address, peer.ca_bundle,
-                                                settings->preflight}}
-                               : fail(address.error());
-            }
+    const auto matches = std::bind_front(&preflight::hosts_overlap, url->text());
+    for (const auto& peer : settings->peers) {
+        // Without authorities gRPC would believe the machine's.
+        if (std::ranges::any_of(peer.hosts, matches) && validity_of(peer.ca_bundle)) {
+            const auto address = peer.address.empty()
+                                     ? HostPort{url->host, preflight::peer_port}
+                                     : preflight::parse_connection_url(peer.address);
+            return address
+                       ? Result<Route>{{url->text(), *address, peer.ca_bundle, settings->preflight}}
+                       : fail(address.error());
         }
     }
     return fail(
@@ -159,6 +163,9 @@ Result<Peer> PreflightChecker::caller(const preflight::Settings& settings,
 }
 
 Result<Callee> PreflightChecker::agent_on(Api& api, const std::string& node) const {
+    if (!migration::is_dns_subdomain(node)) {
+        return fail(Errc::not_found, "expected the name of a node, found " + log_value(node));
+    }
     const auto pods = api.get(kube::collection_path(kube::resources::pods(), space_) +
                               kube::Query{}
                                   .add("labelSelector", "app.kubernetes.io/name=virt-scout-agent")

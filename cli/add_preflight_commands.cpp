@@ -109,8 +109,9 @@ void add_trust_command(CLI::App& app, Request& request) {
                     "export: that of virt-scout (default: virt-scout)")
         ->type_name("NAME");
     command
-        .add_option("--host", asked.hosts,
-                    "export: of connection URLs, beside those that KubeVirt advertises")
+        .add_option(
+            "--host", asked.hosts,
+            "export: name, address or network of connection URLs, beside what KubeVirt advertises")
         ->type_name("HOST")
         ->allow_extra_args(false);
     command

@@ -52,6 +52,11 @@ Result<int> export_own(Session& session, const Request& request, preflight::Api&
             own->hosts.push_back(url->host);
         }
     }
+    if (asked.hosts.empty() || asked.address.empty()) {
+        session.tell(
+            "KubeVirt advertises the address of a pod, which changes and is not our aggregator's: "
+            "as a rule --host and --address are needed");
+    }
     const auto authority = certificate_facts(own->ca_bundle).front();
     session.tell("SHA-256 " + authority.fingerprint + ", expires " +
                  rfc3339(authority.validity.until));
@@ -67,12 +72,7 @@ Status check_place(const Peer& peer, const std::vector<Peer>& known,
         fingerprint != certificate_facts(peer.ca_bundle).front().fingerprint) {
         return fail(Errc::refused, "the file has an authority of another fingerprint");
     }
-    const auto overlap = [](const std::string& a, const std::string& b) {
-        const auto host_of = [](const std::string& text) {
-            return preflight::parse_connection_url(text).value_or(preflight::HostPort{}).host;
-        };
-        return a == b || host_of(a) == b || a == host_of(b);
-    };
+
     for (const auto& other : known) {
         const bool same_authority = other.ca_bundle == peer.ca_bundle;
         if (other.name == peer.name && !same_authority && fingerprint.empty()) {
@@ -82,7 +82,8 @@ Status check_place(const Peer& peer, const std::vector<Peer>& known,
         }
         if (other.name != peer.name &&
             (same_authority ||
-             std::ranges::find_first_of(peer.hosts, other.hosts, overlap) != peer.hosts.end())) {
+             std::ranges::find_first_of(peer.hosts, other.hosts, &preflight::hosts_overlap) !=
+                 peer.hosts.end())) {
             return fail(Errc::refused, "the file has a host or the authority of the peer " +
                                            other.name + ": take it out of one of them");
         }

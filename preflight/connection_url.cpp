@@ -1,12 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "preflight/connection_url.h"
 
+#include <charconv>
 #include <cstddef>
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <fmt/format.h>
 
 #include "base/logging.h"
 #include "kube/url.h"
+#include "probe/address.h"
 
 namespace scout::preflight {
+
+namespace {
+
+/// Of an address its family and bits, of a name its small letters.
+std::string key_of_host(const std::string& host) {
+    const auto address = probe::parse_address(host);
+    if (!address) {
+        return "n" + boost::algorithm::to_lower_copy(host) + " ";
+    }
+    return address->is_v4() ? fmt::format("4{:032b}", address->to_v4().to_uint())
+                            : fmt::format("6{:08b}", fmt::join(address->to_v6().to_bytes(), ""));
+}
+
+/// What it matches has keys that begin with it; empty: it matches nothing.
+std::string key_of(const std::string& text) {
+    if (const auto slash = text.find('/'); slash != std::string::npos) {
+        const auto key = key_of_host(text.substr(0, slash));
+        const char* const last = text.data() + text.size();
+        std::size_t bits = 0;
+        const auto [end, error] = std::from_chars(text.data() + slash + 1, last, bits);
+        return error == std::errc{} && end == last && key[0] != 'n' && bits < key.size()
+                   ? key.substr(0, 1 + bits)
+                   : "";
+    }
+    if (text.find(':') == std::string::npos || probe::parse_address(text)) {
+        return key_of_host(text);
+    }
+    const auto url = parse_connection_url(text);
+    return url ? fmt::format("{}{:5}", key_of_host(url->host), url->port) : "";
+}
+
+}  // namespace
+
+bool hosts_overlap(const std::string& one, const std::string& other) {
+    const auto a = key_of(one);
+    const auto b = key_of(other);
+    return !a.empty() && !b.empty() && (a.starts_with(b) || b.starts_with(a));
+}
 
 std::string HostPort::text() const {
     return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" +

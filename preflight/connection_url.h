@@ -20,4 +20,8 @@ struct HostPort {
 /// invalid. Pure.
 [[nodiscard]] Result<HostPort> parse_connection_url(std::string_view text);
 
+/// Whether a connection URL can match both. Each is a host, "host:port" or a network,
+/// "10.2.0.0/16"; what is none of these matches nothing. Pure.
+[[nodiscard]] bool hosts_overlap(const std::string& one, const std::string& other);
+
 }  // namespace scout::preflight

@@ -151,6 +151,10 @@ class Faults(TwoClustersTest):
 
     def test_only_imported_peers_are_dialled_and_no_local_addresses(self):
         self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
+        self.assertIn("give --to", East.scoutctl("preflight", "shop/db").stderr)
+        self.assertIn("name of a node", East.scoutctl("probe", "e1", "e2,metadata.name!=x").stderr)
+        East.know(West, hosts=["10.83.0.240/28"])
+        self.assertEqual(self.check()["overallResult"], "Pass")
         dialled = []
         self.listen(("127.0.0.1", 9287), dialled.append)
         self.peer_at("localhost:9287")

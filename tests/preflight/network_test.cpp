@@ -186,6 +186,29 @@ TEST_F(PreflightNetworkTest, Case22AGuestKeepsTheMtuOfThePodNetwork) {
     EXPECT_EQ(codes(), "");
 }
 
+TEST(HostsOverlapTest, ByNameAddressPortAndNetwork) {
+    using Pair = std::pair<const char*, const char*>;
+    for (const auto& [a, b] : {Pair{"west.example", "WEST.example:1"},
+                               {"10.2.0.0/16", "10.2.9.7:9185"},
+                               {"10.2.0.0/16", "0.0.0.0/0"},
+                               {"fd00::/8", "[fd12::1]:9185"},
+                               {"fd00:0::1", "[fd00::1]:1"},
+                               {"a:1", "a:1"}}) {
+        EXPECT_TRUE(hosts_overlap(a, b) && hosts_overlap(b, a)) << a << " " << b;
+    }
+    for (const auto& [a, b] : {Pair{"west", "west.example:1"},
+                               {"a:1", "a:10"},
+                               {"10.2.0.0/16", "10.3.0.1:1"},
+                               {"10.2.0.1", "10.2.0.10"},
+                               {"::/0", "10.2.0.1"},
+                               {"a/0", "a"},
+                               {"10.2.0.0/", "10.2.0.0"},
+                               {"10.2.0.0/33", "10.2.0.0"},
+                               {"", "a"}}) {
+        EXPECT_FALSE(hosts_overlap(a, b) || hosts_overlap(b, a)) << a << " " << b;
+    }
+}
+
 }  // namespace
 
 }  // namespace scout::preflight

@@ -68,7 +68,7 @@ spec:
                       name: {type: string, maxLength: 63, pattern: '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'}
                       caBundle: {description: Authorities of its virt-scout in PEM form., type: string, maxLength: 16384}
                       hosts:
-                        description: Of the connection URLs that lead to it, with or without a port.
+                        description: Of the connection URLs that lead to it, with or without a port, or their networks.
                         type: array
                         maxItems: 32
                         items: {type: string, maxLength: 270}
