@@ -179,6 +179,7 @@ TEST_F(PreflightNetworkTest, Case22AGuestKeepsTheMtuOfThePodNetwork) {
     EXPECT_EQ(codes(), "") << "it has no network";
     east.set(vmi, "spec: {networks: [{name: a, pod: {}}]}");
     EXPECT_EQ(codes(), "Network:guest-mtu");
+    west.set("KubeVirt/kubevirt", "spec: {configuration: {network: {binding: {l2bridge: {}}}}}");
     east.set(vmi,
              "spec: {domain: {devices: {interfaces: [{name: a, binding: {name: l2bridge}}]}}}");
     EXPECT_EQ(codes(), "Network?guest-mtu");

@@ -31,12 +31,10 @@ TEST_F(PreflightVolumesTest, WhatIsNotCopiedHasToBeThere) {
 }
 
 TEST_F(PreflightVolumesTest, WhatIsNotCopiedTakesNoTime) {
-    const auto seconds = [this] {
-        return std::stod(check("VersionAndConfig").details.at("expectedSeconds"));
-    };
-    const auto with_disk = seconds();
+    const auto with_disk = report().expected_seconds.value();
     east.set(vmi, "spec: {domain: {devices: {disks: [{name: root, cdrom: {}}]}}}");
-    EXPECT_NEAR(with_disk - seconds(), 10.7, 1);  // 10 GiB at 1 GB/s
+    EXPECT_THAT(with_disk - report().expected_seconds.value(),
+                testing::AnyOf(10, 11));  // 10 GiB at 1 GB/s
 }
 
 TEST_F(PreflightVolumesTest, ASharedDiskWouldBecomeTwo) {
@@ -48,7 +46,8 @@ TEST_F(PreflightVolumesTest, ADeviceNeedsALargerFileSystem) {
     make_receiver();
     east.set(claim, "spec: {volumeMode: Block}");
     EXPECT_EQ(codes(), "Capacity?volume-size");
-    west.set(claim, "status: {phase: Bound}");
+    west.set("PersistentVolume/one", "metadata: {namespace: null}, spec: {}");
+    west.set(claim, "spec: {volumeName: one}, status: {phase: Bound}");
     EXPECT_EQ(codes(), "Capacity?volume-size");
     EXPECT_EQ(with(west, claim, "status: {capacity: {storage: 11Gi}}"), "");
     EXPECT_EQ(with(west, claim, "spec: {volumeMode: Block}"), "");
