@@ -4,6 +4,7 @@
 usage: preflight_numbers.py BIN LAUNCHERS BED
 """
 
+import http.client
 import json
 import re
 import statistics
@@ -88,6 +89,31 @@ class Numbers(TwoClustersTest):
         seconds = median_seconds([East.bin / "scoutctl", "preflight", "shop/db", "--to", URL, "--kubeconfig",
                                   East.kubeconfig], 5)
         row("pre-flight of one VM without a guest, 2 nodes", f"{seconds:.2f} s", "-", "-", "< 2 s", seconds < 2)
+
+    def test_rush(self):
+        """/healthz is answered by the loop that hears the agents."""
+        def wait_ms():
+            time.sleep(0.005)
+            waits = []
+            for side in (East, West):
+                server = http.client.HTTPConnection(side.address, 8080)
+                begun = time.perf_counter()
+                server.request("GET", "/healthz")
+                self.assertEqual(server.getresponse().status, 200)
+                waits.append(1000 * (time.perf_counter() - begun))
+                server.close()
+            return max(waits)
+
+        quiet = [wait_ms() for _ in range(300)]
+        checks = [subprocess.Popen(["nice", "-19", East.bin / "scoutctl", "preflight", "shop/db", "--to", URL, "--kubeconfig",
+                                    East.kubeconfig], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for _ in range(100)]
+        busy = []
+        while any(each.poll() is None for each in checks):
+            busy.append(wait_ms())
+        self.assertIn(0, [each.returncode for each in checks])
+        before, now = (statistics.quantiles(each, n=100)[98] for each in (quiet, busy))
+        row("wait for an aggregator's loop beside 100 checks, p99", f"{now:.1f} ms", f"without them: {before:.1f} ms",
+            f"{now / before:.1f} x", "< 10 ms", now < 10)
 
     def test_very_many(self):
         real = East.labels_of("intel-icelake.xml")
