@@ -182,8 +182,10 @@ void ProbeService::spawn(TaskScope& scope) {
 }
 
 Task<> ProbeService::give_way() {
-    while (co_await throughput_asked_.wait(24h)) {
+    bool wanted = co_await throughput_asked_.wait(24h);
+    while (wanted) {
         co_await heed_migrations(launchers_, &calls_->station);
+        wanted = co_await throughput_asked_.wait(24h);
     }
 }
 

@@ -50,6 +50,10 @@ CASES = {
          ("agent/c.cpp", HEAD + "if (co_await send(Report{1})) {\n}\n")],
         [("agent/d.cpp", HEAD + "auto [ec, n] = co_await read(std::move(buffer));\n"),
          ("agent/e.cpp", HEAD + "while (co_await next()) {\n    step();\n}\n")]),
+    "await-without-variable": (
+        [("agent/a.cpp", HEAD + "Task<> run() {\n    while (co_await next()) {\n        co_await step();\n    }\n}\n")],
+        [("agent/b.cpp", HEAD + "Task<> run() {\n    while (co_await next()) {\n        Step one;\n    }\n}\n"),
+         ("agent/c.cpp", HEAD + "Task<> run() {\n    co_await step();\n}\n")]),
     "throwing-number": (
         [("cli/a.cpp", HEAD + "int n = std::stoi(text);\n"),
          ("cli/b.cpp", HEAD + "int n = atoi(text);\n")],

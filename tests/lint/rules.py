@@ -69,6 +69,14 @@ def awaits_with_temporary(path: str, text: str) -> Iterator[int]:
             yield hit.start()
 
 
+def awaits_without_variable(path: str, text: str) -> Iterator[int]:
+    """co_await in a condition, in a coroutine that declares nothing."""
+    declaration = r"\b(auto|const|bool|int)\b|^ *(?!co_)[\w:<>]+ \w+( =|[({;])"
+    for hit in re.finditer(r"^( *)(?! ).*\bTask<[^;{]*\{\n(?P<body>(?:.*\n)*?)\1\}", without_comments_and_strings(text), re.M):
+        if re.search(r"\b(if|while|switch) \([^{]*co_await", hit["body"]) and not re.search(declaration, hit["body"], re.M):
+            yield hit.start()
+
+
 def misses_licence(path: str, text: str) -> Iterator[int]:
     if not any(SPDX in line for line in text.splitlines()[:2]):
         yield 0
@@ -118,6 +126,8 @@ RULES = [
          pattern(r"\bdetached\b|\.detach\s*\(\s*\)")),
     Rule("await-with-temporary", "name the struct or lambda first, then move it in "
          "(docs/decisions/0004-coroutines.md)", is_cpp, awaits_with_temporary),
+    Rule("await-without-variable", "give what the condition awaits a name (docs/decisions/0004-coroutines.md)",
+         is_cpp, awaits_without_variable),
     Rule("throwing-number", "read numbers with std::from_chars", is_cpp,
          pattern(r"\bsto(i|l|ll|ul|ull|f|d|ld)\s*\(|\bato(i|l|ll|f)\s*\(|\bstrto(l|ul|ll|ull|d)\b")),
     Rule("sleep", "wait on a timer of the loop, never sleep",
