@@ -47,7 +47,9 @@ TEST_F(PreflightVolumesTest, ADeviceNeedsALargerFileSystem) {
     east.set(claim, "spec: {volumeMode: Block}");
     EXPECT_EQ(codes(), "Capacity?volume-size");
     west.set("PersistentVolume/one", "metadata: {namespace: null}, spec: {}");
-    west.set(claim, "spec: {volumeName: one}, status: {phase: Bound}");
+    west.set(claim,
+             "metadata: {annotations: {pv.kubernetes.io/bind-completed: done}}, spec: {volumeName: "
+             "one}, status: {phase: Bound}");
     EXPECT_EQ(codes(), "Capacity?volume-size");
     EXPECT_EQ(with(west, claim, "status: {capacity: {storage: 11Gi}}"), "");
     EXPECT_EQ(with(west, claim, "spec: {volumeMode: Block}"), "");
