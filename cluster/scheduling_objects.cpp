@@ -181,6 +181,17 @@ scheduling::Node node_of(const kube::Node& node) {
     return out;
 }
 
+auto claims_of(const SchedulingObjects& objects) {
+    const auto classes = index(objects.classes);
+    return map_of<scheduling::Claim>(objects.claims, by_space, [&classes](const VolumeClaim& each) {
+        auto claim = each.claim;
+        if (const auto found = classes.find(each.storage_class); found != classes.end()) {
+            claim.provisioner = found->second->provisioner;
+        }
+        return claim;
+    });
+}
+
 }  // namespace
 
 scheduling::Cluster scheduling_cluster(const SchedulingObjects& objects,
@@ -214,15 +225,7 @@ scheduling::Cluster scheduling_cluster(const SchedulingObjects& objects,
     }
     cluster.spaces = map_of<migration::Labels>(
         namespaces, by_name, [](const auto& each) { return plain_labels(each.labels); });
-    const auto classes = index(objects.classes);
-    cluster.claims =
-        map_of<scheduling::Claim>(objects.claims, by_space, [&classes](const VolumeClaim& each) {
-            auto claim = each.claim;
-            if (const auto found = classes.find(each.storage_class); found != classes.end()) {
-                claim.provisioner = found->second->provisioner;
-            }
-            return claim;
-        });
+    cluster.claims = claims_of(objects);
     cluster.volumes = map_of<scheduling::Volume>(objects.volumes, by_name,
                                                  [](const auto& each) { return each.volume; });
     return cluster;
