@@ -36,7 +36,7 @@ spec:
                     operator: Exists
       containers:
         - name: agent
-          image: virt-scout:0.5.0
+          image: virt-scout:0.6.0
           imagePullPolicy: IfNotPresent
           command: [virt-scout-agent]
           args:
