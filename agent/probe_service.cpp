@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include <spdlog/spdlog.h>
 
@@ -73,12 +72,7 @@ grpc::Status told(const Result<T>& answer, v1::Document& into) {
 Task<> heed_migrations(launcher::Launchers* launchers, probe::Station* station) {
     Alarm pause(co_await asio::this_coro::executor);
     for (bool again = true; again;) {
-        std::vector<std::string> pods;
-        for (const auto& [pod, launcher] : launchers->launchers().launchers()) {
-            pods.push_back(pod);
-        }
-        co_await launchers->ask_now(std::move(pods), 500ms);
-        station->set_migrating(migrates(launchers->launchers()));
+        launchers->ask_all();
         const bool wanted = co_await pause.wait(500ms);
         again = wanted && station->fills_path();
     }

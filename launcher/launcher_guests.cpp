@@ -95,8 +95,7 @@ Task<Status> LauncherGuests::resync() {
     auto waiter = std::make_shared<Waiter>(loop_, now);
     waiter->done.expires_after(resync_limit);
     waiters_.push_back(waiter);
-    table_.ask_all(now);
-    turn_.ring();
+    ask_all();
     const auto [error] = co_await waiter->done.async_wait(as_result);
     std::erase(waiters_, waiter);
     if (auto& outcome = waiter->outcome; outcome.has_value()) {
@@ -280,6 +279,11 @@ void LauncherGuests::end_prompts() {
             prompt->done.cancel();
         }
     }
+}
+
+void LauncherGuests::ask_all() {
+    table_.ask_all(clock_.steady());
+    turn_.ring();
 }
 
 Task<> LauncherGuests::ask_now(std::vector<std::string> pods, std::chrono::milliseconds limit) {

@@ -73,6 +73,7 @@ public:
     }
     [[nodiscard]] Task<> ask_now(std::vector<std::string> pods,
                                  std::chrono::milliseconds limit) override;
+    void ask_all() override;
     [[nodiscard]] Task<Result<std::optional<DomainStats>>> stats(std::string pod_uid) override;
     [[nodiscard]] Task<Result<std::uint64_t>> dirty_rate(std::string pod_uid) override;
 

@@ -38,6 +38,8 @@ public:
     /// not there are not waited for. What they said is in launchers().
     [[nodiscard]] virtual Task<> ask_now(std::vector<std::string> pods,
                                          std::chrono::milliseconds limit) = 0;
+    /// Begins the usual round now, which keeps out of the way of ask_now(); watchers hear the news.
+    virtual void ask_all() = 0;
     /// Errors: not_found (no such launcher, or one that cannot be asked), those of LauncherClient.
     [[nodiscard]] virtual Task<Result<std::optional<DomainStats>>> stats(std::string pod_uid) = 0;
     /// How fast its guest writes, in MiB/s: libvirt measures for a second, and holds up a migration

@@ -34,6 +34,7 @@ public:
     std::function<void()> on_ask;  ///< what they say then is in time
     bool hangs = false;            ///< ask_now() lasts until its limit
     unsigned asked = 0;
+    unsigned rounds = 0;  ///< of ask_all()
 
     void say(const std::string& pod, std::optional<launcher::Domain> domain) {
         std::erase(silent_, pod);
@@ -67,6 +68,12 @@ public:
             on_ask();
         }
         publish();
+    }
+    void ask_all() override {
+        ++rounds;
+        if (on_ask) {
+            on_ask();
+        }
     }
     [[nodiscard]] Task<Result<std::optional<launcher::DomainStats>>> stats(
         std::string /*pod_uid*/) override {

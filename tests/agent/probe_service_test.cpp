@@ -13,8 +13,6 @@ namespace {
 
 class HeedMigrationsTest : public testing::Test {
 protected:
-    HeedMigrationsTest() { launchers.say("p1", test::domain_of("a", false)); }
-
     [[nodiscard]] probe::Ticket admit(bool throughput) {
         return station.admit("127.0.0.1", throughput, "test").value();
     }
@@ -28,17 +26,12 @@ protected:
 
 TEST_F(HeedMigrationsTest, AMigrationThatBeginsEndsTheProbeWithoutTheUsualRound) {
     ASSERT_GT(admit(true).run_bytes, 0U);
-    launchers.on_ask = [this] {
-        if (launchers.asked == 3) {
-            auto arriving = test::domain_of("b", false);
-            arriving.status = "Paused";
-            arriving.reason = "Migration";
-            launchers.say("p2", arriving);
-        }
-    };
+    launchers.on_ask = [this] { station.set_migrating(launchers.rounds >= 3); };
     heed();
 
-    EXPECT_LT(launchers.asked, 20U) << "by itself the session ends after a hundred";
+    EXPECT_GE(launchers.rounds, 3U);
+    EXPECT_LT(launchers.rounds, 10U) << "by itself the session ends after twenty";
+    EXPECT_EQ(launchers.asked, 0U) << "hurried questions are for VMs that are being stopped";
     EXPECT_FALSE(station.fills_path());
     EXPECT_THAT(admit(true).withheld, testing::HasSubstr("while a VM migrates"));
 }
@@ -47,7 +40,7 @@ TEST_F(HeedMigrationsTest, LaunchersAreLeftAloneWhileNothingFillsThePath) {
     ASSERT_EQ(admit(false).run_bytes, 0U);
     heed();
 
-    EXPECT_EQ(launchers.asked, 1U);
+    EXPECT_EQ(launchers.rounds, 1U);
 }
 
 }  // namespace
