@@ -99,10 +99,9 @@ std::vector<NewClaim> Storage::judge(Arrival& vm) const {
                 fmt::format("the source's claim of the volume {} is not known, nor so its size",
                             volume));
         }
-        if (!is_copied(vm.from.object["spec"], volume) && judge_uncopied(vm, volume, name)) {
-            continue;
-        }
-        if (auto claim = judge_volume(vm, name, source)) {
+        if (auto claim = is_copied(vm.from.object["spec"], volume)
+                             ? judge_volume(vm, name, source)
+                             : judge_uncopied(vm, volume, name)) {
             claims.push_back(*std::move(claim));
         }
     }
@@ -116,8 +115,8 @@ std::vector<NewClaim> Storage::judge(Arrival& vm) const {
     return claims;
 }
 
-bool Storage::judge_uncopied(Arrival& vm, const std::string& volume,
-                             const std::string& name) const {
+std::optional<NewClaim> Storage::judge_uncopied(Arrival& vm, const std::string& volume,
+                                                const std::string& name) const {
     const auto claim = target_.find(Kind::claim, vm.space, name);
     const bool loses_files =
         vm.from.object["spec.domain.devices.filesystems"].find("name", volume) &&
@@ -127,7 +126,11 @@ bool Storage::judge_uncopied(Arrival& vm, const std::string& volume,
             fmt::format("KubeVirt copies no CD-ROM, read-only disk or virtiofs: see that the claim "
                         "{} of the target has the data of the volume {} beforehand",
                         name, volume));
-    return claim || target_.find(Kind::data_volume, vm.space, name);
+    const auto data = target_.find(Kind::data_volume, vm.space, name);
+    if (!claim && !data) {
+        return judge_volume(vm, name, vm.from.claims.at(volume));
+    }
+    return claim["status.phase"] == "Bound" ? std::nullopt : judge_new(vm, name, {}, data["spec"]);
 }
 
 /// A migration writes over the receiver's claims, whoever else has data there.
@@ -141,7 +144,7 @@ void Storage::judge_others(Arrival& vm, Json volume) const {
     }
     const auto users = users_.find({vm.space, name});
     if (users != users_.end() && users->second.size() > users->second.count(vm.name) &&
-        is_copied(vm.model["spec"], volume["name"].text())) {
+        is_copied(vm.from.object["spec"], volume["name"].text())) {
         vm.say(category::readiness)
             .fail("name-taken",
                   fmt::format("another VM or pod of the target uses the claim {}, over which the "
@@ -188,9 +191,9 @@ std::optional<NewClaim> Storage::judge_new(Arrival& vm, const std::string& name,
                                            Json made_of) const {
     const auto say = vm.say(category::capacity);
     const auto claim = target_.find(Kind::claim, vm.space, name);
-    const auto spec = vm.has_receiver()
-                          ? claim["spec"].or_else(made_of["storage"]).or_else(made_of["pvc"])
-                          : source["spec"];
+    const bool stated = vm.has_receiver() || claim || made_of;
+    const auto spec =
+        stated ? claim["spec"].or_else(made_of["storage"]).or_else(made_of["pvc"]) : source["spec"];
     if (!spec) {
         if (vm.has_receiver()) {
             say.at(
@@ -199,12 +202,11 @@ std::optional<NewClaim> Storage::judge_new(Arrival& vm, const std::string& name,
         }
         return std::nullopt;
     }
-    NewClaim made{
-        .name = name,
-        .storage_class =
-            spec["storageClassName"] ? spec["storageClassName"].text() : default_class_,
-        .bytes = vm.has_receiver() ? spec["resources.requests.storage"].amount() : size_of(source),
-        .in_quota = bool{claim}};
+    NewClaim made{.name = name,
+                  .storage_class =
+                      spec["storageClassName"] ? spec["storageClassName"].text() : default_class_,
+                  .bytes = stated ? spec["resources.requests.storage"].amount() : size_of(source),
+                  .in_quota = bool{claim}};
     // To the size in spec.storage CDI adds what a file system takes.
     const bool by_cdi = !claim && made_of["storage"];
     const auto mode = spec["volumeMode"].or_else(by_cdi ? source["spec.volumeMode"] : Json{});
@@ -285,6 +287,8 @@ void Storage::judge_room(const std::vector<NewClaim>& claims, Say say) const {
 void Storage::book(const std::vector<NewClaim>& claims) {
     for (const auto& [name, need] : needs_of(claims)) {
         if (const auto room = rooms_.find(name); room != rooms_.end()) {
+            // The smallest that will do, for the sake of larger VMs.
+            std::ranges::sort(room->second, {}, &Room::all);
             const auto segment =
                 std::ranges::find_if(room->second, std::bind_front(&Room::fits, need));
             if (segment != room->second.end()) {

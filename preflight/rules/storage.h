@@ -51,9 +51,9 @@ private:
                                                     Json source, Json made_of) const;
     [[nodiscard]] bool judge_class(const NewClaim& claim, Json spec, Say say) const;
     void judge_room(const std::vector<NewClaim>& claims, Say say) const;
-    /// True: the target has a claim of that name, which the guest will find as it is.
-    [[nodiscard]] bool judge_uncopied(Arrival& vm, const std::string& volume,
-                                      const std::string& name) const;
+    /// Of a claim that the guest will find as it is: it may be there, and of any size.
+    [[nodiscard]] std::optional<NewClaim> judge_uncopied(Arrival& vm, const std::string& volume,
+                                                         const std::string& name) const;
     void judge_others(Arrival& vm, Json volume) const;
     void judge_persistent_state(Arrival& vm) const;
     /// None: no StorageProfile tells.

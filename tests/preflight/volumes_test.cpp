@@ -72,6 +72,32 @@ TEST_F(PreflightVolumesTest, DataVolumesCountInQuotas) {
               "TargetReadiness:quota");
 }
 
+TEST_F(PreflightVolumesTest, TheSourceDecidesWhatIsWrittenOver) {
+    make_receiver();
+    west.set("VirtualMachineInstance/other",
+             "spec: {volumes: [{name: a, dataVolume: {name: db-root}}]}");
+    EXPECT_THAT(with(west, vmi,
+                     "spec: {domain: {devices: {disks: [{name: root, disk: {readonly: true}}]}}}"),
+                testing::HasSubstr(":name-taken"));
+}
+
+TEST_F(PreflightVolumesTest, WhatIsNotCopiedStillNeedsItsVolume) {
+    west.copy(east, claim, "db-root");
+    west.set(claim, "spec: {storageClassName: none}, status: null");
+    EXPECT_EQ(with_devices("disks: [{name: root, cdrom: {}}]"),
+              "Capacity:storage-class VMState?not-copied");
+}
+
+TEST_F(PreflightVolumesTest, ASmallVmLeavesTheLargeRoomToALargeOne) {
+    west.set("CSIStorageCapacity/small", "storageClassName: fast, capacity: 20Gi");
+    multiply(2);
+    east.copy(east, claim, "large");
+    east.set("PersistentVolumeClaim/large", "status: {capacity: {storage: 95Gi}}");
+    east.set("VirtualMachineInstance/db1",
+             "spec: {volumes: [{name: root, dataVolume: {name: large}}]}");
+    EXPECT_EQ(report().message, "2 pass, 0 with warnings, 0 fail");
+}
+
 }  // namespace
 
 }  // namespace scout::preflight
