@@ -58,7 +58,12 @@ void attach_networks(Arrival& vm, const Snapshot& offered, const Snapshot& targe
         const auto to = network_of(vm.model["spec.networks"].find("name", name), vm.space);
         vm.networks.push_back({name, offered.find(from.kind, from.space, from.name),
                                target.find(to.kind, to.space, to.name)});
-        if (const auto& pair = vm.networks.back(); pair.target) {
+        if (const auto& pair = vm.networks.back(); pair.target && !pair.source) {
+            vm.say(category::special)
+                .warn("not-known", "the source's definition of the network " + name +
+                                       " is not known: the launcher is taken to ask for the same "
+                                       "device in the target");
+        } else if (pair.target) {
             vm.requests.erase(pair.source.annotation(network_resource).text());
             ++anew[pair.target.annotation(network_resource).text()];
         }

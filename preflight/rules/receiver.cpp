@@ -22,7 +22,7 @@ using GuestView = std::map<std::string, std::string>;
 
 void flatten(Json value, const std::string& path, GuestView& view) {
     constexpr std::size_t longest_path = 256;
-    if (!value || path.size() > longest_path || value == "[]") {
+    if (!value || path.size() > longest_path || value == "[]" || value["enabled"] == "false") {
         return;
     }
     const auto text = value.text();

@@ -256,6 +256,8 @@ TEST_F(PreflightObjectsTest, ANetworkAsksForTheTargetsDevice) {
     EXPECT_EQ(with(west, "Node/w2", "status: {allocatable: {a.io/west: '1'}}"), "");
     const auto source = east.read();
     EXPECT_THAT(offered_objects(source, choose(source, wish).value()), Not(HasSubstr("CANARY")));
+    east.remove(network);
+    EXPECT_THAT(codes(), HasSubstr("SpecialResources?not-known"));
 }
 
 TEST_F(PreflightObjectsTest, ABindingPluginHasToBeRegistered) {
@@ -276,6 +278,7 @@ TEST_F(PreflightObjectsTest, QueuesSocketsEnlightenmentsAndKindsOfVolumesAreComp
         EXPECT_EQ(with(east, vmi, change), "VMState:spec-differs") << change;
     }
     EXPECT_EQ(with(west, vmi, "spec: {domain: {devices: {autoattachVSOCK: false}}}"), "");
+    EXPECT_EQ(with(west, vmi, "spec: {domain: {features: {smm: {enabled: false}}}}"), "");
 }
 
 TEST_F(PreflightObjectsTest, AfterKubeVirt19TheGateNeedNotBeListed) {
