@@ -227,7 +227,7 @@ Result<preflight::Report> PreflightChecker::check(const preflight::Wish& wish,
         return fail(route.error());
     }
     auto offer = preflight::make_offer(*source, *vms, wish);
-    offer.same_space_only = wish.same_space_only && !route->limits.allow_other_namespaces;
+    offer.same_space_only = offer.same_space_only && !route->limits.allow_other_namespaces;
     preflight::Evidence evidence{
         .url = preflight::url_of(wish, *vms),
         .answer = ask_target(api, *route, ours().own, offer, vms->size() > 1),

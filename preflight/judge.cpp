@@ -174,7 +174,8 @@ Offer make_offer(const Snapshot& source, std::vector<Departure> vms, const Wish&
         vm.stays = std::ranges::count(judge_leaving(vm, source, unfinished), Severity::fail,
                                       &Finding::severity) > 0;
     }
-    return {protocol_version, offered_objects(source, vms), wish.target_space, wish.throughput};
+    return {protocol_version, offered_objects(source, vms), wish.target_space, wish.throughput,
+            wish.same_space_only};
 }
 
 Result<Snapshot> open_offer(std::string objects) {

@@ -64,7 +64,7 @@ Result<Inquiry> sort_out(const std::vector<Arrival>& vms, const Offer& offer, co
             Say(inquiry.refused[name], category::readiness)
                 .warn("not-allowed",
                       "it goes to another namespace, of which a MigrationPreflight is told only "
-                      "with preflight.allowOtherNamespaces: use 'scoutctl preflight'");
+                      "with preflight.allowOtherNamespaces: an admin can run 'scoutctl preflight'");
         } else {
             inquiry.namespaces[vm.space];
         }
@@ -73,9 +73,14 @@ Result<Inquiry> sort_out(const std::vector<Arrival>& vms, const Offer& offer, co
 }
 
 /// A network may be that of any namespace: the peer does not choose which is looked into.
-void read_references(Api& api, const Arrival& vm, const Peer& peer, SnapshotReader& reader) {
+void read_references(Api& api, const Arrival& vm, const Offer& offer, const Peer& peer,
+                     SnapshotReader& reader) {
     for (const auto& each : references(vm.model["spec"], vm.space)) {
-        if (vm.has_receiver() || each.kind != Kind::network || may_ask(peer, each.space)) {
+        // Multus lets everybody use those of "default".
+        const bool of_others =
+            offer.same_space_only && each.space != vm.space && each.space != "default";
+        if (each.kind != Kind::network ||
+            (!of_others && (vm.has_receiver() || may_ask(peer, each.space)))) {
             api.read_one(each.kind, {each.space, each.name}, reader);
         } else {
             reader.so_far().closed.emplace(each.kind, each.space);
@@ -273,7 +278,7 @@ Result<Target> read_target(Api& api, const Snapshot& offered, const Offer& offer
     }
     for (const auto& vm : arrivals(offered, known, offer.target_space)) {
         if (!inquiry.refused.contains(cluster::full_name(vm.from.vmi->meta))) {
-            read_references(api, vm, peer, reader);
+            read_references(api, vm, offer, peer, reader);
         }
     }
     inquiry.pools = ask_pools(known, limits, api.budget());

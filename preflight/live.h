@@ -24,7 +24,7 @@ struct Target {
     Snapshot snapshot;
     Inquiry inquiry;
 };
-/// Errors: refused, for a namespace that the peer may not ask about.
+/// Errors: refused, if the peer may ask about the namespace of none of the VMs.
 [[nodiscard]] Result<Target> read_target(Api& api, const Snapshot& offered, const Offer& offer,
                                          const Peer& peer, const Limits& limits);
 

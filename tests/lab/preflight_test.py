@@ -361,8 +361,13 @@ class Faults(TwoClustersTest):
         East.until(lambda: "status" in East.api.get(own))
         self.assertIn("allowOtherNamespaces", told := json.dumps(East.api.get(own)["status"]))
         self.assertNotIn("shop", told)
+        self.addCleanup(West.know, East, *self.rights)
+        West.know(East, "--allow-namespace=*")
+        East.api.merge(VMI.replace("shop", "other"), {"spec": {"networks": [{"name": "a", "multus": {"networkName": "shop/lan"}}]}})
+        East.api.merge(own, {"spec": {"targetNamespace": None}})
+        East.until(lambda: "shop/lan was not read" in json.dumps(East.api.get(own)["status"]))
         self.configure(East, allowOtherNamespaces=True)
-        East.api.merge(own, {"spec": {"run": 2}})
+        East.api.merge(own, {"spec": {"targetNamespace": "shop"}})
         East.until(lambda: "DataVolume shop/db-root" in json.dumps(East.api.get(own)["status"]))
 
     def test_an_object_with_a_wrong_selector_is_told_so(self):
