@@ -47,7 +47,11 @@ Result<Route> route_to(Api& api, const std::string& connection_url) {
     if (!settings) {
         return fail(settings.error());
     }
-    const auto matches = std::bind_front(&preflight::hosts_overlap, url->text());
+    // A network may be our own too, and is not there to be explored.
+    const auto matches = [&url](const std::string& host) {
+        return preflight::hosts_overlap(host, url->text()) &&
+               (!preflight::is_network(host) || url->port == preflight::usual_sync_port);
+    };
     for (const auto& peer : settings->peers) {
         // Without authorities gRPC would believe the machine's.
         if (std::ranges::any_of(peer.hosts, matches) && validity_of(peer.ca_bundle)) {

@@ -109,9 +109,8 @@ void add_trust_command(CLI::App& app, Request& request) {
                     "export: that of virt-scout (default: virt-scout)")
         ->type_name("NAME");
     command
-        .add_option(
-            "--host", asked.hosts,
-            "export: name, address or network of connection URLs, beside what KubeVirt advertises")
+        .add_option("--host", asked.hosts,
+                    "of connection URLs, beside what KubeVirt advertises; import: or their network")
         ->type_name("HOST")
         ->allow_extra_args(false);
     command

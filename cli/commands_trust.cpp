@@ -27,6 +27,11 @@ Result<Peer> checked(Peer peer) {
                     "expected a name and the certificate of an authority, as 'scoutctl trust "
                     "export' writes them");
     }
+    if (std::ranges::any_of(peer.hosts, &preflight::is_network)) {
+        return fail(Errc::refused,
+                    "expected names or addresses as hosts, found a network: who imports gives "
+                    "that, by --host");
+    }
     // The current one alone: a fingerprint then stands for all that is trusted.
     peer.ca_bundle = certificate_facts(peer.ca_bundle).front().pem;
     const auto address = preflight::parse_connection_url(peer.address);
@@ -96,6 +101,10 @@ Status check_place(const Peer& peer, const std::vector<Peer>& known,
 Result<int> import_peer(Session& session, const Request& request, const kube::ClusterAccess& access,
                         const std::vector<Peer>& known) {
     auto peer = read_file(request.target).and_then(&preflight::from_json<Peer>).and_then(&checked);
+    if (peer) {
+        peer->hosts.insert(peer->hosts.end(), request.trust.hosts.begin(),
+                           request.trust.hosts.end());
+    }
     if (auto free =
             peer ? check_place(*peer, known, request.trust.fingerprint) : fail(peer.error());
         !free) {
@@ -121,6 +130,12 @@ Result<int> trust(Session& session, const Request& request) {
     const auto& what = request.subject;
     if (request.target.empty() ? what != "list" : what != "export" && what != "import") {
         return fail(Errc::invalid, "expected export NAME, import FILE or list");
+    }
+    for (const auto& host : request.trust.hosts) {
+        if (!preflight::hosts_overlap(host, host)) {
+            return fail(Errc::invalid,
+                        "expected HOST, HOST:PORT or ADDRESS/BITS as --host, found " + host);
+        }
     }
     const auto access = access_to_change(request.dump.access);
     if (!access) {

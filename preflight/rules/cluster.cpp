@@ -102,7 +102,7 @@ void judge_network(const Snapshot& cluster, std::string_view side, std::span<con
     }
     if (kubevirt["spec.configuration.migrations.network"].text().empty()) {
         const auto own = kubevirt["spec.synchronizationPort"].amount();
-        const auto port = own == 0 ? 9185 : own;
+        const auto port = own == 0 ? usual_sync_port : own;
         judge_flow(cluster, side, {synchronizer, true, port, port}, say);
         for (const auto& address : far.first(std::min<std::size_t>(far.size(), 8))) {
             if (const auto url = parse_connection_url(address)) {

@@ -153,7 +153,9 @@ class Faults(TwoClustersTest):
         self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
         self.assertIn("give --to", East.scoutctl("preflight", "shop/db").stderr)
         self.assertIn("name of a node", East.scoutctl("probe", "e1", "e2,metadata.name!=x").stderr)
-        East.know(West, hosts=["10.83.0.240/28"])
+        self.addCleanup(East.know, West)
+        East.know(West, "--host=10.83.0.240/28", hosts=[])
+        self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", f"--to={East.address}:22").stderr)
         self.assertEqual(self.check()["overallResult"], "Pass")
         dialled = []
         self.listen(("127.0.0.1", 9287), dialled.append)
@@ -332,7 +334,7 @@ class Faults(TwoClustersTest):
 
     def test_a_file_takes_no_known_peers_place(self):
         other = (East.state / "signer.crt").read_text()
-        for changed, words in (({"caBundle": other}, "--fingerprint"),
+        for changed, words in (({"caBundle": other}, "--fingerprint"), ({"hosts": ["0.0.0.0/0"]}, "found a network"),
                                ({"name": "north", "caBundle": other, "hosts": [URL]}, "of the peer west")):
             with self.assertRaisesRegex(AssertionError, words):
                 East.know(West, **changed)
