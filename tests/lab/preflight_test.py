@@ -58,6 +58,12 @@ class Story(TwoClustersTest):
         print("\n$ scoutctl preflight shop/db --to", URL, *more, f"\n{done.stdout}{done.stderr}", flush=True)
         return done.returncode
 
+    @staticmethod
+    def undisturbed(ask, unwarned):
+        """An agent that gets no processor for 200 ms looks like a path that loses datagrams, which is a warning."""
+        answer = ask()
+        return ask() if os.environ.get("SCOUT_BUSY") and not unwarned(answer) else answer
+
     def start_guest(self):
         """It has no disk, so neither has its VMI from now on."""
         guests.start(East.host, guests.Guest("shop_db", memory=256, fill=236, set=8, rate=2))
@@ -81,7 +87,7 @@ class Story(TwoClustersTest):
         before = East.store(), West.store()
 
         self.assertEqual(self.show(), 1)
-        result = self.check()
+        result = self.undisturbed(self.check, lambda result: not codes(result, "warnings"))
         self.assertEqual(codes(result), {"source-address", "target-untrusted", "mtu", "name-taken", "quota", "no-node"})
         self.assertEqual(codes(result, "warnings"), set())
         self.assertEqual(details(result, "TargetReadiness")["quotaExceededBytes"], "1335885824")
@@ -95,7 +101,7 @@ class Story(TwoClustersTest):
             West.api.call("DELETE", path)
         for node in West.nodes:
             West.put(West.objects[f"Node/{node}"])
-        self.assertEqual(self.show(), 0)
+        self.assertEqual(self.undisturbed(self.show, lambda code: code != 3), 0)
 
         print("==> the path is slowed to 300 Mbit/s and measured, and the guest moves", flush=True)
         run("tc qdisc add dev west root tbf rate 300mbit burst 256k latency 50ms")
