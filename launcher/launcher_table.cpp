@@ -159,7 +159,7 @@ bool LauncherTable::asked_since(std::string_view pod_uid, SteadyTime then) const
 
 void LauncherTable::ask_all(SteadyTime now) {
     for (auto& [pod, launcher] : launchers_) {
-        launcher.due = now;
+        launcher.due = std::min(launcher.due, now);
     }
 }
 

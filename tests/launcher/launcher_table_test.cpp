@@ -100,6 +100,15 @@ TEST_F(LauncherTableTest, IsAskedAgainAfterItsTimeAndSoonerAfterOneFailure) {
     EXPECT_EQ(table.next_due(), now + 10s);
 }
 
+TEST_F(LauncherTableTest, ARoundThatBeginsAnewPassesNobodyOver) {
+    table = LauncherTable{{.at_once = 1}};
+    table.found({ready("p1"), ready("p2")}, now);
+    ask("p1", domain("vm-1"));
+    now += 500ms;
+    table.ask_all(now);
+    EXPECT_THAT(take(), ElementsAre("p2"));
+}
+
 TEST_F(LauncherTableTest, OneFailureIsNoNewsAndTwoMakeTheGuestUnknown) {
     table.found({ready("p1")}, now);
     ask("p1", domain("vm-1"));
