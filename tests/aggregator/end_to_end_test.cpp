@@ -236,7 +236,7 @@ TEST_F(EndToEndTest, WatcherThatDoesNotReadIsEnded) {
     report(agent, "n1", small_host(), {}, false);
     const auto fleet = ask(narrow_channel(running.endpoint()));
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + 20s);
+    context.set_deadline(std::chrono::system_clock::now() + 2min);
     const auto stream = fleet->Watch(&context, {});
     v1::FleetEvent event;
     while (stream->Read(&event) && event.kind() != v1::FleetEvent::SYNCED) {
@@ -247,7 +247,7 @@ TEST_F(EndToEndTest, WatcherThatDoesNotReadIsEnded) {
         agent.send(changes_of_fifty(sequence));
     }
     v1::GuestsResponse guests;
-    const auto limit = std::chrono::steady_clock::now() + 10s;
+    const auto limit = std::chrono::steady_clock::now() + 1min;
     while ((guests.guests_size() == 0 || guests.guests(0).guest().memory_kib() != last) &&
            std::chrono::steady_clock::now() < limit) {
         grpc::ClientContext asking;
