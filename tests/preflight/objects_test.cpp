@@ -268,13 +268,13 @@ TEST_F(PreflightObjectsTest, ABindingPluginHasToBeRegistered) {
 
 TEST_F(PreflightObjectsTest, QueuesSocketsEnlightenmentsAndKindsOfVolumesAreCompared) {
     make_receiver();
-    for (const auto* change :
-         {"spec: {domain: {devices: {networkInterfaceMultiqueue: true}}}",
-          "spec: {domain: {devices: {blockMultiQueue: true}}}",
-          "spec: {domain: {devices: {autoattachVSOCK: true}}}",
-          "spec: {domain: {features: {hyperv: {relaxed: {}}}}}",
-          "spec: {volumes: [{name: root, dataVolume: {name: db-root}}, {name: init, emptyDisk: "
-          "{}}, {name: keys, secret: {secretName: keys}}]}"}) {
+    const auto* other_kind =
+        "spec: {volumes: [{name: root, dataVolume: {name: db-root}}, {name: init, emptyDisk: {}}, "
+        "{name: keys, secret: {secretName: keys}}]}";
+    for (const auto* change : {"spec: {domain: {devices: {networkInterfaceMultiqueue: true}}}",
+                               "spec: {domain: {devices: {blockMultiQueue: true}}}",
+                               "spec: {domain: {devices: {autoattachVSOCK: true}}}",
+                               "spec: {domain: {features: {hyperv: {relaxed: {}}}}}", other_kind}) {
         EXPECT_EQ(with(east, vmi, change), "VMState:spec-differs") << change;
     }
     EXPECT_EQ(with(west, vmi, "spec: {domain: {devices: {autoattachVSOCK: false}}}"), "");
