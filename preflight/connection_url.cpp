@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "preflight/connection_url.h"
 
-#include <charconv>
 #include <cstddef>
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
 
 #include "base/logging.h"
+#include "base/number.h"
 #include "kube/url.h"
 #include "probe/address.h"
 
@@ -29,12 +29,8 @@ std::string key_of_host(const std::string& host) {
 std::string key_of(const std::string& text) {
     if (const auto slash = text.find('/'); slash != std::string::npos) {
         const auto key = key_of_host(text.substr(0, slash));
-        const char* const last = text.data() + text.size();
-        std::size_t bits = 0;
-        const auto [end, error] = std::from_chars(text.data() + slash + 1, last, bits);
-        return error == std::errc{} && end == last && key[0] != 'n' && bits < key.size()
-                   ? key.substr(0, 1 + bits)
-                   : "";
+        const auto bits = whole_number(text.substr(slash + 1));
+        return bits && key[0] != 'n' && *bits < key.size() ? key.substr(0, 1 + *bits) : "";
     }
     if (text.find(':') == std::string::npos || probe::parse_address(text)) {
         return key_of_host(text);
