@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
@@ -270,21 +271,28 @@ TEST_F(PolicyAdmissionTest, WhatNoPolicyLooksLikePassesSoon) {
         << "an empty value is told of each";
 }
 
+std::string review_of(const json::object& labels) {
+    return test::review({.group = "migrations.kubevirt.io",
+                         .kind = "MigrationPolicy",
+                         .object = policy("z", choosing(labels))});
+}
+
+std::clock_t least_time(const auto& work) {
+    auto least = std::numeric_limits<std::clock_t>::max();
+    for (int i = 0; i < 9; ++i) {
+        const auto begin = std::clock();
+        work();
+        least = std::min(least, std::clock() - begin);
+    }
+    return least;
+}
+
 /// A policy is judged on the loop: neither its labels times the others nor the square of its labels
 /// may be the cost. The work is held against itself, as sanitizers slow our code and no library's,
 /// and counted in time of the processor: that of the wall is also that of others.
 TEST_F(PolicyAdmissionTest, TimeGrowsWithTheLabelsAndHardlyWithAThousandOthers) {
     const auto taken = [this](const json::object& labels) {
-        const auto body = test::review({.group = "migrations.kubevirt.io",
-                                        .kind = "MigrationPolicy",
-                                        .object = policy("z", choosing(labels))});
-        auto least = std::numeric_limits<std::clock_t>::max();
-        for (int i = 0; i < 9; ++i) {
-            const auto begin = std::clock();
-            EXPECT_EQ(post(body).status, 200U);
-            least = std::min(least, std::clock() - begin);
-        }
-        return least;
+        return least_time([this, body = review_of(labels)] { EXPECT_EQ(post(body).status, 200U); });
     };
     const auto twentieth = taken(empty_labels(350));
     const auto alone = taken(empty_labels(7'000));
@@ -299,6 +307,13 @@ TEST_F(PolicyAdmissionTest, TimeGrowsWithTheLabelsAndHardlyWithAThousandOthers) 
     EXPECT_LT(alone, 100 * twentieth) << "20 times if linear, 400 times if square";
     EXPECT_LT(among_others, 4 * alone);
     EXPECT_LT(taken({{"app", "7"}}), alone) << "a usual policy among the others";
+
+#if defined(NDEBUG) && !defined(__clang__)  // the sanitizers' builds are clang's
+    const auto read = least_time(
+        [body = review_of(empty_labels(7'000))] { EXPECT_TRUE(json::parse(body).is_object()); });
+    EXPECT_LT(among_others, 50 * std::max<std::clock_t>(read, 100)) << "reading it took " << read;
+    RecordProperty("read_us", std::to_string(read));
+#endif
     RecordProperty("twentieth_us", std::to_string(twentieth));
     RecordProperty("alone_us", std::to_string(alone));
     RecordProperty("among_others_us", std::to_string(among_others));
