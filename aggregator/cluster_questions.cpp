@@ -14,8 +14,8 @@
 #include "aggregator/messages.h"
 #include "aggregator/move_answers.h"
 #include "base/logging.h"
+#include "cluster/find_vmi.h"
 #include "cluster/migration_numbers.h"
-#include "cluster/vm_placement.h"
 #include "wire/fleet_messages.h"
 #include "wire/json.h"
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string>
 
-#include "cluster/vm_placement.h"
+#include "cluster/find_vmi.h"
 
 namespace scout::aggregator {
 namespace {

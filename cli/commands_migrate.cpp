@@ -12,9 +12,9 @@
 #include "cli/request.h"
 #include "cli/session.h"
 #include "cli/subject.h"
+#include "cluster/find_vmi.h"
 #include "cluster/move_forecast.h"
 #include "cluster/move_manifest.h"
-#include "cluster/vm_placement.h"
 #include "migration/selector_syntax.h"
 
 /// `migrate`: a migration that is aimed, judged before it is made.

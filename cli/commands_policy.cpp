@@ -8,9 +8,9 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/tune.h"
+#include "cluster/find_vmi.h"
 #include "cluster/policy_answer.h"
 #include "cluster/policy_lint.h"
-#include "cluster/vm_placement.h"
 #include "fleet/dump_fleet.h"
 
 /// What MigrationPolicies do: `policy`.

@@ -15,8 +15,8 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/tune.h"
+#include "cluster/find_vmi.h"
 #include "cluster/tune_calls.h"
-#include "cluster/vm_placement.h"
 #include "kube/resource.h"
 #include "migration/label_syntax.h"
 

@@ -7,10 +7,10 @@
 
 #include "base/edit_distance.h"
 #include "cluster/cause_facts.h"
+#include "cluster/find_vmi.h"
 #include "cluster/launcher_names.h"
 #include "cluster/name_list.h"
 #include "cluster/unseen_end.h"
-#include "cluster/vm_placement.h"
 
 namespace scout::cluster {
 namespace {

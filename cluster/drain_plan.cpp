@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/find_vmi.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/move_hindrances.h"
 #include "cluster/name_list.h"

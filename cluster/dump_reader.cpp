@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "cluster/vm_placement.h"
+#include "cluster/find_vmi.h"
 #include "kube/json.h"
 #include "kube/resource.h"
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cluster/find_vmi.h"
+
 #include <algorithm>
 #include <string>
 #include <string_view>
@@ -6,7 +8,6 @@
 
 #include "base/edit_distance.h"
 #include "cluster/name_list.h"
-#include "cluster/vm_placement.h"
 
 namespace scout::cluster {
 namespace {
@@ -68,6 +69,25 @@ Result<const kube::Vmi*> find_vmi(const Objects& objects, std::string_view name,
                                        "': " + listed(found) + "; name one as NAMESPACE/NAME");
     }
     return found.front();
+}
+
+const kube::LauncherPod* preferred_launcher(const kube::LauncherPod* found,
+                                            const kube::LauncherPod& pod) {
+    return found == nullptr || (found->deletion && !pod.deletion) ? &pod : found;
+}
+
+bool runs(const kube::LauncherPod& pod, const kube::Vmi& vmi) {
+    const bool of_vmi =
+        vmi.meta.uid.empty() ? pod.vmi_name == vmi.meta.name : pod.vmi_uid == vmi.meta.uid;
+    return of_vmi && !pod.is_final() && pod.meta.space == vmi.meta.space && pod.node == vmi.node;
+}
+
+const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vmi) {
+    const kube::LauncherPod* found = nullptr;
+    for (const auto& pod : objects.launchers) {
+        found = runs(pod, vmi) ? preferred_launcher(found, pod) : found;
+    }
+    return found;
 }
 
 }  // namespace scout::cluster

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/evacuation_rules.h"
+#include "cluster/find_vmi.h"
 #include "cluster/move_hindrances.h"
 #include "cluster/name_list.h"
 #include "cluster/vm_placement.h"

@@ -5,10 +5,10 @@
 #include <iterator>
 
 #include "cluster/evacuation_rules.h"
+#include "cluster/find_vmi.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/node_state.h"
 #include "cluster/tuned_policy.h"
-#include "cluster/vm_placement.h"
 #include "migration/migration_policy.h"
 
 namespace scout::cluster {

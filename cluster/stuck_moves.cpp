@@ -10,10 +10,10 @@
 #include <unordered_set>
 #include <utility>
 
+#include "cluster/find_vmi.h"
 #include "cluster/kubevirt_version.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/objects.h"
-#include "cluster/vm_placement.h"
 
 namespace scout::cluster {
 namespace {

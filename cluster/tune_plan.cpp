@@ -6,13 +6,13 @@
 #include <set>
 #include <utility>
 
+#include "cluster/find_vmi.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/move_policy.h"
 #include "cluster/node_state.h"
 #include "cluster/policy_body.h"
 #include "cluster/policy_manifest.h"
 #include "cluster/tuned_policy.h"
-#include "cluster/vm_placement.h"
 #include "migration/escalation.h"
 #include "migration/quantity.h"
 

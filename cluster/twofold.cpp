@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/twofold.h"
 
-#include "cluster/vm_placement.h"
+#include "cluster/find_vmi.h"
 
 namespace scout::cluster {
 

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/find_vmi.h"
 #include "cluster/name_list.h"
 #include "cluster/node_profile.h"
 #include "cluster/node_state.h"

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/find_vmi.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/move_hindrances.h"
 #include "cluster/node_state.h"
@@ -23,11 +24,6 @@ namespace {
 using migration::Layer;
 using migration::Reason;
 using migration::ReasonCode;
-
-/// Of two that run it, one is on its way out.
-const kube::LauncherPod* later(const kube::LauncherPod* found, const kube::LauncherPod& pod) {
-    return found == nullptr || (found->deletion && !pod.deletion) ? &pod : found;
-}
 
 /// Its model, or what the creation webhook would have filled in (dossier §5.3).
 std::string cpu_model_of(const kube::Vmi& vmi, const kube::KubeVirt* kubevirt) {
@@ -123,20 +119,6 @@ std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
 }
 
 }  // namespace
-
-bool runs(const kube::LauncherPod& pod, const kube::Vmi& vmi) {
-    const bool of_vmi =
-        vmi.meta.uid.empty() ? pod.vmi_name == vmi.meta.name : pod.vmi_uid == vmi.meta.uid;
-    return of_vmi && !pod.is_final() && pod.meta.space == vmi.meta.space && pod.node == vmi.node;
-}
-
-const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vmi) {
-    const kube::LauncherPod* found = nullptr;
-    for (const auto& pod : objects.launchers) {
-        found = runs(pod, vmi) ? later(found, pod) : found;
-    }
-    return found;
-}
 
 migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
                               const kube::LauncherPod* launcher, const kube::Node* node) {
@@ -240,7 +222,8 @@ migration::MovingVm MovingVms::without_source(const kube::Vmi& vmi) const {
     const kube::LauncherPod* launcher = nullptr;
     const auto [begin, end] = launchers_.equal_range(vmi.meta.name);
     for (auto each = begin; each != end; ++each) {
-        launcher = runs(*each->second, vmi) ? later(launcher, *each->second) : launcher;
+        launcher =
+            runs(*each->second, vmi) ? preferred_launcher(launcher, *each->second) : launcher;
     }
     return moving_vm(objects_, vmi, launcher, nullptr);
 }

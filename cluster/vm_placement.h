@@ -18,20 +18,6 @@ namespace scout::cluster {
 
 class SchedulingView;
 
-/// "NAMESPACE/NAME", or the name alone where there is no namespace.
-[[nodiscard]] std::string full_name(const kube::ObjectMeta& meta);
-
-/// The VMI of that name, "NAMESPACE/NAME" or uid; on that node, if one is given. Errors: not_found,
-/// with the name that is nearest; invalid if several fit, with their names.
-[[nodiscard]] Result<const kube::Vmi*> find_vmi(const Objects& objects, std::string_view name,
-                                                std::string_view node = {});
-
-/// Whether the pod runs the VMI now: one of a migration that is on its way does not.
-[[nodiscard]] bool runs(const kube::LauncherPod& pod, const kube::Vmi& vmi);
-
-/// The one that runs it now; null if none is known.
-[[nodiscard]] const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vmi);
-
 /// The VMI as KubeVirt would migrate it. `launcher` and `node`: its own, null if they are not
 /// known.
 [[nodiscard]] migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,

@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "cluster/evacuation_facts.h"
+#include "cluster/find_vmi.h"
 #include "cluster/launcher_grace.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/move_policy.h"
 #include "cluster/node_state.h"
 #include "cluster/protection_advice.h"
-#include "cluster/vm_placement.h"
 #include "kube/objects/new_pod.h"
 
 namespace scout::cluster {

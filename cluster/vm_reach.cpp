@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "cluster/find_vmi.h"
 #include "cluster/move_hindrances.h"
 #include "cluster/vm_placement.h"
 #include "cluster/vm_search.h"

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/find_vmi.h"
 #include "cluster/host_model_placement.h"
 #include "cluster/label_check.h"
 #include "cluster/name_list.h"

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "cluster/vm_placement.h"
+#include "cluster/find_vmi.h"
 #include "cluster/vm_protection.h"
 #include "fleet/dump_fleet.h"
 

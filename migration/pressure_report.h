@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "migration/eviction_thresholds.h"
+#include "migration/kubelet_graces.h"
 #include "migration/node_pressure.h"
 #include "migration/pressure_trend.h"
-#include "migration/vm_protection.h"
 
 /// What a node's agent tells others of its pressure, and when it is worth telling. Pure; any
 /// thread; nothing here fails.

@@ -14,6 +14,7 @@
 #include "migration/evacuation_outlook.h"
 #include "migration/eviction.h"
 #include "migration/eviction_thresholds.h"
+#include "migration/kubelet_graces.h"
 
 /// Whether a VM that runs well would be moved if its node told its launcher to stop now: what is
 /// decided then (migration/evacuation.h), asked beforehand. Pure; any thread; nothing here fails.
@@ -31,20 +32,6 @@ enum class ProtectionVerdict : std::uint8_t {
 /// Unknown for any other word.
 [[nodiscard]] ProtectionVerdict protection_verdict_named(std::string_view word) noexcept;
 inline constexpr std::size_t protection_verdicts = 6;
-
-/// What the kubelet of a node gives a pod in its own right, whatever the pod's own time is.
-struct KubeletGraces {
-    /// evictionMaxPodGracePeriod; none: it has no soft threshold, and evicts at hard ones alone.
-    std::optional<std::chrono::seconds> soft;
-    /// When its node shuts down; none: it does not wait for pods.
-    std::optional<std::chrono::seconds> shutdown;
-    /// virt-handler stops with them then (handler_stops_with_vms()): nothing is moved in that time.
-    bool handler_stops = false;
-    /// Of what no soft threshold warns: too little of it ends a pod at once.
-    std::vector<PressureSignal> hard_alone = {};
-
-    friend bool operator==(const KubeletGraces&, const KubeletGraces&) = default;
-};
 
 /// The most that it gives a pod with that grace to be moved in, of what it does at a soft
 /// threshold, at a hard one (a second) and at a shutdown.

@@ -10,9 +10,9 @@
 #include <fmt/core.h>
 
 #include "base/logging.h"
+#include "cluster/find_vmi.h"
 #include "cluster/migration_numbers.h"
 #include "cluster/move_hindrances.h"
-#include "cluster/vm_placement.h"
 #include "preflight/connection_url.h"
 #include "preflight/rules/cluster.h"
 #include "preflight/rules/departure.h"

@@ -15,7 +15,7 @@
 
 #include "base/certificate_facts.h"
 #include "base/logging.h"
-#include "cluster/vm_placement.h"
+#include "cluster/find_vmi.h"
 #include "kube/query.h"
 #include "migration/selector_syntax.h"
 #include "preflight/connection_url.h"

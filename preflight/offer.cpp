@@ -9,7 +9,7 @@
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
-#include "cluster/vm_placement.h"
+#include "cluster/find_vmi.h"
 #include "migration/selector_syntax.h"
 
 namespace scout::preflight {

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/dump.h"
+#include "cluster/find_vmi.h"
 #include "documents/cpu_map_files.h"
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
