@@ -10,9 +10,9 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
-#include "agent/host_identity.h"
-#include "agent/launcher_pods.h"
-#include "agent/node_reading.h"
+#include "agent/host/host_identity.h"
+#include "agent/host/node_reading.h"
+#include "agent/pressure/launcher_pods.h"
 #include "base/logging.h"
 #include "base/version.h"
 #include "daemon/loop_lag.h"

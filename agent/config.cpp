@@ -3,11 +3,11 @@
 
 #include <utility>
 
-#include "base/node_name.h"
-#include "daemon/http_server.h"
+#include "base/text/node_name.h"
+#include "daemon/server/http_server.h"
 #include "daemon/state_folder.h"
-#include "migration/quantity.h"
-#include "wire/unix_socket.h"
+#include "migration/core/quantity.h"
+#include "wire/grpc/unix_socket.h"
 
 namespace scout::agent {
 namespace {

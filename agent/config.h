@@ -6,11 +6,11 @@
 #include <optional>
 #include <string>
 
-#include "agent/host_identity.h"
-#include "agent/pressure_watch.h"
+#include "agent/host/host_identity.h"
+#include "agent/pressure/pressure_watch.h"
 #include "base/logging.h"
 #include "daemon/settings.h"
-#include "wire/endpoint.h"
+#include "wire/grpc/endpoint.h"
 
 namespace scout::agent {
 

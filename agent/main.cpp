@@ -10,16 +10,16 @@
 #include "agent/agent.h"
 #include "agent/config.h"
 #include "agent/options.h"
-#include "agent/report_stream.h"
+#include "agent/report/report_stream.h"
+#include "base/async/offload.h"
 #include "base/clock.h"
-#include "base/offload.h"
 #include "daemon/command_line.h"
 #include "daemon/run.h"
 #include "daemon/state_folder.h"
 #include "launcher/launcher_guests.h"
-#include "libvirt_glue/libvirt_hypervisor.h"
-#include "libvirt_glue/probe_child.h"
-#include "wire/grpc_logs.h"
+#include "libvirt_glue/adapter/libvirt_hypervisor.h"
+#include "libvirt_glue/adapter/probe_child.h"
+#include "wire/grpc/grpc_logs.h"
 
 namespace scout {
 namespace {

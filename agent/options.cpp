@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "agent/options.h"
 
-#include "migration/quantity.h"
+#include "migration/core/quantity.h"
 
 namespace scout::agent {
 namespace {

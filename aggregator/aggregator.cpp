@@ -7,15 +7,15 @@
 #include <boost/asio/this_coro.hpp>
 #include <spdlog/spdlog.h>
 
-#include "aggregator/agents_port.h"
+#include "aggregator/agents/agents_port.h"
+#include "aggregator/agents/reports_service.h"
+#include "aggregator/agents/snapshot_keeper.h"
 #include "aggregator/cluster_side.h"
-#include "aggregator/document_nodes.h"
-#include "aggregator/fleet_service.h"
-#include "aggregator/reports_service.h"
-#include "aggregator/snapshot_keeper.h"
+#include "aggregator/query/fleet_service.h"
+#include "aggregator/registry/document_nodes.h"
 #include "base/logging.h"
-#include "daemon/grpc_server.h"
 #include "daemon/process_metrics.h"
+#include "daemon/server/grpc_server.h"
 #include "documents/cpu_map_files.h"
 
 namespace scout::aggregator {

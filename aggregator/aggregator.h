@@ -12,15 +12,15 @@
 #include <prometheus/registry.h>
 
 #include "aggregator/config.h"
-#include "aggregator/fleet.h"
 #include "aggregator/metrics.h"
+#include "aggregator/query/fleet.h"
+#include "base/async/offload.h"
+#include "base/async/task_scope.h"
 #include "base/clock.h"
-#include "base/offload.h"
-#include "base/task_scope.h"
-#include "daemon/health.h"
-#include "daemon/http_server.h"
 #include "daemon/run.h"
-#include "wire/endpoint.h"
+#include "daemon/server/health.h"
+#include "daemon/server/http_server.h"
+#include "wire/grpc/endpoint.h"
 
 namespace scout::daemon {
 class GrpcServer;

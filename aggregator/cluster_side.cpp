@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "aggregator/cluster_parts.h"
-#include "aggregator/query_paths.h"
-#include "base/lasting_task.h"
+#include "aggregator/query/query_paths.h"
+#include "base/async/lasting_task.h"
 #include "base/logging.h"
 
 namespace scout::aggregator {

@@ -5,10 +5,10 @@
 #include <system_error>
 #include <utility>
 
-#include "base/heartbeat.h"
-#include "daemon/http_server.h"
+#include "base/async/heartbeat.h"
+#include "daemon/server/http_server.h"
 #include "daemon/state_folder.h"
-#include "wire/unix_socket.h"
+#include "wire/grpc/unix_socket.h"
 
 namespace scout::aggregator {
 namespace {

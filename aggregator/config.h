@@ -9,9 +9,9 @@
 
 #include "base/logging.h"
 #include "daemon/settings.h"
-#include "kube/find_access.h"
-#include "migration/verdict.h"
-#include "wire/endpoint.h"
+#include "kube/config/find_access.h"
+#include "migration/core/verdict.h"
+#include "wire/grpc/endpoint.h"
 
 namespace scout::aggregator {
 

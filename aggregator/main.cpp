@@ -9,14 +9,14 @@
 
 #include "aggregator/aggregator.h"
 #include "aggregator/config.h"
+#include "base/async/offload.h"
 #include "base/clock.h"
 #include "base/logging.h"
-#include "base/offload.h"
 #include "daemon/command_line.h"
 #include "daemon/open_files.h"
 #include "daemon/run.h"
 #include "daemon/state_folder.h"
-#include "wire/grpc_logs.h"
+#include "wire/grpc/grpc_logs.h"
 
 namespace scout::aggregator {
 namespace {

@@ -8,10 +8,10 @@
 
 #include <prometheus/collectable.h>
 
-#include "aggregator/agent_streams.h"
+#include "aggregator/agents/agent_streams.h"
+#include "aggregator/agents/snapshot_keeper.h"
 #include "aggregator/cluster_side.h"
-#include "aggregator/fleet.h"
-#include "aggregator/snapshot_keeper.h"
+#include "aggregator/query/fleet.h"
 
 namespace scout::aggregator {
 

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "migration/labels.h"
+#include "migration/labels/labels.h"
 
 namespace scout::bench {
 namespace {

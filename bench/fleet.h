@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "migration/matrix.h"
+#include "migration/levels/matrix.h"
 
 namespace scout::bench {
 

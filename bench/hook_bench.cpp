@@ -18,7 +18,7 @@
 #include <grpcpp/server_builder.h>
 #include <spdlog/spdlog.h>
 
-#include "agent/protection.h"
+#include "agent/evacuation/protection.h"
 #include "bench/report.h"
 #include "kubevirt/node_hook.grpc.pb.h"
 #include "launcher/launcher_guests.h"

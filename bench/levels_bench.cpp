@@ -7,8 +7,8 @@
 #include "bench/fleet.h"
 #include "bench/fleet_objects.h"
 #include "bench/report.h"
-#include "cluster/level_keeper.h"
-#include "cluster/levels.h"
+#include "cluster/levels/level_keeper.h"
+#include "cluster/levels/levels.h"
 
 namespace {
 

@@ -11,8 +11,8 @@
 
 #include "bench/fleet.h"
 #include "bench/report.h"
-#include "migration/labels.h"
-#include "migration/matrix.h"
+#include "migration/labels/labels.h"
+#include "migration/levels/matrix.h"
 
 namespace {
 

@@ -5,15 +5,15 @@
 #include <string>
 #include <utility>
 
-#include "aggregator/cluster_answers.h"
+#include "aggregator/query/cluster_answers.h"
 #include "bench/fleet.h"
 #include "bench/fleet_objects.h"
 #include "bench/report.h"
-#include "cli/render_table.h"
-#include "cluster/vm_placement.h"
-#include "cluster/vm_reach.h"
-#include "wire/convert.h"
-#include "wire/json.h"
+#include "cli/output/render_table.h"
+#include "cluster/placement/vm_placement.h"
+#include "cluster/placement/vm_reach.h"
+#include "wire/messages/convert.h"
+#include "wire/messages/json.h"
 
 namespace {
 

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(cli
-    SOURCES add_commands.cpp add_drain_command.cpp add_migrate_command.cpp add_policy_command.cpp
-        add_preflight_commands.cpp add_record_commands.cpp answers.cpp api_server.cpp app.cpp
-        cluster_access.cpp command_line.cpp commands_debug.cpp commands_documents.cpp commands_drain.cpp
-        commands_fleet.cpp commands_migrate.cpp commands_policy.cpp commands_preflight.cpp
-        commands_records.cpp commands_trust.cpp commands_tune.cpp commands_where.cpp completion.cpp
-        follow_move.cpp json_parts.cpp json_text.cpp make_move.cpp matrix_rows.cpp move_numbers.cpp
-        object_stream.cpp offline.cpp offline_matrix.cpp pair_stream.cpp progress.cpp render_cluster.cpp
-        render_coming.cpp render_drain.cpp render_json.cpp render_json_fleet.cpp render_migrate.cpp
-        render_policy.cpp render_preflight.cpp render_pressure.cpp render_reach.cpp render_records.cpp
-        render_table.cpp render_table_fleet.cpp render_table_matrix.cpp render_tune.cpp session.cpp
-        settings.cpp style.cpp subject.cpp table_parts.cpp terminal.cpp text.cpp text_sink.cpp
-        write_levels.cpp yaml_text.cpp
+    SOURCES session/add_commands.cpp placement/add_drain_command.cpp migrate/add_migrate_command.cpp policy/add_policy_command.cpp
+        preflight/add_preflight_commands.cpp diagnosis/add_record_commands.cpp output/answers.cpp backend/api_server.cpp app.cpp
+        backend/cluster_access.cpp command_line.cpp diagnosis/commands_debug.cpp cpu/commands_documents.cpp placement/commands_drain.cpp
+        cpu/commands_fleet.cpp migrate/commands_migrate.cpp policy/commands_policy.cpp preflight/commands_preflight.cpp
+        diagnosis/commands_records.cpp preflight/commands_trust.cpp policy/commands_tune.cpp placement/commands_where.cpp completion.cpp
+        migrate/follow_move.cpp output/json_parts.cpp output/json_text.cpp migrate/make_move.cpp output/matrix_rows.cpp migrate/move_numbers.cpp
+        output/object_stream.cpp backend/offline.cpp backend/offline_matrix.cpp cpu/pair_stream.cpp output/progress.cpp cpu/render_cluster.cpp
+        evacuation/render_coming.cpp placement/render_drain.cpp output/render_json.cpp cpu/render_json_fleet.cpp migrate/render_migrate.cpp
+        policy/render_policy.cpp preflight/render_preflight.cpp evacuation/render_pressure.cpp placement/render_reach.cpp diagnosis/render_records.cpp
+        output/render_table.cpp cpu/render_table_fleet.cpp cpu/render_table_matrix.cpp policy/render_tune.cpp session/session.cpp
+        output/settings.cpp output/style.cpp backend/subject.cpp output/table_parts.cpp terminal.cpp output/text.cpp output/text_sink.cpp
+        output/write_levels.cpp output/yaml_text.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
     PRIVATE scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet
-    SOURCES api_client.cpp fleet_client.cpp
+    SOURCES backend/api_client.cpp backend/fleet_client.cpp
     PUBLIC scout::cli scout::proto
     PRIVATE scout::wire scout::wire_fleet)
 

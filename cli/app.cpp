@@ -7,10 +7,10 @@
 #include <CLI/CLI.hpp>
 
 #include "base/version.h"
-#include "cli/add_commands.h"
 #include "cli/command_line.h"
-#include "cli/request.h"
-#include "cli/text.h"
+#include "cli/output/text.h"
+#include "cli/session/add_commands.h"
+#include "cli/session/request.h"
 
 namespace scout::cli {
 namespace {

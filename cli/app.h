@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "cli/session.h"
+#include "cli/session/session.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the library's own
 class App;

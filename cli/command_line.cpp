@@ -6,9 +6,9 @@
 
 #include <CLI/CLI.hpp>
 
-#include "base/edit_distance.h"
-#include "cli/text.h"
-#include "migration/feature_set.h"
+#include "base/text/edit_distance.h"
+#include "cli/output/text.h"
+#include "migration/core/feature_set.h"
 
 namespace scout::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/app.h"
-#include "cli/request.h"
-#include "cli/text.h"
+#include "cli/output/text.h"
+#include "cli/session/request.h"
 
 namespace scout::cli {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/clock.h"
-#include "cli/open_fleet.h"
+#include "cli/backend/open_fleet.h"
 #include "cli/terminal.h"
 
 int main(int argc, char** argv) {

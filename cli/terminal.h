@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
-#include "cli/session.h"
+#include "cli/session/session.h"
 
 namespace scout::cli {
 

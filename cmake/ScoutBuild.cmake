@@ -26,7 +26,8 @@ target_compile_options(scout_flags INTERFACE
     # GCC 12's std::stable_sort names a function that its own headers mark deprecated.
     $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 target_compile_definitions(scout_flags INTERFACE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
-target_include_directories(scout_flags INTERFACE "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}")
+target_include_directories(scout_flags INTERFACE
+    "${CMAKE_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}/lib" "${CMAKE_BINARY_DIR}")
 
 # Sources of tests are not optimised, whatever the libraries are that they link: half of their time to compile.
 add_library(scout_test_flags INTERFACE)
@@ -40,7 +41,7 @@ function(scout_library name)
     cmake_parse_arguments(arg "" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
     add_library(scout_${name} STATIC ${arg_SOURCES})
     add_library(scout::${name} ALIAS scout_${name})
-    target_include_directories(scout_${name} PUBLIC "${CMAKE_SOURCE_DIR}")
+    target_include_directories(scout_${name} PUBLIC "${CMAKE_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}/lib")
     target_link_libraries(scout_${name} PUBLIC ${arg_PUBLIC} PRIVATE scout_flags ${arg_PRIVATE})
     scout_use_headers(scout_${name} scout_product_headers)
 endfunction()

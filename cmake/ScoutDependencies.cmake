@@ -17,7 +17,7 @@ find_package(CLI11 REQUIRED)
 find_package(prometheus-cpp REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBVIRT REQUIRED IMPORTED_TARGET libvirt)
-# Its library is loaded when it is needed (libvirt_glue/library.h).
+# Its library is loaded when it is needed (libvirt_glue/api/library.h).
 add_library(scout_libvirt_headers INTERFACE)
 target_include_directories(scout_libvirt_headers SYSTEM INTERFACE ${LIBVIRT_INCLUDE_DIRS})
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/clock.h"
-#include "migration/guest.h"
+#include "migration/cpu/guest.h"
 
 namespace scout::hypervisor {
 

@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
+#include "base/async/task.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "base/task.h"
 #include "libvirt_glue/guest_event.h"
 
 /// The port to the hypervisor of one host: plain structs, no libvirt type. The adapter is
-/// `libvirt_glue/libvirt_hypervisor.h`; tests have a fake.
+/// `libvirt_glue/adapter/libvirt_hypervisor.h`; tests have a fake.
 namespace scout::hypervisor {
 
 /// Domain capabilities for one machine type, as the hypervisor printed them.

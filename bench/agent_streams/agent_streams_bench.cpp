@@ -22,9 +22,9 @@
 #include <malloc.h>
 #include <unistd.h>
 
-#include "aggregator/fleet.h"
-#include "aggregator/snapshot_messages.h"
-#include "base/files.h"
+#include "aggregator/query/fleet.h"
+#include "aggregator/registry/snapshot_messages.h"
+#include "base/os/files.h"
 #include "bench/agent_streams/agent.h"
 #include "bench/agent_streams/answers.h"
 #include "bench/agent_streams/child_aggregator.h"
@@ -33,7 +33,7 @@
 #include "bench/report.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/wire/certificates.h"
-#include "wire/grpc_logs.h"
+#include "wire/grpc/grpc_logs.h"
 
 namespace scout::bench {
 namespace {

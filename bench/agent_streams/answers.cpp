@@ -5,12 +5,12 @@
 #include <functional>
 #include <string>
 
-#include "aggregator/queries.h"
-#include "aggregator/snapshot_messages.h"
+#include "aggregator/query/queries.h"
+#include "aggregator/registry/snapshot_messages.h"
 #include "bench/report.h"
-#include "migration/guest.h"
+#include "migration/cpu/guest.h"
 #include "virt_scout/v1/fleet.pb.h"
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::bench {
 namespace {

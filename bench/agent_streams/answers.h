@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "aggregator/fleet.h"
+#include "aggregator/query/fleet.h"
 
 namespace scout::bench {
 

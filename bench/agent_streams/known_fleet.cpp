@@ -6,7 +6,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 
-#include "aggregator/messages.h"
+#include "aggregator/registry/messages.h"
 #include "bench/agent_streams/profiles.h"
 
 namespace scout::bench {

@@ -8,8 +8,8 @@
 
 #include <grpcpp/channel.h>
 
-#include "aggregator/fleet.h"
-#include "migration/profile.h"
+#include "aggregator/query/fleet.h"
+#include "migration/cpu/profile.h"
 #include "tests/wire/certificates.h"
 
 namespace scout::bench {

@@ -4,8 +4,8 @@
 #include <cstdio>
 #include <utility>
 
-#include "migration/guest.h"
-#include "wire/convert.h"
+#include "migration/cpu/guest.h"
+#include "wire/messages/convert.h"
 
 namespace scout::bench {
 namespace {

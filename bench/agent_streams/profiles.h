@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "migration/profile.h"
+#include "migration/cpu/profile.h"
 #include "virt_scout/v1/report.pb.h"
 
 namespace scout::bench {

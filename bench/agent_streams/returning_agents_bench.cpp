@@ -20,9 +20,9 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 
-#include "aggregator/fleet.h"
-#include "aggregator/snapshot_messages.h"
-#include "base/files.h"
+#include "aggregator/query/fleet.h"
+#include "aggregator/registry/snapshot_messages.h"
+#include "base/os/files.h"
 #include "bench/agent_streams/agent.h"
 #include "bench/agent_streams/child_aggregator.h"
 #include "bench/agent_streams/known_fleet.h"
@@ -32,7 +32,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/wire/certificates.h"
 #include "virt_scout/v1/fleet.grpc.pb.h"
-#include "wire/grpc_logs.h"
+#include "wire/grpc/grpc_logs.h"
 
 namespace scout::bench {
 namespace {

@@ -11,13 +11,13 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <unistd.h>
 
+#include "base/async/task_scope.h"
 #include "base/logging.h"
-#include "base/number.h"
-#include "base/task_scope.h"
-#include "kube/find_access.h"
-#include "kube/http_transport.h"
-#include "kube/informer.h"
+#include "base/text/number.h"
+#include "kube/config/find_access.h"
+#include "kube/http/http_transport.h"
 #include "kube/objects/node.h"
+#include "kube/watch/informer.h"
 
 namespace {
 

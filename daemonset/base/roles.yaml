@@ -5,7 +5,7 @@ kind: ClusterRole
 metadata:
   name: virt-scout-aggregator
 rules:
-  # aggregator/cluster_objects.cpp: informers
+  # aggregator/runtime/cluster_objects.cpp: informers
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
@@ -15,7 +15,7 @@ rules:
   - apiGroups: [virt-scout.io]
     resources: [scoutconfigs]
     verbs: [list, watch]
-  # ... for what users ask, and for VMs that are moved; aggregator/guest_wishes.cpp: one launcher as it is. Of pods the launchers alone are read, which RBAC cannot say.
+  # ... for what users ask, and for VMs that are moved; aggregator/query/guest_wishes.cpp: one launcher as it is. Of pods the launchers alone are read, which RBAC cannot say.
   - apiGroups: [kubevirt.io]
     resources: [virtualmachineinstances, virtualmachineinstancemigrations]
     verbs: [list, watch]
@@ -23,25 +23,25 @@ rules:
     resources: [pods]
     verbs: [get, list, watch]
   # ... of policies and of the namespaces that they choose, for how long a migration would take;
-  # aggregator/grace_admission.cpp: of namespaces; aggregator/policy_admission.cpp: of policies
+  # aggregator/evacuation/grace_admission.cpp: of namespaces; aggregator/policy/policy_admission.cpp: of policies
   - apiGroups: [migrations.kubevirt.io]
     resources: [migrationpolicies]
     verbs: [list, watch]
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
-  # ... and of our own node hook, which aggregator/hook_keeper.cpp keeps. It is made by server-side apply, which names
+  # ... and of our own node hook, which aggregator/evacuation/hook_keeper.cpp keeps. It is made by server-side apply, which names
   # what it creates.
   - apiGroups: [plugin.kubevirt.io]
     resources: [plugins]
     resourceNames: [virt-scout]
     verbs: [list, watch, create, patch, delete]
-  # aggregator/hook_keeper.cpp: this role itself, with which the hook's object goes at uninstall
+  # aggregator/evacuation/hook_keeper.cpp: this role itself, with which the hook's object goes at uninstall
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterroles]
     resourceNames: [virt-scout-aggregator]
     verbs: [get]
-  # cluster/evacuation_acts.cpp, for the agent of the node on which the VM runs; fenced by fences.yaml. The VMI is read
+  # lib/cluster/evacuation/evacuation_acts.cpp, for the agent of the node on which the VM runs; fenced by fences.yaml. The VMI is read
   # live; its mark and the annotation that lets its stop go on are patched
   - apiGroups: [kubevirt.io]
     resources: [virtualmachineinstances]
@@ -51,7 +51,7 @@ rules:
     resources: [pods/eviction]
     verbs: [create]
   # ... where it does not, a migration of ours; and what was begun too late is taken back
-  # aggregator/pressure_relief.cpp: one of ours away from a node that is expected to run short, if spec.pressure.mode is act
+  # aggregator/pressure/pressure_relief.cpp: one of ours away from a node that is expected to run short, if spec.pressure.mode is act
   - apiGroups: [kubevirt.io]
     resources: [virtualmachineinstancemigrations]
     verbs: [create, delete]
@@ -62,40 +62,40 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]
-  # aggregator/migration_causes.cpp: who wanted a migration is written on it, as its annotations, fenced to them by
+  # aggregator/diagnosis/migration_causes.cpp: who wanted a migration is written on it, as its annotations, fenced to them by
   # fences.yaml; informers keep too little of it to tell
-  # aggregator/target_admission.cpp: the term that a target pod is aimed by, where it is not known as the pod has it
+  # aggregator/migrate/target_admission.cpp: the term that a target pod is aimed by, where it is not known as the pod has it
   - apiGroups: [kubevirt.io]
     resources: [virtualmachineinstancemigrations]
     verbs: [get, patch]
-  # cluster/evacuation_acts.cpp: a move that needs more than its policy allows gets one of its own, if
+  # lib/cluster/evacuation/evacuation_acts.cpp: a move that needs more than its policy allows gets one of its own, if
   # spec.evacuation.escalation says so. get: it is a copy of the one in force, also of fields that informers do not keep;
   # create and delete: fenced by fences.yaml to those of single moves, none is ever changed;
-  # aggregator/tuned_policies.cpp: and those whose time is over are deleted
+  # aggregator/policy/tuned_policies.cpp: and those whose time is over are deleted
   - apiGroups: [migrations.kubevirt.io]
     resources: [migrationpolicies]
     verbs: [get, create, delete]
-  # aggregator/level_labels.cpp: the level label and the annotations that name CPU profiles, fenced to
+  # aggregator/levels/level_labels.cpp: the level label and the annotations that name CPU profiles, fenced to
   # them by fences.yaml
   - apiGroups: [""]
     resources: [nodes]
     verbs: [patch]
-  # aggregator/cpu_profiles.cpp
+  # aggregator/levels/cpu_profiles.cpp
   - apiGroups: [virt-scout.io]
     resources: [cpuprofiles]
     verbs: [list, watch, create, patch, delete]
-  # aggregator/live_settings.cpp
+  # aggregator/runtime/live_settings.cpp
   - apiGroups: [virt-scout.io]
     resources: [scoutconfigs/status]
     verbs: [patch]
-  # aggregator/placement_admission.cpp: Events on VMIs, in whatever namespace they are;
-  # aggregator/cpu_profiles.cpp: on nodes; aggregator/tuned_policies.cpp: on policies; aggregator/evacuation_desk.cpp, aggregator/launcher_ends.cpp,
-  # aggregator/migration_causes.cpp: on VMIs. Those of a launcher that ended, of its VMI and its node are listed by
-  # cluster/told_events.cpp: nothing else tells of a kubelet's kill
+  # aggregator/levels/placement_admission.cpp: Events on VMIs, in whatever namespace they are;
+  # aggregator/levels/cpu_profiles.cpp: on nodes; aggregator/policy/tuned_policies.cpp: on policies; aggregator/evacuation/evacuation_desk.cpp, aggregator/diagnosis/launcher_ends.cpp,
+  # aggregator/diagnosis/migration_causes.cpp: on VMIs. Those of a launcher that ended, of its VMI and its node are listed by
+  # lib/cluster/model/told_events.cpp: nothing else tells of a kubelet's kill
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [list, create, patch]
-  # aggregator/serving_certificates.cpp: the CA bundle in our own webhooks
+  # aggregator/auth/serving_certificates.cpp: the CA bundle in our own webhooks
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     resourceNames: [virt-scout-first, virt-scout-grace, virt-scout-target]
@@ -109,17 +109,17 @@ rules:
     resources: [apiservices]
     resourceNames: [v1alpha1.query.virt-scout.io]
     verbs: [get, patch]
-  # aggregator/access_reviews.cpp: whether users may have the answers that they ask for
+  # aggregator/auth/access_reviews.cpp: whether users may have the answers that they ask for
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-  # aggregator/front_proxy.cpp: how API servers tell whose request it is that they forward. It lies in kube-system; a
+  # aggregator/auth/front_proxy.cpp: how API servers tell whose request it is that they forward. It lies in kube-system; a
   # RoleBinding there would be moved by an overlay that sets the namespace.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [extension-apiserver-authentication]
     verbs: [list, watch]
-  # aggregator/cluster_token_owners.cpp: whether a token that an agent shows is in force. The keys that it is signed by
+  # aggregator/auth/cluster_token_owners.cpp: whether a token that an agent shows is in force. The keys that it is signed by
   # are for every account to read (system:service-account-issuer-discovery).
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -144,7 +144,7 @@ metadata:
   name: virt-scout-aggregator
   namespace: virt-scout
 rules:
-  # kube/lease_client.cpp. RBAC cannot name what is created.
+  # lib/kube/lease/lease_client.cpp. RBAC cannot name what is created.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -152,7 +152,7 @@ rules:
     resources: [leases]
     resourceNames: [virt-scout-aggregator]
     verbs: [get, update]
-  # aggregator/serving_certificates.cpp: the CA, and its certificate for agents. Made by
+  # aggregator/auth/serving_certificates.cpp: the CA, and its certificate for agents. Made by
   # server-side apply, which names what it creates: who may POST secrets may have any account's token.
   - apiGroups: [""]
     resources: [secrets, configmaps]

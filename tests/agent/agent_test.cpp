@@ -12,9 +12,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "agent/report_stream.h"
-#include "base/certificates.h"
-#include "base/digest.h"
+#include "agent/report/report_stream.h"
+#include "base/crypto/certificates.h"
+#include "base/crypto/digest.h"
 #include "tests/agent/report_server.h"
 #include "tests/daemon/http_client.h"
 #include "tests/daemon/https_client.h"
@@ -22,7 +22,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/support/wait_until.h"
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::agent {
 namespace {

@@ -15,7 +15,7 @@
 #include <grpcpp/server_context.h>
 
 #include "virt_scout/v1/report.grpc.pb.h"
-#include "wire/bearer_token.h"
+#include "wire/grpc/bearer_token.h"
 
 namespace scout::test {
 

@@ -11,9 +11,9 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
-#include "base/base64.h"
-#include "daemon/http_server.h"
-#include "kube/event_recorder.h"
+#include "base/crypto/base64.h"
+#include "daemon/server/http_server.h"
+#include "kube/events/event_recorder.h"
 
 namespace scout::aggregator::test {
 

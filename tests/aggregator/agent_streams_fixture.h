@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "aggregator/agent_streams.h"
-#include "base/digest.h"
+#include "aggregator/agents/agent_streams.h"
+#include "base/crypto/digest.h"
 #include "tests/aggregator/fleet_fixture.h"
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::aggregator {
 

@@ -9,9 +9,9 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "base/files.h"
-#include "cluster/levels.h"
-#include "cluster/yaml_json.h"
+#include "base/os/files.h"
+#include "cluster/levels/levels.h"
+#include "cluster/manifest/yaml_json.h"
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/kube/bed_objects.h"
 #include "tests/support/run_to_end.h"

@@ -13,7 +13,7 @@
 #include <boost/json/value.hpp>
 
 #include "aggregator/cluster_side.h"
-#include "kube/resource.h"
+#include "kube/client/resource.h"
 #include "tests/kube/bed_fixture.h"
 
 namespace scout::aggregator {

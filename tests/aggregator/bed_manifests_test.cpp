@@ -11,10 +11,10 @@
 #include <boost/json/value.hpp>
 #include <gmock/gmock.h>
 
-#include "cluster/cpu_profile.h"
-#include "cluster/levels.h"
-#include "kube/objects/new_pod.h"
-#include "kube/reviews.h"
+#include "cluster/levels/levels.h"
+#include "cluster/model/cpu_profile.h"
+#include "kube/auth/reviews.h"
+#include "kube/kubevirt/new_pod.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/support/profiles.h"

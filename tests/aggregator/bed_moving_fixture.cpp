@@ -8,10 +8,10 @@
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
-#include "base/files.h"
-#include "daemon/listener.h"
+#include "base/os/files.h"
+#include "daemon/server/listener.h"
 #include "tests/support/test_data.h"
-#include "wire/endpoint.h"
+#include "wire/grpc/endpoint.h"
 
 namespace scout::aggregator {
 

@@ -16,10 +16,10 @@
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 
-#include "aggregator/agents_port.h"
-#include "aggregator/fleet.h"
-#include "base/offload.h"
-#include "base/task_scope.h"
+#include "aggregator/agents/agents_port.h"
+#include "aggregator/query/fleet.h"
+#include "base/async/offload.h"
+#include "base/async/task_scope.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/support/temporary_folder.h"
 #include "virt_scout/v1/report.grpc.pb.h"

@@ -12,7 +12,7 @@
 #include <boost/json/value.hpp>
 #include <gmock/gmock.h>
 
-#include "cluster/levels.h"
+#include "cluster/levels/levels.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/kube/bed_objects.h"

@@ -16,14 +16,14 @@
 #include <spdlog/sinks/ostream_sink.h>
 #include <spdlog/spdlog.h>
 
-#include "aggregator/registry.h"
-#include "base/offload.h"
-#include "cluster/cpu_profile.h"
+#include "aggregator/registry/registry.h"
+#include "base/async/offload.h"
+#include "cluster/model/cpu_profile.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/kube/bed_objects.h"
 #include "tests/support/profiles.h"
 #include "tests/support/test_data.h"
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::aggregator {
 namespace {

@@ -10,11 +10,11 @@
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
-#include "aggregator/registry.h"
-#include "cluster/cpu_profile.h"
+#include "aggregator/registry/registry.h"
+#include "cluster/model/cpu_profile.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/support/profiles.h"
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::aggregator {
 namespace {

@@ -7,7 +7,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "base/percent.h"
+#include "base/text/percent.h"
 #include "tests/support/scripted_transport.h"
 
 namespace scout::aggregator {

@@ -9,9 +9,9 @@
 
 #include <boost/json/object.hpp>
 
-#include "aggregator/cause_history.h"
-#include "aggregator/launcher_ends.h"
-#include "aggregator/migration_causes.h"
+#include "aggregator/diagnosis/cause_history.h"
+#include "aggregator/diagnosis/launcher_ends.h"
+#include "aggregator/diagnosis/migration_causes.h"
 #include "tests/aggregator/mover_fixture.h"
 
 namespace scout::aggregator {

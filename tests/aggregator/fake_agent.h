@@ -9,9 +9,9 @@
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 
-#include "migration/profile.h"
+#include "migration/cpu/profile.h"
 #include "virt_scout/v1/report.grpc.pb.h"
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::aggregator {
 

@@ -16,7 +16,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/json/object.hpp>
 
-#include "kube/transport.h"
+#include "kube/http/transport.h"
 
 namespace scout::aggregator {
 

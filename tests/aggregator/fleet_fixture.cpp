@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "wire/convert.h"
+#include "wire/messages/convert.h"
 
 namespace scout::aggregator {
 

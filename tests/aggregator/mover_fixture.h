@@ -12,12 +12,12 @@
 #include <boost/json/object.hpp>
 #include <gtest/gtest.h>
 
-#include "aggregator/cluster_objects.h"
-#include "aggregator/evacuation_desk.h"
-#include "aggregator/hook_keeper.h"
-#include "aggregator/live_settings.h"
-#include "kube/event_recorder.h"
-#include "kube/leader_elector.h"
+#include "aggregator/evacuation/evacuation_desk.h"
+#include "aggregator/evacuation/hook_keeper.h"
+#include "aggregator/runtime/cluster_objects.h"
+#include "aggregator/runtime/live_settings.h"
+#include "kube/events/event_recorder.h"
+#include "kube/lease/leader_elector.h"
 #include "tests/aggregator/fake_api.h"
 #include "tests/support/fake_clock.h"
 

@@ -14,7 +14,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "kube/transport.h"
+#include "kube/http/transport.h"
 
 namespace scout::test {
 

@@ -8,7 +8,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 
-#include "wire/grpc_logs.h"
+#include "wire/grpc/grpc_logs.h"
 
 namespace scout::aggregator {
 

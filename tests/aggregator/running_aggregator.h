@@ -10,8 +10,8 @@
 
 #include "aggregator/aggregator.h"
 #include "aggregator/config.h"
+#include "base/async/offload.h"
 #include "base/clock.h"
-#include "base/offload.h"
 
 namespace scout::aggregator {
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "kube/objects/kubevirt.h"
+#include "kube/kubevirt/kubevirt.h"
 #include "kube/objects/node.h"
-#include "migration/labels.h"
+#include "migration/labels/labels.h"
 
 namespace scout::cluster::test {
 

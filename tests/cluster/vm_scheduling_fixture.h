@@ -9,8 +9,8 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/scheduling_objects.h"
-#include "cluster/vm_placement.h"
+#include "cluster/placement/vm_placement.h"
+#include "cluster/scheduler/scheduling_objects.h"
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 

@@ -11,7 +11,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/write.hpp>
 
-#include "base/task.h"
+#include "base/async/task.h"
 
 namespace scout::test {
 

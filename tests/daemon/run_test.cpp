@@ -12,7 +12,7 @@
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 
-#include "base/offload.h"
+#include "base/async/offload.h"
 #include "tests/daemon/notify_socket.h"
 
 namespace scout::daemon {

@@ -14,11 +14,11 @@
 #include <boost/json/value.hpp>
 #include <boost/system/error_code.hpp>
 
-#include "cluster/first_placement.h"
-#include "cluster/policy_lint.h"
-#include "cluster/policy_review.h"
-#include "cluster/target_term.h"
-#include "kube/admission_review.h"
+#include "cluster/migrate/first_placement.h"
+#include "cluster/migrate/target_term.h"
+#include "cluster/policy/policy_lint.h"
+#include "cluster/policy/policy_review.h"
+#include "kube/auth/admission_review.h"
 #include "tests/cluster/json_patch.h"
 
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "kube/http_answer.h"
+#include "kube/http/http_answer.h"
 
 namespace {
 

@@ -10,7 +10,7 @@
 
 #include "documents/cpu_map_document.h"
 #include "documents/profile_document.h"
-#include "migration/profile.h"
+#include "migration/cpu/profile.h"
 
 namespace {
 

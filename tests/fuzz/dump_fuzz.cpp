@@ -11,8 +11,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "cluster/dump.h"
-#include "cluster/records.h"
+#include "cluster/source/dump.h"
+#include "cluster/source/records.h"
 
 namespace {
 

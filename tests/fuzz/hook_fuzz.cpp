@@ -10,7 +10,7 @@
 
 #include <prometheus/registry.h>
 
-#include "agent/hook_payload.h"
+#include "agent/evacuation/hook_payload.h"
 
 namespace {
 

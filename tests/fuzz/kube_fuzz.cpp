@@ -9,16 +9,16 @@
 #include <string>
 #include <string_view>
 
-#include "kube/json.h"
-#include "kube/list_document.h"
-#include "kube/object_store.h"
-#include "kube/objects/kubevirt.h"
-#include "kube/objects/launcher_pod.h"
-#include "kube/objects/migration.h"
+#include "kube/json/json.h"
+#include "kube/json/list_document.h"
+#include "kube/kubevirt/kubevirt.h"
+#include "kube/kubevirt/launcher_pod.h"
+#include "kube/kubevirt/migration.h"
+#include "kube/kubevirt/records.h"
+#include "kube/kubevirt/vmi.h"
 #include "kube/objects/node.h"
-#include "kube/objects/records.h"
-#include "kube/objects/vmi.h"
-#include "kube/watch_event.h"
+#include "kube/watch/object_store.h"
+#include "kube/watch/watch_event.h"
 
 namespace {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "kube/exec_plugin.h"
-#include "kube/kubeconfig.h"
+#include "kube/config/exec_plugin.h"
+#include "kube/config/kubeconfig.h"
 
 namespace {
 

@@ -9,11 +9,11 @@
 #include <string_view>
 #include <utility>
 
-#include "cluster/move_manifest.h"
-#include "cluster/term_json.h"
-#include "migration/named_target.h"
-#include "migration/quantity.h"
-#include "migration/selector_syntax.h"
+#include "cluster/migrate/move_manifest.h"
+#include "cluster/migrate/term_json.h"
+#include "migration/core/quantity.h"
+#include "migration/placement/named_target.h"
+#include "migration/placement/selector_syntax.h"
 
 namespace {
 

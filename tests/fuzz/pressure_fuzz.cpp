@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "migration/node_pressure.h"
-#include "migration/node_shutdown.h"
+#include "migration/pressure/node_pressure.h"
+#include "migration/pressure/node_shutdown.h"
 #include "pressure/kernel_texts.h"
 #include "pressure/kubelet_config.h"
 #include "pressure/pod_cgroups.h"

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "aggregator/front_proxy.h"
-#include "aggregator/query_paths.h"
+#include "aggregator/auth/front_proxy.h"
+#include "aggregator/query/query_paths.h"
 
 namespace {
 

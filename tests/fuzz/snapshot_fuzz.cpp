@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "aggregator/registry.h"
-#include "aggregator/snapshot_messages.h"
+#include "aggregator/registry/registry.h"
+#include "aggregator/registry/snapshot_messages.h"
 #include "base/clock.h"
-#include "base/digest.h"
+#include "base/crypto/digest.h"
 
 namespace {
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a person types behind `scoutctl where`: any bytes are answered, and what is taken keeps the
-// promises of cli/subject.h.
+// promises of cli/backend/subject.h.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 
-#include "base/node_name.h"
-#include "cli/subject.h"
+#include "base/text/node_name.h"
+#include "cli/backend/subject.h"
 
 namespace {
 

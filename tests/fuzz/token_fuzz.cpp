@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "kube/service_account_token.h"
-#include "kube/signing_keys.h"
+#include "kube/auth/service_account_token.h"
+#include "kube/auth/signing_keys.h"
 
 namespace {
 

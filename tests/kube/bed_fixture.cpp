@@ -11,7 +11,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "kube/kubeconfig.h"
+#include "kube/config/kubeconfig.h"
 
 namespace scout::test {
 

@@ -15,10 +15,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/async/task_scope.h"
 #include "base/clock.h"
-#include "base/task_scope.h"
-#include "kube/client.h"
-#include "kube/http_transport.h"
+#include "kube/client/client.h"
+#include "kube/http/http_transport.h"
 #include "kube/objects/node.h"
 #include "tests/support/bed.h"
 #include "tests/support/run_to_end.h"

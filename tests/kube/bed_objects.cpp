@@ -9,8 +9,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
-#include "base/files.h"
-#include "cluster/yaml_json.h"
+#include "base/os/files.h"
+#include "cluster/manifest/yaml_json.h"
 
 namespace scout::test {
 

@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/files.h"
-#include "kube/informer.h"
-#include "kube/objects/bare_object.h"
+#include "base/os/files.h"
+#include "kube/watch/bare_object.h"
+#include "kube/watch/informer.h"
 #include "tests/kube/bed_fixture.h"
 #include "tests/support/wait_until.h"
 

@@ -17,7 +17,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "base/task.h"
+#include "base/async/task.h"
 #include "tests/wire/certificates.h"
 
 namespace scout::test {

@@ -12,8 +12,8 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/context.hpp>
 
-#include "base/task.h"
-#include "kube/access.h"
+#include "base/async/task.h"
+#include "kube/config/access.h"
 #include "tests/kube/bed_fixture.h"
 #include "tests/wire/certificates.h"
 

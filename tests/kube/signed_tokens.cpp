@@ -13,7 +13,7 @@
 #include <openssl/evp.h>
 #include <openssl/rsa.h>
 
-#include "base/base64.h"
+#include "base/crypto/base64.h"
 
 namespace scout::test {
 namespace {

@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
-#include "kube/http_transport.h"
+#include "kube/http/http_transport.h"
 #include "tests/kube/fake_server.h"
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The forecast of migration/convergence.h against real migrations: guests that are idle and guests that write
+"""The forecast of lib/migration/policy/convergence.h against real migrations: guests that are idle and guests that write
 to their memory, under limits of bandwidth so that little memory is enough. Prints what was measured, what was
 forecast, and the ratio.
 

@@ -12,7 +12,7 @@
 #include <cstdio>
 #include <string_view>
 
-#include "migration/convergence.h"
+#include "migration/policy/convergence.h"
 
 namespace {
 

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/files.h"
+#include "base/os/files.h"
 #include "tests/launcher/domain_texts.h"
 #include "tests/support/test_data.h"
 

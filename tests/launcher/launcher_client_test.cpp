@@ -6,9 +6,9 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include "base/async/task_scope.h"
 #include "base/clock.h"
-#include "base/files.h"
-#include "base/task_scope.h"
+#include "base/os/files.h"
 #include "launcher/launcher_sockets.h"
 #include "tests/launcher/domain_texts.h"
 #include "tests/launcher/fake_launcher.h"
@@ -16,7 +16,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/support/wait_until.h"
-#include "wire/unary_channel.h"
+#include "wire/grpc/unary_channel.h"
 
 namespace scout::launcher {
 namespace {

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "base/unique_fd.h"
+#include "base/os/unique_fd.h"
 
 namespace scout::test {
 

@@ -113,7 +113,7 @@ RULES = [
          lambda p: is_cpp(p) and in_folder(p, "migration"),
          pattern(r"#\s*include\s*<(boost/asio|fstream|filesystem|iostream|sys/|unistd|thread)",
                  raw=True)),
-    Rule("real-clock", "take a Clock& or a time parameter (base/clock.h)",
+    Rule("real-clock", "take a Clock& or a time parameter (lib/base/clock.h)",
          lambda p: is_cpp(p) and not in_folder(p, "base", "tests", "bench")
          and not p.endswith("main.cpp"),
          pattern(r"\b(system|steady|high_resolution)_clock::now\b|\bclock_gettime\b"

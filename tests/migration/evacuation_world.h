@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "migration/evacuation.h"
+#include "migration/evacuation/evacuation.h"
 
 namespace scout::migration {
 

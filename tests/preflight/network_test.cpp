@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "base/certificate_facts.h"
-#include "preflight/connection_url.h"
+#include "base/crypto/certificate_facts.h"
+#include "preflight/model/connection_url.h"
 #include "tests/preflight/two_clusters.h"
 
 namespace scout::preflight {

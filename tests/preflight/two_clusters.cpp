@@ -7,8 +7,8 @@
 
 #include <boost/json.hpp>
 
-#include "base/files.h"
-#include "cluster/yaml_json.h"
+#include "base/os/files.h"
+#include "cluster/manifest/yaml_json.h"
 #include "documents/cpu_map_files.h"
 
 namespace scout::preflight {

@@ -10,7 +10,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/certificates.h"
+#include "base/crypto/certificates.h"
 #include "preflight/judge.h"
 
 namespace scout::preflight {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "migration/node_shutdown.h"
+#include "migration/pressure/node_shutdown.h"
 #include "tests/support/temporary_folder.h"
 
 namespace scout::pressure {

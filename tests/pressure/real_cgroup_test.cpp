@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "migration/pressure_trend.h"
+#include "migration/pressure/pressure_trend.h"
 #include "pressure/pod_cgroups.h"
 
 namespace scout::pressure {

@@ -10,7 +10,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "base/child_process.h"
+#include "base/os/child_process.h"
 #include "tests/support/bed.h"
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"

@@ -12,7 +12,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include "base/offload.h"
+#include "base/async/offload.h"
 #include "libvirt_glue/hypervisor.h"
 
 namespace scout::test {

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string_view>
 
-#include "kube/transport.h"
+#include "kube/http/transport.h"
 
 namespace scout::test {
 

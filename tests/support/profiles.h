@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "migration/comparison.h"
-#include "migration/cpu_map.h"
-#include "migration/guest.h"
-#include "migration/labels.h"
-#include "migration/profile.h"
+#include "migration/cpu/cpu_map.h"
+#include "migration/cpu/guest.h"
+#include "migration/cpu/profile.h"
+#include "migration/labels/labels.h"
+#include "migration/placement/comparison.h"
 
 namespace scout::test {
 

@@ -9,7 +9,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "base/task.h"
+#include "base/async/task.h"
 
 namespace scout::test {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "kube/transport.h"
+#include "kube/http/transport.h"
 
 namespace scout::test {
 

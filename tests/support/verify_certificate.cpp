@@ -8,7 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
 
-#include "base/openssl_handles.h"
+#include "base/crypto/openssl_handles.h"
 #include "base/releaser.h"
 
 namespace scout::test {

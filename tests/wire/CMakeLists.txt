@@ -2,7 +2,7 @@
 scout_library(test_certificates SOURCES certificates.cpp
     PUBLIC scout::base PRIVATE scout::test_support OpenSSL::Crypto)
 scout_test(wire
-    SOURCES bearer_token_test.cpp convert_test.cpp endpoint_test.cpp
-        move_messages_test.cpp pressure_messages_test.cpp status_test.cpp tls_test.cpp
-        unix_socket_test.cpp
+    SOURCES grpc/bearer_token_test.cpp messages/convert_test.cpp grpc/endpoint_test.cpp
+        messages/move_messages_test.cpp messages/pressure_messages_test.cpp grpc/status_test.cpp grpc/tls_test.cpp
+        grpc/unix_socket_test.cpp
     LINK scout::wire scout::test_certificates)

@@ -7,7 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "base/openssl_handles.h"
+#include "base/crypto/openssl_handles.h"
 
 namespace scout::test {
 namespace {

@@ -26,7 +26,7 @@ ROOT = Path(__file__).resolve().parents[2]
 CHANGES = 20
 POLICIES = 1000
 LEVEL_LABEL = "kubevirt/host-model-migratability-level"
-# cluster/label_plan.h: how fast the labels of a new cluster are written.
+# lib/cluster/levels/label_plan.h: how fast the labels of a new cluster are written.
 FIRST_WRITES_PER_SECOND = 100
 START_LIMIT = 900.0
 

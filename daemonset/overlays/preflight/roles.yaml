@@ -5,7 +5,7 @@ kind: ClusterRole
 metadata:
   name: virt-scout-preflight
 rules:
-  # preflight/live.cpp
+  # lib/preflight/live.cpp
   - apiGroups: [""]
     resources: [limitranges, persistentvolumeclaims, persistentvolumes, resourcequotas]
     verbs: [list]
@@ -34,11 +34,11 @@ rules:
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims, resourceclaimtemplates]
     verbs: [get]
-  # ... and aggregator/crossings.cpp: whether a VM that has left is halted
+  # ... and aggregator/preflight/crossings.cpp: whether a VM that has left is halted
   - apiGroups: [kubevirt.io]
     resources: [virtualmachines]
     verbs: [get, list]
-  # aggregator/preflight_objects.cpp; of a migration's status its preFlightCheckResult alone, by fences.yaml of the base
+  # aggregator/preflight/preflight_objects.cpp; of a migration's status its preFlightCheckResult alone, by fences.yaml of the base
   - apiGroups: [virt-scout.io]
     resources: [migrationpreflights]
     verbs: [get, list, watch, create]
@@ -63,7 +63,7 @@ subjects:
     namespace: virt-scout
 ---
 # Bound to nobody. Give it to the aggregator by a RoleBinding in each namespace whose Secrets and ConfigMaps it shall
-# compare, and in which it shall try admission (preflight/live.cpp).
+# compare, and in which it shall try admission (lib/preflight/live.cpp).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

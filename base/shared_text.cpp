@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-#include "base/shared_text.h"
-
-namespace scout {
-
-SharedText::SharedText(std::string_view text) : body_(text.empty() ? nullptr : new Body(text)) {}
-
-}  // namespace scout

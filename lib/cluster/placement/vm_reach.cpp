@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/placement/vm_reach.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <unordered_map>
+#include <utility>
+
+#include "cluster/model/find_vmi.h"
+#include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/vm_placement.h"
+#include "cluster/placement/vm_search.h"
+
+namespace scout::cluster {
+namespace {
+
+using migration::Verdict;
+
+struct Guest {
+    const kube::Vmi* vmi = nullptr;
+    const kube::LauncherPod* launcher = nullptr;  ///< null: not known
+    const kube::Node* node = nullptr;             ///< likewise
+};
+
+/// VMs that ask the same of CPUs: they are alike, and so are their nodes.
+struct Sort {
+    migration::MovingVm without_node;
+    std::vector<Guest> guests;
+};
+/// By the class of their nodes; none: it is not known.
+using Sorts = std::map<std::optional<std::size_t>, std::vector<Sort>>;
+
+Sorts sorts_of(const Objects& objects, const NodeClasses& classes) {
+    std::unordered_map<std::string_view, std::size_t> nodes;
+    for (std::size_t i = 0; i < objects.nodes.size(); ++i) {
+        nodes.emplace(objects.nodes[i].meta.name, i);
+    }
+    Sorts out;
+    for (const auto& vmi : objects.vmis) {
+        if (vmi.phase != "Running") {
+            continue;
+        }
+        Guest guest{.vmi = &vmi, .launcher = launcher_of(objects, vmi)};
+        std::optional<std::size_t> node_class;
+        if (const auto own = nodes.find(vmi.node.view()); own != nodes.end()) {
+            guest.node = &objects.nodes[own->second];
+            node_class = classes.class_of(own->second);
+        }
+        auto vm = moving_vm(objects, vmi, guest.launcher, nullptr);
+        vm.node.clear();
+        auto& sorts = out[node_class];
+        auto sort = std::ranges::find(sorts, vm, &Sort::without_node);
+        if (sort == sorts.end()) {
+            sort = sorts.insert(sort, {.without_node = std::move(vm), .guests = {}});
+        }
+        sort->guests.push_back(guest);
+    }
+    return out;
+}
+
+/// Those that name the claims of a VM are as many as VMs.
+std::vector<std::string> commonest(const std::map<std::string, std::size_t>& notes) {
+    constexpr std::size_t most = 5;
+    std::vector<std::string> out;
+    out.reserve(notes.size());
+    for (const auto& [note, vms] : notes) {
+        out.push_back(note);
+    }
+    std::ranges::stable_sort(out, std::greater{},
+                             [&notes](const std::string& note) { return notes.at(note); });
+    if (out.size() > most) {
+        out.resize(most);
+        out.push_back("and " + std::to_string(notes.size() - most) +
+                      " more of what is not judged of other VMs: scoutctl where VM tells of each");
+    }
+    return out;
+}
+
+class Counter {
+public:
+    Counter(const Objects& objects, const migration::CpuMap* map)
+        : objects_(objects), map_(map), classes_(objects, map, TscLabels::ignored) {
+        if (objects.scheduling != nullptr) {
+            view_.emplace(objects);
+        }
+    }
+
+    [[nodiscard]] ClusterReach count() && {
+        for (const auto& [node_class, sorts] : sorts_of(objects_, classes_)) {
+            for (const auto& sort : sorts) {
+                const auto& first = sort.guests.front();
+                const auto vm = moving_vm(objects_, *first.vmi, first.launcher, first.node);
+                const CpuDemand demand(vm, classes_for(vm), map_);
+                for (const auto& guest : sort.guests) {
+                    add(guest, demand);
+                }
+            }
+        }
+        return {.vms = std::move(vms_), .notes = commonest(notes_)};
+    }
+
+private:
+    const NodeClasses& classes_for(const migration::MovingVm& vm) {
+        if (tsc_labels_for(vm) == TscLabels::ignored) {
+            return classes_;
+        }
+        return by_tsc_ ? *by_tsc_ : by_tsc_.emplace(objects_, map_, TscLabels::told_apart);
+    }
+
+    void add(const Guest& guest, const CpuDemand& demand) {
+        const VmSearch search(objects_, *guest.vmi, guest.launcher, demand,
+                              view_ ? &*view_ : nullptr);
+        VmReach reach{.vmi = full_name(guest.vmi->meta), .node = guest.vmi->node.str()};
+        for (std::size_t i = 0; i < objects_.nodes.size(); ++i) {
+            if (&objects_.nodes[i] == guest.node) {
+                continue;
+            }
+            const auto [verdict, reason, gap] = search.outcome(i);
+            reach.gaps += gap ? 1U : 0U;
+            if (verdict == Verdict::cannot) {
+                ++reach.cannot[reason];
+            } else {
+                ++(verdict == Verdict::can ? reach.can : reach.unknown);
+            }
+        }
+        vms_.push_back(std::move(reach));
+        if (!search.blocked()) {
+            for (auto& note : search.notes()) {
+                ++notes_[std::move(note)];
+            }
+        }
+    }
+
+    const Objects& objects_;
+    const migration::CpuMap* map_;
+    NodeClasses classes_;
+    std::optional<NodeClasses> by_tsc_;
+    std::optional<SchedulingView> view_;
+    std::vector<VmReach> vms_;
+    std::map<std::string, std::size_t> notes_;  ///< with the number of their VMs
+};
+
+}  // namespace
+
+Verdict VmReach::verdict() const noexcept {
+    if (can > 0) {
+        return Verdict::can;
+    }
+    return unknown > 0 ? Verdict::unknown : Verdict::cannot;
+}
+
+ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map) {
+    auto out = Counter(objects, map).count();
+    std::ranges::sort(out.vms, {},
+                      [](const VmReach& vm) { return std::tie(vm.can, vm.unknown, vm.vmi); });
+    if (auto none = why_none_begins(objects); !none.empty()) {
+        out.notes.push_back(std::move(none));
+    }
+    return out;
+}
+
+std::string summary(const ClusterReach& reach) {
+    const auto count = [&reach](Verdict verdict) {
+        return std::ranges::count(reach.vms, verdict, &VmReach::verdict);
+    };
+    auto text = std::to_string(count(Verdict::can)) + " of " + std::to_string(reach.vms.size()) +
+                " running VMs can go to another node, each if it went alone";
+    if (const auto stay = count(Verdict::cannot); stay > 0) {
+        text += "; " + std::to_string(stay) + " cannot";
+    }
+    if (const auto open = count(Verdict::unknown); open > 0) {
+        text += "; of " + std::to_string(open) + " it is not known";
+    }
+    if (const auto risky =
+            std::ranges::count_if(reach.vms, [](const auto& vm) { return vm.gaps > 0; });
+        risky > 0) {
+        text += "; " + std::to_string(risky) + " may be sent by KubeVirt to a node where they fail";
+    }
+    return text;
+}
+
+}  // namespace scout::cluster

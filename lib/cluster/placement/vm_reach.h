@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/model/objects.h"
+#include "migration/core/verdict.h"
+#include "migration/cpu/cpu_map.h"
+
+/// To how many nodes each VM of a cluster can go: place_vmi() of all of them, counted. Pure.
+namespace scout::cluster {
+
+/// Its own node is not counted.
+struct VmReach {
+    std::string vmi;  ///< "NAMESPACE/NAME"
+    std::string node;
+    std::size_t can = 0;
+    std::size_t unknown = 0;
+    std::size_t gaps = 0;  ///< of those that cannot: KubeVirt may send it there, and it fails
+    std::map<migration::ReasonCode, std::size_t>
+        cannot;  ///< each node once, by a reason that decides
+
+    /// Whether it can go anywhere.
+    [[nodiscard]] migration::Verdict verdict() const noexcept;
+};
+
+struct ClusterReach {
+    std::vector<VmReach> vms;        ///< those that run; with the fewest places first
+    std::vector<std::string> notes;  ///< what was not judged, one sentence each
+};
+
+/// CPUs are compared once for each sort of VM and class of nodes; what kube-scheduler goes by is
+/// judged for each VM on the nodes that are left. `map` may be null.
+[[nodiscard]] ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map);
+
+/// "4 of 6 running VMs can go to another node; …"
+[[nodiscard]] std::string summary(const ClusterReach& reach);
+
+}  // namespace scout::cluster

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/levels/node_classes.h"
+#include "cluster/model/objects.h"
+#include "cluster/scheduler/vm_scheduling.h"
+#include "migration/placement/comparison.h"
+#include "migration/placement/target_pod.h"
+
+/// One VMI against node after node: its CPU by classes of nodes, all else by the node. Pure.
+namespace scout::cluster {
+
+/// By which classes such a VM is to be judged.
+[[nodiscard]] TscLabels tsc_labels_for(const migration::MovingVm& vm) noexcept;
+
+/// What a VM asks of CPUs, and what each class of nodes says to that. Refers to the classes.
+struct CpuDemand {
+    CpuDemand(const migration::MovingVm& vm, const NodeClasses& of_nodes,
+              const migration::CpuMap* map);
+    /// Of a guest whose next pod is not made of what it runs with: in another cluster.
+    CpuDemand(migration::TargetPod next, const migration::MovingVm& running,
+              const NodeClasses& of_nodes, const migration::CpuMap* map);
+
+    const NodeClasses& classes;
+    migration::TargetPod pod;
+    migration::GuestCpu cpu;
+    std::vector<migration::Comparison> answers;  ///< by class
+    std::vector<bool> carried;                   ///< by class: NodeClasses::carry() of the pod
+};
+
+/// A verdict without its sentences.
+struct Outcome {
+    migration::Verdict verdict = migration::Verdict::unknown;
+    /// One that decides; of a verdict `can` it means nothing.
+    migration::ReasonCode reason = migration::ReasonCode::not_comparable;
+    bool gap = false;  ///< fails_there()
+};
+
+/// Nodes are given by their places in Objects::nodes. Refers to all that it is given. One thread.
+class VmSearch {
+public:
+    /// `launcher`: runs it now; null if it is not known. `view`: of these objects; null: one is
+    /// made.
+    VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::LauncherPod* launcher,
+             const CpuDemand& demand, const SchedulingView* view);
+    VmSearch(const VmSearch&) = delete;
+    VmSearch& operator=(const VmSearch&) = delete;
+    VmSearch(VmSearch&&) = delete;
+    VmSearch& operator=(VmSearch&&) = delete;
+    ~VmSearch() = default;
+
+    /// With every reason.
+    [[nodiscard]] migration::Comparison answer(std::size_t node) const;
+    /// The same verdict, sooner.
+    [[nodiscard]] Outcome outcome(std::size_t node) const;
+
+    /// What keeps it from every node.
+    [[nodiscard]] const std::optional<migration::Reason>& blocked() const noexcept {
+        return blocked_;
+    }
+    /// What was not looked at; one sentence each.
+    [[nodiscard]] std::vector<std::string> notes() const;
+
+private:
+    void judge_node(std::size_t at, migration::Comparison& answer) const;
+
+    const Objects& objects_;
+    const CpuDemand& demand_;
+    std::int64_t priority_;  ///< of its launcher
+    std::optional<migration::Reason> blocked_;
+    std::optional<SchedulingView> own_view_;
+    std::optional<VmScheduling> scheduling_;
+    std::vector<std::string> not_judged_;  ///< of its specification
+};
+
+}  // namespace scout::cluster

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "migration/diagnosis/stuck_judge.h"
+
+namespace scout::migration {
+
+/// A synchronization controller that restarts in the middle of a move leaves the source's VM as it
+/// was, though both migrations succeed (dossier §16). One that came back has a later migration.
+bool StuckJudge::judge_sender() {
+    const StuckMoveFacts* last = nullptr;
+    for (const auto& move : vm_.moves) {
+        const bool of_namesake = known(move.created) && move.created < vm_.made;
+        if (move.crosses && move.phase != "Failed" && !of_namesake &&
+            (last == nullptr || last->created <= move.created)) {
+            last = &move;
+        }
+    }
+    const bool runs = vm_.kept_running || (vm_.phase == "Running" && !vm_.deleting);
+    if (!runs || last == nullptr || last->receives || last->phase != "Succeeded" ||
+        !lasts(last->since, patience_.halting)) {
+        return false;
+    }
+    answer_.move = last->name;
+    answer_.phase = last->phase;
+    answer_.since = known(last->since);
+    const auto slash = vm_.vmi.find('/');
+    const auto object = "-n " + vm_.vmi.substr(0, slash) + " " + vm_.vmi.substr(slash + 1);
+    return set(
+        StuckState::may_run_twice,
+        "you: VMIM " + last->name +
+            " has moved it to another cluster, and it is not halted here, so it may run twice",
+        "see that it runs over there, then here: " +
+            (vm_.kept_running
+                 ? "kubectl patch vm " + object +
+                       R"( --type merge -p '{"spec":{"running":null,"runStrategy":"Halted"}}')"
+                 : "kubectl delete vmi " + object));
+}
+
+/// A true receiver does not run before its migration does.
+bool StuckJudge::judge_receiver() {
+    if (move_ == nullptr || !move_->receives || vm_.phase != "Running") {
+        return false;
+    }
+    const bool ran_before = known(vm_.running_since) && vm_.running_since < move_->created;
+    if (!ran_before && (move_->phase == "Running" || move_->phase == "TargetReady")) {
+        return false;
+    }
+    answer_.since = known(move_->created);
+    return set(StuckState::may_run_twice,
+               "you: VMIM " + move_->name +
+                   " receives into a VM that runs, and KubeVirt starts a second launcher beside "
+                   "it, so it may run twice",
+               "kubectl delete vmim -n " + vm_.vmi.substr(0, vm_.vmi.find('/')) + " " +
+                   move_->name + ", and the one that sends in the other cluster");
+}
+
+}  // namespace scout::migration

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "preflight/rules/sync.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <iterator>
+#include <string_view>
+
+#include <fmt/core.h>
+
+#include "base/crypto/certificate_facts.h"
+#include "cluster/model/name_list.h"
+
+namespace scout::preflight {
+namespace {
+
+using probe::Dial;
+using probe::Reach;
+
+constexpr std::string_view served_name =
+    "CN=kubevirt.io:system:node:virt-synchronization-controller";
+
+/// Under that name, or as an address of another.
+probe::SyncPort seen_of(const std::string& name, const Dialled& dialled) {
+    probe::SyncPort seen{.dials = {{.address = name}}};
+    for (const auto& port : dialled.ports) {
+        if (port.name == name && !port.dials.empty()) {
+            return port;
+        }
+        if (const auto dial = std::ranges::find(port.dials, name, &Dial::address);
+            dial != port.dials.end()) {
+            seen.dials = {*dial};
+        }
+    }
+    return seen;
+}
+
+void judge_path(const char* code, const char* path, const std::vector<std::string>& names,
+                const SyncSide& from, Say say) {
+    std::vector<std::string> closed;
+    std::size_t open = 0;
+    bool all_tried = true;
+    for (const auto& name : names) {
+        const auto seen = seen_of(name, from.dialled);
+        for (const auto& dial : seen.dials) {
+            all_tried = all_tried && dial.reach != Reach::untried;
+            if (dial.reach == Reach::open) {
+                ++open;
+            } else {
+                closed.push_back(fmt::format("{} is {}{}", dial.address, to_string(dial.reach),
+                                             dial.detail.empty() ? "" : " (" + dial.detail + ")"));
+            }
+        }
+        if (!seen.consistent) {
+            say.warn("dns", fmt::format("{} had other addresses when it was resolved again", name));
+        }
+    }
+    const auto found = fmt::format("{}: {}", path, cluster::first_names(closed));
+    if (!from.network.empty() && !from.dialled.has_migration_interface && !names.empty()) {
+        say.warn("not-migration-path",
+                 fmt::format(
+                     "{}; not the migration path, for the aggregator does not carry the network {}",
+                     closed.empty() ? path : found, from.network));
+    } else if (open > 0 && !closed.empty()) {
+        say.warn(code, fmt::format("{}; {} more can be reached", found, open));
+    } else if (!closed.empty()) {
+        say.at(
+            all_tried ? Severity::fail : Severity::warning, all_tried ? code : "not-tried",
+            found + (all_tried ? "; no address is reachable: open it to the other cluster" : ""));
+    }
+}
+
+std::vector<Dial> open_dials(const SyncSide& from) {
+    std::vector<Dial> out;
+    for (const auto& port : from.dialled.ports) {
+        std::ranges::copy_if(port.dials, std::back_inserter(out),
+                             [](const Dial& each) { return each.reach == Reach::open; });
+    }
+    return out;
+}
+
+/// One side's certificates, in the eyes of the other.
+struct Trust {
+    const char* whose;
+    const char* other;
+    const SyncSide& own;
+    const SyncSide& far;
+    const Limits& limits;
+    WallTime now;
+
+    void judge(Findings& out) const;
+    void judge_time(const CertificateFacts& certificate, const char* what, Say say) const;
+    /// False: the other side's bundle has not its signer.
+    [[nodiscard]] bool judge_served(const CertificateFacts& served, Say say) const;
+};
+
+void Trust::judge_time(const CertificateFacts& certificate, const char* what, Say say) const {
+    const auto [from, until] = certificate.validity;
+    const auto name = fmt::format("the {}'s {} {}", whose, what, certificate.subject);
+    if (now > until) {
+        say.fail("expired", fmt::format("{} expired at {}: see why virt-operator does not renew it",
+                                        name, rfc3339(until)));
+    } else if (now < from) {
+        say.warn("not-yet-valid",
+                 fmt::format("{} is valid from {} on: see the clocks", name, rfc3339(from)));
+    } else if (now + std::chrono::minutes{limits.min_certificate_minutes} > until) {
+        say.warn("expires", fmt::format("{} expires at {}", name, rfc3339(until)));
+    }
+    say.detail(fmt::format("{}{}NotAfter", whose, what), rfc3339(until));
+    say.detail("minCertificateMinutes", limits.min_certificate_minutes);
+}
+
+bool Trust::judge_served(const CertificateFacts& served, Say say) const {
+    judge_time(served, "Certificate", say);
+    say.detail(fmt::format("{}CertificateIssuer", whose), served.issuer);
+    say.detail(fmt::format("{}CertificateKey", whose), served.key);
+    if (!is_of_sync_controller(served.subject)) {
+        say.fail("certificate-name",
+                 fmt::format("expected {} at the {}'s sync port, found {}: something else listens "
+                             "there, or ends TLS on the way",
+                             served_name, whose, served.subject));
+        return true;
+    }
+    const auto signs = [&served](const SyncSide& side) {
+        const auto bundle = certificate_facts(side.ca_bundle);
+        return !bundle.empty() && check_signature(served.pem, bundle.front().pem);
+    };
+    if (signs(far) && !own.ca_bundle.empty() && !signs(own)) {
+        say.fail("wrong-cluster",
+                 fmt::format("at the {}'s sync port the {} reaches its own controller: see the "
+                             "address, and whether the clusters' networks overlap",
+                             whose, other));
+    }
+    return far.ca_bundle.empty() || check_signature(served.pem, far.ca_bundle).has_value();
+}
+
+void Trust::judge(Findings& out) const {
+    const Say say(out, category::network);
+    const auto bundle = certificate_facts(own.ca_bundle);
+    const auto believed = certificate_facts(far.ca_bundle);
+    std::string stranger;
+    for (const auto& dial : open_dials(far)) {
+        if (const auto chain = certificate_facts(dial.certificate);
+            !chain.empty() && !judge_served(chain.front(), say)) {
+            stranger = chain.front().issuer;
+        }
+    }
+    if (bundle.empty()) {
+        Say(out, category::config)
+            .warn("not-known",
+                  fmt::format("no certificate of the ConfigMap kubevirt-ca of the {} is known",
+                              whose));
+    } else {
+        const auto& signer = bundle.front();
+        judge_time(signer, "CA", {out, category::config});
+        say.detail(fmt::format("{}CAFingerprint", whose), signer.fingerprint);
+        const auto lacks = [&signer](const Dial& dial) {
+            return !dial.authorities.empty() &&
+                   std::ranges::count(dial.authorities, signer.subject) == 0;
+        };
+        if (std::ranges::any_of(open_dials(own), lacks) ||
+            (!believed.empty() && std::ranges::count(believed, signer.fingerprint,
+                                                     &CertificateFacts::fingerprint) == 0)) {
+            stranger = fmt::format("{} (SHA-256 fingerprint {}, expires {})", signer.subject,
+                                   signer.fingerprint, rfc3339(signer.validity.until));
+        }
+    }
+    if (!stranger.empty()) {
+        say.fail(fmt::format("{}-untrusted", whose),
+                 fmt::format("the {} does not trust the {}'s CA {}: put it into the ConfigMap "
+                             "kubevirt-external-ca of the {}",
+                             other, whose, stranger, other));
+    }
+}
+
+}  // namespace
+
+bool is_of_sync_controller(const std::string& subject) {
+    return (subject + ",").find(fmt::format("{},", served_name)) != std::string::npos;
+}
+
+void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& target,
+                const Limits& limits, WallTime now, Findings& out) {
+    const Say say(out, category::network);
+    say.pass("the synchronization controllers reach and trust each other");
+    if (!url.empty()) {
+        judge_path("connect-url", "source → target, at the connection URL", {url}, source, say);
+    }
+    if (target.addresses != std::vector{url}) {
+        judge_path("target-address", "source → target, at the address that it advertises",
+                   target.addresses, source, say);
+    }
+    judge_path("source-address", "target → source path", source.addresses, target, say);
+    Trust{"target", "source", target, source, limits, now}.judge(out);
+    Trust{"source", "target", source, target, limits, now}.judge(out);
+}
+
+}  // namespace scout::preflight
