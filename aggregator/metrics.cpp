@@ -182,7 +182,7 @@ MetricFamily migrations(const MoveCounters& counters) {
     return out;
 }
 
-void add_causes(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
+void add_cause_metrics(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
     out.push_back(launcher_ends(facts.launcher_ends));
     out.push_back(migrations(facts.migrations));
     out.push_back(family("virt_scout_policy_choices_total",
@@ -323,7 +323,7 @@ void add_cluster(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
     add_https(facts, out);
     add_evacuations(facts, out);
     add_relief(facts.relief, out);
-    add_causes(facts, out);
+    add_cause_metrics(facts, out);
     add_protection(facts.protection, out);
     add_certificates(facts, out);
 }

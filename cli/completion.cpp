@@ -116,7 +116,7 @@ std::string zsh_quotable(std::string_view text) {
     return out;
 }
 
-std::string command_names(const Grammar& grammar, std::string_view separator) {
+std::string joined_command_names(const Grammar& grammar, std::string_view separator) {
     std::vector<std::string> names;
     names.reserve(grammar.commands.size());
     for (const auto& command : grammar.commands) {
@@ -164,7 +164,7 @@ std::string bash_script(const Grammar& grammar) {
         "    for ((i = 1; i < COMP_CWORD; i++)); do\n"
         "        case \"${COMP_WORDS[i]}\" in\n"
         "        " +
-        command_names(grammar, "|") +
+        joined_command_names(grammar, "|") +
         ") command=\"${COMP_WORDS[i]}\"; break ;;\n"
         "        esac\n"
         "    done\n"
@@ -175,7 +175,7 @@ std::string bash_script(const Grammar& grammar) {
     }
     const auto global = option_names(grammar.global);
     out += "    esac\n    case \"$command\" in\n    '') mapfile -t COMPREPLY < <(compgen -W '" +
-           command_names(grammar, " ") + " " + global + "' -- \"$cur\") ;;\n";
+           joined_command_names(grammar, " ") + " " + global + "' -- \"$cur\") ;;\n";
     for (const auto& command : grammar.commands) {
         const auto values = bash_values(command.positional);
         out += "    " + command.name +

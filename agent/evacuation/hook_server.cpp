@@ -26,7 +26,7 @@ constexpr int message_limit = 64 << 20;
 /// virt-handler has ten workers, and a connection for each call.
 constexpr int calls_per_connection = 16;
 constexpr int handshake_limit_ms = 10'000;
-constexpr std::chrono::seconds look{5};
+constexpr std::chrono::seconds check_interval{5};
 constexpr std::chrono::seconds try_again{1};
 constexpr std::chrono::milliseconds end_limit{500};
 constexpr std::chrono::milliseconds let_go_limit{500};
@@ -65,7 +65,7 @@ Task<> HookServer::run() {
             auto listening = listen();
             say(listening ? std::string{} : std::move(listening.error().message));
         }
-        timer.expires_after(trouble_.empty() ? look : try_again);
+        timer.expires_after(trouble_.empty() ? check_interval : try_again);
         co_await timer.async_wait(as_result);
     }
 }

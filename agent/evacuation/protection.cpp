@@ -12,7 +12,7 @@ namespace {
 /// before held. So long nobody can call it, as if it had started that much later.
 constexpr std::chrono::seconds rules_limit{3};
 constexpr std::chrono::seconds launchers_limit{10};
-constexpr std::chrono::milliseconds look{20};
+constexpr std::chrono::milliseconds poll_interval{20};
 
 }  // namespace
 
@@ -57,7 +57,7 @@ Task<> Protection::serve_hook() {
                (parts_.launchers.looked() || since >= launchers_limit);
     };
     while (!knows_enough()) {
-        timer.expires_after(look);
+        timer.expires_after(poll_interval);
         co_await timer.async_wait(as_result);
     }
     if (server_) {

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/utf8.h"
 #include "cluster/evacuation/evacuation_facts.h"
 #include "wire/messages/checks.h"
 
@@ -20,10 +19,6 @@ constexpr std::size_t reason_limit = 1024;
 /// As Kubernetes' objects are read; sums of some of them stay in range.
 constexpr std::int64_t most_seconds = 31LL * 366 * 24 * 3600;
 constexpr std::uint32_t most_rule_seconds = 3600;
-
-std::string clean(std::string_view text, std::size_t limit = wire::name_limit) {
-    return wire::cut(replace_strays(text, [](std::string& to, char) { to += '?'; }), limit);
-}
 
 seconds in_range(std::int64_t value) {
     return seconds{std::clamp<std::int64_t>(value, 0, most_seconds)};
@@ -139,12 +134,12 @@ v1::Evacuations to_wire(const EvacuationsMessage& message) {
     for (std::size_t i = 0; i < count; ++i) {
         const auto& line = message.lines[i];
         auto& told = *out.add_evacuations();
-        told.set_namespace_(clean(line.space));
-        told.set_vmi(clean(line.vmi));
-        told.set_vmi_uid(clean(line.vmi_uid));
-        told.set_pod_uid(clean(line.pod_uid));
+        told.set_namespace_(wire::clean(line.space));
+        told.set_vmi(wire::clean(line.vmi));
+        told.set_vmi_uid(wire::clean(line.vmi_uid));
+        told.set_pod_uid(wire::clean(line.pod_uid));
         told.set_state(std::string{migration::to_string(line.state)});
-        told.set_reason(clean(line.reason, reason_limit));
+        told.set_reason(wire::clean(line.reason, reason_limit));
         told.set_stop_by_unix_ms(line.stop_by.time_since_epoch().count());
     }
     return out;
@@ -153,9 +148,9 @@ v1::Evacuations to_wire(const EvacuationsMessage& message) {
 v1::EvacuationOrder to_wire(const EvacuationOrderMessage& message) {
     v1::EvacuationOrder out;
     out.set_id(message.id);
-    out.set_vmi_uid(clean(message.vmi_uid));
+    out.set_vmi_uid(wire::clean(message.vmi_uid));
     out.set_step(std::string{migration::to_string(message.order.step)});
-    out.set_object(clean(message.order.object));
+    out.set_object(wire::clean(message.order.object));
     return out;
 }
 

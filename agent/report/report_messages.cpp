@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "agent/report/evacuation_messages.h"
-#include "base/utf8.h"
 #include "wire/messages/checks.h"
 #include "wire/messages/convert.h"
 #include "wire/messages/move_messages.h"
@@ -20,11 +19,6 @@ namespace v1 = virt_scout::v1;
 constexpr std::size_t cpu_limit = std::size_t{12} << 10U;
 /// A profile has some 100 KiB.
 constexpr std::size_t profile_limit = std::size_t{2} << 20U;
-
-std::string clean(std::string_view text, std::size_t limit = wire::name_limit) {
-    const auto out = replace_strays(text, [](std::string& to, char) { to += '?'; });
-    return wire::cut(out, limit);
-}
 
 /// Why the aggregator would not take it, and refuse the node's report again and again; empty if it
 /// would.
@@ -47,7 +41,7 @@ v1::HostFacts facts_to_wire(const migration::HostFacts& facts) {
     auto cleaned = facts;
     for (auto* text : {&cleaned.microcode, &cleaned.kernel, &cleaned.bios, &cleaned.libvirt_version,
                        &cleaned.hypervisor_version}) {
-        *text = clean(*text);
+        *text = wire::clean(*text);
     }
     return wire::to_wire(cleaned);
 }
@@ -62,30 +56,30 @@ void fill(v1::FullReport& out, const HostPart& host) {
         probe_error = "the profile of this host cannot be reported: " + unfit;
     }
     *out.mutable_facts() = facts_to_wire(host.facts);
-    out.set_source(clean(host.source));
-    out.set_yardstick(clean(host.yardstick, wire::text_limit));
-    out.set_probe_error(clean(probe_error, wire::text_limit));
-    out.set_guests_error(clean(host.guests_error, wire::text_limit));
+    out.set_source(wire::clean(host.source));
+    out.set_yardstick(wire::clean(host.yardstick, wire::text_limit));
+    out.set_probe_error(wire::clean(probe_error, wire::text_limit));
+    out.set_guests_error(wire::clean(host.guests_error, wire::text_limit));
     for (const auto& notice : host.notices) {
-        out.add_notices(clean(notice, wire::text_limit));
+        out.add_notices(wire::clean(notice, wire::text_limit));
     }
 }
 
 v1::Guest guest_to_wire(const hypervisor::GuestState& guest) {
     v1::Guest out;
-    out.set_uuid(clean(guest.uuid));
-    out.set_name(clean(guest.name));
-    out.set_state(clean(guest.state));
+    out.set_uuid(wire::clean(guest.uuid));
+    out.set_name(wire::clean(guest.name));
+    out.set_state(wire::clean(guest.state));
     out.set_since_unix_ms(guest.since.time_since_epoch().count());
     out.set_found_by(std::string{hypervisor::to_string(guest.found_by)});
     out.set_memory_kib(guest.memory_kib);
-    out.set_cpu_error(clean(guest.cpu_error, wire::text_limit));
+    out.set_cpu_error(wire::clean(guest.cpu_error, wire::text_limit));
     if (guest.cpu) {
         auto cpu = wire::to_wire(*guest.cpu);
         if (const auto unfit = why_unfit(cpu, cpu_limit); unfit.empty()) {
             *out.mutable_cpu() = std::move(cpu);
         } else {
-            out.set_cpu_error("cannot be reported: " + clean(unfit, wire::name_limit));
+            out.set_cpu_error("cannot be reported: " + wire::clean(unfit, wire::name_limit));
         }
     }
     return out;
@@ -96,8 +90,8 @@ struct ToWire {
 
     void operator()(const HelloMessage& hello) const {
         auto& wire_hello = *out.mutable_hello();
-        wire_hello.set_node(clean(hello.node));
-        wire_hello.set_host_identity(clean(hello.host_identity));
+        wire_hello.set_node(wire::clean(hello.node));
+        wire_hello.set_host_identity(wire::clean(hello.host_identity));
         wire_hello.set_agent_version(hello.agent_version);
         wire_hello.set_instance(hello.instance);
         wire_hello.set_follows_launchers(hello.follows_launchers);
@@ -123,7 +117,7 @@ struct ToWire {
         }
         for (const auto& guest : delta.removed) {
             auto& removed = *report.add_removed();
-            removed.set_uuid(clean(guest.uuid));
+            removed.set_uuid(wire::clean(guest.uuid));
             removed.set_found_by(std::string{hypervisor::to_string(guest.found_by)});
             removed.set_since_unix_ms(guest.since.time_since_epoch().count());
         }

@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 
 constexpr auto file_limit = 5s;
 constexpr auto read_limit = 20s;
-constexpr auto write_limit = 20s;
+constexpr auto snapshot_write_timeout = 20s;
 
 }  // namespace
 
@@ -149,7 +149,7 @@ Task<> SnapshotKeeper::keep() {
         }
         if (changed_ || ++rounds >= idle_rounds) {
             rounds = 0;
-            co_await write(write_limit);
+            co_await write(snapshot_write_timeout);
         }
     }
 }

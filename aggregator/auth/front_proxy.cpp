@@ -21,7 +21,8 @@ using boost::beast::iequals;
 
 constexpr const char* map_space = "kube-system";
 constexpr const char* map_name = "extension-apiserver-authentication";
-constexpr const char* place = "ConfigMap kube-system/extension-apiserver-authentication";
+constexpr const char* config_map_description =
+    "ConfigMap kube-system/extension-apiserver-authentication";
 
 kube::Reflector::Subject the_map() {
     return {
@@ -51,7 +52,7 @@ Result<std::vector<std::string>> list_at(const Data& data, const std::string& ke
         }
     }
     if (!readable) {
-        return fail(Errc::invalid, std::string{place} + ": " + key +
+        return fail(Errc::invalid, std::string{config_map_description} + ": " + key +
                                        ": expected a JSON array of texts, found " +
                                        log_value(found->second));
     }
@@ -130,7 +131,7 @@ Result<FrontProxySettings> front_proxy_settings(const Data& data) {
     }
     if (settings.authorities.empty() || settings.user_headers.empty()) {
         return fail(Errc::unavailable,
-                    std::string{place} + ": expected " +
+                    std::string{config_map_description} + ": expected " +
                         (settings.authorities.empty() ? "requestheader-client-ca-file"
                                                       : "requestheader-username-headers") +
                         ", found none: the API server needs its aggregation layer, see its flags "
@@ -168,7 +169,8 @@ Result<kube::Subject> subject_of(const FrontProxySettings& settings,
 FrontProxy::FrontProxy(kube::Transport& transport, const Clock& clock,
                        kube::ReflectorSettings settings)
     : maps_(transport, clock, the_map(), &kube::decode_config_map, settings),
-      settings_(fail(Errc::unavailable, std::string{place} + " has not been read yet")) {
+      settings_(
+          fail(Errc::unavailable, std::string{config_map_description} + " has not been read yet")) {
     maps_.on_change([this](const auto& /*change*/) { take_change(); });
     maps_.on_synced([this] { take_change(); });
 }
@@ -176,8 +178,8 @@ FrontProxy::FrontProxy(kube::Transport& transport, const Clock& clock,
 Result<FrontProxySettings> FrontProxy::read() const {
     const auto map = maps_.find(map_space, map_name);
     if (map == nullptr) {
-        return fail(Errc::unavailable,
-                    std::string{"expected "} + place + ", found none: the API server makes it");
+        return fail(Errc::unavailable, std::string{"expected "} + config_map_description +
+                                           ", found none: the API server makes it");
     }
     return front_proxy_settings(map->data);
 }

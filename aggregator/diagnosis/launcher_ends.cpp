@@ -23,11 +23,10 @@ constexpr std::size_t most_endings = 4096;
 /// Where more than these are to be judged at once, no Events are asked for: each asks three times.
 constexpr std::size_t most_with_events = 200;
 constexpr auto look_every = 1s;
-constexpr auto look_idle = 60s;
+constexpr auto idle_poll_interval = 60s;
 constexpr std::chrono::milliseconds events_limit = 5s;
 /// A migration from it that has not been told to have ended may be why it ended.
 constexpr auto longest_move = 60s;
-constexpr auto events_of_nodes = "default";
 constexpr std::size_t most_told = 3;  ///< sentences of evidence
 
 /// What people did not ask to be told: somebody wanted it.
@@ -159,7 +158,7 @@ Task<> LauncherEnds::run() {
             auto one = uid;
             co_await judge(std::move(one), all.size() <= most_with_events);
         }
-        const std::chrono::milliseconds pause = endings_.empty() ? look_idle : look_every;
+        const std::chrono::milliseconds pause = endings_.empty() ? idle_poll_interval : look_every;
         const bool goes_on = co_await alarm_.wait(pause);
         if (!goes_on) {
             co_return;
@@ -197,7 +196,8 @@ Task<> LauncherEnds::add_events(cluster::Records* records, const kube::LauncherP
     subjects.push_back({.kind = "Pod", .space = space, .name = pod->meta.name});
     subjects.push_back({.kind = "VirtualMachineInstance", .space = space, .name = pod->vmi_name});
     if (!pod->node.empty()) {
-        subjects.push_back({.kind = "Node", .space = events_of_nodes, .name = pod->node.str()});
+        subjects.push_back(
+            {.kind = "Node", .space = cluster::node_events_namespace, .name = pod->node.str()});
     }
     for (auto& subject : subjects) {
         auto events = co_await told_.about(std::move(subject), events_limit);

@@ -27,7 +27,6 @@ constexpr unsigned most_tries = 3;
 constexpr auto look_idle = 60s;
 constexpr std::chrono::milliseconds read_limit = 10s;
 constexpr std::chrono::milliseconds write_limit = 10s;
-constexpr auto events_of_nodes = "default";
 constexpr unsigned not_found = 404;
 
 kube::Target target_of(const std::string& space, const std::string& name) {
@@ -304,7 +303,8 @@ Task<> MigrationCauses::add_events(cluster::Records* records, const kube::MoveRe
             {.kind = "Pod", .space = move->meta.space.str(), .name = std::move(pod)});
     }
     if (auto node = cluster::node_left(*move, vmi); !node.empty()) {
-        subjects.push_back({.kind = "Node", .space = events_of_nodes, .name = std::move(node)});
+        subjects.push_back(
+            {.kind = "Node", .space = cluster::node_events_namespace, .name = std::move(node)});
     }
     for (auto& subject : subjects) {
         auto events = co_await told_.about(std::move(subject), read_limit);

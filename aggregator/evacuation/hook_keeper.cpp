@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::chrono::milliseconds look_every = 1s;
+constexpr std::chrono::milliseconds hook_poll_interval = 1s;
 constexpr std::chrono::milliseconds write_limit = 10s;
 constexpr auto between_writes = 5s;
 /// A node without an agent must be left out before its guests' time is over: some 45 s.
@@ -101,7 +101,7 @@ Task<> HookKeeper::run() {
         } catch (const std::exception& error) {
             spdlog::error("the node hook is looked at again reason={}", log_value(error.what()));
         }
-        const bool goes_on = co_await alarm_.wait(look_every);
+        const bool goes_on = co_await alarm_.wait(hook_poll_interval);
         if (!goes_on) {
             co_return;
         }

@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::chrono::milliseconds look_every = 1s;
+constexpr std::chrono::milliseconds count_poll_interval = 1s;
 constexpr std::chrono::milliseconds work_limit = 60s;
 /// Of the time that a count takes; so it takes half a percent of a core.
 constexpr int pause_factor = 200;
@@ -135,7 +135,7 @@ bool ProtectionCount::may_count() const {
 Task<> ProtectionCount::run() {
     for (;;) {
         co_await turn();
-        const bool goes_on = co_await alarm_.wait(look_every);
+        const bool goes_on = co_await alarm_.wait(count_poll_interval);
         if (!goes_on) {
             co_return;
         }

@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto write_limit = 15s;
+constexpr auto profile_write_timeout = 15s;
 /// A profile that was tried shows among the objects by then, or is tried again.
 constexpr auto try_again_after = 30s;
 constexpr auto care_every = 60s;
@@ -243,7 +243,7 @@ Task<Status> CpuProfiles::make(SharedProfile profile, std::string name) {
     if (!body) {
         co_return fail(std::move(body.error()));
     }
-    const auto options = leader_call(sources_.elector.may_write_for(), write_limit);
+    const auto options = leader_call(sources_.elector.may_write_for(), profile_write_timeout);
     if (!options) {
         co_return fail(options.error());
     }
@@ -299,7 +299,7 @@ Task<> CpuProfiles::care() {
 }
 
 Task<Status> CpuProfiles::take_step(cluster::ProfileStep step) {
-    const auto options = leader_call(sources_.elector.may_write_for(), write_limit);
+    const auto options = leader_call(sources_.elector.may_write_for(), profile_write_timeout);
     if (!options) {
         co_return fail(options.error());
     }

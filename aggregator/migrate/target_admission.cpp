@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// Of the 5 s that the API server waits for an answer.
-constexpr std::chrono::milliseconds read_limit = 3s;
+constexpr std::chrono::milliseconds admission_read_timeout = 3s;
 /// Of an outlook, for all nodes: some 50 ms of the loop.
 constexpr std::size_t most_looks = 300'000;
 /// Of the loop, for whatever anybody asks about migrations and their pods.
@@ -180,7 +180,7 @@ Task<Result<std::string>> TargetAdmission::read_move(std::string space, std::str
     kube::Target target{.resource = kube::resources::migrations(),
                         .object = {.space = std::move(space), .name = std::move(name)}};
     kube::CallOptions options;
-    options.limit = read_limit;
+    options.limit = admission_read_timeout;
     auto text = co_await client_.get(std::move(target), options);
     if (!text) {
         co_return fail(std::move(text.error().error));

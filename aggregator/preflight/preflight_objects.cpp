@@ -20,7 +20,7 @@ using preflight::Json;
 /// etcd takes objects of 1.5 MiB.
 constexpr std::size_t most_status_bytes = std::size_t{1} << 20U;
 
-preflight::Wish wish_of(Json object) {
+preflight::Wish spec_of(Json object) {
     const auto spec = object["spec"];
     return {.space = object.space(),
             .names = spec["vmiNames"].texts(),
@@ -106,7 +106,7 @@ Task<bool> PreflightObjects::serve(kube::ObjectName name, bool last_try) {
     if (!text || object["status.observedGeneration"] == object["metadata.generation"].text()) {
         co_return text || !kube::may_pass(text.error());
     }
-    auto wish = wish_of(object);
+    auto wish = spec_of(object);
     const auto checked = co_await sources_.check(std::move(wish));
     const bool transient = checked
                                ? !checked->report.vms.front().pre_flight_check_result.error.empty()

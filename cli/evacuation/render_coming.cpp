@@ -31,7 +31,7 @@ std::optional<std::int64_t> whole_seconds(const MigrationCourse& course) {
                           : std::nullopt;
 }
 
-json::value json_seconds(const MigrationCourse& course) {
+json::value json_estimate_seconds(const MigrationCourse& course) {
     const auto time = whole_seconds(course);
     return time ? json::value(*time) : json::value(nullptr);
 }
@@ -41,9 +41,9 @@ json::value json_forecast(const std::optional<migration::MigrationForecast>& for
         return nullptr;
     }
     json::object object;
-    object["optimisticSeconds"] = json_seconds(forecast->optimistic);
-    object["expectedSeconds"] = json_seconds(forecast->expected);
-    object["pessimisticSeconds"] = json_seconds(forecast->pessimistic);
+    object["optimisticSeconds"] = json_estimate_seconds(forecast->optimistic);
+    object["expectedSeconds"] = json_estimate_seconds(forecast->expected);
+    object["pessimisticSeconds"] = json_estimate_seconds(forecast->pessimistic);
     return object;
 }
 
@@ -67,7 +67,7 @@ json::object json_vm(const cluster::VmProtection& vm) {
     return object;
 }
 
-Tone tone_of(ProtectionVerdict verdict) {
+Tone verdict_tone(ProtectionVerdict verdict) {
     switch (verdict) {
         case ProtectionVerdict::guarded:
             return Tone::good;
@@ -146,7 +146,7 @@ std::string to_table(const ProtectionListing& answer, const TableStyle& style) {
                             (vm.strategy_of_cluster ? " (cluster)" : "")},
                    {.text = std::to_string(vm.answer.budget.ends.count()) + " s"},
                    {.text = forecast_text(vm.answer.forecast)},
-                   {.text = std::string(to_string(verdict)), .tone = tone_of(verdict)},
+                   {.text = std::string(to_string(verdict)), .tone = verdict_tone(verdict)},
                    {.text = why_text(vm)}});
     }
     auto out = table.text(style.colour) + "\n" + advice_lines(answer.vms, style);

@@ -104,7 +104,7 @@ Status name_vmi(const cluster::Objects& objects, const std::string& subject, Mov
     return {};
 }
 
-int exit_code_of(const cluster::MoveForecast& forecast) {
+int forecast_exit_code(const cluster::MoveForecast& forecast) {
     if (forecast.verdict == cluster::MoveVerdict::ok) {
         return exit_code::can;
     }
@@ -154,7 +154,7 @@ int run_migrate(Session& session, const Request& request) {
     if (!forecast) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
-    const int code = exit_code_of(*forecast);
+    const int code = forecast_exit_code(*forecast);
     if (move.dry_run || code != exit_code::can) {
         return session.show(*forecast, code);
     }

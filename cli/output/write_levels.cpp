@@ -92,7 +92,7 @@ void write_object(const LevelsAnswer& answer, Format format, TextSink& sink) {
     out.end();
 }
 
-std::string reasons_text(const std::vector<migration::Reason>& reasons) {
+std::string level_reasons_text(const std::vector<migration::Reason>& reasons) {
     std::string out;
     for (const auto& reason : reasons) {
         out += (out.empty() ? "" : "; ") + std::string(to_string(reason.code)) + ": " + reason.text;
@@ -143,7 +143,7 @@ private:
     std::string_view text_of(const cluster::Refusal& refusal) {
         const auto [known, fresh] = of_reasons_.try_emplace(refusal.reasons.get());
         if (fresh) {
-            known->second = *texts_.insert(reasons_text(*refusal.reasons)).first;
+            known->second = *texts_.insert(level_reasons_text(*refusal.reasons)).first;
         }
         return known->second;
     }

@@ -20,7 +20,7 @@ constexpr std::size_t signals_limit = 64;
 constexpr std::size_t priorities_limit = 64;
 constexpr std::size_t words_limit = 64;
 
-std::string shown(const YAML::Node& node) {
+std::string shown_yaml(const YAML::Node& node) {
     if (node.IsScalar()) {
         return "found '" + log_value(node.Scalar().substr(0, 60)) + "'";
     }
@@ -37,7 +37,7 @@ Result<std::int64_t> whole(const YAML::Node& node) {
             return value;
         }
     }
-    return fail(Errc::invalid, "expected a whole number, " + shown(node));
+    return fail(Errc::invalid, "expected a whole number, " + shown_yaml(node));
 }
 
 /// Reads the keys of one mapping, and keeps the first thing that is wrong.
@@ -46,7 +46,7 @@ public:
     explicit FieldReader(const YAML::Node& mapping) {
         for (const auto& pair : mapping) {
             if (!pair.first.IsScalar()) {
-                fault("", "expected a key, " + shown(pair.first));
+                fault("", "expected a key, " + shown_yaml(pair.first));
             } else if (!values_.emplace(pair.first.Scalar(), pair.second).second) {
                 fault(pair.first.Scalar(), "is given twice");
             }
@@ -61,12 +61,12 @@ public:
         }
         if (!node->IsMap() || node->size() > signals_limit) {
             fault(key, "expected a mapping of at most " + std::to_string(signals_limit) +
-                           " signals, " + shown(*node));
+                           " signals, " + shown_yaml(*node));
             return;
         }
         for (const auto& pair : *node) {
             if (!pair.first.IsScalar() || !(pair.second.IsScalar() || pair.second.IsNull())) {
-                fault(key, "expected lines 'signal: value', " + shown(pair.second));
+                fault(key, "expected lines 'signal: value', " + shown_yaml(pair.second));
             } else if (pair.second.IsNull()) {
                 into.erase(pair.first.Scalar());
             } else {
@@ -90,7 +90,7 @@ public:
             return;
         }
         if (!node->IsScalar()) {
-            fault(key, "expected a value, " + shown(*node));
+            fault(key, "expected a value, " + shown_yaml(*node));
             return;
         }
         into = node->Scalar();
@@ -126,7 +126,7 @@ public:
         into.clear();
         if (!node->IsSequence() || node->size() > priorities_limit) {
             fault(key, "expected a list of at most " + std::to_string(priorities_limit) +
-                           " priorities, " + shown(*node));
+                           " priorities, " + shown_yaml(*node));
             return;
         }
         for (const auto& entry : *node) {
@@ -137,7 +137,7 @@ public:
                 fault(key,
                       "expected entries of a priority and shutdownGracePeriodSeconds, both whole "
                       "numbers, " +
-                          shown(entry));
+                          shown_yaml(entry));
                 return;
             }
             into.push_back({.priority = *priority, .grace = std::chrono::seconds{*grace}});
@@ -152,12 +152,12 @@ public:
         auto& words = into.emplace();
         if (!node->IsSequence() || node->size() > words_limit) {
             fault(key, "expected a list of at most " + std::to_string(words_limit) + " words, " +
-                           shown(*node));
+                           shown_yaml(*node));
             return;
         }
         for (const auto& entry : *node) {
             if (!entry.IsScalar()) {
-                fault(key, "expected words, " + shown(entry));
+                fault(key, "expected words, " + shown_yaml(entry));
                 return;
             }
             words.push_back(entry.Scalar());
@@ -233,7 +233,7 @@ Status apply_kubelet_file(const KubeletFile& file, KubeletFields& fields) {
         const auto root = YAML::Load(file.text);
         if (!root.IsMap()) {
             return fail(Errc::invalid,
-                        file.name + ": expected a KubeletConfiguration, " + shown(root));
+                        file.name + ": expected a KubeletConfiguration, " + shown_yaml(root));
         }
         auto read = read_fields(root, fields);
         return read ? read : fail(std::move(read.error()).within(file.name));

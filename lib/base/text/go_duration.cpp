@@ -13,19 +13,19 @@
 namespace scout {
 namespace {
 
-struct Unit {
+struct GoUnit {
     std::string_view name;
     double ms;
 };
-constexpr std::array<Unit, 8> units{{{"ns", 1e-6},
-                                     {"us", 1e-3},
-                                     {"µs", 1e-3},  // U+00B5
-                                     {"μs", 1e-3},  // U+03BC
-                                     {"ms", 1},
-                                     {"s", 1000},
-                                     {"m", 60'000},
-                                     {"h", 3'600'000}}};
-constexpr double longest_ms = 3650.0 * 86'400'000;
+constexpr std::array<GoUnit, 8> go_units{{{"ns", 1e-6},
+                                          {"us", 1e-3},
+                                          {"µs", 1e-3},  // U+00B5
+                                          {"μs", 1e-3},  // U+03BC
+                                          {"ms", 1},
+                                          {"s", 1000},
+                                          {"m", 60'000},
+                                          {"h", 3'600'000}}};
+constexpr double max_go_duration_ms = 3650.0 * 86'400'000;
 
 /// One number with its unit, in milliseconds; takes it from the text.
 std::optional<double> take_part(std::string_view& text) {
@@ -39,9 +39,9 @@ std::optional<double> take_part(std::string_view& text) {
     text.remove_prefix(digits);
     const auto letters = std::min(text.find_first_of("0123456789."), text.size());
     const auto* const unit = std::find_if(
-        units.begin(), units.end(),
-        [name = text.substr(0, letters)](const Unit& one) { return one.name == name; });
-    if (unit == units.end()) {
+        go_units.begin(), go_units.end(),
+        [name = text.substr(0, letters)](const GoUnit& one) { return one.name == name; });
+    if (unit == go_units.end()) {
         return std::nullopt;
     }
     text.remove_prefix(letters);
@@ -70,7 +70,7 @@ Result<std::chrono::milliseconds> parse_go_duration(std::string_view text) {
         }
         sum += *part;
     }
-    if (!(sum <= longest_ms)) {
+    if (!(sum <= max_go_duration_ms)) {
         return wrong();
     }
     return std::chrono::milliseconds{static_cast<std::int64_t>(sum)};

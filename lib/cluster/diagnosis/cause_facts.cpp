@@ -20,10 +20,6 @@ using migration::EventOn;
 constexpr auto before_the_end = 30min;
 constexpr auto after_the_end = 5min;
 
-bool is_true(const kube::Condition* condition) {
-    return condition != nullptr && condition->status == "True";
-}
-
 bool same(std::string_view a, std::string_view b) {
     return a.empty() || b.empty() || a == b;
 }

@@ -24,10 +24,6 @@ using migration::StuckVmFacts;
 
 constexpr std::string_view default_drain_taint = "kubevirt.io/drain";
 
-bool is_true(const kube::Condition* condition) {
-    return condition != nullptr && condition->status == "True";
-}
-
 /// "type: message" of the first condition by which a VMIM says what it waits for. That of a quota
 /// stays for a while after the quota has let the target pod in.
 std::string blocked_by(const std::vector<kube::Condition>& conditions, bool has_target) {

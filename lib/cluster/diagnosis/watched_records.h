@@ -18,4 +18,7 @@ namespace scout::cluster {
 /// Without heartbeats.
 [[nodiscard]] kube::NodeRecord record_of(const kube::Node& node);
 
+/// Nodes have no namespace. Kubernetes records their Events in this one.
+inline constexpr auto node_events_namespace = "default";
+
 }  // namespace scout::cluster

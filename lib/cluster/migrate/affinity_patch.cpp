@@ -21,7 +21,7 @@ namespace {
 namespace json = boost::json;
 
 /// What people write has some hundred bytes. Each term gets a piece of the patch.
-constexpr std::size_t most_bytes = std::size_t{256} << 10U;
+constexpr std::size_t max_patch_bytes = std::size_t{256} << 10U;
 constexpr std::size_t most_terms = 1000;
 
 constexpr std::string_view affinity_path = "/spec/affinity";
@@ -97,8 +97,8 @@ tl::unexpected<Error> too_large(std::string_view path, std::size_t most, const c
 
 Result<Affinity> Affinity::parse(std::string_view text) {
     Affinity affinity;
-    if (text.size() > most_bytes) {
-        return too_large(affinity_path, most_bytes, "bytes", text.size());
+    if (text.size() > max_patch_bytes) {
+        return too_large(affinity_path, max_patch_bytes, "bytes", text.size());
     }
     boost::system::error_code error;
     auto document = text.empty() ? json::value{} : json::parse(text, error);

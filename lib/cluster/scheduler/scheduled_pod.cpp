@@ -96,7 +96,7 @@ Status read_json(JsonValue value, PodVolume& target) {
     });
 }
 
-bool has(const std::vector<kube::SharedText>& kinds, std::string_view kind) {
+bool has_kind(const std::vector<kube::SharedText>& kinds, std::string_view kind) {
     return std::find(kinds.begin(), kinds.end(), kind) != kinds.end();
 }
 
@@ -116,11 +116,11 @@ void take_volumes(const std::vector<PodVolume>& volumes, scheduling::Pod& pod) {
         add_claim(volume.claim);
         add_claim(volume.data_volume);
         // A pod's generic ephemeral volume has the claim "POD-VOLUME".
-        if (has(volume.kinds, "ephemeral") && volume.claim.empty()) {
+        if (has_kind(volume.kinds, "ephemeral") && volume.claim.empty()) {
             pod.claims.push_back(pod.name + "-" + volume.name);
         }
         for (const auto kind : exclusive_kinds) {
-            if (has(volume.kinds, kind) && exclusive.insert(kind).second) {
+            if (has_kind(volume.kinds, kind) && exclusive.insert(kind).second) {
                 pod.not_judged.emplace_back("volumes." + std::string{kind});
             }
         }
@@ -129,7 +129,7 @@ void take_volumes(const std::vector<PodVolume>& volumes, scheduling::Pod& pod) {
 
 using States = std::map<std::string_view, const Actual*>;
 
-States by_name(const std::vector<Actual>& all) {
+States states_by_name(const std::vector<Actual>& all) {
     States out;
     for (const auto& each : all) {
         out.emplace(each.name, &each);
@@ -169,8 +169,8 @@ bool is_of_whole_pods(std::string_view resource) {
 
 scheduling::PodAsk pod_ask(const Amounted& found) {
     scheduling::PodAsk pod;
-    const auto states = by_name(found.states);
-    const auto init_states = by_name(found.init_states);
+    const auto states = states_by_name(found.states);
+    const auto init_states = states_by_name(found.init_states);
     for (const auto& container : found.init_containers) {
         pod.init_containers.push_back(
             {.ask = ask_of(container, init_states), .restarts = container.stays()});

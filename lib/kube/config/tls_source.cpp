@@ -20,7 +20,7 @@ namespace ssl = asio::ssl;
 
 constexpr auto look_every = 10s;
 
-Status read_pem(const PemSource& source, std::string& into) {
+Status load_pem(const PemSource& source, std::string& into) {
     if (source.file.empty()) {
         into = source.text;
         return {};
@@ -104,14 +104,14 @@ Status TlsSource::refresh(const std::shared_ptr<const ClientCertificate>& plugin
 Result<TlsSource::Material> TlsSource::read(
     const std::shared_ptr<const ClientCertificate>& plugin) const {
     Material material;
-    auto done = read_pem(authority_, material.authority);
+    auto done = load_pem(authority_, material.authority);
     if (plugin) {
         material.certificate = plugin->certificate;
         material.key = plugin->key;
     } else {
         done = done.and_then(
-                       [this, &material] { return read_pem(certificate_, material.certificate); })
-                   .and_then([this, &material] { return read_pem(key_, material.key); });
+                       [this, &material] { return load_pem(certificate_, material.certificate); })
+                   .and_then([this, &material] { return load_pem(key_, material.key); });
     }
     if (!done) {
         return fail(std::move(done.error()));

@@ -33,6 +33,11 @@ struct Condition {
     bool operator==(const Condition&) const = default;
 };
 
+/// Whether the condition exists and its status is "True".
+[[nodiscard]] inline bool is_true(const Condition* condition) {
+    return condition != nullptr && condition->status == "True";
+}
+
 /// One entry of a status' phaseTransitionTimestamps.
 struct PhaseTime {
     SharedText phase;

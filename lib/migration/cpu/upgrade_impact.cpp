@@ -52,7 +52,7 @@ std::string obstacle(const Profile& before, const Profile& after,
 }
 
 /// Why the features of one side are not known; empty if they are.
-std::string not_known(const std::array<Side, 2>& sides) {
+std::string why_unknown(const std::array<Side, 2>& sides) {
     for (const auto& side : sides) {
         for (const auto* set : {&side.guest, &side.supported}) {
             if (!set->known()) {
@@ -187,7 +187,7 @@ UpgradeImpact upgrade_impact(Target before, Target after, const CpuMap* map) {
     auto why = obstacle(before.profile, after.profile, sides);
     if (why.empty()) {
         compare_facts(before, after, out);
-        why = not_known(sides);
+        why = why_unknown(sides);
     }
     out.comparable = why.empty();
     if (out.comparable) {

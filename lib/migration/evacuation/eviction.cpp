@@ -11,7 +11,7 @@ using std::chrono::seconds;
 
 constexpr seconds first_back_off{20};
 /// A dump may name any number of failures.
-constexpr unsigned most_doublings = 20;
+constexpr unsigned max_backoff_doublings = 20;
 
 constexpr std::array strategies{EvictionStrategy::none, EvictionStrategy::live_migrate,
                                 EvictionStrategy::live_migrate_if_possible,
@@ -80,7 +80,7 @@ WantedMove wanted_move(EvictionStrategy strategy, bool migratable) noexcept {
 }
 
 seconds evacuation_back_off(unsigned failures) noexcept {
-    const auto doublings = std::min(std::max(failures, 1U) - 1, most_doublings);
+    const auto doublings = std::min(std::max(failures, 1U) - 1, max_backoff_doublings);
     return first_back_off * (std::int64_t{1} << doublings);
 }
 

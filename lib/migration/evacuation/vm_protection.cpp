@@ -13,7 +13,7 @@ using std::chrono::seconds;
 /// What a kubelet gives at a hard threshold (dossier §12.1).
 constexpr seconds hard_grace{1};
 
-std::string in_seconds(milliseconds time) {
+std::string in_whole_seconds(milliseconds time) {
     return std::to_string(std::chrono::ceil<seconds>(time).count()) + " s";
 }
 
@@ -33,14 +33,14 @@ std::string_view who_ends(StopLimit limit) {
 
 /// "its launcher kills the guest after 45 s, of which 10 s are the guest's own"
 std::string budget_text(const StopBudget& budget, milliseconds kept) {
-    return std::string{who_ends(budget.limit)} + in_seconds(budget.ends) + ", of which " +
-           in_seconds(kept) + " are kept to abort it and for the guest's own shutdown";
+    return std::string{who_ends(budget.limit)} + in_whole_seconds(budget.ends) + ", of which " +
+           in_whole_seconds(kept) + " are kept to abort it and for the guest's own shutdown";
 }
 
 std::string course_text(const MigrationCourse& course) {
     switch (course.end) {
         case MigrationEnd::aborted:
-            return "is given up by KubeVirt after " + in_seconds(course.duration);
+            return "is given up by KubeVirt after " + in_whole_seconds(course.duration);
         case MigrationEnd::never:
             return "does not end: the guest writes faster than is copied";
         case MigrationEnd::converged:
@@ -48,7 +48,7 @@ std::string course_text(const MigrationCourse& course) {
         case MigrationEnd::paused:
             break;
     }
-    return "takes " + in_seconds(course.duration);
+    return "takes " + in_whole_seconds(course.duration);
 }
 
 /// Why its strategy keeps it where it is; empty: it does not.
@@ -122,7 +122,7 @@ std::string shutdown_text(const KubeletGraces& kubelet) {
         return "; when its node shuts down the kubelet waits for no pod";
     }
     return kubelet.handler_stops
-               ? "; when its node shuts down it has " + in_seconds(*kubelet.shutdown) +
+               ? "; when its node shuts down it has " + in_whole_seconds(*kubelet.shutdown) +
                      ", in which nothing is moved, for virt-handler stops too"
                : std::string{};
 }
@@ -144,7 +144,7 @@ void judge_escalated(const ProtectionFacts& facts, const EscalatedMove& escalate
     }
     answer.verdict = ProtectionVerdict::guarded;
     answer.why += "; with " + word + ", which evacuation.escalation allows, it takes " +
-                  in_seconds(escalated.duration) +
+                  in_whole_seconds(escalated.duration) +
                   (escalation == Escalation::post_copy ? " at worst" : " at best") +
                   kubelet_text(facts);
 }
@@ -168,14 +168,14 @@ void judge_time(const ProtectionFacts& facts, const MigrationForecast& forecast,
     answer.verdict = ProtectionVerdict::guarded;
     if (in_time(pessimistic)) {
         answer.why =
-            "a move takes " + in_seconds(pessimistic.duration) + " at worst, and " + budget;
+            "a move takes " + in_whole_seconds(pessimistic.duration) + " at worst, and " + budget;
     } else if (in_time(expected)) {
-        answer.why = "a move takes " + in_seconds(expected.duration) + ", at worst it " +
+        answer.why = "a move takes " + in_whole_seconds(expected.duration) + ", at worst it " +
                      course_text(pessimistic) + "; " + budget;
     } else {
-        answer.why = "a move would be begun, for it takes " + in_seconds(optimistic.duration) +
-                     " at best; but it is expected that it " + course_text(expected) + ", and " +
-                     budget;
+        answer.why =
+            "a move would be begun, for it takes " + in_whole_seconds(optimistic.duration) +
+            " at best; but it is expected that it " + course_text(expected) + ", and " + budget;
     }
     answer.why += kubelet_text(facts);
 }

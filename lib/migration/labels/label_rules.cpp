@@ -10,15 +10,6 @@
 namespace scout::migration {
 namespace {
 
-std::vector<std::string> keyed(std::string_view prefix, const std::vector<std::string>& names) {
-    std::vector<std::string> keys;
-    keys.reserve(names.size());
-    for (const auto& name : names) {
-        keys.push_back(std::string{prefix} + name);
-    }
-    return keys;
-}
-
 void check_host_model(Checked& node) {
     const auto& stock = node.stock;
     if (stock.host_models.size() > 1) {

@@ -185,4 +185,13 @@ std::string go_arch(std::string_view libvirt_arch) {
     return std::string{libvirt_arch};
 }
 
+std::vector<std::string> keyed(std::string_view prefix, const std::vector<std::string>& names) {
+    std::vector<std::string> keys;
+    keys.reserve(names.size());
+    for (const auto& name : names) {
+        keys.push_back(std::string{prefix} + name);
+    }
+    return keys;
+}
+
 }  // namespace scout::migration

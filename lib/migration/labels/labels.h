@@ -81,4 +81,8 @@ struct LabelOptions {
 /// "amd64" for "x86_64", "arm64" for "aarch64", else the name itself.
 [[nodiscard]] std::string go_arch(std::string_view libvirt_arch);
 
+/// Label keys: each name with the prefix before it.
+[[nodiscard]] std::vector<std::string> keyed(std::string_view prefix,
+                                             const std::vector<std::string>& names);
+
 }  // namespace scout::migration

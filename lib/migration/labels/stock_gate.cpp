@@ -37,15 +37,6 @@ std::string_view value_of(const Labels& labels, std::string_view key) {
     return found == labels.end() ? std::string_view{} : std::string_view{found->second};
 }
 
-std::vector<std::string> keyed(std::string_view prefix, const std::vector<std::string>& names) {
-    std::vector<std::string> keys;
-    keys.reserve(names.size());
-    for (const auto& name : names) {
-        keys.push_back(std::string{prefix} + name);
-    }
-    return keys;
-}
-
 Reason stock_reason(ReasonCode code, std::string text, std::vector<std::string> keys) {
     return {.code = code, .layer = Layer::stock, .text = std::move(text), .keys = std::move(keys)};
 }
@@ -224,7 +215,7 @@ StockAnswer as_either(const StockGuest& guest, const StockNode& target) {
                                      doubt.front().keys)}};
 }
 
-void check_models(const StockGuest& guest, Gate& gate) {
+void gate_models(const StockGuest& guest, Gate& gate) {
     const bool host = !guest.host_model.empty() || guest.impossible;
     const bool named = !guest.named_model.empty();
     if (host && named) {
@@ -240,7 +231,7 @@ void check_models(const StockGuest& guest, Gate& gate) {
 
 /// KubeVirt asks for one vendor label of the source; of several it takes any (dossier §5.2: stale
 /// ones may remain), so the answer is certain only if all lead to the same.
-void check_vendor(const StockGuest& guest, Gate& gate) {
+void gate_vendor(const StockGuest& guest, Gate& gate) {
     if (guest.vendor_not_told) {
         gate.note(ReasonCode::vendor,
                   "the documents do not name the CPU vendor that KubeVirt asks for: the one of the "
@@ -265,7 +256,7 @@ void check_vendor(const StockGuest& guest, Gate& gate) {
     }
 }
 
-void check_tsc(const StockGuest& guest, Gate& gate) {
+void gate_tsc(const StockGuest& guest, Gate& gate) {
     if (!guest.tsc_hz) {
         return;
     }
@@ -390,10 +381,10 @@ StockAnswer pass_gate(const StockGuest& guest, const StockNode& target) {
     }
     Gate gate(target);
     check_node(guest, gate);
-    check_tsc(guest, gate);
-    check_vendor(guest, gate);
+    gate_tsc(guest, gate);
+    gate_vendor(guest, gate);
     must_have(guest.asked_features, gate);
-    check_models(guest, gate);
+    gate_models(guest, gate);
     return std::move(gate).answer();
 }
 

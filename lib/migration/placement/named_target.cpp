@@ -11,7 +11,6 @@
 namespace scout::migration {
 namespace {
 
-constexpr std::string_view name_field = "metadata.name";
 constexpr std::size_t most_told = 20;
 constexpr std::size_t shown_bytes = 100;
 constexpr std::string_view empty_term =

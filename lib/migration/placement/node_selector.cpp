@@ -10,8 +10,6 @@
 namespace scout::migration {
 namespace {
 
-constexpr std::string_view name_field = "metadata.name";
-
 bool is_one_of(std::string_view op, std::string_view a, std::string_view b) {
     return op == a || op == b;
 }

@@ -12,6 +12,9 @@
 /// (1.36), and their meaning as the scheduler has it. Pure; any thread.
 namespace scout::migration {
 
+/// The only field that a node selector term can match.
+inline constexpr std::string_view name_field = "metadata.name";
+
 /// By which a pod is aimed at one node: the kubelet gives it to its own Node object.
 inline constexpr std::string_view hostname_label = "kubernetes.io/hostname";
 

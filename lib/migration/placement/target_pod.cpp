@@ -135,7 +135,7 @@ void refuse_for(ReasonCode code, const char* words, std::vector<std::string> key
 }
 
 /// Keys, with their values where those are not "true", that the node does not carry.
-std::vector<std::string> lacking(const Labels& asked, const SharedMap& node) {
+std::vector<std::string> missing_labels(const Labels& asked, const SharedMap& node) {
     std::vector<std::string> out;
     for (const auto& [key, value] : asked) {
         if (node.find(key) != value) {
@@ -289,9 +289,9 @@ void apply(const TargetPod& pod, const SharedMap& node, Comparison& comparison) 
     refuse_for(ReasonCode::stale_selector,
                "stale selectors, which stay with the VM though its own node has these labels no "
                "longer: the target node has no ",
-               lacking(pod.stale, node), comparison);
-    refuse_for(ReasonCode::selector, "the target node has no label ", lacking(pod.selectors, node),
-               comparison);
+               missing_labels(pod.stale, node), comparison);
+    refuse_for(ReasonCode::selector, "the target node has no label ",
+               missing_labels(pod.selectors, node), comparison);
     std::vector<std::string> unwanted;
     std::copy_if(pod.absent.begin(), pod.absent.end(), std::back_inserter(unwanted),
                  [&node](const std::string& key) { return node.contains(key); });

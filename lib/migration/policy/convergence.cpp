@@ -9,7 +9,7 @@ namespace {
 using Seconds = std::chrono::duration<double>;
 
 constexpr std::chrono::milliseconds default_downtime{300};
-constexpr double mebibyte = 1'048'576;
+constexpr double bytes_per_mebibyte = 1'048'576;
 constexpr std::chrono::hours longest{24 * 365 * 100};
 // QEMU's auto-converge: where more than half of what a pass sent was written to meanwhile, for the
 // second time, the guest loses a fifth of its CPU time, and then a tenth more each time.
@@ -150,7 +150,7 @@ private:
 double capped(std::uint64_t link, const MigrationSettings& settings) {
     const auto limit = bandwidth_limit(settings.bandwidth);
     const auto rate = static_cast<double>(link);
-    return limit ? std::min(rate, static_cast<double>(*limit) * mebibyte) : rate;
+    return limit ? std::min(rate, static_cast<double>(*limit) * bytes_per_mebibyte) : rate;
 }
 
 }  // namespace

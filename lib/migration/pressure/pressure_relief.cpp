@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::array<std::string_view, relief_holds> words{
+constexpr std::array<std::string_view, relief_holds> hold_names{
     "agent-silent", "no-target",     "moving",         "settling",        "evicting",
     "nobody",       "rate",          "node-limit",     "cluster-limit",   "not-seen",
     "stopping",     "marked",        "not-migratable", "owner",           "moved-lately",
@@ -293,7 +293,7 @@ std::vector<Candidate> candidates_of(const ReliefWorld& world, const ReliefPolic
 }  // namespace
 
 std::string_view to_string(ReliefHold hold) noexcept {
-    return words.at(std::min(static_cast<std::size_t>(hold), relief_holds - 1));
+    return hold_names.at(std::min(static_cast<std::size_t>(hold), relief_holds - 1));
 }
 
 std::optional<ReliefRecall> recall_of(const ReliefWait& wait, const ReliefPolicy& policy) noexcept {

@@ -12,7 +12,7 @@
 namespace scout::wire {
 namespace {
 
-constexpr std::string_view scheme = "Bearer ";
+constexpr std::string_view bearer_scheme = "Bearer ";
 /// A file has a few bytes more than its token.
 constexpr std::size_t file_limit = token_limit + 16;
 
@@ -58,11 +58,11 @@ Result<std::string> token_of(const grpc::ServerContextBase& context) {
                     "token-file, a projected service-account token with audience virt-scout");
     }
     const std::string_view value{first->second.data(), first->second.size()};
-    if (std::next(first) != last || !value.starts_with(scheme)) {
+    if (std::next(first) != last || !value.starts_with(bearer_scheme)) {
         return fail(Errc::refused,
                     "authorization: expected one value \"Bearer\" and a token, found another");
     }
-    const auto token = value.substr(scheme.size());
+    const auto token = value.substr(bearer_scheme.size());
     if (const auto fault = token_fault(token); !fault.empty()) {
         return fail(Errc::refused, "authorization: " + fault);
     }

@@ -84,4 +84,8 @@ std::string cut(std::string_view text, std::size_t limit) {
     return std::string{head_of(text, limit)};
 }
 
+std::string clean(std::string_view text, std::size_t limit) {
+    return cut(replace_strays(text, [](std::string& to, char) { to += '?'; }), limit);
+}
+
 }  // namespace scout::wire

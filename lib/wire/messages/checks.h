@@ -15,9 +15,10 @@
 /// Size limits on what comes over the wire: nothing from outside may grow memory without bound.
 namespace scout::wire {
 
-inline constexpr std::size_t name_limit = 253;       ///< bytes of a name of any kind
-inline constexpr std::size_t text_limit = 4096;      ///< bytes of a sentence
-inline constexpr std::size_t list_limit = 4096;      ///< entries of a list
+inline constexpr std::size_t name_limit = 253;  ///< bytes of a name of any kind
+inline constexpr std::size_t full_name_limit = 63 + 1 + name_limit;  ///< "NAMESPACE/NAME"
+inline constexpr std::size_t text_limit = 4096;                      ///< bytes of a sentence
+inline constexpr std::size_t list_limit = 4096;                      ///< entries of a list
 inline constexpr std::size_t nodes_limit = 200'000;  ///< nodes in one answer about a fleet
 
 using RepeatedText = google::protobuf::RepeatedPtrField<std::string>;
@@ -48,5 +49,8 @@ private:
 
 /// Cut at the limit, at a character's edge of UTF-8.
 [[nodiscard]] std::string cut(std::string_view text, std::size_t limit = name_limit);
+
+/// Replaces each byte that is not valid UTF-8 with '?', then cuts at the limit.
+[[nodiscard]] std::string clean(std::string_view text, std::size_t limit = name_limit);
 
 }  // namespace scout::wire

@@ -13,9 +13,6 @@
 namespace scout::wire {
 namespace {
 
-/// "NAMESPACE/NAME"
-constexpr std::size_t full_name_limit = 63 + 1 + name_limit;
-
 Result<fleet::NodeLine> line_of(const v1::NodeSummary& summary) {
     Checks checks;
     fleet::NodeLine line;

@@ -7,17 +7,12 @@
 #include <string>
 #include <utility>
 
-#include "base/utf8.h"
 #include "wire/messages/checks.h"
 
 namespace scout::wire {
 namespace {
 
 namespace v1 = virt_scout::v1;
-
-std::string clean(std::string_view text) {
-    return cut(replace_strays(text, [](std::string& to, char) { to += '?'; }));
-}
 
 std::optional<std::uint64_t> told(bool has, std::uint64_t value) {
     return has ? std::optional{value} : std::nullopt;

@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 
-#include "base/utf8.h"
 #include "wire/messages/checks.h"
 
 namespace scout::wire {
@@ -22,15 +21,9 @@ using std::chrono::seconds;
 /// Memory and process numbers; bytes and inodes of two filesystems.
 constexpr std::size_t most_orders = 2;
 constexpr std::size_t most_filesystem_orders = 4;
-/// "NAMESPACE/NAME"
-constexpr std::size_t full_name_limit = 63 + 1 + name_limit;
 /// A kubelet's longest times; sums of some of them stay in range.
 constexpr std::uint64_t most_ms = std::uint64_t{31} * 366 * 24 * 3600 * 1000;
 constexpr std::uint64_t most_seconds = most_ms / 1000;
-
-std::string clean(std::string_view text, std::size_t limit) {
-    return cut(replace_strays(text, [](std::string& to, char) { to += '?'; }), limit);
-}
 
 std::uint64_t count_of(std::chrono::milliseconds time) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, time.count()));

@@ -20,10 +20,8 @@ using migration::MigrationCourse;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// "NAMESPACE/NAME"
-constexpr std::size_t full_name_limit = 63 + 1 + name_limit;
 /// Sums of such times stay in range.
-constexpr std::uint64_t most_ms = std::uint64_t{1} << 50U;
+constexpr std::uint64_t max_budget_ms = std::uint64_t{1} << 50U;
 
 std::optional<std::uint64_t> told_ms(const MigrationCourse& course) {
     return course.moved() ? std::optional{static_cast<std::uint64_t>(course.duration.count())}
@@ -35,7 +33,7 @@ MigrationCourse course_of(bool moves, std::uint64_t ms) {
     MigrationCourse course;
     if (moves) {
         course.end = migration::MigrationEnd::converged;
-        course.duration = milliseconds{std::min(ms, most_ms)};
+        course.duration = milliseconds{std::min(ms, max_budget_ms)};
     }
     return course;
 }
@@ -49,7 +47,7 @@ migration::StopLimit limit_named(const std::string& word) {
     return found == all.end() ? StopLimit::launcher : *found;
 }
 
-v1::ProtectionResponse::Vm message_of(const cluster::VmProtection& vm) {
+v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm) {
     v1::ProtectionResponse::Vm out;
     out.set_vmi(vm.vmi);
     out.set_node(vm.node);
@@ -91,7 +89,7 @@ cluster::VmProtection vm_of(const v1::ProtectionResponse::Vm& message, Checks& c
     vm.strategy_of_cluster = message.strategy_of_cluster();
     vm.memory = message.memory_bytes();
     vm.answer.verdict = migration::protection_verdict_named(message.verdict());
-    vm.answer.budget = {.ends = seconds{std::min(message.budget_seconds(), most_ms)},
+    vm.answer.budget = {.ends = seconds{std::min(message.budget_seconds(), max_budget_ms)},
                         .limit = limit_named(message.budget_limit())};
     if (message.memory_bytes() > 0) {
         vm.answer.forecast = {
@@ -100,7 +98,7 @@ cluster::VmProtection vm_of(const v1::ProtectionResponse::Vm& message, Checks& c
             .pessimistic = course_of(message.has_pessimistic_ms(), message.pessimistic_ms())};
     }
     if (message.has_needed_seconds()) {
-        vm.answer.needed = seconds{std::min(message.needed_seconds(), most_ms)};
+        vm.answer.needed = seconds{std::min(message.needed_seconds(), max_budget_ms)};
     }
     vm.answer.why = cut(message.why(), text_limit);
     vm.advice = cut(message.advice(), text_limit);
@@ -115,7 +113,7 @@ cluster::VmProtection vm_of(const v1::ProtectionResponse::Vm& message, Checks& c
 v1::ProtectionResponse to_wire(const fleet::ProtectionListing& answer) {
     v1::ProtectionResponse out;
     for (const auto& vm : answer.vms) {
-        *out.add_vms() = message_of(vm);
+        *out.add_vms() = protection_message_of(vm);
     }
     assign(out.mutable_notes(), answer.notes);
     return out;

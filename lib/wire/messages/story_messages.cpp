@@ -10,9 +10,6 @@
 namespace scout::wire {
 namespace {
 
-/// "NAMESPACE/NAME"
-constexpr std::size_t full_name_limit = 63 + 1 + name_limit;
-
 WallTime time_of(std::string_view field, std::int64_t unix_ms, Checks& checks) {
     return WallTime{std::chrono::milliseconds{checks.unix_ms(field, unix_ms)}};
 }
