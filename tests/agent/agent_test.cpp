@@ -24,7 +24,7 @@
 #include "tests/support/wait_until.h"
 #include "wire/messages/convert.h"
 
-namespace scout::agent {
+namespace scout::agent::agent_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -354,4 +354,4 @@ TEST_F(AgentTest, SaysInOneSentenceWhyItCannotStart) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::agent_test

@@ -9,7 +9,7 @@
 #include "daemon/command_line.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::agent {
+namespace scout::agent::config_test {
 namespace {
 
 using testing::HasSubstr;
@@ -242,4 +242,4 @@ TEST(AgentConfigTest, ReadsEveryKeyFromTheFile) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::config_test

@@ -20,7 +20,7 @@
 #include "tests/support/relay.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_faults_test {
 namespace {
 
 using scout::test::FaultProxy;
@@ -318,4 +318,4 @@ TEST_F(BedFaultsTest, WhenTheLeaderIsKilledInItsFirstFillAnotherEndsItWithinTwen
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_faults_test

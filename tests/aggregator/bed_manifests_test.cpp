@@ -19,7 +19,7 @@
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_manifests_test {
 namespace {
 
 namespace json = boost::json;
@@ -442,4 +442,4 @@ TEST_F(BedManifestsTest, TheAggregatorMayKnowUsersAndAskAboutThem) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_manifests_test

@@ -20,7 +20,7 @@
 #include "tests/support/test_data.h"
 #include "tests/wire/certificates.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_odd_clusters_test {
 namespace {
 
 namespace json = boost::json;
@@ -292,4 +292,4 @@ TEST_F(BedCredentialsTest, ACertificateThatHasExpiredIsNamedAndItsSuccessorTaken
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_odd_clusters_test

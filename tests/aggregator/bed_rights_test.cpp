@@ -25,7 +25,7 @@
 #include "tests/support/test_data.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_rights_test {
 namespace {
 
 namespace json = boost::json;
@@ -328,4 +328,4 @@ TEST_F(BedMissingRightsTest, TheTruthLayerWaitsForProfilesThatMayNotBeRead) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_rights_test

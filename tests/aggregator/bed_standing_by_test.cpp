@@ -16,7 +16,7 @@
 #include "tests/support/profiles.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_standing_by_test {
 namespace {
 
 namespace json = boost::json;
@@ -178,4 +178,4 @@ TEST_F(BedStandingByTest, NothingIsWrittenBackAndForthWhoeverLeads) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_standing_by_test

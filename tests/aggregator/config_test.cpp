@@ -10,7 +10,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::config_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -223,4 +223,4 @@ TEST(ConfigTest, SnapshotLiesInTheStateFolder) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::config_test

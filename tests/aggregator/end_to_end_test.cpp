@@ -16,7 +16,7 @@
 #include "tests/wire/certificates.h"
 #include "virt_scout/v1/fleet.grpc.pb.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::end_to_end_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -262,4 +262,4 @@ TEST_F(EndToEndTest, WatcherThatDoesNotReadIsEnded) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::end_to_end_test

@@ -8,7 +8,7 @@
 #include "tests/daemon/http_client.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::start_test {
 namespace {
 
 class StartTest : public ::testing::Test {
@@ -92,4 +92,4 @@ TEST_F(StartTest, DocumentsThatAreMissingDoNotKeepItFromServing) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::start_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::utf8_test {
 namespace {
 
 TEST(Utf8Test, ReadsTheFirstCharacter) {
@@ -40,4 +40,4 @@ TEST(Utf8Test, CutsBetweenCharacters) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::utf8_test

@@ -14,7 +14,7 @@
 #include "tests/cli/program.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cli {
+namespace scout::cli::bad_input_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -294,4 +294,4 @@ TEST_F(BadInputTest, BadArgumentsSayWhereHelpIs) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::bad_input_test

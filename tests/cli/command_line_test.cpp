@@ -8,7 +8,7 @@
 
 #include "cli/app.h"
 
-namespace scout::cli {
+namespace scout::cli::command_line_test {
 namespace {
 
 /// What the whole program says of a command line that it refuses.
@@ -87,4 +87,4 @@ TEST(CommandLineTest, LongWordsAreShortened) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::command_line_test

@@ -17,7 +17,7 @@
 #include "tests/cli/documented_fields.h"
 #include "tests/cli/program.h"
 
-namespace scout::cli {
+namespace scout::cli::golden_test {
 namespace {
 
 struct Golden {
@@ -220,4 +220,4 @@ TEST(ContractTest, TheReasonThatDecidesIsTheFirstOne) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::golden_test

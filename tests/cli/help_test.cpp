@@ -15,7 +15,7 @@
 #include "tests/cli/program.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cli {
+namespace scout::cli::help_test {
 namespace {
 
 using test::scoutctl;
@@ -172,4 +172,4 @@ TEST(HelpTest, EveryShellThatIsHereCanReadItsScript) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::help_test

@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::cluster {
+namespace scout::cluster::settings_in_force_test {
 namespace {
 
 using kube::ScoutConfig;
@@ -243,4 +243,4 @@ TEST(ScoutConfigStatusTest, KeepsTheTimeOfTheLastChangeOfItsCondition) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::settings_in_force_test

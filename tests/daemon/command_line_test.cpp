@@ -8,7 +8,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::daemon {
+namespace scout::daemon::command_line_test {
 namespace {
 
 using testing::ElementsAre;
@@ -175,4 +175,4 @@ TEST_F(CommandLineTest, AsksForAMissingValueInOneSentence) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::command_line_test

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
-namespace scout::daemon {
+namespace scout::daemon::open_files_test {
 namespace {
 
 TEST(OpenFilesTest, SoftLimitBecomesTheHardOne) {
@@ -23,4 +23,4 @@ TEST(OpenFilesTest, SoftLimitBecomesTheHardOne) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::open_files_test

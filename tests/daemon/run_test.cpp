@@ -15,7 +15,7 @@
 #include "base/async/offload.h"
 #include "tests/daemon/notify_socket.h"
 
-namespace scout::daemon {
+namespace scout::daemon::run_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -148,4 +148,4 @@ TEST(RunTest, PetsTheWatchdogFromTheLoopAndStopsPettingWhenItHangs) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::run_test

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::daemon {
+namespace scout::daemon::settings_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -99,4 +99,4 @@ TEST_F(SettingsTest, SurvivesHostileText) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::settings_test

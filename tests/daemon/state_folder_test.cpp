@@ -7,7 +7,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::daemon {
+namespace scout::daemon::state_folder_test {
 namespace {
 
 using testing::HasSubstr;
@@ -60,4 +60,4 @@ TEST_F(StateFolderTest, RightsAreTriedAtTheStartOnly) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::state_folder_test

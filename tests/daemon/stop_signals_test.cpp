@@ -7,7 +7,7 @@
 #include <boost/asio/io_context.hpp>
 #include <gtest/gtest.h>
 
-namespace scout::daemon {
+namespace scout::daemon::stop_signals_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -42,4 +42,4 @@ TEST(StopSignalsTest, GivesTheOldHandlersBack) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::stop_signals_test

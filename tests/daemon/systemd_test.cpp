@@ -11,7 +11,7 @@
 #include "tests/daemon/notify_socket.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::daemon {
+namespace scout::daemon::systemd_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -66,4 +66,4 @@ TEST(SystemdTest, LeavesTheWatchdogOfAnotherProcessAlone) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::systemd_test

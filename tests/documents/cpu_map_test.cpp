@@ -6,7 +6,7 @@
 #include "documents/cpu_map_files.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::documents {
+namespace scout::documents::cpu_map_test {
 namespace {
 
 using testing::AllOf;
@@ -136,4 +136,4 @@ TEST(CpuMapTest, RefusesAnInstalledMapThatLacksAnInclude) {
 }
 
 }  // namespace
-}  // namespace scout::documents
+}  // namespace scout::documents::cpu_map_test

@@ -9,7 +9,7 @@
 
 #include "documents/profile_document.h"
 
-namespace scout::documents {
+namespace scout::documents::faults_test {
 namespace {
 
 using testing::ElementsAre;
@@ -252,4 +252,4 @@ TEST(SupportedFeaturesFaultTest, RefusesAFeatureThatIsSupportedAndNot) {
 }
 
 }  // namespace
-}  // namespace scout::documents
+}  // namespace scout::documents::faults_test

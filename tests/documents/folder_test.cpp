@@ -10,7 +10,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::documents {
+namespace scout::documents::folder_test {
 namespace {
 
 TEST(FolderTest, EverythingButPlainFoldersIsADocument) {
@@ -46,4 +46,4 @@ TEST(FolderTest, WhatIsNoFolderIsToldByKind) {
 }
 
 }  // namespace
-}  // namespace scout::documents
+}  // namespace scout::documents::folder_test

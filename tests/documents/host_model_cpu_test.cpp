@@ -6,7 +6,7 @@
 #include "base/os/files.h"
 #include "documents/profile_document.h"
 
-namespace scout::documents {
+namespace scout::documents::host_model_cpu_test {
 namespace {
 
 TEST(HostModelCpuTest, TakesTheHostModelOutOfTheDocument) {
@@ -43,4 +43,4 @@ TEST(HostModelCpuTest, RefusesWhatIsNoDocument) {
 }
 
 }  // namespace
-}  // namespace scout::documents
+}  // namespace scout::documents::host_model_cpu_test

@@ -6,7 +6,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::documents {
+namespace scout::documents::node_documents_test {
 namespace {
 
 using testing::AllOf;
@@ -97,4 +97,4 @@ TEST(NodeDocumentsTest, NamesTheFileThatIsMissingOrWrong) {
 }
 
 }  // namespace
-}  // namespace scout::documents
+}  // namespace scout::documents::node_documents_test

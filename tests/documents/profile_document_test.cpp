@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::documents {
+namespace scout::documents::profile_document_test {
 namespace {
 
 using migration::CpuMode;
@@ -327,4 +327,4 @@ TEST(SupportedFeaturesTest, CountsRequiredOnesAndThoseWithoutAPolicy) {
 }
 
 }  // namespace
-}  // namespace scout::documents
+}  // namespace scout::documents::profile_document_test

@@ -21,7 +21,7 @@
 #include "tests/kube/bed_fixture.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::kube {
+namespace scout::kube::bed_self_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -153,4 +153,4 @@ TEST_F(BedSelfTest, AnEtcdThatEndsNoStreamIsReadInPages) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::bed_self_test

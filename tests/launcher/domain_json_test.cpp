@@ -8,7 +8,7 @@
 #include "tests/launcher/domain_texts.h"
 #include "tests/support/test_data.h"
 
-namespace scout::launcher {
+namespace scout::launcher::domain_json_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -324,4 +324,4 @@ TEST_F(CapturedLauncherTest, StatsOfAMigration) {
 }
 
 }  // namespace
-}  // namespace scout::launcher
+}  // namespace scout::launcher::domain_json_test

@@ -18,7 +18,7 @@
 #include "tests/support/wait_until.h"
 #include "wire/grpc/unary_channel.h"
 
-namespace scout::launcher {
+namespace scout::launcher::launcher_client_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -207,4 +207,4 @@ TEST_F(LauncherClientTest, AnAnswerOfFourMegabytesIsTaken) {
 }
 
 }  // namespace
-}  // namespace scout::launcher
+}  // namespace scout::launcher::launcher_client_test

@@ -12,7 +12,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::launcher {
+namespace scout::launcher::launcher_guests_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -260,4 +260,4 @@ TEST_F(LauncherGuestsTest, NumbersComeFromOneLauncher) {
 }
 
 }  // namespace
-}  // namespace scout::launcher
+}  // namespace scout::launcher::launcher_guests_test

@@ -9,7 +9,7 @@
 #include "tests/support/no_descriptor_left.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::launcher {
+namespace scout::launcher::launcher_sockets_test {
 namespace {
 
 using testing::ElementsAre;
@@ -142,4 +142,4 @@ TEST_F(LauncherSocketsTest, WithoutDescriptorsNobodyIsTakenForGone) {
 }
 
 }  // namespace
-}  // namespace scout::launcher
+}  // namespace scout::launcher::launcher_sockets_test

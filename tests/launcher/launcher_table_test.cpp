@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::launcher {
+namespace scout::launcher::launcher_table_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -406,4 +406,4 @@ TEST_F(LauncherTableTest, LaunchersThatFailAreHurriedToo) {
 }
 
 }  // namespace
-}  // namespace scout::launcher
+}  // namespace scout::launcher::launcher_table_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::hypervisor {
+namespace scout::hypervisor::node_documents_test {
 namespace {
 
 HostDocuments sample() {
@@ -57,4 +57,4 @@ TEST(NodeDocumentsTest, NameTheProbeWhoseDocumentsCannotBeUsed) {
 }
 
 }  // namespace
-}  // namespace scout::hypervisor
+}  // namespace scout::hypervisor::node_documents_test

@@ -7,7 +7,7 @@
 #include "preflight/model/connection_url.h"
 #include "tests/preflight/two_clusters.h"
 
-namespace scout::preflight {
+namespace scout::preflight::network_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -212,4 +212,4 @@ TEST(HostsOverlapTest, ByNameAddressPortAndNetwork) {
 
 }  // namespace
 
-}  // namespace scout::preflight
+}  // namespace scout::preflight::network_test

@@ -4,7 +4,7 @@
 
 #include "tests/preflight/objects_fixture.h"
 
-namespace scout::preflight {
+namespace scout::preflight::objects_test {
 namespace {
 
 using testing::HasSubstr;
@@ -322,4 +322,4 @@ TEST_F(PreflightObjectsTest, ABackupAndAnEarlierMoveAreTold) {
 
 }  // namespace
 
-}  // namespace scout::preflight
+}  // namespace scout::preflight::objects_test

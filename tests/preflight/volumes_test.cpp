@@ -3,7 +3,7 @@
 
 #include "tests/preflight/objects_fixture.h"
 
-namespace scout::preflight {
+namespace scout::preflight::volumes_test {
 namespace {
 
 class PreflightVolumesTest : public PreflightObjectsTest {
@@ -100,4 +100,4 @@ TEST_F(PreflightVolumesTest, ASmallVmLeavesTheLargeRoomToALargeOne) {
 
 }  // namespace
 
-}  // namespace scout::preflight
+}  // namespace scout::preflight::volumes_test

@@ -9,7 +9,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::pressure {
+namespace scout::pressure::kernel_texts_test {
 namespace {
 
 using testing::AllOf;
@@ -89,4 +89,4 @@ TEST(KernelTextsTest, FilesAreSmallAndErrorsNameThem) {
 }
 
 }  // namespace
-}  // namespace scout::pressure
+}  // namespace scout::pressure::kernel_texts_test

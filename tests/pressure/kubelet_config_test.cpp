@@ -7,7 +7,7 @@
 #include "migration/pressure/node_shutdown.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::pressure {
+namespace scout::pressure::kubelet_config_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -170,4 +170,4 @@ TEST(KubeletFilesTest, OnlyAFileThatWasNamedMustBeThere) {
 }
 
 }  // namespace
-}  // namespace scout::pressure
+}  // namespace scout::pressure::kubelet_config_test

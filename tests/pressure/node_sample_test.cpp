@@ -7,7 +7,7 @@
 
 #include "tests/pressure/node_tree.h"
 
-namespace scout::pressure {
+namespace scout::pressure::node_sample_test {
 namespace {
 
 using migration::PressureSignal;
@@ -179,4 +179,4 @@ TEST(NodeSampleTest, ImagesMayHaveAFilesystemOfTheirOwn) {
 }
 
 }  // namespace
-}  // namespace scout::pressure
+}  // namespace scout::pressure::node_sample_test

@@ -6,7 +6,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::pressure {
+namespace scout::pressure::pod_cgroups_test {
 namespace {
 
 using testing::HasSubstr;
@@ -126,4 +126,4 @@ TEST_F(PodCgroupsTest, OnlyAUidBecomesAPath) {
 }
 
 }  // namespace
-}  // namespace scout::pressure
+}  // namespace scout::pressure::pod_cgroups_test

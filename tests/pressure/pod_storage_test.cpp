@@ -11,7 +11,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::pressure {
+namespace scout::pressure::pod_storage_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -169,4 +169,4 @@ TEST_F(PodStorageTest, WhatChangesMeanwhileIsCountedOrNot) {
 }
 
 }  // namespace
-}  // namespace scout::pressure
+}  // namespace scout::pressure::pod_storage_test

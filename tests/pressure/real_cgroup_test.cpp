@@ -16,7 +16,7 @@
 #include "migration/pressure/pressure_trend.h"
 #include "pressure/pod_cgroups.h"
 
-namespace scout::pressure {
+namespace scout::pressure::real_cgroup_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -189,4 +189,4 @@ TEST(RealCgroupTest, WhatAPodUsesAndWhenItsLimitComesAreSeen) {
 }
 
 }  // namespace
-}  // namespace scout::pressure
+}  // namespace scout::pressure::real_cgroup_test

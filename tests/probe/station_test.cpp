@@ -21,7 +21,7 @@
 #include "probe/sync_port.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::probe {
+namespace scout::probe::station_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -188,4 +188,4 @@ TEST(AddressTest, LocalOnesAreDialledOnlyIfAllowed) {
 
 }  // namespace
 
-}  // namespace scout::probe
+}  // namespace scout::probe::station_test

@@ -5,7 +5,7 @@
 #include "tests/agent/evacuation/evacuations_fixture.h"
 
 /// How much time a launcher that was told to stop has, and what fits into it.
-namespace scout::agent {
+namespace scout::agent::evacuation_time_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -491,4 +491,4 @@ TEST_F(EvacuationTimeTest, OneThatRunsIsJudgedByTheSpeedThatItHas) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::evacuation_time_test

@@ -7,7 +7,7 @@
 #include "agent/evacuation/evacuations.h"
 #include "tests/agent/evacuation/evacuations_fixture.h"
 
-namespace scout::agent {
+namespace scout::agent::evacuations_abort_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -136,4 +136,4 @@ TEST_F(EvacuationsAbortTest, TheNextOneOfTheNodeIsCancelledEarlier) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::evacuations_abort_test

@@ -5,7 +5,7 @@
 
 #include "tests/agent/evacuation/evacuations_fixture.h"
 
-namespace scout::agent {
+namespace scout::agent::evacuations_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -461,4 +461,4 @@ TEST_F(EvacuationsTest, LinesAreNotToldAtEachChange) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::evacuations_test

@@ -4,7 +4,7 @@
 
 #include "tests/agent/evacuation/evacuations_fixture.h"
 
-namespace scout::agent {
+namespace scout::agent::evacuations_twins_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -80,4 +80,4 @@ TEST_F(EvacuationsTwinsTest, WhereVirtHandlerNamesNoPodThatIsHereTheLauncherIsBe
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::evacuations_twins_test

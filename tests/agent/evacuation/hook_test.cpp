@@ -22,7 +22,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::agent {
+namespace scout::agent::hook_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -288,4 +288,4 @@ TEST_F(HookTest, StaleSocketIsReplacedAndAnotherFileIsNot) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::hook_test

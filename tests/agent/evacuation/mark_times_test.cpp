@@ -6,7 +6,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::agent {
+namespace scout::agent::mark_times_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -76,4 +76,4 @@ TEST_F(MarkTimesTest, HostWithoutABootIdKeepsNone) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::mark_times_test

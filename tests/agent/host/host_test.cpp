@@ -8,7 +8,7 @@
 #include "tests/support/fake_hypervisor.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::agent {
+namespace scout::agent::host_test {
 namespace {
 
 using testing::HasSubstr;
@@ -90,4 +90,4 @@ TEST(NodeReadingTest, NamesTheSourceOfAUri) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::host_test

@@ -8,7 +8,7 @@
 #include "tests/agent/fake_launchers.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::agent {
+namespace scout::agent::probe_service_test {
 namespace {
 
 class HeedMigrationsTest : public testing::Test {
@@ -45,4 +45,4 @@ TEST_F(HeedMigrationsTest, LaunchersAreLeftAloneWhileNothingFillsThePath) {
 
 }  // namespace
 
-}  // namespace scout::agent
+}  // namespace scout::agent::probe_service_test

@@ -4,7 +4,7 @@
 
 #include "tests/agent/pressure/pressure_watch_fixture.h"
 
-namespace scout::agent {
+namespace scout::agent::kubelet_times_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -160,4 +160,4 @@ TEST_F(KubeletTimesTest, AKubeletThatDoesNotWaitGivesNothing) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::kubelet_times_test

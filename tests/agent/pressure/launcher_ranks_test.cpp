@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::agent {
+namespace scout::agent::launcher_ranks_test {
 namespace {
 
 using migration::PressureSignal;
@@ -133,4 +133,4 @@ TEST_F(LauncherRanksTest, LinesNameTheFirstAndCountTheOthers) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::launcher_ranks_test

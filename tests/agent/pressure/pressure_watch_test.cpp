@@ -9,7 +9,7 @@
 #include "tests/agent/pressure/pressure_watch_fixture.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::agent {
+namespace scout::agent::pressure_watch_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -276,4 +276,4 @@ TEST_F(PressureWatchTest, LookThatWaitedInVainForAThreadKeepsNoOtherFromBeginnin
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::pressure_watch_test

@@ -14,7 +14,7 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::agent {
+namespace scout::agent::shutdown_watch_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -234,4 +234,4 @@ TEST_F(ShutdownWatchTest, ABusThatComesLaterIsFound) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::shutdown_watch_test

@@ -8,7 +8,7 @@
 
 #include "agent/report/report_messages.h"
 
-namespace scout::agent {
+namespace scout::agent::evacuation_messages_test {
 namespace {
 
 namespace v1 = virt_scout::v1;
@@ -218,4 +218,4 @@ TEST(EvacuationMessagesTest, EveryOutcomeHasItsWord) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::evacuation_messages_test

@@ -11,7 +11,7 @@
 #include "tests/agent/fake_launchers.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::agent {
+namespace scout::agent::move_watch_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -218,4 +218,4 @@ TEST_F(MoveWatchTest, ANewStreamHearsWhatIsReadAfterItsBegin) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::move_watch_test

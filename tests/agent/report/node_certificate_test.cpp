@@ -10,7 +10,7 @@
 #include "base/crypto/certificates.h"
 #include "tests/support/fake_clock.h"
 
-namespace scout::agent {
+namespace scout::agent::node_certificate_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -90,4 +90,4 @@ TEST_F(NodeCertificateTest, WhatIsForAnotherKeyIsNotServed) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::node_certificate_test

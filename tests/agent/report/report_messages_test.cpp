@@ -6,7 +6,7 @@
 
 #include "wire/messages/pressure_messages.h"
 
-namespace scout::agent {
+namespace scout::agent::report_messages_test {
 namespace {
 
 namespace v1 = virt_scout::v1;
@@ -41,4 +41,4 @@ TEST(ReportMessagesTest, WhatIsNotKnownEndsTheStreamInWords) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::report_messages_test

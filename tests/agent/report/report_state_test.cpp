@@ -6,7 +6,7 @@
 
 #include "tests/support/fake_hypervisor.h"
 
-namespace scout::agent {
+namespace scout::agent::report_state_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -230,4 +230,4 @@ TEST_F(ReportStateTest, SaysThatNothingMoreFollowsWhereWhatWasLeftIsGone) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::report_state_test

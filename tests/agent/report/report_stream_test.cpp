@@ -12,7 +12,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/wire/certificates.h"
 
-namespace scout::agent {
+namespace scout::agent::report_stream_test {
 namespace {
 
 using testing::HasSubstr;
@@ -230,4 +230,4 @@ TEST(ReportMessagesTest, RefusesARequestItDoesNotKnow) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::report_stream_test

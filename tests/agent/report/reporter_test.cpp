@@ -24,7 +24,7 @@
 #include "tests/support/fake_hypervisor.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::agent {
+namespace scout::agent::reporter_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -405,4 +405,4 @@ TEST(LoopPacerTest, WakesEarlyAlsoIfWokenBefore) {
 }
 
 }  // namespace
-}  // namespace scout::agent
+}  // namespace scout::agent::reporter_test

@@ -14,7 +14,7 @@
 #include "tests/support/verify_certificate.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::agent_streams_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -393,4 +393,4 @@ TEST_F(AgentStreamsTest, OutsideOfAClusterNoCertificateIsSignedAndReportsGoOn) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::agent_streams_test

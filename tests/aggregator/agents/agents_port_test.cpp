@@ -20,7 +20,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/wire/certificates.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::agents_port_test {
 namespace {
 
 using testing::HasSubstr;
@@ -135,4 +135,4 @@ TEST_F(AgentsPortTest, TellsWhyItIsClosedOnlyWhileItShouldBeOpen) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::agents_port_test

@@ -24,7 +24,7 @@
 #include "tests/wire/certificates.h"
 #include "wire/grpc/endpoint.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::grpc_server_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -202,4 +202,4 @@ TEST_F(GrpcServerTest, PeerWithoutACertificateSpeaksForNoNodeWhereOneIsNeeded) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::grpc_server_test

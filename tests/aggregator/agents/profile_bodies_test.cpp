@@ -4,7 +4,7 @@
 
 #include "tests/aggregator/agent_streams_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::profile_bodies_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -117,4 +117,4 @@ TEST_F(ProfileBodiesTest, ProfileWithoutAnArchitectureIsTaken) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::profile_bodies_test

@@ -10,7 +10,7 @@
 #include "aggregator/agents/agent_streams.h"
 #include "tests/aggregator/fleet_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::reporting_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -229,4 +229,4 @@ TEST_F(ReportingTest, SmallNodesGuestsAreGoneAtOnce) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::reporting_test

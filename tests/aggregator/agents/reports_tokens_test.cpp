@@ -28,7 +28,7 @@
 #include "tests/wire/certificates.h"
 #include "wire/grpc/endpoint.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::reports_tokens_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -223,4 +223,4 @@ TEST_F(ReportsTokensTest, AnAgentIsKnownByTheTokenInItsFile) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::reports_tokens_test

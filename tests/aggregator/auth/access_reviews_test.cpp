@@ -13,7 +13,7 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::access_reviews_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -156,4 +156,4 @@ TEST_F(AccessReviewsTest, FewAnswersAreRemembered) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::access_reviews_test

@@ -12,7 +12,7 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/verify_certificate.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::agent_certificates_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -95,4 +95,4 @@ TEST_F(AgentCertificatesTest, RequestsThatProveNothingAreRefusedInWords) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::agent_certificates_test

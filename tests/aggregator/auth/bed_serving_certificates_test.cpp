@@ -19,7 +19,7 @@
 #include "tests/kube/bed_fixture.h"
 #include "tests/support/verify_certificate.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_serving_certificates_test {
 namespace {
 
 namespace json = boost::json;
@@ -427,4 +427,4 @@ TEST_F(BedServingRightsTest, MissingRightsToSecretsAreWhyThereIsNoCertificate) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_serving_certificates_test

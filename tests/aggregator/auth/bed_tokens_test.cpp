@@ -10,7 +10,7 @@
 #include "kube/client/resource.h"
 #include "tests/kube/bed_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_tokens_test {
 namespace {
 
 namespace json = boost::json;
@@ -119,4 +119,4 @@ TEST_F(BedTokensTest, WithoutTheRightToReviewNobodyIsToldToGoAway) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_tokens_test

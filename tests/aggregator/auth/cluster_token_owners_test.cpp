@@ -19,7 +19,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::cluster_token_owners_test {
 namespace {
 
 namespace json = boost::json;
@@ -301,4 +301,4 @@ TEST(RememberedReviewsTest, AnOutcomeCountsUntilItsEndAndMayBeReplaced) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::cluster_token_owners_test

@@ -14,7 +14,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::front_proxy_test {
 namespace {
 
 namespace json = boost::json;
@@ -220,4 +220,4 @@ TEST_F(FrontProxyTest, NobodyIsBelievedOnceTheSettingsAreGone) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::front_proxy_test

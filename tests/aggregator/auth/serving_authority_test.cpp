@@ -15,7 +15,7 @@
 #include "base/crypto/base64.h"
 #include "tests/support/verify_certificate.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::serving_authority_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -244,4 +244,4 @@ TEST(AuthorityObjectsTest, AnApiServiceIsPatchedUntilItKnowsTheBundle) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::serving_authority_test

@@ -16,7 +16,7 @@
 #include "tests/support/scripted_transport.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::serving_certificates_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -115,4 +115,4 @@ TEST_F(ServingFilesTest, ThatDoNotFitTogetherLeaveTheLastOnesInForce) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::serving_certificates_test

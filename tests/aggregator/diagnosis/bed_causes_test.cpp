@@ -16,7 +16,7 @@
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/support/test_data.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_causes_test {
 namespace {
 
 namespace json = boost::json;
@@ -220,4 +220,4 @@ TEST_F(BedCausesTest, WhoWantedAMigrationIsWrittenOnItThroughTheFence) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_causes_test

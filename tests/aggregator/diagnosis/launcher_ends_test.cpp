@@ -4,7 +4,7 @@
 
 #include "tests/aggregator/causes_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::launcher_ends_test {
 namespace {
 
 namespace json = boost::json;
@@ -232,4 +232,4 @@ TEST_F(LauncherEndsTest, OneThatDoesNotLeadKeepsAndSaysNothing) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::launcher_ends_test

@@ -7,7 +7,7 @@
 
 #include "tests/aggregator/causes_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::migration_causes_test {
 namespace {
 
 namespace json = boost::json;
@@ -374,4 +374,4 @@ TEST_F(MigrationCausesTest, OneThatIsGoneBeforeItIsReadIsNoMatter) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::migration_causes_test

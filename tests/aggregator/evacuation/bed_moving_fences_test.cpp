@@ -17,7 +17,7 @@
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/support/test_data.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_moving_fences_test {
 namespace {
 
 namespace json = boost::json;
@@ -340,4 +340,4 @@ TEST_F(BedMovingFencesTest, MigrationsAheadOfPressureAreOurs) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_moving_fences_test

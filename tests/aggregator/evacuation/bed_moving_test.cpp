@@ -11,7 +11,7 @@
 
 #include "tests/aggregator/bed_moving_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_moving_test {
 namespace {
 
 namespace json = boost::json;
@@ -169,4 +169,4 @@ TEST_F(BedMovingTest, TheHookComesWithAnAgentAndGoesWithTheModeAndLeavesOthersFi
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_moving_test

@@ -10,7 +10,7 @@
 
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::evacuation_desk_test {
 namespace {
 
 namespace json = boost::json;
@@ -350,4 +350,4 @@ TEST_F(EvacuationDeskTest, CountsStatesOfWhatIsOnTheNodes) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::evacuation_desk_test

@@ -14,7 +14,7 @@
 
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::evacuation_orders_test {
 namespace {
 
 namespace json = boost::json;
@@ -385,4 +385,4 @@ TEST_F(EvacuationOrdersTest, ANewStreamOfTheAgentGoesOnWhereTheOldOneEnded) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::evacuation_orders_test

@@ -12,7 +12,7 @@
 #include "tests/aggregator/mover_fixture.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::hook_keeper_test {
 namespace {
 
 namespace json = boost::json;
@@ -440,4 +440,4 @@ TEST_F(HookKeeperTest, WhoDoesNotLeadWritesNothing) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::hook_keeper_test

@@ -12,7 +12,7 @@
 #include "cluster/policy/move_policy.h"
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::move_policies_test {
 namespace {
 
 namespace json = boost::json;
@@ -286,4 +286,4 @@ TEST_F(MovePoliciesTest, OthersPoliciesStayWhateverTheyAreCalled) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::move_policies_test

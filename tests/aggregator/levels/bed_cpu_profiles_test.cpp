@@ -16,7 +16,7 @@
 #include "tests/support/profiles.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_cpu_profiles_test {
 namespace {
 
 namespace json = boost::json;
@@ -216,4 +216,4 @@ TEST_F(BedCpuProfilesTest, WhatNoNodeNamesIsMarkedAndAfterAWhileRemoved) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_cpu_profiles_test

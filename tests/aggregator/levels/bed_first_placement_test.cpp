@@ -27,7 +27,7 @@
 #include "tests/support/wait_until.h"
 #include "tests/wire/certificates.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_first_placement_test {
 namespace {
 
 namespace json = boost::json;
@@ -410,4 +410,4 @@ TEST_F(BedFirstPlacementTest, WithoutUsPodsAreMadeAsTheyAre) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_first_placement_test

@@ -20,7 +20,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_level_labels_test {
 namespace {
 
 namespace json = boost::json;
@@ -182,4 +182,4 @@ TEST_F(BedJudgedNodesTest, NodesOfProfilesGetTheLevelsOfTheirDump) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_level_labels_test

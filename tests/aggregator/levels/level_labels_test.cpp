@@ -21,7 +21,7 @@
 #include "tests/kube/transport_fixture.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::level_labels_test {
 namespace {
 
 namespace json = boost::json;
@@ -271,4 +271,4 @@ TEST_F(LevelLabelsTest, AStopGivesTheLeaseBack) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::level_labels_test

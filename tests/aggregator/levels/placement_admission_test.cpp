@@ -17,7 +17,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::placement_admission_test {
 namespace {
 
 namespace json = boost::json;
@@ -353,4 +353,4 @@ TEST_F(PlacementAdmissionTest, WhatIsNoReviewIsRefusedInASentence) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::placement_admission_test

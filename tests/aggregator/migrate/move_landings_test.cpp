@@ -9,7 +9,7 @@
 
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::move_landings_test {
 namespace {
 
 namespace json = boost::json;
@@ -186,4 +186,4 @@ TEST_F(MoveLandingsTest, OnlyTheLeaderLooks) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::move_landings_test

@@ -14,7 +14,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::target_admission_test {
 namespace {
 
 namespace json = boost::json;
@@ -332,4 +332,4 @@ TEST_F(TargetAdmissionTest, OtherQuestionsChangeNothing) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::target_admission_test

@@ -12,7 +12,7 @@
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/support/test_data.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_tuned_policies_test {
 namespace {
 
 namespace json = boost::json;
@@ -84,4 +84,4 @@ TEST_F(BedTunedPoliciesTest, AnotherLeaderEndsWhatItDidNotSeeBegin) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_tuned_policies_test

@@ -19,7 +19,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::policy_admission_test {
 namespace {
 
 namespace json = boost::json;
@@ -320,4 +320,4 @@ TEST_F(PolicyAdmissionTest, TimeGrowsWithTheLabelsAndHardlyWithAThousandOthers) 
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::policy_admission_test

@@ -8,7 +8,7 @@
 
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::policy_drift_test {
 namespace {
 
 namespace json = boost::json;
@@ -120,4 +120,4 @@ TEST_F(PolicyDriftTest, OnlyTheLeaderCompares) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::policy_drift_test

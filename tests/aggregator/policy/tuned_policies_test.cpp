@@ -9,7 +9,7 @@
 
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::tuned_policies_test {
 namespace {
 
 namespace json = boost::json;
@@ -158,4 +158,4 @@ TEST_F(TunedPoliciesTest, WhoDoesNotLeadRemovesNone) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::tuned_policies_test

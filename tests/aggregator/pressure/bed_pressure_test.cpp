@@ -14,7 +14,7 @@
 #include "migration/diagnosis/requester.h"
 #include "tests/aggregator/bed_moving_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_pressure_test {
 namespace {
 
 namespace json = boost::json;
@@ -156,4 +156,4 @@ TEST_F(BedPressureTest, TheFirstToBeEvictedIsMovedAndItsTargetKeepsAwayFromNodes
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_pressure_test

@@ -20,7 +20,7 @@
 #include "tests/support/run_to_end.h"
 #include "wire/messages/pressure_messages.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::launcher_standings_test {
 namespace {
 
 namespace json = boost::json;
@@ -214,4 +214,4 @@ TEST_F(LauncherStandingsTest, OnlyAgentsThatSaySoAndAreThatNodesAreTold) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::launcher_standings_test

@@ -7,7 +7,7 @@
 
 #include "tests/aggregator/mover_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::pressure_events_test {
 namespace {
 
 using testing::AllOf;
@@ -78,4 +78,4 @@ TEST_F(PressureEventsTest, OnlyTheLeaderTellsAndOnlyOfNodesThatAreThere) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::pressure_events_test

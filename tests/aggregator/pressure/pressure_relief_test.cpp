@@ -3,7 +3,7 @@
 
 #include "tests/aggregator/pressure/relief_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::pressure_relief_test {
 namespace {
 
 namespace json = boost::json;
@@ -233,4 +233,4 @@ TEST_F(PressureReliefTest, ASilentAgentIsNotBelieved) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::pressure_relief_test

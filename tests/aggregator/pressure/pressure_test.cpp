@@ -8,7 +8,7 @@
 #include "tests/aggregator/agent_streams_fixture.h"
 #include "wire/messages/fleet_messages.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::pressure_test {
 namespace {
 
 using testing::HasSubstr;
@@ -129,4 +129,4 @@ TEST_F(PressureTest, NothingIsTakenBeforeTheHello) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::pressure_test

@@ -3,7 +3,7 @@
 #include "cluster/pressure/relief_facts.h"
 #include "tests/aggregator/pressure/relief_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::relief_recall_test {
 namespace {
 
 using migration::ReliefHold;
@@ -153,4 +153,4 @@ TEST_F(ReliefRecallTest, WhatOthersMadeIsNotTakenBack) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::relief_recall_test

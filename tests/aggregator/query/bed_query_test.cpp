@@ -15,7 +15,7 @@
 #include "base/async/offload.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_query_test {
 namespace {
 
 namespace json = boost::json;
@@ -336,4 +336,4 @@ TEST_F(BedUnaskedTest, NobodyIsAnsweredWhileItIsNotKnownWhoMayAndTheRestGoesOn) 
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_query_test

@@ -9,7 +9,7 @@
 
 #include "tests/aggregator/causes_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::cause_stories_test {
 namespace {
 
 namespace json = boost::json;
@@ -165,4 +165,4 @@ TEST_F(CauseStoriesTest, AVmWhoseNodeIsGoneIsLostWithIt) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::cause_stories_test

@@ -26,7 +26,7 @@
 #include "kube/lease/lease_client.h"
 #include "tests/aggregator/query/cluster_questions_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::cluster_outlook_questions_test {
 namespace {
 
 using testing::AllOf;
@@ -329,4 +329,4 @@ TEST_F(ClusterOutlookQuestionsTest,
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::cluster_outlook_questions_test

@@ -25,7 +25,7 @@
 #include "kube/lease/lease_client.h"
 #include "tests/aggregator/query/cluster_questions_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::cluster_questions_test {
 namespace {
 
 using fleet::SubjectKind;
@@ -357,4 +357,4 @@ TEST_F(ClusterQuestionsTest, ScoutctlSaysWhatIsMissing) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::cluster_questions_test

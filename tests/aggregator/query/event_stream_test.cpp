@@ -6,7 +6,7 @@
 
 #include "tests/aggregator/fleet_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::event_stream_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -179,4 +179,4 @@ TEST_F(EventStreamTest, ManyGuestsThatWereThereAreNotTakenForSlowness) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::event_stream_test

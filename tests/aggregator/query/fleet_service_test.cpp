@@ -8,7 +8,7 @@
 
 #include "tests/aggregator/fleet_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::fleet_service_test {
 namespace {
 
 /// One call without a transport.
@@ -50,4 +50,4 @@ TEST_F(FleetServiceTest, OnlySoManyAnswersInTurnsGoOnAtOnce) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::fleet_service_test

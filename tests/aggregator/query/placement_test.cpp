@@ -3,7 +3,7 @@
 #include "virt_scout/v1/fleet.pb.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::placement_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -277,4 +277,4 @@ TEST_F(PlacementTest, AnswersAgreeWithTheMatrix) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::placement_test

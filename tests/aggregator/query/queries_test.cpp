@@ -7,7 +7,7 @@
 #include "virt_scout/v1/fleet.pb.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::queries_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -298,4 +298,4 @@ TEST_F(QueriesTest, UpgradeImpactJudgesTheTscOfBefore) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::queries_test

@@ -17,7 +17,7 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::query_api_test {
 namespace {
 
 namespace json = boost::json;
@@ -382,4 +382,4 @@ TEST_F(QueryApiTest, DiscoveryNeedsNoRightAndListsWhatThereIs) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::query_api_test

@@ -7,7 +7,7 @@
 #include "tests/aggregator/fleet_fixture.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::document_nodes_test {
 namespace {
 
 constexpr const char* small_xml = R"(<domainCapabilities>
@@ -84,4 +84,4 @@ TEST_F(DocumentNodesTest, SecondDocumentOfOneNameIsRefused) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::document_nodes_test

@@ -3,7 +3,7 @@
 
 #include "tests/aggregator/fleet_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::fleet_matrix_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -85,4 +85,4 @@ TEST_F(FleetMatrixTest, IncrementalResultIsThatOfAFreshStart) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::fleet_matrix_test

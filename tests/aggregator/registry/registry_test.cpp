@@ -9,7 +9,7 @@
 #include "tests/aggregator/fleet_fixture.h"
 #include "wire/messages/convert.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::registry_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -330,4 +330,4 @@ TEST_F(RegistryTest, EqualReportsTellNothing) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::registry_test

@@ -22,7 +22,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::removed_guests_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -127,4 +127,4 @@ TEST(RemovedGuestsMessageTest, TooManyAreRefused) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::removed_guests_test

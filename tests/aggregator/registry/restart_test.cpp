@@ -17,7 +17,7 @@
 #include "virt_scout/v1/fleet.grpc.pb.h"
 #include "virt_scout/v1/snapshot.pb.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::restart_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -179,4 +179,4 @@ TEST_F(RestartTest, FolderThatIsMissingCostsTheSnapshotAndNothingElse) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::restart_test

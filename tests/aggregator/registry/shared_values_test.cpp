@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::aggregator {
+namespace scout::aggregator::shared_values_test {
 namespace {
 
 TEST(SharedValuesTest, EqualKeysShareOneValue) {
@@ -44,4 +44,4 @@ TEST(SharedValuesTest, ThousandsOfPassingValuesLeaveOthersAlone) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::shared_values_test

@@ -10,7 +10,7 @@
 #include "tests/support/temporary_folder.h"
 #include "virt_scout/v1/snapshot.pb.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::snapshot_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -308,4 +308,4 @@ TEST(SnapshotFileTest, OnlyTheLastFewThatWereSetAsideAreKept) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::snapshot_test

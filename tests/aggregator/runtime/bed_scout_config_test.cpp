@@ -10,7 +10,7 @@
 
 #include "tests/aggregator/bed_cluster_fixture.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::bed_scout_config_test {
 namespace {
 
 namespace json = boost::json;
@@ -136,4 +136,4 @@ TEST_F(BedScoutConfigTest, ChangesWorkWithoutARestartAndTheStatusTells) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::bed_scout_config_test

@@ -5,7 +5,7 @@
 
 #include "tests/support/fake_clock.h"
 
-namespace scout::aggregator {
+namespace scout::aggregator::loop_share_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -73,4 +73,4 @@ TEST_F(LoopShareTest, TimeThatNobodyTookIsNotSavedUp) {
 }
 
 }  // namespace
-}  // namespace scout::aggregator
+}  // namespace scout::aggregator::loop_share_test

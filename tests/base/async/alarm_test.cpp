@@ -11,7 +11,7 @@
 #include "base/async/task_scope.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout {
+namespace scout::alarm_test {
 namespace {
 
 constexpr std::chrono::hours never{1};
@@ -78,4 +78,4 @@ TEST_F(AlarmTest, EndsByItself) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::alarm_test

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::backoff_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -57,4 +57,4 @@ TEST(BackoffTest, JitterStaysWithinItsShare) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::backoff_test

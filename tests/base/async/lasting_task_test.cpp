@@ -12,7 +12,7 @@
 #include "base/async/task_scope.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout {
+namespace scout::lasting_task_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -48,4 +48,4 @@ TEST(LastingTaskTest, IsCancelledWhileItWaits) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::lasting_task_test

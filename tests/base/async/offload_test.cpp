@@ -13,7 +13,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/wait_until.h"
 
-namespace scout {
+namespace scout::offload_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -140,4 +140,4 @@ TEST(OffloadTest, StopsCleanlyWhenEveryCallCameHome) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::offload_test

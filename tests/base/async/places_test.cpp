@@ -13,7 +13,7 @@
 #include "base/async/task_scope.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout {
+namespace scout::places_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -93,4 +93,4 @@ TEST_F(PlacesTest, APlaceGivenToOneWhoIsGoneGoesToTheNext) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::places_test

@@ -12,7 +12,7 @@
 #include "base/os/child_process.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout {
+namespace scout::shield_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -93,4 +93,4 @@ TEST_F(ShieldTest, WhoRanAProgramCanStillBeCancelled) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::shield_test

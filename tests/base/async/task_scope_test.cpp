@@ -11,7 +11,7 @@
 
 #include "tests/support/run_to_end.h"
 
-namespace scout {
+namespace scout::task_scope_test {
 namespace {
 
 Task<> sleep_long(bool* cancelled) {
@@ -87,4 +87,4 @@ TEST(TaskScopeTest, StartsNothingOnceItIsClosing) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::task_scope_test

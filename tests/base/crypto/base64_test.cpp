@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::base64_test {
 namespace {
 
 TEST(Base64Test, WritesAndReadsTheExamplesOfTheStandard) {
@@ -48,4 +48,4 @@ TEST(Base64Test, BytesHaveOneSpellingInUrls) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::base64_test

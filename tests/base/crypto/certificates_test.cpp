@@ -15,7 +15,7 @@
 #include "base/releaser.h"
 #include "tests/support/verify_certificate.h"
 
-namespace scout {
+namespace scout::certificates_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -202,4 +202,4 @@ TEST_F(CertificatesTest, ASecretIsGoneAfterCleansing) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::certificates_test

@@ -19,7 +19,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/wait_until.h"
 
-namespace scout {
+namespace scout::child_process_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -182,4 +182,4 @@ TEST(ChildProcessTest, EndsTheChildWhenTheLoopIsTornDown) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::child_process_test

@@ -9,7 +9,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout {
+namespace scout::file_lock_test {
 namespace {
 
 TEST(FileLockTest, SecondHolderIsRefusedAndToldTheFirst) {
@@ -37,4 +37,4 @@ TEST(FileLockTest, FolderThatIsMissingIsAnErrorOfItsOwn) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::file_lock_test

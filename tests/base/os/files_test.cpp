@@ -10,7 +10,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout {
+namespace scout::files_test {
 namespace {
 
 TEST(FilesTest, ReadsWhatWasWrittenAtomically) {
@@ -89,4 +89,4 @@ TEST(FilesTest, SaysNotFoundForAMissingFile) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::files_test

@@ -11,7 +11,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout {
+namespace scout::folder_watch_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -84,4 +84,4 @@ TEST_F(FolderWatchTest, SignatureSeesContentsComeAndGo) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::folder_watch_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::byte_text_test {
 namespace {
 
 TEST(ByteTextTest, TheLargestUnitThatLeavesAtLeastOne) {
@@ -17,4 +17,4 @@ TEST(ByteTextTest, TheLargestUnitThatLeavesAtLeastOne) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::byte_text_test

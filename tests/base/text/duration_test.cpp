@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::duration_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -31,4 +31,4 @@ TEST(DurationTest, AgesAreToldInTheUnitThatAReaderNeeds) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::duration_test

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::edit_distance_test {
 namespace {
 
 TEST(EditDistanceTest, CountsTheFewestEdits) {
@@ -31,4 +31,4 @@ TEST(EditDistanceTest, NearMeansAtMostTwoEdits) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::edit_distance_test

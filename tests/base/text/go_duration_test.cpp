@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::go_duration_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -35,4 +35,4 @@ TEST(GoDurationTest, AnythingElseIsRefusedWithWhatIsRight) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::go_duration_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::node_name_test {
 namespace {
 
 TEST(NodeNameTest, TakesNamesOfNodesAndOfDocuments) {
@@ -23,4 +23,4 @@ TEST(NodeNameTest, RefusesWhatCouldBeTakenForSomethingElse) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::node_name_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout {
+namespace scout::percent_test {
 namespace {
 
 TEST(PercentTest, EncodesEverythingThatIsNotPlain) {
@@ -21,4 +21,4 @@ TEST(PercentTest, WhatIsPlainBesidesStays) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::percent_test

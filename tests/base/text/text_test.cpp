@@ -10,7 +10,7 @@
 #include "base/logging.h"
 #include "base/result.h"
 
-namespace scout {
+namespace scout::text_test {
 namespace {
 
 TEST(ClockTest, WritesWallTimeAsRfc3339InUtc) {
@@ -60,4 +60,4 @@ TEST(ErrorTest, PutsTheStepInFront) {
 }
 
 }  // namespace
-}  // namespace scout
+}  // namespace scout::text_test

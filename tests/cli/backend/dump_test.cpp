@@ -21,7 +21,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cli {
+namespace scout::cli::dump_test {
 namespace {
 
 namespace json = boost::json;
@@ -419,4 +419,4 @@ TEST(DumpTest, TheTableOfWhereCountsReasonsAndAWideOneHasThemAll) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::dump_test

@@ -20,7 +20,7 @@
 #include "tests/support/temporary_folder.h"
 #include "virt_scout/v1/fleet.grpc.pb.h"
 
-namespace scout::cli {
+namespace scout::cli::fleet_client_test {
 namespace {
 
 const SystemClock system_clock;
@@ -363,4 +363,4 @@ TEST(OpenFleetTest, RefusesWhatIsNotSecured) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::fleet_client_test

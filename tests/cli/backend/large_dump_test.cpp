@@ -11,7 +11,7 @@
 #include "tests/cli/program.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cli {
+namespace scout::cli::large_dump_test {
 namespace {
 
 namespace json = boost::json;
@@ -73,4 +73,4 @@ TEST(LargeDumpTest, AMatrixIsWrittenWhileItIsMade) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::large_dump_test

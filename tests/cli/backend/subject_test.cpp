@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::cli {
+namespace scout::cli::subject_test {
 namespace {
 
 TEST(SubjectTest, ReadsEveryForm) {
@@ -72,4 +72,4 @@ TEST(SubjectTest, RefusesWhatIsTooLong) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::subject_test

@@ -16,7 +16,7 @@
 #include "tests/cli/program.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cli {
+namespace scout::cli::documents_test {
 namespace {
 
 using testing::HasSubstr;
@@ -216,4 +216,4 @@ TEST(LabelsTest, OfALoneCpuAreSaidToBeAssumed) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::documents_test

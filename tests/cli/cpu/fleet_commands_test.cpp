@@ -16,7 +16,7 @@
 #include "tests/cli/documented_fields.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cli {
+namespace scout::cli::fleet_commands_test {
 namespace {
 
 namespace json = boost::json;
@@ -497,4 +497,4 @@ TEST_F(FleetCommandsTest, WhyTellsWhatTheAggregatorHasKept) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::fleet_commands_test

@@ -18,7 +18,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cli {
+namespace scout::cli::real_documents_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -269,4 +269,4 @@ TEST(RealDocumentsTest, CaseSixAllPairsOfTheTableMatch) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::real_documents_test

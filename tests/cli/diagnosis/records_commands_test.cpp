@@ -15,7 +15,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cli {
+namespace scout::cli::records_commands_test {
 namespace {
 
 namespace json = boost::json;
@@ -165,4 +165,4 @@ TEST(RecordCommandsTest, RefuseWhatCannotBeAnswered) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::records_commands_test

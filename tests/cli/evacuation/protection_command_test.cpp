@@ -14,7 +14,7 @@
 #include "tests/cli/program.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cli {
+namespace scout::cli::protection_command_test {
 namespace {
 
 namespace json = boost::json;
@@ -135,4 +135,4 @@ TEST(ProtectionCommandTest, RefusesWhatCannotBeAnswered) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::protection_command_test

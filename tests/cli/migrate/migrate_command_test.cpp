@@ -15,7 +15,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cli {
+namespace scout::cli::migrate_command_test {
 namespace {
 
 namespace json = boost::json;
@@ -195,4 +195,4 @@ TEST(MigrateCommandTest, HostileManifestsEndInFewWords) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::migrate_command_test

@@ -12,7 +12,7 @@
 #include "cli/migrate/make_move.h"
 #include "cluster/migrate/running_move.h"
 
-namespace scout::cli {
+namespace scout::cli::move_numbers_test {
 namespace {
 
 using cluster::read_running_move;
@@ -168,4 +168,4 @@ TEST(MoveNumbersTest, JsonOfAMigrationThatGoesOnTellsThem) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::move_numbers_test

@@ -12,7 +12,7 @@
 
 #include "cli/output/json_text.h"
 
-namespace scout::cli {
+namespace scout::cli::object_stream_test {
 namespace {
 
 namespace json = boost::json;
@@ -83,4 +83,4 @@ TEST(TextSinkTest, HandsOnPiecesAndStopsWhereNoMoreIsTaken) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::object_stream_test

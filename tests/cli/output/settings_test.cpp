@@ -8,7 +8,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cli {
+namespace scout::cli::settings_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -100,4 +100,4 @@ TEST(SettingsTest, ReadsDurationsWithTheirUnit) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::settings_test

@@ -12,7 +12,7 @@
 #include "cli/output/json_text.h"
 #include "cli/output/style.h"
 
-namespace scout::cli {
+namespace scout::cli::text_test {
 namespace {
 
 namespace json = boost::json;
@@ -101,4 +101,4 @@ TEST(YamlTextTest, KeepsStringsStringsAndNullsNull) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::text_test

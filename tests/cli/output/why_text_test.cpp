@@ -7,7 +7,7 @@
 
 #include "cli/output/render_table.h"
 
-namespace scout::cli {
+namespace scout::cli::why_text_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -100,4 +100,4 @@ TEST(WhyTextTest, WideHasAll) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::why_text_test

@@ -15,7 +15,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cli {
+namespace scout::cli::policy_command_test {
 namespace {
 
 namespace json = boost::json;
@@ -185,4 +185,4 @@ TEST(PolicyCommandTest, RefusesWhatCannotBeAnswered) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::policy_command_test

@@ -12,7 +12,7 @@
 
 #include "tests/cli/program.h"
 
-namespace scout::cli {
+namespace scout::cli::tune_command_test {
 namespace {
 
 namespace json = boost::json;
@@ -135,4 +135,4 @@ TEST(TuneCommandTest, RefusesWhatCannotBeMade) {
 }
 
 }  // namespace
-}  // namespace scout::cli
+}  // namespace scout::cli::tune_command_test

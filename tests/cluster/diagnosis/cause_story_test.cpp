@@ -7,7 +7,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cluster {
+namespace scout::cluster::cause_story_test {
 namespace {
 
 using migration::Cause;
@@ -314,4 +314,4 @@ TEST_F(CauseStoryTest, TheEndOfTheLauncherBeforeIsToldByANodeWhoseClockIsAhead) 
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::cause_story_test

@@ -15,7 +15,7 @@
 #include "tests/kube/bed_objects.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::bed_evacuation_acts_test {
 namespace {
 
 namespace json = boost::json;
@@ -180,4 +180,4 @@ TEST_F(BedEvacuationActsTest, WithoutKubeVirtsServerNoMarkIsCancelled) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::bed_evacuation_acts_test

@@ -12,7 +12,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::drain_plan_test {
 namespace {
 
 using testing::AllOf;
@@ -395,4 +395,4 @@ TEST_F(DrainPlanTest, OtherVmsAreNoneOfIt) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::drain_plan_test

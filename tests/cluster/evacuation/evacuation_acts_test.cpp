@@ -19,7 +19,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::cluster {
+namespace scout::cluster::evacuation_acts_test {
 namespace {
 
 namespace json = boost::json;
@@ -351,4 +351,4 @@ TEST_F(EvacuationActsTest, ANameThatIsTooLongForALabelIsLookedForByHand) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::evacuation_acts_test

@@ -14,7 +14,7 @@
 #include "cluster/evacuation/hook_plugin.h"
 #include "tests/support/ask_program.h"
 
-namespace scout::cluster {
+namespace scout::cluster::hook_condition_test {
 namespace {
 
 namespace json = boost::json;
@@ -83,4 +83,4 @@ TEST_F(HookConditionTest, NodesWithoutAgentAreLeftOutUpToTheLimit) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::hook_condition_test

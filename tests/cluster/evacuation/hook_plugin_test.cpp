@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::cluster {
+namespace scout::cluster::hook_plugin_test {
 namespace {
 
 using testing::ElementsAre;
@@ -122,4 +122,4 @@ TEST_F(HookCoverTest, WhatAPredecessorWroteHoldsUntilTheAgentHasBeenThere) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::hook_plugin_test

@@ -12,7 +12,7 @@
 
 #include "tests/cluster/json_patch.h"
 
-namespace scout::cluster {
+namespace scout::cluster::launcher_grace_test {
 namespace {
 
 namespace json = boost::json;
@@ -125,4 +125,4 @@ TEST(LauncherGraceTest, OtherPodsAreNotTouched) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::launcher_grace_test

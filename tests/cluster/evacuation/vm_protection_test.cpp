@@ -11,7 +11,7 @@
 #include "cluster/source/dump.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::vm_protection_test {
 namespace {
 
 using kube::SharedText;
@@ -414,4 +414,4 @@ TEST(VmProtectionTest, TellsOfTheRealDump) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::vm_protection_test

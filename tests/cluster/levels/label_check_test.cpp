@@ -13,7 +13,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::label_check_test {
 namespace {
 
 using testing::ElementsAre;
@@ -126,4 +126,4 @@ TEST(RealLabelCheckTest, NodesOfAnOldLabeller) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::label_check_test

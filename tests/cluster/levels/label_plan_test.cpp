@@ -14,7 +14,7 @@
 #include "cluster/model/cpu_profile.h"
 #include "tests/cluster/node_objects.h"
 
-namespace scout::cluster {
+namespace scout::cluster::label_plan_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -401,4 +401,4 @@ TEST_F(LabelPlanRateTest, AtMostSoManyAreUnderWay) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::label_plan_test

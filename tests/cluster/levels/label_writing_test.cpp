@@ -12,7 +12,7 @@
 #include "cluster/levels/level_keeper.h"
 #include "tests/cluster/node_objects.h"
 
-namespace scout::cluster {
+namespace scout::cluster::label_writing_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -178,4 +178,4 @@ TEST_P(LabelWritingTest, EveryLabelIsRightInTheEndAndStaysUntouchedThen) {
 INSTANTIATE_TEST_SUITE_P(Seeds, LabelWritingTest, testing::Values(1U, 2U, 3U));
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::label_writing_test

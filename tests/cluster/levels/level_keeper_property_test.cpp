@@ -15,7 +15,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::level_keeper_property_test {
 namespace {
 
 using migration::Labels;
@@ -365,4 +365,4 @@ INSTANTIATE_TEST_SUITE_P(Layers, LevelKeeperPropertyTest,
                          });
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::level_keeper_property_test

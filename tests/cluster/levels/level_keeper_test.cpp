@@ -11,7 +11,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::level_keeper_test {
 
 std::ostream& operator<<(std::ostream& out, const LevelLabel& label) {
     return out << "level " << (label.level ? std::to_string(*label.level) : "none") << ", carried "
@@ -195,4 +195,4 @@ TEST(LevelKeeperTest, StartsOverWithOtherOptionsAndKeepsWhatItSaw) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::level_keeper_test

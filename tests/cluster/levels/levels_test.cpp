@@ -13,7 +13,7 @@
 #include "tests/support/profiles.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::levels_test {
 namespace {
 
 using migration::Layer;
@@ -384,4 +384,4 @@ TEST(LevelsTest, ARealDumpIsJudgedAsItsReadmeSays) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::levels_test

@@ -14,7 +14,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::node_classes_test {
 namespace {
 
 namespace label = migration::label;
@@ -92,4 +92,4 @@ TEST(NodeClassesTest, AClassAnswersAsEachOfItsNodesByAllOfItsLabels) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::node_classes_test

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace scout::cluster {
+namespace scout::cluster::placement_rules_test {
 namespace {
 
 using kube::LevelDemands;
@@ -124,4 +124,4 @@ TEST(PlacementRulesTest, AFaultyDemandOfTheKubeVirtObjectHidesTheOther) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::placement_rules_test

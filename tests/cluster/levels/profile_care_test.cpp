@@ -5,7 +5,7 @@
 
 #include "kube/json/timestamps.h"
 
-namespace scout::cluster {
+namespace scout::cluster::profile_care_test {
 namespace {
 
 using std::chrono::hours;
@@ -86,4 +86,4 @@ TEST(ProfileCareTest, OnlySoMuchIsDoneAtATime) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::profile_care_test

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace scout::cluster {
+namespace scout::cluster::json_stream_test {
 namespace {
 
 using testing::ElementsAre;
@@ -43,4 +43,4 @@ TEST(JsonStreamTest, MoreValuesThanAnybodyHasObjectsAreNotCounted) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::json_stream_test

@@ -8,7 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
-namespace scout::cluster {
+namespace scout::cluster::yaml_json_test {
 namespace {
 
 std::vector<std::string> json_of(std::string_view yaml) {
@@ -128,4 +128,4 @@ TEST(YamlJsonTest, DeepNestingEndsInAFault) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::yaml_json_test

@@ -11,7 +11,7 @@
 #include "tests/cluster/json_patch.h"
 #include "tests/cluster/migrate/node_affinity.h"
 
-namespace scout::cluster {
+namespace scout::cluster::affinity_patch_test {
 namespace {
 
 namespace json = boost::json;
@@ -361,4 +361,4 @@ TEST(AffinityPatchPropertyTest, AWholeTermIsAskedForBesideWhatThePodAsksFor) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::affinity_patch_test

@@ -10,7 +10,7 @@
 
 #include "tests/cluster/json_patch.h"
 
-namespace scout::cluster {
+namespace scout::cluster::first_placement_test {
 namespace {
 
 namespace json = boost::json;
@@ -146,4 +146,4 @@ TEST(FirstPlacementTest, ASecondTimeChangesNothing) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::first_placement_test

@@ -13,7 +13,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::cluster {
+namespace scout::cluster::move_calls_test {
 namespace {
 
 using testing::ElementsAre;
@@ -204,4 +204,4 @@ TEST_F(MoveCallsTest, AVmiThatIsNotThereIsNotFound) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::move_calls_test

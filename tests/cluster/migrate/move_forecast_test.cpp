@@ -16,7 +16,7 @@
 #include "tests/support/profiles.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::move_forecast_test {
 namespace {
 
 using migration::MoveRequest;
@@ -431,4 +431,4 @@ TEST_F(LiveForecastTest, AnswersAsTheDumpDoes) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::move_forecast_test

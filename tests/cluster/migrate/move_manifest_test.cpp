@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::cluster {
+namespace scout::cluster::move_manifest_test {
 namespace {
 
 using migration::MoveRequest;
@@ -265,4 +265,4 @@ TEST(HostileMoveTest, TruncatedIsAnswered) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::move_manifest_test

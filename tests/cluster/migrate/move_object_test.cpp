@@ -13,7 +13,7 @@
 #include "cluster/migrate/move_progress.h"
 #include "cluster/migrate/target_term.h"
 
-namespace scout::cluster {
+namespace scout::cluster::move_object_test {
 namespace {
 
 namespace json = boost::json;
@@ -168,4 +168,4 @@ TEST(MoveProgressTest, WhatTheVmiSaysOfAnotherMigrationDoesNotCount) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::move_object_test

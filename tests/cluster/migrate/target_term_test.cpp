@@ -12,7 +12,7 @@
 
 #include "tests/cluster/json_patch.h"
 
-namespace scout::cluster {
+namespace scout::cluster::target_term_test {
 namespace {
 
 namespace json = boost::json;
@@ -189,4 +189,4 @@ TEST(TargetTermTest, APodIsNotAimedByATermThatItWasNotMadeFor) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::target_term_test

@@ -9,7 +9,7 @@
 #include "kube/json/json.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::cpu_profile_test {
 namespace {
 
 using migration::Usable;
@@ -124,4 +124,4 @@ TEST(CpuProfileTest, AMarkIsReadAndWritten) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::cpu_profile_test

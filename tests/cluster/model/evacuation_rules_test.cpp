@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::cluster {
+namespace scout::cluster::evacuation_rules_test {
 namespace {
 
 using kube::SharedText;
@@ -73,4 +73,4 @@ TEST(EvacuationRulesTest, WhatIsWrongIsSaidAndDoesLess) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::evacuation_rules_test

@@ -11,7 +11,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::node_profile_test {
 namespace {
 
 using migration::Layer;
@@ -121,4 +121,4 @@ TEST_F(NodeProfileTest, TheKeeperCountsByWhatItKnowsNodes) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::node_profile_test

@@ -8,7 +8,7 @@
 
 #include "tests/cluster/node_objects.h"
 
-namespace scout::cluster {
+namespace scout::cluster::node_state_test {
 namespace {
 
 using std::chrono::minutes;
@@ -181,4 +181,4 @@ TEST(NodeStateTest, WhatClosesANodeNowIsToldWhetherItCountsOrNot) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::node_state_test

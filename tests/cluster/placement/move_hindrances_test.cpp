@@ -8,7 +8,7 @@
 #include "fleet/dump_fleet.h"
 #include "tests/cluster/vm_scheduling_fixture.h"
 
-namespace scout::cluster {
+namespace scout::cluster::move_hindrances_test {
 namespace {
 
 using testing::Contains;
@@ -117,4 +117,4 @@ TEST_F(MoveHindrancesTest, VersionsThatDifferAreTold) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::move_hindrances_test

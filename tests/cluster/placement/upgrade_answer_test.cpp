@@ -11,7 +11,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
 
-namespace scout::cluster {
+namespace scout::cluster::upgrade_answer_test {
 namespace {
 
 using test::node_object;
@@ -162,4 +162,4 @@ TEST_F(UpgradeAnswerTest, AnEventSaysWhatWasAndIsAndWhatThatMeans) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::upgrade_answer_test

@@ -16,7 +16,7 @@
 #include "tests/support/profiles.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::vm_placement_test {
 namespace {
 
 using migration::Layer;
@@ -357,4 +357,4 @@ TEST_F(LivePlacementTest, VmOnItsWayIsSaidToBe) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::vm_placement_test

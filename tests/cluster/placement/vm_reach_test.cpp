@@ -10,7 +10,7 @@
 
 #include "tests/cluster/vm_scheduling_fixture.h"
 
-namespace scout::cluster {
+namespace scout::cluster::vm_reach_test {
 namespace {
 
 using migration::Verdict;
@@ -122,4 +122,4 @@ TEST_F(VmReachTest, SaysOfEachVmWhatIsSaidOfItAlone) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::vm_reach_test

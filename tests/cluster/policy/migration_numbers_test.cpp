@@ -5,7 +5,7 @@
 
 #include "cluster/policy/move_policy.h"
 
-namespace scout::cluster {
+namespace scout::cluster::migration_numbers_test {
 namespace {
 
 using kube::SharedText;
@@ -174,4 +174,4 @@ TEST(MigrationNumbersTest, PlacesAreTakenFromTheTargetPodOn) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::migration_numbers_test

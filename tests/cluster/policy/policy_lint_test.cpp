@@ -13,7 +13,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::cluster {
+namespace scout::cluster::policy_lint_test {
 namespace {
 
 using testing::AllOf;
@@ -256,4 +256,4 @@ TEST_F(PolicyLintTest, AThousandPoliciesTakeNoTime) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::policy_lint_test

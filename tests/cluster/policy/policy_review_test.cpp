@@ -9,7 +9,7 @@
 
 #include "cluster/policy/policy_lint.h"
 
-namespace scout::cluster {
+namespace scout::cluster::policy_review_test {
 namespace {
 
 using testing::ElementsAre;
@@ -81,4 +81,4 @@ TEST(PolicyReviewTest, ModesHaveWords) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::policy_review_test

@@ -13,7 +13,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::cluster {
+namespace scout::cluster::tune_calls_test {
 namespace {
 
 namespace json = boost::json;
@@ -107,4 +107,4 @@ TEST_F(TuneCallsTest, AnAggregatorIsFoundByWhatItServes) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::tune_calls_test

@@ -10,7 +10,7 @@
 
 #include "kube/client/decode_text.h"
 
-namespace scout::cluster {
+namespace scout::cluster::tune_plan_test {
 namespace {
 
 namespace json = boost::json;
@@ -220,4 +220,4 @@ TEST_F(TunePlanTest, ItsBodyIsACopyWithItsOwnFieldsAndItsEnd) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::tune_plan_test

@@ -7,7 +7,7 @@
 
 #include "kube/client/decode_text.h"
 
-namespace scout::cluster {
+namespace scout::cluster::tuned_policy_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -51,4 +51,4 @@ TEST(TunedPolicyTest, WithoutItsLabelItIsSomebodyElses) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::tuned_policy_test

@@ -9,7 +9,7 @@
 
 #include "kube/client/decode_text.h"
 
-namespace scout::cluster {
+namespace scout::cluster::launcher_standing_test {
 namespace {
 
 using migration::PodStanding;
@@ -73,4 +73,4 @@ TEST(LauncherStandingTest, HugeQuantitiesDoNotWrapAround) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::launcher_standing_test

@@ -8,7 +8,7 @@
 #include "cluster/migrate/move_object.h"
 #include "cluster/migrate/target_term.h"
 
-namespace scout::cluster {
+namespace scout::cluster::relief_facts_test {
 namespace {
 
 using kube::SharedText;
@@ -96,4 +96,4 @@ TEST(ReliefNodeTest, OneThatKubeVirtMayUseTakesVms) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::relief_facts_test

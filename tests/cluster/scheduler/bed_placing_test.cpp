@@ -22,7 +22,7 @@
 #include "tests/support/bed.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::cluster {
+namespace scout::cluster::bed_placing_test {
 namespace {
 
 namespace json = boost::json;
@@ -183,4 +183,4 @@ TEST_F(BedPlacingTest, TheSchedulerPutsPodsWhereTheyCanGo) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::bed_placing_test

@@ -21,7 +21,7 @@
 #include "tests/support/bed.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::bed_scheduling_test {
 namespace {
 
 namespace json = boost::json;
@@ -244,4 +244,4 @@ TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::bed_scheduling_test

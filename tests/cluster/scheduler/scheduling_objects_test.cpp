@@ -9,7 +9,7 @@
 
 #include "kube/client/decode_text.h"
 
-namespace scout::cluster {
+namespace scout::cluster::scheduling_objects_test {
 namespace {
 
 using testing::Contains;
@@ -207,4 +207,4 @@ TEST(SchedulingClusterTest, KeepsTheOrderOfNodesAndLeavesOutPodsThatEnded) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::scheduling_objects_test

@@ -15,7 +15,7 @@
 #include "tests/cluster/node_objects.h"
 #include "tests/cluster/vm_scheduling_fixture.h"
 
-namespace scout::cluster {
+namespace scout::cluster::vm_scheduling_test {
 namespace {
 
 using migration::Verdict;
@@ -407,4 +407,4 @@ TEST_F(VmSchedulingTest, AVmThatCannotBeMovedIsNotPlaced) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::vm_scheduling_test

@@ -13,7 +13,7 @@
 #include "cluster/source/records.h"
 #include "tests/kube/bed_fixture.h"
 
-namespace scout::cluster {
+namespace scout::cluster::bed_live_test {
 namespace {
 
 using testing::AllOf;
@@ -124,4 +124,4 @@ TEST_F(BedLiveTest, AServerThatIsNotThereIsTold) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::bed_live_test

@@ -14,7 +14,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::dump_test {
 namespace {
 
 class DumpTest : public ::testing::Test {
@@ -325,4 +325,4 @@ TEST(RealDumpTest, RunningKubeVirtIsReadWhole) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::dump_test

@@ -11,7 +11,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
-namespace scout::cluster {
+namespace scout::cluster::records_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -421,4 +421,4 @@ TEST_F(RecordsTest, WhatCannotBeReadIsToldAndTheRestGoesOn) {
 }
 
 }  // namespace
-}  // namespace scout::cluster
+}  // namespace scout::cluster::records_test

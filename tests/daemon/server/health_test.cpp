@@ -13,7 +13,7 @@
 #include "tests/daemon/http_client.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::daemon {
+namespace scout::daemon::health_test {
 namespace {
 
 using testing::HasSubstr;
@@ -82,4 +82,4 @@ TEST(ProcessFactsTest, SeesThisProcess) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::health_test

@@ -11,7 +11,7 @@
 #include "tests/daemon/http_client.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::daemon {
+namespace scout::daemon::http_server_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -198,4 +198,4 @@ TEST(ListenAddressTest, TakesLiteralAddressesOnly) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::http_server_test

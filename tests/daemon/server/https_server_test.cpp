@@ -24,7 +24,7 @@
 #include "tests/daemon/https_client.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::daemon {
+namespace scout::daemon::https_server_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -455,4 +455,4 @@ TEST_F(HttpsClientsTest, NoSessionIsResumedSoThatEachConnectionProvesItsClient) 
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::https_server_test

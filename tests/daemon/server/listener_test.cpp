@@ -25,7 +25,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::daemon {
+namespace scout::daemon::listener_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -220,4 +220,4 @@ TEST_F(ListenerTest, AllAddressesAreThoseOfIpv4WhereTheKernelHasNoIpv6) {
 }
 
 }  // namespace
-}  // namespace scout::daemon
+}  // namespace scout::daemon::listener_test

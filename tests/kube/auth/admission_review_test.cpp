@@ -10,7 +10,7 @@
 #include "base/crypto/base64.h"
 #include "kube/kubevirt/new_pod.h"
 
-namespace scout::kube {
+namespace scout::kube::admission_review_test {
 namespace {
 
 namespace json = boost::json;
@@ -131,4 +131,4 @@ TEST(NewPodDecoderTest, EverythingMayBeAbsent) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::admission_review_test

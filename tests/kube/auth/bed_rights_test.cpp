@@ -11,7 +11,7 @@
 #include "tests/support/temporary_folder.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::kube {
+namespace scout::kube::bed_rights_test {
 namespace {
 
 namespace json = boost::json;
@@ -219,4 +219,4 @@ TEST_F(BedRightsTest, AWebhookIsReachedByItsUrlAndItsWordsComeThrough) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::bed_rights_test

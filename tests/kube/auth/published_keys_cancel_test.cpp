@@ -16,7 +16,7 @@
 #include "tests/kube/signed_tokens.h"
 #include "tests/support/fake_clock.h"
 
-namespace scout::kube {
+namespace scout::kube::published_keys_cancel_test {
 namespace {
 
 /// Holds the first request until it is let go or cancelled, and answers all others at once.
@@ -133,4 +133,4 @@ TEST_F(PublishedKeysCancelTest, ACancelledReadLeavesNoTroubleBehind) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::published_keys_cancel_test

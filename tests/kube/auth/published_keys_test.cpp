@@ -12,7 +12,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::kube {
+namespace scout::kube::published_keys_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -100,4 +100,4 @@ TEST_F(PublishedKeysTest, TokensThatComeMeanwhileWaitForTheSameRead) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::published_keys_test

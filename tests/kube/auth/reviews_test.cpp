@@ -8,7 +8,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::kube {
+namespace scout::kube::reviews_test {
 namespace {
 
 class ReviewsTest : public testing::Test {
@@ -99,4 +99,4 @@ TEST_F(ReviewsTest, AnAnswerWithoutAStatusIsAnError) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::reviews_test

@@ -13,7 +13,7 @@
 #include "tests/kube/signed_tokens.h"
 #include "tests/support/fake_clock.h"
 
-namespace scout::kube {
+namespace scout::kube::service_account_token_test {
 namespace {
 
 namespace json = boost::json;
@@ -241,4 +241,4 @@ TEST(SigningKeysTest, WhatIsNoSetOfKeysIsTold) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::service_account_token_test

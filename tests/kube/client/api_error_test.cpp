@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace scout::kube {
+namespace scout::kube::api_error_test {
 namespace {
 
 using testing::HasSubstr;
@@ -112,4 +112,4 @@ TEST(ApiErrorTest, ACallWithoutAnAnswerKeepsItsError) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::api_error_test

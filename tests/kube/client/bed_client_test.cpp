@@ -5,7 +5,7 @@
 
 #include "tests/kube/bed_fixture.h"
 
-namespace scout::kube {
+namespace scout::kube::bed_client_test {
 namespace {
 
 namespace json = boost::json;
@@ -205,4 +205,4 @@ TEST_F(BedEvictionTest, ABudgetIsAnAnswerThatIsNotRepeated) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::bed_client_test

@@ -14,7 +14,7 @@
 #include "tests/support/test_data.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::kube {
+namespace scout::kube::bed_schema_test {
 namespace {
 
 namespace json = boost::json;
@@ -135,4 +135,4 @@ TEST_F(BedSchemaTest, CapturedNodesComeBackAsTheyWere) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::bed_schema_test

@@ -13,7 +13,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::kube {
+namespace scout::kube::client_names_test {
 namespace {
 
 using testing::AllOf;
@@ -101,4 +101,4 @@ TEST_F(ClientNamesTest, CollectionsPathsAndOddNamesThatAreNamesAreSent) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::client_names_test

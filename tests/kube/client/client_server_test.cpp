@@ -4,7 +4,7 @@
 #include "kube/client/client.h"
 #include "tests/kube/transport_fixture.h"
 
-namespace scout::kube {
+namespace scout::kube::client_server_test {
 namespace {
 
 using test::FakeServer;
@@ -84,4 +84,4 @@ TEST_F(ClientServerTest, AServerThatHangsCostsOneAttemptNotTheCall) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::client_server_test

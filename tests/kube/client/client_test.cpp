@@ -10,7 +10,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::kube {
+namespace scout::kube::client_test {
 namespace {
 
 using testing::HasSubstr;
@@ -232,4 +232,4 @@ TEST_F(ClientTest, NamesWhoOwnsTheFieldsOfAConflict) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::client_test

@@ -6,7 +6,7 @@
 #include "kube/config/access.h"
 #include "tests/kube/transport_fixture.h"
 
-namespace scout::kube {
+namespace scout::kube::error_texts_test {
 namespace {
 
 using testing::AllOf;
@@ -56,4 +56,4 @@ TEST(ServerUrlTextTest, NoPasswordOfAnUrlThatCannotBeReadIsRepeated) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::error_texts_test

@@ -5,7 +5,7 @@
 
 #include "tests/support/fake_clock.h"
 
-namespace scout::kube {
+namespace scout::kube::rate_limit_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -61,4 +61,4 @@ TEST_F(RateLimitTest, WhoCannotWaitThatLongTakesNothing) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::rate_limit_test

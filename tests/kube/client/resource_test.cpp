@@ -5,7 +5,7 @@
 
 #include "kube/client/query.h"
 
-namespace scout::kube {
+namespace scout::kube::resource_test {
 namespace {
 
 TEST(ResourceTest, MakesThePathsThatTheServerServes) {
@@ -41,4 +41,4 @@ TEST(ResourceTest, ASubresourceMayLieInAnother) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::resource_test

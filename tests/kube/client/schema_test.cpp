@@ -6,7 +6,7 @@
 #include "base/os/files.h"
 #include "tests/support/test_data.h"
 
-namespace scout::kube {
+namespace scout::kube::schema_test {
 namespace {
 
 using Path = std::vector<std::string>;
@@ -81,4 +81,4 @@ TEST(SchemaTest, KnowsTheFieldsOfStockKubevirt) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::schema_test

@@ -6,7 +6,7 @@
 #include "kube/config/find_access.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::kube {
+namespace scout::kube::access_test {
 namespace {
 
 using testing::HasSubstr;
@@ -142,4 +142,4 @@ TEST_F(PodAccessTest, TellsNoPodFromABrokenOne) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::access_test

@@ -16,7 +16,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::kube {
+namespace scout::kube::credentials_test {
 namespace {
 
 using testing::HasSubstr;
@@ -276,4 +276,4 @@ TEST_F(CredentialsTest, SaysHowThePluginFailed) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::credentials_test

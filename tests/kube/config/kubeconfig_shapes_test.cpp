@@ -6,7 +6,7 @@
 
 #include "kube/config/kubeconfig.h"
 
-namespace scout::kube {
+namespace scout::kube::kubeconfig_shapes_test {
 namespace {
 
 using testing::HasSubstr;
@@ -79,4 +79,4 @@ TEST(KubeconfigShapesTest, WhatHasTheRightShapeOrNoValueIsTaken) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::kubeconfig_shapes_test

@@ -5,7 +5,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::kube {
+namespace scout::kube::kubeconfig_test {
 namespace {
 
 using testing::HasSubstr;
@@ -304,4 +304,4 @@ TEST_F(KubeconfigTest, SaysWhereItLookedInVain) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::kubeconfig_test

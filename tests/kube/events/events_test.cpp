@@ -16,7 +16,7 @@
 #include "tests/support/fake_clock.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::test {
+namespace scout::test::events_test {
 namespace {
 
 using kube::EventNote;
@@ -260,4 +260,4 @@ TEST_F(EventRecorderTest, KeepsNoMoreThanItsQueueHolds) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::events_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::kube {
+namespace scout::kube::http_answer_test {
 namespace {
 
 /// Gives the bytes in portions of that size.
@@ -141,4 +141,4 @@ TEST(HttpAnswerTest, KeepsSixteenWarningsAtMost) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::http_answer_test

@@ -11,7 +11,7 @@
 #include "tests/kube/transport_fixture.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::kube {
+namespace scout::kube::http_transport_test {
 namespace {
 
 using test::FakeServer;
@@ -418,4 +418,4 @@ TEST_F(HttpTransportTest, ReadsANewTokenFromItsFileWhenTheServerRefusesTheOldOne
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::http_transport_test

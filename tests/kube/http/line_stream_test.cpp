@@ -9,7 +9,7 @@
 #include "tests/kube/transport_fixture.h"
 #include "tests/support/wait_until.h"
 
-namespace scout::kube {
+namespace scout::kube::line_stream_test {
 namespace {
 
 using test::FakeServer;
@@ -259,4 +259,4 @@ TEST_F(LineStreamTest, AStreamGetsANewTokenToo) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::line_stream_test

@@ -5,7 +5,7 @@
 #include "tests/kube/transport_fixture.h"
 #include "tests/support/fake_clock.h"
 
-namespace scout::kube {
+namespace scout::kube::tls_test {
 namespace {
 
 using test::FakeServer;
@@ -284,4 +284,4 @@ TEST_F(KubeTlsTest, SaysWhatAProxyAnsweredInsteadOfConnecting) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::tls_test

@@ -14,7 +14,7 @@
 #include "kube/watch/watch_event.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::test {
+namespace scout::test::reading_test {
 namespace {
 
 using kube::VersionOrder;
@@ -157,4 +157,4 @@ TEST(WatchEventTest, TellsAVersionThatIsTooLargeFromAnotherTimeout) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::reading_test

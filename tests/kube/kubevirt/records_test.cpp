@@ -9,7 +9,7 @@
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/vmi.h"
 
-namespace scout::kube {
+namespace scout::kube::records_test {
 namespace {
 
 using testing::HasSubstr;
@@ -238,4 +238,4 @@ TEST(ObjectLimitsTest, MoreEntriesThanAnythingHasAreRefused) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::records_test

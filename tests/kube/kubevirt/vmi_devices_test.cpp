@@ -8,7 +8,7 @@
 #include "kube/kubevirt/vmi.h"
 
 /// What of a VMI's devices and volumes matters to its move.
-namespace scout::kube {
+namespace scout::kube::vmi_devices_test {
 namespace {
 
 using testing::ElementsAre;
@@ -81,4 +81,4 @@ TEST(VmiDevicesTest, DevicesOfTheHostAreToldFromOthers) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::vmi_devices_test

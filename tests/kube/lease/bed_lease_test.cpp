@@ -8,7 +8,7 @@
 #include "tests/kube/bed_fixture.h"
 #include "tests/support/relay.h"
 
-namespace scout::kube {
+namespace scout::kube::bed_lease_test {
 namespace {
 
 namespace json = boost::json;
@@ -142,4 +142,4 @@ TEST_F(BedEventTest, WhatHappensAgainIsOneEventThatCounts) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::bed_lease_test

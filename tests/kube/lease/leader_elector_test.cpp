@@ -16,7 +16,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::test {
+namespace scout::test::leader_elector_test {
 namespace {
 
 using kube::StoredLease;
@@ -308,4 +308,4 @@ TEST(ClientLeaseTest, TellsAConflictFromAFailure) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::leader_elector_test

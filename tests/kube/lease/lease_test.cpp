@@ -13,7 +13,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::test {
+namespace scout::test::lease_test {
 namespace {
 
 using kube::LeaseElection;
@@ -355,4 +355,4 @@ TEST_P(LeasePropertyTest, NeverMayTwoWriteAndSomebodyAlwaysCanAgain) {
 INSTANTIATE_TEST_SUITE_P(Seeds, LeasePropertyTest, ::testing::Range<std::uint64_t>(1, 51));
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::lease_test

@@ -21,7 +21,7 @@
 #include "kube/watch/bare_object.h"
 #include "tests/support/test_data.h"
 
-namespace scout::test {
+namespace scout::test::objects_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -496,4 +496,4 @@ TEST(DecoderTest, ReadsWhatARunningClusterPrinted) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::objects_test

@@ -10,7 +10,7 @@
 #include "tests/kube/bed_fixture.h"
 #include "tests/support/relay.h"
 
-namespace scout::kube {
+namespace scout::kube::bed_informer_test {
 namespace {
 
 namespace json = boost::json;
@@ -281,4 +281,4 @@ TEST_P(BedHistoryTest, AListWhoseVersionExpiresBetweenPagesBeginsAnew) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::bed_informer_test

@@ -11,7 +11,7 @@
 #include "tests/support/fake_cluster.h"
 #include "tests/support/run_to_end.h"
 
-namespace scout::test {
+namespace scout::test::informer_property_test {
 namespace {
 
 /// What a handler believes to be there, by uid; every step must follow from the one before.
@@ -85,4 +85,4 @@ TEST_P(InformerPropertyTest, EqualsTheServerAfterAnyFaults) {
 INSTANTIATE_TEST_SUITE_P(Seeds, InformerPropertyTest, ::testing::Range<std::uint64_t>(1, 31));
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::informer_property_test

@@ -12,7 +12,7 @@
 #include "tests/kube/watch/thing.h"
 #include "tests/support/scripted_transport.h"
 
-namespace scout::kube {
+namespace scout::kube::informer_server_test {
 namespace {
 
 using test::FakeServer;
@@ -133,4 +133,4 @@ TEST_F(InformerServerTest, BearsEveryFaultOfTheWay) {
 }
 
 }  // namespace
-}  // namespace scout::kube
+}  // namespace scout::kube::informer_server_test

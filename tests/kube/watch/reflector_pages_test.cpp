@@ -2,7 +2,7 @@
 // Lists in pages, and answers that are none.
 #include "tests/kube/watch/reflector_fixture.h"
 
-namespace scout::test {
+namespace scout::test::reflector_pages_test {
 namespace {
 
 using ::testing::Contains;
@@ -368,4 +368,4 @@ TEST_F(ReflectorRefusalTest, ConnectionsThatFailAreTriedAgain) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::reflector_pages_test

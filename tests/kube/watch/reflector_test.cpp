@@ -2,7 +2,7 @@
 // Streaming lists and watches.
 #include "tests/kube/watch/reflector_fixture.h"
 
-namespace scout::test {
+namespace scout::test::reflector_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -346,4 +346,4 @@ TEST_F(ReflectorTest, ALineThatIsNoEventLeadsToAList) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::reflector_test

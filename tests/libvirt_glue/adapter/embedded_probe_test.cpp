@@ -21,7 +21,7 @@
 #include "tests/support/wait_until.h"
 
 /// The real embedded driver, asked by this program started again as the agent starts itself.
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::embedded_probe_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -180,7 +180,7 @@ TEST(ProbeChildTest, RefusesWrongArguments) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::embedded_probe_test
 
 int main(int argc, char** argv) {
     if (scout::libvirt_glue::is_probe_child(argc, argv)) {

@@ -8,7 +8,7 @@
 
 #include <gmock/gmock.h>
 
-namespace scout::hypervisor {
+namespace scout::hypervisor::guest_inventory_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -256,4 +256,4 @@ INSTANTIATE_TEST_SUITE_P(EveryTransition, LifecycleStateTest,
                                            LifecycleCase{Lifecycle::crashed, "crashed"}));
 
 }  // namespace
-}  // namespace scout::hypervisor
+}  // namespace scout::hypervisor::guest_inventory_test

@@ -14,7 +14,7 @@
 #include "tests/libvirt_glue/adapter/live_fixture.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::guest_watch_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -185,4 +185,4 @@ TEST(StuckLibvirtTest, CostsOneThreadAndACounterUntilItComesBack) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::guest_watch_test

@@ -7,7 +7,7 @@
 
 #include "tests/support/temporary_folder.h"
 
-namespace scout::hypervisor {
+namespace scout::hypervisor::host_fingerprint_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -98,4 +98,4 @@ TEST(HostFingerprintTest, RefusesADamagedState) {
 }
 
 }  // namespace
-}  // namespace scout::hypervisor
+}  // namespace scout::hypervisor::host_fingerprint_test

@@ -11,7 +11,7 @@
 #include "tests/libvirt_glue/adapter/live_fixture.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::libvirt_hypervisor_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -136,4 +136,4 @@ TEST(LibvirtConfigTest, ListsAllFaultsWithTheirKeys) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::libvirt_hypervisor_test

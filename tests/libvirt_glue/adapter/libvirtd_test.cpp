@@ -13,7 +13,7 @@
 #include "tests/libvirt_glue/adapter/live_fixture.h"
 
 /// A real libvirtd and a real QEMU guest.
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::libvirtd_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -163,4 +163,4 @@ TEST_F(LibvirtdTest, TakesASilentDaemonForUnreachableNotForGone) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::libvirtd_test

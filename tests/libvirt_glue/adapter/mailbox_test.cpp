@@ -8,7 +8,7 @@
 #include <boost/asio/io_context.hpp>
 #include <gtest/gtest.h>
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::mailbox_test {
 namespace {
 
 Arrival arrival(std::string uuid) {
@@ -77,4 +77,4 @@ TEST(MailboxTest, BringsNothingOnceClosed) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::mailbox_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::probe_answer_test {
 namespace {
 
 hypervisor::HostDocuments sample() {
@@ -66,4 +66,4 @@ TEST(ProbeAnswerTest, RefusesWhatIsNoAnswer) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::probe_answer_test

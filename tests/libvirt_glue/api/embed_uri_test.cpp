@@ -8,7 +8,7 @@
 #include "base/os/files.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::embed_uri_test {
 namespace {
 
 TEST(EmbedUriTest, TellsEmbeddedDriversFromOthers) {
@@ -64,4 +64,4 @@ TEST(EmbedUriTest, SaysWhichFolderCannotBeMade) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::embed_uri_test

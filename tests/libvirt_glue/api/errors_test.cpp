@@ -5,7 +5,7 @@
 
 #include "libvirt_glue/api/handles.h"
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::errors_test {
 namespace {
 
 struct MappedError {
@@ -57,4 +57,4 @@ TEST(ErrorsTest, TellsAnAnswerFromAFaultOfTheMoment) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::errors_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::libvirt_glue {
+namespace scout::libvirt_glue::library_test {
 namespace {
 
 TEST(LibraryTest, SaysWhichFileIsMissingAndWhatToInstall) {
@@ -28,4 +28,4 @@ TEST(LibraryTest, HasEachFunctionOnceItIsPrepared) {
 }
 
 }  // namespace
-}  // namespace scout::libvirt_glue
+}  // namespace scout::libvirt_glue::library_test

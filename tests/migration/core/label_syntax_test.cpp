@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::label_syntax_test {
 namespace {
 
 TEST(LabelSyntaxTest, ValuesAreThoseOfTheApiServer) {
@@ -33,4 +33,4 @@ TEST(LabelSyntaxTest, KeysMayHaveADnsNameInFront) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::label_syntax_test

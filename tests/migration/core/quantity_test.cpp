@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::quantity_test {
 namespace {
 
 using testing::HasSubstr;
@@ -69,4 +69,4 @@ INSTANTIATE_TEST_SUITE_P(Texts, NoQuantityTest,
                                          "64mi", "∞", std::string(100'000, 'x')));
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::quantity_test

@@ -6,7 +6,7 @@
 
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::baseline_test {
 namespace {
 
 using test::host;
@@ -159,4 +159,4 @@ TEST(BaselineTest, NeverRecommendsAModelThatDiffersFromHostToHost) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::baseline_test

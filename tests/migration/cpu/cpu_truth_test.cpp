@@ -6,7 +6,7 @@
 
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::cpu_truth_test {
 namespace {
 
 using test::host;
@@ -422,4 +422,4 @@ TEST_F(CpuTruthTest, TheProfileIsAnotherWhereTheMostVcpusDiffer) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::cpu_truth_test

@@ -7,7 +7,7 @@
 
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::profile_test {
 namespace {
 
 TEST(ProfileTest, EqualProfilesShareADigestAndEveryFieldChangesIt) {
@@ -34,4 +34,4 @@ TEST(ProfileTest, EqualProfilesShareADigestAndEveryFieldChangesIt) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::profile_test

@@ -13,7 +13,7 @@
 #include "tests/support/profiles.h"
 #include "tests/support/test_data.h"
 
-namespace scout::migration {
+namespace scout::migration::real_cpus_test {
 namespace {
 
 using test::compare_hosts;
@@ -202,4 +202,4 @@ TEST(RealCpusTest, NoDocumentOfTheFolderBreaksTheReader) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::real_cpus_test

@@ -6,7 +6,7 @@
 
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::upgrade_impact_test {
 namespace {
 
 using test::host;
@@ -173,4 +173,4 @@ TEST(UpgradeImpactTest, SaysWhyTwoSidesCannotBeCompared) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::upgrade_impact_test

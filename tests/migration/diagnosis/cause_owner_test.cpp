@@ -5,7 +5,7 @@
 #include "migration/diagnosis/cause.h"
 #include "tests/migration/diagnosis/cause_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::cause_owner_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -250,4 +250,4 @@ TEST(CauseOwnerTest, AContainerBesideTheLauncherEndsNone) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::cause_owner_test

@@ -9,7 +9,7 @@
 #include "migration/diagnosis/cause_words.h"
 #include "tests/migration/diagnosis/cause_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::cause_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -412,4 +412,4 @@ TEST(CauseTest, WordsOfOldKubelets) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::cause_test

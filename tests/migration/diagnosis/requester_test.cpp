@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::requester_test {
 namespace {
 
 struct RequestCase {
@@ -165,4 +165,4 @@ TEST(RequesterTest, WordsGoBothWays) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::requester_test

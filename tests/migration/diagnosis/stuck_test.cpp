@@ -7,7 +7,7 @@
 
 #include <gmock/gmock.h>
 
-namespace scout::migration {
+namespace scout::migration::stuck_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -437,4 +437,4 @@ TEST(StuckTest, SourceThatNeverHearsOfItsTargetIsTold) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::stuck_test

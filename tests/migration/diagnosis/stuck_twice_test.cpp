@@ -6,7 +6,7 @@
 
 #include "migration/diagnosis/stuck.h"
 
-namespace scout::migration {
+namespace scout::migration::stuck_twice_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -78,4 +78,4 @@ TEST_F(RunTwiceTest, Case35bABrokenPipeIsDistrust) {
 
 }  // namespace
 
-}  // namespace scout::migration
+}  // namespace scout::migration::stuck_twice_test

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::abort_time_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -84,4 +84,4 @@ TEST(AbortTimesTest, NoMoreThanEightAreKept) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::abort_time_test

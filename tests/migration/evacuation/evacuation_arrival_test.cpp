@@ -2,7 +2,7 @@
 // Launchers that were told to stop before anybody here knew of them.
 #include "tests/migration/evacuation/evacuation_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::evacuation_arrival_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -52,4 +52,4 @@ TEST_F(EvacuationArrivalTest, AReleaseIsToldAlsoWhereOnlyTheAgentBeforeHeldIt) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_arrival_test

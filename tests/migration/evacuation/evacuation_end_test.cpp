@@ -9,7 +9,7 @@
 
 #include "tests/migration/evacuation/evacuation_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::evacuation_end_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -495,4 +495,4 @@ TEST_F(EvacuationEndTest, OneThatHadStartedWhenItsTargetWasRemovedIsDeletedToo) 
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_end_test

@@ -4,7 +4,7 @@
 
 #include "tests/migration/evacuation/evacuation_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::evacuation_escalation_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -138,4 +138,4 @@ TEST_F(EvacuationEscalationTest, AfterOneThatFailedWithItThereIsNoOther) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_escalation_test

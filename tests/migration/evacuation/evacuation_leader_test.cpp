@@ -4,7 +4,7 @@
 
 #include "tests/migration/evacuation/evacuation_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::evacuation_leader_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -94,4 +94,4 @@ TEST_F(EvacuationLeaderTest, AMoveThatIsOnItsWayNeedsNoLeader) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_leader_test

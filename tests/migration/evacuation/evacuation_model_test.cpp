@@ -6,7 +6,7 @@
 
 #include "tests/migration/evacuation_story.h"
 
-namespace scout::migration {
+namespace scout::migration::evacuation_model_test {
 namespace {
 
 struct Least {
@@ -50,4 +50,4 @@ TEST(EvacuationModelTest, WhateverHappensNothingIsLostAndNothingHeldForEver) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_model_test

@@ -5,7 +5,7 @@
 
 /// After evacuations that failed KubeVirt begins the next one later (dossier §6.5): where that is
 /// too late one of ours, which waits for nothing, takes its place.
-namespace scout::migration {
+namespace scout::migration::evacuation_replacing_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -191,4 +191,4 @@ TEST_F(EvacuationReplacingTest, AfterAFailureOneOfOursFollowsWhereKubeVirtsWould
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_replacing_test

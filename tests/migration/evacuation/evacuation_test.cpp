@@ -9,7 +9,7 @@
 
 #include "tests/migration/evacuation/evacuation_fixture.h"
 
-namespace scout::migration {
+namespace scout::migration::evacuation_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -447,4 +447,4 @@ TEST_F(EvacuationTest, WhatLagsDoesNotMakeItMoved) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::evacuation_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::eviction_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -88,4 +88,4 @@ TEST(StopBudgetTest, ADeletionBringsItsOwnGrace) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::eviction_test

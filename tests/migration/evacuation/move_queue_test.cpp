@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::move_queue_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -114,4 +114,4 @@ TEST(MoveQueueTest, WhateverTheOrderThoseThatAreHeldEndInTime) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::move_queue_test

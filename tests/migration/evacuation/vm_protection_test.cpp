@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::vm_protection_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -248,4 +248,4 @@ TEST(VmProtectionTest, VerdictsHaveWords) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::vm_protection_test

@@ -18,7 +18,7 @@
 #include "migration/labels/stock_gate.h"
 #include "tests/support/test_data.h"
 
-namespace scout::migration {
+namespace scout::migration::captured_nodes_test {
 namespace {
 
 using testing::ElementsAre;
@@ -189,4 +189,4 @@ TEST(CapturedNodesTest, AnOldLabellerHasNoEdgeForWantOfTheMachineTypeAlone) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::captured_nodes_test

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::frozen_selectors_test {
 namespace {
 
 using testing::ElementsAre;
@@ -126,4 +126,4 @@ TEST_F(FrozenSelectorsTest, APodWithoutCpuSelectorsIsNotFrozen) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::frozen_selectors_test

@@ -11,7 +11,7 @@
 
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::label_check_test {
 namespace {
 
 using testing::ElementsAre;
@@ -262,4 +262,4 @@ TEST(LabelCheckTest, OlderLabellerIsTheOneThatLacksWhatOthersHave) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::label_check_test

@@ -7,7 +7,7 @@
 #include "migration/labels/stock_gate.h"
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::labels_test {
 namespace {
 
 using test::host;
@@ -139,4 +139,4 @@ TEST(LabelsTest, RoundTripThroughTheGateEqualsTheFormula) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::labels_test

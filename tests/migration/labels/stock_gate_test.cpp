@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::stock_gate_test {
 namespace {
 
 using testing::ElementsAre;
@@ -341,4 +341,4 @@ TEST(StockGateTest, OldLabellersLackTheMachineTypeOnEveryNode) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::stock_gate_test

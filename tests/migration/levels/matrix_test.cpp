@@ -12,7 +12,7 @@
 #include "migration/labels/label_profile.h"
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::matrix_test {
 namespace {
 
 using test::host;
@@ -275,4 +275,4 @@ TEST(MatrixTest, LevelLeavesTheNodeItselfOutAndIsZeroForALoneNode) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::matrix_test

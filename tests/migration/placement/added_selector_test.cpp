@@ -10,7 +10,7 @@
 #include "migration/labels/label_profile.h"
 #include "migration/placement/target_pod.h"
 
-namespace scout::migration {
+namespace scout::migration::added_selector_test {
 namespace {
 
 using testing::Contains;
@@ -116,4 +116,4 @@ TEST(AddedSelectorTest, VendorThatIsAddedStandsInPlaceOfTheSources) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::added_selector_test

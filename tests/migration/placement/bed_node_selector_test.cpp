@@ -18,7 +18,7 @@
 #include "tests/support/ask_program.h"
 #include "tests/support/bed.h"
 
-namespace scout::migration {
+namespace scout::migration::bed_node_selector_test {
 namespace {
 
 namespace json = boost::json;
@@ -254,4 +254,4 @@ TEST_F(BedNodeSelectorTest, MergedTermsMatchWhereBothDo) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::bed_node_selector_test

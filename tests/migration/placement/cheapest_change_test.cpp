@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::cheapest_change_test {
 namespace {
 
 NodeAnswer refused(std::string node, const std::vector<ReasonCode>& codes,
@@ -115,4 +115,4 @@ TEST(CheapestChangeTest, AVmThatCanMoveNeedsNone) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::cheapest_change_test

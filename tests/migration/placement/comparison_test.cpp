@@ -8,7 +8,7 @@
 
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::comparison_test {
 namespace {
 
 using test::host;
@@ -141,4 +141,4 @@ TEST(ComparisonTest, SummaryCountsWhatMatters) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::comparison_test

@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::named_target_test {
 namespace {
 
 using testing::AllOf;
@@ -303,4 +303,4 @@ TEST(WishTest, IsToldInWords) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::named_target_test

@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::node_selector_test {
 namespace {
 
 using testing::ElementsAre;
@@ -176,4 +176,4 @@ TEST(MergedTest, NodesAreThoseOfBoth) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::node_selector_test

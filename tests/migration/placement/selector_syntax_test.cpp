@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::selector_syntax_test {
 namespace {
 
 using testing::HasSubstr;
@@ -102,4 +102,4 @@ TEST(SelectorFaultTest, AnyTextIsAnswered) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::selector_syntax_test

@@ -12,7 +12,7 @@
 #include "migration/placement/cheapest_change.h"
 #include "tests/support/profiles.h"
 
-namespace scout::migration {
+namespace scout::migration::target_pod_test {
 namespace {
 
 using testing::ElementsAre;
@@ -374,4 +374,4 @@ TEST_F(TargetPodTest, EmulatedAndPassedThroughGuestsAreNotCompared) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::target_pod_test

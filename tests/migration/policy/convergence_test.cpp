@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::convergence_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -239,4 +239,4 @@ TEST(ForecastTest, NumbersWithoutMeaningCostNoTimeAndNoOverflow) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::convergence_test

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::copy_speed_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -100,4 +100,4 @@ TEST(WriteRateTest, IsTheLeastOfThreeLooks) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::copy_speed_test

@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::escalation_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -247,4 +247,4 @@ TEST(EscalationTest, WhatAPolicySaysExplicitlyHolds) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::escalation_test

@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::migration_policy_test {
 namespace {
 
 using testing::ElementsAre;
@@ -137,4 +137,4 @@ TEST(ProposedPoliciesTest, OfEqualKeysTheVmisGoFirstThenTheLowerName) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::migration_policy_test

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::migration_settings_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -115,4 +115,4 @@ TEST(SettingOriginsTest, AreThoseOfTheNumbersInForce) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::migration_settings_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::move_job_test {
 namespace {
 
 using Kind = MoveOutlook::Kind;
@@ -73,4 +73,4 @@ TEST(MoveJobTest, OddNumbersStayInRange) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::move_job_test

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::eviction_order_test {
 namespace {
 
 using testing::ElementsAre;
@@ -86,4 +86,4 @@ TEST(EvictionOrderTest, OfEqualsTheOrderStays) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::eviction_order_test

@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::eviction_thresholds_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -188,4 +188,4 @@ TEST(PressureSignalTest, WordsAreKubelets) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::eviction_thresholds_test

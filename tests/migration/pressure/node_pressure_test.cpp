@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::node_pressure_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -288,4 +288,4 @@ TEST(NodePressureTest, ANewConfigurationKeepsWhatWasSeen) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::node_pressure_test

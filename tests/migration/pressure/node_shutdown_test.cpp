@@ -5,7 +5,7 @@
 
 #include "migration/pressure/eviction_order.h"
 
-namespace scout::migration {
+namespace scout::migration::node_shutdown_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -70,4 +70,4 @@ TEST(NodeShutdownTest, TheLoginManagerWaitsForALockAndNoLongerThanItsLimit) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::node_shutdown_test

@@ -12,7 +12,7 @@
 
 #include "migration/pressure/pressure_relief.h"
 
-namespace scout::migration {
+namespace scout::migration::pressure_relief_model_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -326,4 +326,4 @@ TEST_P(PressureReliefModelTest, WhatIsPromisedHolds) {
 INSTANTIATE_TEST_SUITE_P(Seeds, PressureReliefModelTest, testing::Values(1U, 16U, 31U, 46U));
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::pressure_relief_model_test

@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::pressure_relief_test {
 namespace {
 
 using testing::Contains;
@@ -393,4 +393,4 @@ TEST(ReliefHoldTest, EachHasAWordOfItsOwn) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::pressure_relief_test

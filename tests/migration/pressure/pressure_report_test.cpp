@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::pressure_report_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -172,4 +172,4 @@ TEST(PressureReportTest, AThresholdIsToldWithAges) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::pressure_report_test

@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::pressure_trend_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -266,4 +266,4 @@ TEST(PressureTrendTest, NumbersWithoutMeaningDoNoHarm) {
 }
 
 }  // namespace
-}  // namespace scout::migration
+}  // namespace scout::migration::pressure_trend_test

@@ -15,7 +15,7 @@
 #include "tests/support/ask_program.h"
 #include "tests/support/bed.h"
 
-namespace scout::test {
+namespace scout::test::bed_filters_test {
 namespace {
 
 namespace json = boost::json;
@@ -245,4 +245,4 @@ TEST_F(BedFiltersTest, WhatItDoesNotKnowIsAnError) {
 }
 
 }  // namespace
-}  // namespace scout::test
+}  // namespace scout::test::bed_filters_test

@@ -12,7 +12,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::migration {
+namespace scout::migration::packing_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -126,4 +126,4 @@ TEST(PackingTest, TheNarrowestOfNodeClusterAndPathDecidesTheTime) {
 
 }  // namespace
 
-}  // namespace scout::migration
+}  // namespace scout::migration::packing_test

@@ -11,7 +11,7 @@
 #include "migration/scheduler/filters.h"
 #include "migration/scheduler/requests.h"
 
-namespace scout::migration::scheduling {
+namespace scout::migration::scheduling::scheduling_filters_test {
 namespace {
 
 using testing::AllOf;
@@ -401,4 +401,4 @@ TEST(RequestsTest, SumsStopAtWhatTheyHold) {
 }
 
 }  // namespace
-}  // namespace scout::migration::scheduling
+}  // namespace scout::migration::scheduling::scheduling_filters_test

@@ -13,7 +13,7 @@
 #include "tests/support/temporary_folder.h"
 #include "virt_scout/v1/fleet.grpc.pb.h"
 
-namespace scout::wire {
+namespace scout::wire::bearer_token_test {
 namespace {
 
 using testing::HasSubstr;
@@ -106,4 +106,4 @@ TEST_F(TokenOfCallTest, AnythingElseIsRefusedWithWhatToDo) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::bearer_token_test

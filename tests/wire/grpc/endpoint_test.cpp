@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::wire {
+namespace scout::wire::endpoint_test {
 namespace {
 
 struct Good {
@@ -144,4 +144,4 @@ TEST(EndpointTest, TlsFilesForAUnixSocketAreRefusedAndNotIgnored) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::endpoint_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace scout::wire {
+namespace scout::wire::status_test {
 namespace {
 
 TEST(StatusTest, EveryCodeOfOursComesBackAsItself) {
@@ -38,4 +38,4 @@ TEST(StatusTest, SilentPeerStillGivesASentence) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::status_test

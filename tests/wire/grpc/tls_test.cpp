@@ -17,7 +17,7 @@
 #include "wire/grpc/endpoint.h"
 #include "wire/grpc/grpc_logs.h"
 
-namespace scout::wire {
+namespace scout::wire::tls_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -257,4 +257,4 @@ TEST_F(TlsTest, WrongFilesAreToldAtTheStartWithTheirNames) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::tls_test

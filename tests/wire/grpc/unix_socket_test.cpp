@@ -15,7 +15,7 @@
 #include "base/os/unique_fd.h"
 #include "tests/support/temporary_folder.h"
 
-namespace scout::wire {
+namespace scout::wire::unix_socket_test {
 namespace {
 
 UniqueFd listen_at(const std::string& path) {
@@ -183,4 +183,4 @@ TEST_F(UnixSocketPlaceTest, MissingFolderAndLongPathAreRefused) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::unix_socket_test

@@ -10,7 +10,7 @@
 
 #include "wire/messages/checks.h"
 
-namespace scout::wire {
+namespace scout::wire::convert_test {
 namespace {
 
 migration::Profile full_profile() {
@@ -287,4 +287,4 @@ TEST(ConvertTest, TextIsCutAtAWholeCharacter) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::convert_test

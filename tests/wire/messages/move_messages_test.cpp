@@ -8,7 +8,7 @@
 
 #include "wire/messages/checks.h"
 
-namespace scout::wire {
+namespace scout::wire::move_messages_test {
 namespace {
 
 namespace v1 = virt_scout::v1;
@@ -60,4 +60,4 @@ TEST(MoveMessagesTest, WhatNoAgentOfOursSendsIsRefused) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::move_messages_test

@@ -11,7 +11,7 @@
 
 #include "wire/messages/checks.h"
 
-namespace scout::wire {
+namespace scout::wire::pressure_messages_test {
 namespace {
 
 namespace v1 = virt_scout::v1;
@@ -190,4 +190,4 @@ TEST(LauncherStandingsTest, AreBounded) {
 }
 
 }  // namespace
-}  // namespace scout::wire
+}  // namespace scout::wire::pressure_messages_test
