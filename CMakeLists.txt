@@ -1,5 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
+
+# clang 19 is the default where it is installed: only clang builds with precompiled headers.
+if(NOT DEFINED CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX} AND NOT DEFINED CMAKE_TOOLCHAIN_FILE)
+    find_program(SCOUT_CLANG clang++-19)
+    if(SCOUT_CLANG)
+        set(CMAKE_CXX_COMPILER "${SCOUT_CLANG}")
+    endif()
+endif()
 project(virt_scout VERSION 0.6.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
@@ -11,6 +19,7 @@ option(BUILD_TESTING "build the tests" ON)
 
 include(ScoutDependencies)
 include(ScoutPrecompiled)
+include(ScoutUnity)
 
 add_subdirectory(lib/base)
 add_subdirectory(lib/migration)

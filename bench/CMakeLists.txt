@@ -6,13 +6,13 @@ target_include_directories(scout_bench_report PUBLIC "${CMAKE_SOURCE_DIR}")
 
 scout_program(matrix_bench SOURCES matrix_bench.cpp fleet.cpp LINK scout::migration scout_bench_report)
 scout_program(levels_bench SOURCES levels_bench.cpp fleet.cpp LINK scout::cluster scout_bench_report)
-scout_program(where_bench SOURCES where_bench.cpp fleet.cpp
+scout_program(where_bench GRPC SOURCES where_bench.cpp fleet.cpp
     LINK scout::aggregator scout::cli scout::wire_fleet scout_bench_report)
 scout_program(documents_bench SOURCES documents_bench.cpp
     LINK scout::documents scout_bench_report pugixml::pugixml)
 add_subdirectory(informers)
 if(BUILD_TESTING)  # certificates and launchers as the tests have them
     add_subdirectory(agent_streams)
-    scout_program(hook_bench SOURCES hook_bench.cpp ../tests/launcher/fake_launcher.cpp
+    scout_program(hook_bench GRPC SOURCES hook_bench.cpp ../tests/launcher/fake_launcher.cpp
         LINK scout::agent scout::test_support scout_bench_report)
 endif()

@@ -1,21 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(cli
-    SOURCES session/add_commands.cpp placement/add_drain_command.cpp migrate/add_migrate_command.cpp policy/add_policy_command.cpp
-        preflight/add_preflight_commands.cpp diagnosis/add_record_commands.cpp output/answers.cpp backend/api_server.cpp app.cpp
-        backend/cluster_access.cpp command_line.cpp diagnosis/commands_debug.cpp cpu/commands_documents.cpp placement/commands_drain.cpp
-        cpu/commands_fleet.cpp migrate/commands_migrate.cpp policy/commands_policy.cpp preflight/commands_preflight.cpp
-        diagnosis/commands_records.cpp preflight/commands_trust.cpp policy/commands_tune.cpp placement/commands_where.cpp completion.cpp
-        migrate/follow_move.cpp output/json_parts.cpp output/json_text.cpp migrate/make_move.cpp output/matrix_rows.cpp migrate/move_numbers.cpp
-        output/object_stream.cpp backend/offline.cpp backend/offline_matrix.cpp cpu/pair_stream.cpp output/progress.cpp cpu/render_cluster.cpp
-        evacuation/render_coming.cpp placement/render_drain.cpp output/render_json.cpp cpu/render_json_fleet.cpp migrate/render_migrate.cpp
-        policy/render_policy.cpp preflight/render_preflight.cpp evacuation/render_pressure.cpp placement/render_reach.cpp diagnosis/render_records.cpp
-        output/render_table.cpp cpu/render_table_fleet.cpp cpu/render_table_matrix.cpp policy/render_tune.cpp session/session.cpp
-        output/settings.cpp output/style.cpp backend/subject.cpp output/table_parts.cpp terminal.cpp output/text.cpp output/text_sink.cpp
-        output/write_levels.cpp output/yaml_text.cpp
+    SOURCES
+        app.cpp command_line.cpp completion.cpp terminal.cpp
+        backend/api_server.cpp backend/cluster_access.cpp backend/offline.cpp backend/offline_matrix.cpp
+        backend/subject.cpp
+        cpu/commands_documents.cpp cpu/commands_fleet.cpp cpu/pair_stream.cpp cpu/render_cluster.cpp
+        cpu/render_json_fleet.cpp cpu/render_table_fleet.cpp cpu/render_table_matrix.cpp
+        diagnosis/add_record_commands.cpp diagnosis/commands_debug.cpp diagnosis/commands_records.cpp
+        diagnosis/render_records.cpp
+        evacuation/render_coming.cpp evacuation/render_pressure.cpp
+        migrate/add_migrate_command.cpp migrate/commands_migrate.cpp migrate/follow_move.cpp migrate/make_move.cpp
+        migrate/move_numbers.cpp migrate/render_migrate.cpp
+        output/answers.cpp output/json_parts.cpp output/json_text.cpp output/matrix_rows.cpp output/object_stream.cpp
+        output/progress.cpp output/render_json.cpp output/render_table.cpp output/settings.cpp output/style.cpp
+        output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp output/yaml_text.cpp
+        placement/add_drain_command.cpp placement/commands_drain.cpp placement/commands_where.cpp
+        placement/render_drain.cpp placement/render_reach.cpp
+        policy/add_policy_command.cpp policy/commands_policy.cpp policy/commands_tune.cpp policy/render_policy.cpp
+        policy/render_tune.cpp
+        preflight/add_preflight_commands.cpp preflight/commands_preflight.cpp preflight/commands_trust.cpp
+        preflight/render_preflight.cpp
+        session/add_commands.cpp session/session.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
     PRIVATE scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
-scout_library(cli_fleet
-    SOURCES backend/api_client.cpp backend/fleet_client.cpp
+scout_library(cli_fleet GRPC
+    SOURCES
+        backend/api_client.cpp backend/fleet_client.cpp
     PUBLIC scout::cli scout::proto
     PRIVATE scout::wire scout::wire_fleet)
 

@@ -10,8 +10,18 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 find_program(SCOUT_CCACHE ccache)
 if(SCOUT_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER
-        "${CMAKE_COMMAND};-E;env;CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime;${SCOUT_CCACHE}")
+        "${CMAKE_COMMAND};-E;env;CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime;CCACHE_DEPEND=1;${SCOUT_CCACHE}")
 endif()
+
+# lld links the instrumented test programs several times faster than GNU ld.
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=lld SCOUT_HAS_LLD)
+if(SCOUT_HAS_LLD)
+    add_link_options(-fuse-ld=lld)
+endif()
+# A unity object holds a whole folder. The linker drops the functions that a program does not call.
+add_compile_options($<$<CONFIG:Release>:-ffunction-sections> $<$<CONFIG:Release>:-fdata-sections>)
+add_link_options($<$<CONFIG:Release>:LINKER:--gc-sections>)
 
 # Designated initialisers leave out what has a default; GCC calls that missing.
 add_library(scout_flags INTERFACE)
@@ -36,42 +46,62 @@ target_compile_options(scout_test_flags INTERFACE -O0)
 target_compile_definitions(scout_test_flags INTERFACE
     $<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:SIMDJSON_DEVELOPMENT_CHECKS=0>)
 
-# scout_library(name SOURCES … [PUBLIC …] [PRIVATE …]): one folder, one library, target scout::name.
+# scout_compile(TARGET HEADERS SOURCE…): gives TARGET its sources, the flags and a set of precompiled headers.
+function(scout_compile target headers)
+    scout_unity(units ${target} ${ARGN})
+    target_sources(${target} PRIVATE ${units})
+    target_link_libraries(${target} PRIVATE scout_flags)
+    scout_use_headers(${target} ${headers})
+endfunction()
+
+# In the functions below, GRPC selects the precompiled headers that include gRPC and protobuf.
+macro(scout_choose_headers out kind)
+    set(${out} scout_${kind}_headers)
+    if(arg_GRPC)
+        set(${out} scout_${kind}_grpc_headers)
+    endif()
+endmacro()
+
+# scout_library(name [GRPC] SOURCES … [PUBLIC …] [PRIVATE …]): one folder, one library, target scout::name.
 function(scout_library name)
-    cmake_parse_arguments(arg "" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
-    add_library(scout_${name} STATIC ${arg_SOURCES})
+    cmake_parse_arguments(arg "GRPC" "" "SOURCES;PUBLIC;PRIVATE" ${ARGN})
+    add_library(scout_${name} STATIC)
     add_library(scout::${name} ALIAS scout_${name})
     target_include_directories(scout_${name} PUBLIC "${CMAKE_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}/lib")
-    target_link_libraries(scout_${name} PUBLIC ${arg_PUBLIC} PRIVATE scout_flags ${arg_PRIVATE})
-    scout_use_headers(scout_${name} scout_product_headers)
+    target_link_libraries(scout_${name} PUBLIC ${arg_PUBLIC} PRIVATE ${arg_PRIVATE})
+    scout_choose_headers(headers product)
+    scout_compile(scout_${name} ${headers} ${arg_SOURCES})
 endfunction()
 
-# scout_program(name SOURCES … LINK …): a program in build/<preset>/bin.
+# scout_program(name [GRPC] SOURCES … LINK …): a program in build/<preset>/bin.
 function(scout_program name)
-    cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
-    add_executable(${name} ${arg_SOURCES})
-    target_link_libraries(${name} PRIVATE scout_flags ${arg_LINK})
+    cmake_parse_arguments(arg "GRPC" "" "SOURCES;LINK" ${ARGN})
+    add_executable(${name})
+    target_link_libraries(${name} PRIVATE ${arg_LINK})
+    scout_choose_headers(headers product)
+    scout_compile(${name} ${headers} ${arg_SOURCES})
 endfunction()
 
-# scout_test(name SOURCES … LINK … [LABEL label] [WHOLE]): one GoogleTest program, one ctest entry for each test in it.
-# WHOLE: one entry for all of it, where its tests share something that takes long to start; it is skipped if all of
-# that is missing ("no bed: …"). Such entries run one after the other, and begin first.
+# scout_test(name [GRPC] SOURCES … LINK … [LABEL label] [WHOLE]): one GoogleTest program, one ctest entry for each
+# test in it. WHOLE: one entry for all of it, where its tests share something that takes long to start; it is skipped
+# if all of that is missing ("no bed: …"). Such entries begin first.
 function(scout_test name)
-    cmake_parse_arguments(arg "WHOLE" "LABEL" "SOURCES;LINK" ${ARGN})
-    add_executable(${name}_test ${arg_SOURCES})
-    target_link_libraries(${name}_test
-        PRIVATE scout_flags scout_test_flags scout::test_support scout::test_main ${arg_LINK})
-    scout_use_headers(${name}_test scout_test_headers)
+    cmake_parse_arguments(arg "GRPC;WHOLE" "LABEL" "SOURCES;LINK" ${ARGN})
+    add_executable(${name}_test)
+    target_link_libraries(${name}_test PRIVATE scout_test_flags scout::test_support scout::test_main ${arg_LINK})
+    scout_choose_headers(headers test)
+    scout_compile(${name}_test ${headers} ${arg_SOURCES})
     set(labels "${arg_LABEL}")
     if(NOT labels)
         set(labels "unit")
     endif()
     if("unit" IN_LIST labels)
-        add_dependencies(unit_tests ${name}_test)
+        cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
+        add_dependencies(unit_tests_${folder} ${name}_test)
     endif()
     if(arg_WHOLE)
         add_test(NAME ${name} COMMAND ${name}_test)
-        set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 RESOURCE_LOCK bed COST 200
+        set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST 200
             SKIP_REGULAR_EXPRESSION "no bed: ")
         return()
     endif()

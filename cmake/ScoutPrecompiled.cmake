@@ -1,30 +1,32 @@
 # SPDX-License-Identifier: Apache-2.0
-# Headers that most sources read, compiled once for all targets: the standard library's, tl::expected and
-# Asio's coroutines; for tests GoogleTest's too. A source includes what it uses all the same: presets dev
-# and tidy do without. What it brings: docs/decisions/0017-precompiled-headers.md.
+# Precompiled headers, shared by all targets. Sources still include what they use: the tidy preset
+# builds without these. See docs/decisions/0017-build-time.md.
 
-option(SCOUT_PRECOMPILE "compile the headers that most sources read once" OFF)
+option(SCOUT_PRECOMPILE "precompile the headers that most sources include (clang only)" ON)
 
 set(scout_product_headers
-    <algorithm> <array> <charconv> <chrono> <cstdint> <deque> <filesystem> <functional> <limits> <map>
+    <algorithm> <array> <charconv> <chrono> <cstdint> <deque> <filesystem> <functional> <future> <limits> <map>
     <memory> <optional> <random> <set> <sstream> <string> <string_view> <system_error> <tuple>
-    <unordered_map> <utility> <variant> <vector>
-    <tl/expected.hpp>
+    <unordered_map> <unordered_set> <utility> <variant> <vector>
+    <tl/expected.hpp> <spdlog/spdlog.h> <boost/json.hpp>
     <boost/asio/any_io_executor.hpp> <boost/asio/as_tuple.hpp> <boost/asio/awaitable.hpp>
-    <boost/asio/co_spawn.hpp> <boost/asio/io_context.hpp> <boost/asio/post.hpp>
+    <boost/asio/co_spawn.hpp> <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/post.hpp>
     <boost/asio/steady_timer.hpp> <boost/asio/this_coro.hpp> <boost/asio/use_awaitable.hpp>)
+# A separate set, because scoutctl must not link gRPC.
+set(scout_product_grpc_headers ${scout_product_headers}
+    <google/protobuf/generated_message_reflection.h> <google/protobuf/map_field_inl.h>
+    <google/protobuf/message.h> <grpcpp/grpcpp.h> <grpcpp/generic/async_generic_service.h>
+    <grpcpp/impl/codegen/proto_utils.h>)
 set(scout_test_headers ${scout_product_headers} <gtest/gtest.h> <gmock/gmock.h>)
+set(scout_test_grpc_headers ${scout_product_grpc_headers} <gtest/gtest.h> <gmock/gmock.h>)
 
-# scout_precompile(SET [LINK …]): makes one of the sets above.
+# scout_precompile(SET LIBRARY…): declares the target that compiles one of the sets above.
 function(scout_precompile set)
-    cmake_parse_arguments(arg "" "" "LINK" ${ARGN})
     file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/no_source.cpp" CONTENT "")
     add_library(${set} OBJECT "${CMAKE_BINARY_DIR}/no_source.cpp")
-    target_link_libraries(${set} PRIVATE scout_flags tl::expected Boost::headers ${arg_LINK})
+    target_link_libraries(${set} PRIVATE scout_flags tl::expected Boost::headers spdlog::spdlog ${ARGN})
     target_precompile_headers(${set} PRIVATE ${${set}})
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-        scout_sum_headers(${set})
-    endif()
+    scout_sum_headers(${set})
 endfunction()
 
 # scout_sum_headers(SET): clang writes absolute paths into what it precompiles. With CCACHE_PCH_EXTSUM ccache goes by
@@ -39,24 +41,25 @@ function(scout_sum_headers set)
     file(CONFIGURE OUTPUT "${stem}.sum" CONTENT "${sum}")
 endfunction()
 
-# scout_use_headers(TARGET SET): TARGET reads SET as it was compiled, if it was.
+# scout_use_headers(TARGET SET): compiles TARGET with SET, if headers are precompiled.
 function(scout_use_headers target set)
     if(TARGET ${set})
         target_precompile_headers(${target} REUSE_FROM ${set})
+        # The compiler needs the definitions with which the set was compiled.
+        target_compile_definitions(${target} PRIVATE
+            $<TARGET_PROPERTY:spdlog::spdlog,INTERFACE_COMPILE_DEFINITIONS>)
     endif()
 endfunction()
 
-if(SCOUT_PRECOMPILE)
-    # These options are for ccache: what was compiled in one clone is found in another.
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-        target_compile_options(scout_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
-        set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
-        scout_precompile(scout_product_headers)
-    else()
-        # For tests alone: the optimiser of GCC 12 warns falsely in what was compiled before.
-        target_compile_options(scout_test_flags INTERFACE -fpch-preprocess)
-    endif()
+# GCC 12 treats precompiled library code as ours, and its optimiser reports false warnings in it (bug 105651).
+if(SCOUT_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # These two settings let ccache find in one clone what was compiled in another.
+    target_compile_options(scout_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
+    set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+    scout_precompile(scout_product_headers)
+    scout_precompile(scout_product_grpc_headers)
     if(BUILD_TESTING)
-        scout_precompile(scout_test_headers LINK scout_test_flags GTest::gmock)
+        scout_precompile(scout_test_headers scout_test_flags)
+        scout_precompile(scout_test_grpc_headers scout_test_flags)
     endif()
 endif()

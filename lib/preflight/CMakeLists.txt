@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(preflight
-    SOURCES model/api.cpp model/connection_url.cpp model/json.cpp judge.cpp live.cpp model/messages.cpp model/offer.cpp model/result.cpp
-        rules/arrival.cpp rules/cluster.cpp rules/departure.cpp rules/no_node.cpp rules/nodes.cpp
-        rules/path.cpp rules/quota.cpp rules/receiver.cpp rules/storage.cpp rules/sync.cpp rules/together.cpp
+    SOURCES
+        judge.cpp live.cpp
+        model/api.cpp model/connection_url.cpp model/json.cpp model/messages.cpp model/offer.cpp model/result.cpp
         model/snapshot.cpp
+        rules/arrival.cpp rules/cluster.cpp rules/departure.cpp rules/no_node.cpp rules/nodes.cpp rules/path.cpp
+        rules/quota.cpp rules/receiver.cpp rules/storage.cpp rules/sync.cpp rules/together.cpp
     PUBLIC scout::cluster scout::probe
     PRIVATE simdjson::simdjson)

@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-scout_test(agent
-    SOURCES agent_test.cpp config_test.cpp report/evacuation_messages_test.cpp evacuation/evacuation_time_test.cpp
-        evacuation/evacuations_abort_test.cpp evacuation/evacuations_test.cpp evacuation/evacuations_twins_test.cpp evacuation/hook_test.cpp
-        host/host_test.cpp pressure/kubelet_times_test.cpp pressure/launcher_ranks_test.cpp evacuation/mark_times_test.cpp
-        report/move_watch_test.cpp report/node_certificate_test.cpp pressure/pressure_watch_test.cpp preflight/probe_service_test.cpp
-        report/report_messages_test.cpp report/report_state_test.cpp report/report_stream_test.cpp report/reporter_test.cpp pressure/shutdown_watch_test.cpp
-        pressure/fake_login_manager.cpp ../support/fake_hypervisor.cpp
+scout_test(agent GRPC
+    SOURCES
+        agent_test.cpp config_test.cpp
+        ../support/fake_hypervisor.cpp
+        evacuation/evacuation_time_test.cpp evacuation/evacuations_abort_test.cpp evacuation/evacuations_test.cpp
+        evacuation/evacuations_twins_test.cpp evacuation/hook_test.cpp evacuation/mark_times_test.cpp
+        host/host_test.cpp
+        preflight/probe_service_test.cpp
+        pressure/fake_login_manager.cpp pressure/kubelet_times_test.cpp pressure/launcher_ranks_test.cpp
+        pressure/pressure_watch_test.cpp pressure/shutdown_watch_test.cpp
+        report/evacuation_messages_test.cpp report/move_watch_test.cpp report/node_certificate_test.cpp
+        report/report_messages_test.cpp report/report_state_test.cpp report/report_stream_test.cpp
+        report/reporter_test.cpp
     LINK scout::agent scout::test_certificates PkgConfig::SYSTEMD)

@@ -1,19 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
-scout_test(cli
-    SOURCES command_line_test.cpp documented_fields.cpp backend/fleet_client_test.cpp
-        cpu/fleet_commands_test.cpp migrate/move_numbers_test.cpp output/object_stream_test.cpp output/settings_test.cpp
-        backend/subject_test.cpp output/text_test.cpp output/why_text_test.cpp
+scout_test(cli GRPC
+    SOURCES
+        command_line_test.cpp documented_fields.cpp
+        backend/fleet_client_test.cpp backend/subject_test.cpp
+        cpu/fleet_commands_test.cpp
+        migrate/move_numbers_test.cpp
+        output/object_stream_test.cpp output/settings_test.cpp output/text_test.cpp output/why_text_test.cpp
     LINK scout::cli_fleet yaml-cpp)
 
 # The real program, run as a process.
 scout_test(scoutctl
-    SOURCES bad_input_test.cpp documented_fields.cpp cpu/documents_test.cpp backend/dump_test.cpp
-        golden_test.cpp help_test.cpp backend/large_dump_test.cpp migrate/migrate_command_test.cpp
-        policy/policy_command_test.cpp program.cpp evacuation/protection_command_test.cpp cpu/real_documents_test.cpp
-        diagnosis/records_commands_test.cpp policy/tune_command_test.cpp
+    SOURCES
+        bad_input_test.cpp documented_fields.cpp golden_test.cpp help_test.cpp program.cpp
+        backend/dump_test.cpp backend/large_dump_test.cpp
+        cpu/documents_test.cpp cpu/real_documents_test.cpp
+        diagnosis/records_commands_test.cpp
+        evacuation/protection_command_test.cpp
+        migrate/migrate_command_test.cpp
+        policy/policy_command_test.cpp policy/tune_command_test.cpp
     LINK scout::cluster Boost::json yaml-cpp)
-set_source_files_properties(documented_fields.cpp PROPERTIES
-    COMPILE_DEFINITIONS SCOUT_JSON_CONTRACT="${CMAKE_SOURCE_DIR}/docs/json.md")
+foreach(program cli_test scoutctl_test)
+    target_compile_definitions(${program} PRIVATE SCOUT_JSON_CONTRACT="${CMAKE_SOURCE_DIR}/docs/json.md")
+endforeach()
 add_dependencies(scoutctl_test scoutctl)
 target_compile_definitions(scoutctl_test PRIVATE
     SCOUTCTL_PROGRAM="$<TARGET_FILE:scoutctl>"

@@ -16,18 +16,15 @@ void check(int answer) {
     }
 }
 
-constexpr bool has_undefined_behavior_sanitizer() {
-#if defined(__has_feature)
-#if __has_feature(undefined_behavior_sanitizer)
-    return true;
+#ifdef SCOUT_SANITIZE_VPTR
+constexpr bool has_vptr_check = true;
+#else
+constexpr bool has_vptr_check = false;
 #endif
-#endif
-    return false;
-}
 
 }  // namespace
 
-const bool NoDescriptorLeft::possible = !has_undefined_behavior_sanitizer();
+const bool NoDescriptorLeft::possible = !has_vptr_check;
 
 NoDescriptorLeft::NoDescriptorLeft(unsigned few) {
     check(::getrlimit(RLIMIT_NOFILE, &before_));

@@ -8,7 +8,7 @@ namespace scout::test {
 /// While it is in scope this process can open nothing more, or so few things.
 class NoDescriptorLeft {
 public:
-    /// False under UBSan, whose look at an object's type takes descriptors itself (a pipe).
+    /// False under UBSan's vptr check, which opens a pipe itself.
     static const bool possible;
 
     explicit NoDescriptorLeft(unsigned few = 0);
