@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+# Compatibility with earlier releases: their interface still exists, and their stored files open without loss.
+# `own` tests use the fixtures in this folder; `released` tests use $SCOUT_TEST_DATA/../released.
+scout_test(compat LABEL compat
+    SOURCES readers_test.cpp
+    LINK scout::agent scout::preflight Boost::json)
+target_compile_definitions(compat_test PRIVATE SCOUT_COMPAT_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}")
+
+if(NOT (TARGET scoutctl AND TARGET virt-scout-agent AND TARGET virt-scout-aggregator))
+    return()
+endif()
+
+# scout_compat_test(NAME LABEL SCRIPT ARGUMENT…): runs SCRIPT with the folder of the programs and the arguments.
+function(scout_compat_test name label script)
+    add_test(NAME compat_${name}
+        COMMAND Python3::Interpreter -B ${script} "$<TARGET_FILE_DIR:scoutctl>" ${ARGN}
+        WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+    set_tests_properties(compat_${name} PROPERTIES LABELS ${label} TIMEOUT 300
+        ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/e2e"
+        SKIP_REGULAR_EXPRESSION "no data: ;no cluster: ;nothing to check: ")
+endfunction()
+
+scout_compat_test(interface compat interface_test.py)
+foreach(which own released)
+    scout_compat_test(${which}_files compat stored_files_test.py ${which})
+    scout_compat_test(${which}_objects bed stored_objects_test.py "${CMAKE_SOURCE_DIR}/build/bed/bed" ${which})
+endforeach()

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+// Checks the stored values that no program prints, by calling the readers that the programs use.
+#include <chrono>
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include <boost/json.hpp>
+#include <gtest/gtest.h>
+
+#include "agent/evacuation/mark_times.h"
+#include "base/os/files.h"
+#include "libvirt_glue/adapter/host_fingerprint.h"
+#include "preflight/model/messages.h"
+#include "tests/support/temporary_folder.h"
+
+namespace scout::compat::readers_test {
+namespace {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+
+void check_marks(const fs::path& file) {
+    std::ifstream lines(file);
+    std::string keyword;
+    std::string boot_id;
+    lines >> keyword >> boot_id;
+    agent::MarkTimes stored;
+    std::string pod;
+    for (std::int64_t ms = 0; lines >> pod >> ms;) {
+        stored.emplace(pod, SteadyTime{std::chrono::milliseconds{ms}});
+    }
+
+    // Marks count only during the boot that wrote them, and only if they are in the past.
+    const test::TemporaryFolder folder;
+    const auto kept = agent::read_marks(file, folder.write("boot_id", boot_id + "\n"),
+                                        SteadyTime{std::chrono::years{100}});
+    ASSERT_TRUE(kept) << kept.error().message;
+    EXPECT_EQ(kept->marks, stored);
+}
+
+void check_fingerprint(const fs::path& file) {
+    const auto text = read_file(file).value();
+    const auto read = hypervisor::parse_fingerprint(text);
+    ASSERT_TRUE(read) << read.error().message;
+    const json::object values{{"version", 1},
+                              {"microcode", read->microcode},
+                              {"kernel", read->kernel},
+                              {"bios", read->bios},
+                              {"source", read->source},
+                              {"software", read->software},
+                              {"profileDigest", read->profile_digest}};
+    EXPECT_EQ(values, json::parse(text).as_object());
+}
+
+void check_preflight_settings(const fs::path& file) {
+    const auto spec = json::parse(read_file(file).value()).at("spec").as_object();
+    if (!spec.contains("preflight")) {
+        return;
+    }
+    const auto read = preflight::from_json<preflight::Settings>(json::serialize(spec));
+    ASSERT_TRUE(read) << read.error().message;
+    const auto& limits = read->preflight;
+    json::object values{{"maxRttMs", limits.max_rtt_ms},
+                        {"minBandwidthMbps", limits.min_bandwidth_mbps},
+                        {"maxClockSkewMs", limits.max_clock_skew_ms},
+                        {"minCertificateMinutes", limits.min_certificate_minutes},
+                        {"allowLocalAddresses", limits.allow_local_addresses},
+                        {"allowOtherNamespaces", limits.allow_other_namespaces},
+                        {"automatic", limits.automatic},
+                        {"prometheusURL", limits.prometheus_url},
+                        {"poolQuery", limits.pool_query}};
+    for (const auto& stored : spec.at("preflight").as_object()) {
+        EXPECT_EQ(values[stored.key()], stored.value()) << stored.key();
+    }
+}
+
+/// Checks the files in every release folder under `parent` and returns their number.
+int check_releases(const fs::path& parent) {
+    int checked = 0;
+    for (const auto& release : fs::directory_iterator(parent)) {
+        if (!release.is_directory()) {
+            continue;
+        }
+        for (const auto& entry : fs::directory_iterator(release)) {
+            SCOPED_TRACE(entry.path().string());
+            const auto name = entry.path().filename().string();
+            if (name == "launcher-marks") {
+                check_marks(entry.path());
+            } else if (name == "fingerprint.json") {
+                check_fingerprint(entry.path());
+            } else if (name.starts_with("scoutconfig")) {
+                check_preflight_settings(entry.path());
+            } else {
+                continue;
+            }
+            ++checked;
+        }
+    }
+    return checked;
+}
+
+TEST(CompatReadersTest, ReadEveryValueOfTheFixtures) {
+    EXPECT_GT(check_releases(SCOUT_COMPAT_FIXTURES), 0);
+}
+
+TEST(CompatReadersTest, ReadEveryValueOfTheReleasedFiles) {
+    // Unlike test::test_data(), this does not skip when the variable names a missing folder.
+    const char* data = std::getenv("SCOUT_TEST_DATA");  // NOLINT(concurrency-mt-unsafe)
+    if (data == nullptr || *data == '\0') {
+        GTEST_SKIP() << "no data: SCOUT_TEST_DATA is not set";
+    }
+    EXPECT_GT(check_releases(fs::path{data} / "../released"), 0);
+}
+
+}  // namespace
+}  // namespace scout::compat::readers_test

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Finds the stored files of each release.
+
+There are two sets of release folders: `own` are the fixtures beside this file, and `released` are the files kept from
+the published releases, in $SCOUT_TEST_DATA/../released.
+"""
+
+import os
+import sys
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+
+# The files that a release folder may hold. Add a pattern only together with the test that opens it.
+INTERFACE = "interface.txt"  # interface_test.py
+SNAPSHOT = "aggregator.snapshot"  # stored_files_test.py
+FINGERPRINT = "fingerprint.json"  # stored_files_test.py, readers_test.cpp
+HOST_ID = "host-id"  # stored_files_test.py
+LAUNCHER_MARKS = "launcher-marks"  # readers_test.cpp
+CPU_PROFILE = "cpuprofile*.json"  # stored_files_test.py, stored_objects_test.py
+SCOUT_CONFIG = "scoutconfig*.json"  # stored_objects_test.py, readers_test.cpp
+PREFLIGHT = "migrationpreflight*.json"  # stored_objects_test.py
+TRUST = "trust*.json"  # stored_objects_test.py
+STORED = (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST)
+
+
+def release_folders(which):
+    """Returns the release folders of `own` or `released`. Exits if there are none."""
+    if which == "own":
+        parent = HERE
+    elif which != "released":
+        sys.exit(f"expected own or released, found {which}")
+    elif data := os.environ.get("SCOUT_TEST_DATA"):
+        parent = Path(data, "../released").resolve()
+    else:
+        print("no data: SCOUT_TEST_DATA is not set")
+        sys.exit(0)
+    # `inputs` holds the inputs of interface.py.
+    folders = sorted(path for path in parent.glob("*") if path.is_dir() and path.name not in ("inputs", "__pycache__"))
+    if not folders:
+        sys.exit(f"expected release folders in {parent}, found none")
+    return folders
+
+
+def files(folders, *patterns):
+    return [file for folder in folders for pattern in patterns for file in sorted(folder.glob(pattern))]
+
+
+def label(file):
+    return f"{file.parent.name}/{file.name}"
+
+
+def differences(stored, current, path=""):
+    """Lists the values of `stored` that `current` lacks or changes. Additional keys in `current` are allowed."""
+    if isinstance(stored, dict) and isinstance(current, dict):
+        return [
+            line
+            for key, value in stored.items()
+            for line in differences(value, current.get(key, "<absent>"), f"{path}.{key}")
+        ]
+    if isinstance(stored, list) and isinstance(current, list) and len(stored) == len(current):
+        return [line for at, value in enumerate(stored) for line in differences(value, current[at], f"{path}[{at}]")]
+    return [] if stored == current else [f"{path}: stored {stored!r}, found {current!r}"]
+
+
+def assert_kept(stored, current):
+    if lost := differences(stored, current):
+        raise AssertionError("stored values were lost or changed:\n" + "\n".join(lost))
