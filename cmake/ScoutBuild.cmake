@@ -23,6 +23,13 @@ endif()
 add_compile_options($<$<CONFIG:Release>:-ffunction-sections> $<$<CONFIG:Release>:-fdata-sections>)
 add_link_options($<$<CONFIG:Release>:LINKER:--gc-sections>)
 
+option(SCOUT_SANITIZER_IGNORELIST "apply cmake/sanitizer-ignorelist.txt (clang only)" OFF)
+if(SCOUT_SANITIZER_IGNORELIST)
+    # The path is relative so that clones share the compiler cache.
+    file(RELATIVE_PATH ignorelist "${CMAKE_BINARY_DIR}" "${CMAKE_CURRENT_LIST_DIR}/sanitizer-ignorelist.txt")
+    add_compile_options(-fsanitize-ignorelist=${ignorelist})
+endif()
+
 # Designated initialisers leave out what has a default; GCC calls that missing.
 add_library(scout_flags INTERFACE)
 # gRPC brings -pthread to some targets: precompiled headers want the same for all.
