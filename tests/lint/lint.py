@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks every text file of the tree against rules.py. Prints file:line: rule: why.
+"""Checks every text file of the tree against rules.py and layers.py. Prints file:line: rule: why.
 
 Exceptions live in allow/<rule>.txt, one `path  # reason` a line. A line that is no longer needed
 is an error too, so that the lists only shrink. Exit 0 clean, 1 findings, 2 misuse.
@@ -9,6 +9,7 @@ is an error too, so that the lists only shrink. Exit 0 clean, 1 findings, 2 misu
 import sys
 from pathlib import Path
 
+from layers import check_layers
 from rules import RULES
 
 LEFT_OUT = {".git", "build", "LICENSE"}
@@ -69,6 +70,7 @@ def main() -> int:
         print("usage: lint.py ROOT", file=sys.stderr)
         return 2
     findings = check(Path(sys.argv[1]), Path(__file__).resolve().parent / "allow")
+    findings += check_layers(text_files(Path(sys.argv[1])))
     for finding in findings:
         print(finding)
     print(f"lint: {len(RULES)} rules, {len(findings)} findings")

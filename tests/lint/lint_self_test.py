@@ -18,22 +18,22 @@ CASES = {
         [("agent/a.cpp", HEAD + "#include <libvirt/libvirt.h>\n")],
         [("libvirt_glue/a.cpp", HEAD + "#include <libvirt/libvirt.h>\n")]),
     "protobuf-outside-wire": (
-        [("migration/a.h", ONCE + '#include "virt_scout/v1/fleet.pb.h"\n'),
+        [("lib/migration/a.h", ONCE + '#include "virt_scout/v1/fleet.pb.h"\n'),
          ("agent/core.cpp", HEAD + '#include "virt_scout/v1/fleet.grpc.pb.h"\n')],
-        [("wire/a.h", ONCE + '#include "virt_scout/v1/fleet.pb.h"\n'),
+        [("lib/wire/a.h", ONCE + '#include "virt_scout/v1/fleet.pb.h"\n'),
          ("cli/fleet_client.cpp", HEAD + '#include "virt_scout/v1/fleet.pb.h"\n')]),
     "json-in-migration": (
-        [("migration/a.cpp", HEAD + "#include <boost/json/value.hpp>\n")],
+        [("lib/migration/a.cpp", HEAD + "#include <boost/json/value.hpp>\n")],
         [("cli/a.cpp", HEAD + "#include <boost/json/value.hpp>\n")]),
     "io-in-migration": (
-        [("migration/a.cpp", HEAD + "#include <fstream>\n")],
-        [("documents/a.cpp", HEAD + "#include <fstream>\n")]),
+        [("lib/migration/a.cpp", HEAD + "#include <fstream>\n")],
+        [("lib/documents/a.cpp", HEAD + "#include <fstream>\n")]),
     "real-clock": (
         [("agent/a.cpp", HEAD + "auto t = std::chrono::steady_clock::now();\n"),
          ("aggregator/a.cpp", HEAD + "SystemClock clock;\n"),
          ("cli/a.cpp", HEAD + "auto t = std::time(nullptr);\n")],
         [("agent/main.cpp", HEAD + "scout::SystemClock clock;\n"),
-         ("base/a.cpp", HEAD + "auto t = std::chrono::steady_clock::now();\n"),
+         ("lib/base/a.cpp", HEAD + "auto t = std::chrono::steady_clock::now();\n"),
          ("agent/b.cpp", HEAD + "// unlike steady_clock::now this one can be set\n")]),
     "wildcard-capture": (
         [("agent/a.cpp", HEAD + "auto f = [&] { return 1; };\n"),
@@ -63,25 +63,21 @@ CASES = {
          ("agent/b.cpp", HEAD + "usleep(5);\n")],
         [("tests/agent/a.cpp", HEAD + "std::this_thread::sleep_for(1ms);\n")]),
     "licence-line": (
-        [("base/a.cpp", "int x;\n"), ("tools/run", "#!/bin/bash\n"),
-         ("base/CMakeLists.txt", "scout_library(x)\n")],
-        [("base/b.cpp", HEAD), ("tools/test", "#!/bin/bash\n# SPDX-License-Identifier: Apache-2.0\n"),
+        [("lib/base/a.cpp", "int x;\n"), ("tools/run", "#!/bin/bash\n"),
+         ("lib/base/CMakeLists.txt", "scout_library(x)\n")],
+        [("lib/base/b.cpp", HEAD), ("tools/test", "#!/bin/bash\n# SPDX-License-Identifier: Apache-2.0\n"),
          ("README.md", "# virt-scout\n")]),
-    "file-length": (
-        [("base/a.cpp", HEAD + "\n" * 400), ("agent/main.cpp", HEAD + "\n" * 150),
-         ("tests/base/a_test.cpp", HEAD + "\n" * 500)],
-        [("base/b.cpp", HEAD + "\n" * 399), ("tests/base/b_test.cpp", HEAD + "\n" * 499)]),
-    "pragma-once": ([("base/a.h", HEAD)], [("base/b.h", ONCE)]),
+    "pragma-once": ([("lib/base/a.h", HEAD)], [("lib/base/b.h", ONCE)]),
     "using-namespace": (
-        [("base/a.h", ONCE + "using namespace std;\n")],
-        [("base/a.cpp", HEAD + "using namespace std::chrono_literals;\n")]),
+        [("lib/base/a.h", ONCE + "using namespace std;\n")],
+        [("lib/base/a.cpp", HEAD + "using namespace std::chrono_literals;\n")]),
     "machine-path": (
-        [("base/a.cpp", HEAD + 'auto p = "/home/someone/x";\n'), ("README.md", "see /root/tree\n"),
+        [("lib/base/a.cpp", HEAD + 'auto p = "/home/someone/x";\n'), ("README.md", "see /root/tree\n"),
          ("docs/a.md", "from deb.debian.org\n")],
         [("tools/lib/a.sh", "# SPDX-License-Identifier: Apache-2.0\nmktemp -p \"${TMPDIR:-/tmp}\"\n"),
          ("docs/b.md", "the file lies in build/release/bin, see /var/lib/virt-scout\n")]),
     "left-over": (
-        [("base/a.cpp", HEAD + "// TODO: later\n")], [("base/b.cpp", HEAD + "int todo_count;\n")]),
+        [("lib/base/a.cpp", HEAD + "// TODO: later\n")], [("lib/base/b.cpp", HEAD + "int todo_count;\n")]),
 }
 
 

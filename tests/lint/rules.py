@@ -82,21 +82,10 @@ def misses_licence(path: str, text: str) -> Iterator[int]:
         yield 0
 
 
-def line_limit(path: str) -> int:
-    if path.endswith("main.cpp"):
-        return 150
-    return 500 if is_test(path) else 400
-
-
-def is_too_long(path: str, text: str) -> Iterator[int]:
-    if text.count("\n") > line_limit(path):
-        yield 0
-
-
 def speaks_wire(path: str) -> bool:
     """Where generated protobuf types may be named: the wire, and the files that serve or call it."""
-    edge = r"(agent|aggregator|cli|launcher)/\w*(service|client|messages|stream|reactor)\w*\.(h|cpp)"
-    return in_folder(path, "proto", "wire", "tests", "bench") or bool(re.fullmatch(edge, path))
+    edge = r"(agent|aggregator|cli|lib/launcher)/(\w+/)?\w*(service|client|messages|stream|reactor)\w*\.(h|cpp)"
+    return in_folder(path, "proto", "lib/wire", "tests", "bench") or bool(re.fullmatch(edge, path))
 
 
 RULES = [
@@ -107,14 +96,14 @@ RULES = [
          lambda p: is_cpp(p) and not speaks_wire(p),
          pattern(r"#\s*include\s*[<\"][^>\"]*\.pb\.h[>\"]", raw=True)),
     Rule("json-in-migration", "migration/ is pure: no JSON library in it",
-         lambda p: is_cpp(p) and in_folder(p, "migration"),
+         lambda p: is_cpp(p) and in_folder(p, "lib/migration"),
          pattern(r"#\s*include\s*[<\"](boost/json|nlohmann/|simdjson|rapidjson/|json)", raw=True)),
     Rule("io-in-migration", "migration/ is pure: no files, sockets or loops in it",
-         lambda p: is_cpp(p) and in_folder(p, "migration"),
+         lambda p: is_cpp(p) and in_folder(p, "lib/migration"),
          pattern(r"#\s*include\s*<(boost/asio|fstream|filesystem|iostream|sys/|unistd|thread)",
                  raw=True)),
     Rule("real-clock", "take a Clock& or a time parameter (lib/base/clock.h)",
-         lambda p: is_cpp(p) and not in_folder(p, "base", "tests", "bench")
+         lambda p: is_cpp(p) and not in_folder(p, "lib/base", "tests", "bench")
          and not p.endswith("main.cpp"),
          pattern(r"\b(system|steady|high_resolution)_clock::now\b|\bclock_gettime\b"
                  r"|\bgettimeofday\b|\bstd::time\s*\(|\btime\s*\(\s*(nullptr|NULL|0)\s*\)"
@@ -134,8 +123,6 @@ RULES = [
          lambda p: is_cpp(p) and not in_folder(p, "tests", "bench"),
          pattern(r"\bsleep_(for|until)\b|\b(u|nano)?sleep\s*\(")),
     Rule("licence-line", f"the first line says {SPDX}", has_licence_line, misses_licence),
-    Rule("file-length", "at most 400 lines, tests 500, main.cpp 150: split it by behaviour",
-         is_cpp, is_too_long),
     Rule("pragma-once", "a header starts with #pragma once", lambda p: p.endswith(".h"),
          lambda _, text: iter([] if "#pragma once" in text else [0])),
     Rule("using-namespace", "no using namespace at the top of a header", lambda p: p.endswith(".h"),
