@@ -14,3 +14,6 @@ protobuf_generate(TARGET scout_proto PROTOS ${services} ${messages} LANGUAGE cpp
     IMPORT_DIRS "${CMAKE_CURRENT_SOURCE_DIR}")
 protobuf_generate(TARGET scout_proto PROTOS ${services} LANGUAGE grpc IMPORT_DIRS "${CMAKE_CURRENT_SOURCE_DIR}"
     GENERATE_EXTENSIONS .grpc.pb.h .grpc.pb.cc PLUGIN "protoc-gen-grpc=/usr/bin/grpc_cpp_plugin")
+# The generated sources without compiling them, for clang-tidy.
+get_target_property(generated scout_proto SOURCES)
+add_custom_target(scout_proto_sources DEPENDS ${generated})

@@ -3,15 +3,25 @@
 # leave out that prefix, as in an include.
 add_subdirectory(support)
 
+# Debian's interpreter comes first, because tools/test installs PyYAML for it.
+find_program(Python3_EXECUTABLE python3 HINTS /usr/bin)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+
+# The label tests/<folder> lets tools/test select one folder.
+function(scout_test_folder folder)
+    add_subdirectory(${folder})
+    set_property(DIRECTORY ${folder} PROPERTY LABELS tests/${folder})
+endfunction()
+
 # unit_tests builds every program whose tests have the label unit; unit_tests_<folder> builds those of one folder.
 add_custom_target(unit_tests)
 foreach(folder base migration documents wire libvirt_glue kube cluster probe preflight launcher pressure daemon agent
-    aggregator cli)
+    aggregator cli tools)
     add_custom_target(unit_tests_${folder})
     add_dependencies(unit_tests unit_tests_${folder})
-    add_subdirectory(${folder})
+    scout_test_folder(${folder})
 endforeach()
 
-foreach(folder lint e2e lab)
-    add_subdirectory(${folder})
+foreach(folder lint compat e2e lab)
+    scout_test_folder(${folder})
 endforeach()

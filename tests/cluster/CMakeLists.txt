@@ -32,7 +32,7 @@ scout_test(cluster_bed
     LINK scout::cluster scout::test_kube_bed simdjson::simdjson
     LABEL bed WHOLE)
 
-# By an evaluator in Go: tools/lib/cel.sh.
+# By an evaluator in Go: tools/lib/go.sh.
 scout_test(cluster_hook
     SOURCES
         evacuation/hook_condition_test.cpp

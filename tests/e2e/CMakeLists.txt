@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # The programs as they are shipped, started and asked as a user would, and the manifests.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME e2e_manifests
     COMMAND Python3::Interpreter -B manifests_test.py "${CMAKE_SOURCE_DIR}/daemonset"
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")

@@ -157,8 +157,8 @@ def run_stories(usage, what="cluster", missing=""):
     ClusterTest.bin, ClusterTest.launchers_program, built = (Path(sys.argv.pop(1)) for _ in range(3))
     ClusterTest.bed_program = Path(os.environ.get("SCOUT_BED") or built)
     ClusterTest.data = Path(os.environ.get("SCOUT_TEST_DATA") or "absent")
-    for file, how in ((ClusterTest.launchers_program, "tools/lib/launchers.sh"),
-                      (ClusterTest.bed_program, "tools/lib/bed.sh"),
+    for file, how in ((ClusterTest.launchers_program, "tools/lib/go.sh"),
+                      (ClusterTest.bed_program, "tools/lib/go.sh"),
                       (ClusterTest.data / "kubevirt/crds", "SCOUT_TEST_DATA"),
                       (Path(shutil.which("kubectl") or "kubectl"), "install it")):
         if not missing and not file.exists():

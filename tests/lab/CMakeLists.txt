@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Two hosts with real guests. What takes minutes runs in the configuration `full` alone
 # (ctest -C full -L lab), which tools/full does.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 scout_program(lab_forecast SOURCES lab_forecast.cpp LINK scout::migration)
 
 set(launchers "${CMAKE_SOURCE_DIR}/build/launchers/launchers")
@@ -27,7 +26,6 @@ if(TARGET scoutctl AND TARGET virt-scout-agent AND TARGET virt-scout-aggregator)
     set(preflight -B preflight_test.py "$<TARGET_FILE_DIR:scoutctl>" "${launchers}" "${CMAKE_SOURCE_DIR}/build/bed/bed")
     add_test(NAME lab_preflight COMMAND Python3::Interpreter ${preflight} Story
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-    set_tests_properties(lab_preflight PROPERTIES ENVIRONMENT SCOUT_BUSY=1)
     add_test(NAME lab_preflight_faults CONFIGURATIONS full COMMAND Python3::Interpreter ${preflight} Faults
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     list(APPEND tests lab_agents lab_evacuation lab_preflight lab_preflight_faults)

@@ -72,7 +72,7 @@ if __name__ == "__main__":
     DaemonsTest.bin, LAUNCHERS = Path(sys.argv.pop(1)), Path(sys.argv.pop(1))
     missing = missing_part()
     if not missing and not LAUNCHERS.is_file():
-        missing = f"{LAUNCHERS} is not built (tools/lib/launchers.sh)"
+        missing = f"{LAUNCHERS} is not built (tools/lib/go.sh)"
     if missing:
         print(f"no lab: {missing}")
         sys.exit(0)

@@ -116,7 +116,7 @@ if __name__ == "__main__":
     PROGRAM = Path(sys.argv.pop(1))
     missing = missing_part()
     if not missing and not PROGRAM.is_file():
-        missing = f"{PROGRAM} is not built (tools/lib/launchers.sh)"
+        missing = f"{PROGRAM} is not built (tools/lib/go.sh)"
     if missing:
         print(f"no lab: {missing}")
         sys.exit(0)

@@ -5,7 +5,7 @@ scout_library(test_support
         wait_until.cpp
     PUBLIC scout::base scout::migration GTest::gmock
     PRIVATE Boost::json)
-# Where tools/lib/bed.sh puts the test bed, for every preset.
+# Where tools/lib/go.sh puts the test bed, for every preset.
 target_compile_definitions(scout_test_support PRIVATE SCOUT_BUILT_BED="${CMAKE_SOURCE_DIR}/build/bed/bed")
 # One that has a main() of its own keeps it.
 scout_library(test_main SOURCES main.cpp PUBLIC GTest::gmock)

@@ -12,7 +12,7 @@
 
 namespace scout::test {
 
-/// Where the program of tests/bed is: SCOUT_BED in the environment, else what tools/lib/bed.sh has
+/// Where the program of tests/bed is: SCOUT_BED in the environment, else what tools/lib/go.sh has
 /// built for this tree. Empty if there is none.
 [[nodiscard]] std::filesystem::path bed_program();
 
@@ -69,6 +69,6 @@ private:
 /// Skips the test where there is no bed.
 #define SCOUT_BED_OR_SKIP()                                                                  \
     if (scout::test::bed_program().empty()) {                                                \
-        GTEST_SKIP() << "no bed: build it with tools/lib/bed.sh, or name it with SCOUT_BED"; \
+        GTEST_SKIP() << "no bed: build it with tools/lib/go.sh, or name it with SCOUT_BED"; \
     }                                                                                        \
     static_assert(true)

@@ -5,7 +5,24 @@
 # A clone of the tree in another folder finds in the compiler cache what this one has compiled.
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
 
-# build PRESET TARGET… -- CMAKE-OPTION…
+# show_progress NOUN STEP NOISE: filters a tool's output. Lines that match STEP, whose groups are the numbers done
+# and in all, become one line for each tenth. Lines that match NOISE are dropped. Other lines pass.
+show_progress() {
+    local noun=$1 step=$2 noise=$3 line tenth shown=0 started=$SECONDS
+    while IFS= read -r line; do
+        if [[ $line =~ $step ]]; then
+            tenth=$((10 * BASH_REMATCH[1] / BASH_REMATCH[2]))
+            if ((tenth != shown && SECONDS - started >= 5)); then
+                shown=$tenth
+                note "${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} $noun after $(elapsed $((SECONDS - started)))"
+            fi
+        elif ! [[ $line =~ $noise ]]; then
+            printf '%s\n' "$line"
+        fi
+    done
+}
+
+# build PRESET [TARGET…] [-- CMAKE-OPTION…]
 build() {
     local preset=$1 targets=()
     shift
@@ -14,46 +31,71 @@ build() {
         shift
     done
     shift || true
+    mkdir -p "$root/build"
     (cd "$root" && cmake --preset "$preset" "$@" >"$root/build/$preset-configure.log" 2>&1) || {
         tail -n 20 "$root/build/$preset-configure.log" >&2
         die "configuring '$preset' failed; all of it is in build/$preset-configure.log"
     }
-    (cd "$root" && cmake --build --preset "$preset" --parallel "$(jobs_for_build)" \
-        ${targets[@]+--target "${targets[@]}"})
+    (cd "$root" && NINJA_STATUS='[%f/%t] ' cmake --build --preset "$preset" --parallel "$(jobs_for_build)" \
+        ${targets[@]+--target "${targets[@]}"}) | show_progress "build steps" '^\[([0-9]+)/([0-9]+)\] ' '^ninja: no work'
 }
 
-# run_ctest PRESET [OPTION…]: prints all, and keeps it for closing_line.
+# Builds the programs in the quickest way, into build/dev/bin.
+build_programs() {
+    build dev scoutctl virt-scout-agent virt-scout-aggregator -- -DBUILD_TESTING=OFF -DSCOUT_BENCH=OFF
+}
+
+# The JUnit reports of this run, for summarise_tests.
+test_reports=()
+
+# run_ctest PRESET [OPTION…]: prints progress and the output of failed tests. It succeeds even if tests fail:
+# summarise_tests decides. The full output is in build/PRESET/reports.
 run_ctest() {
-    local preset=$1
+    local preset=$1 report
     shift
-    (cd "$root" && ctest --preset "$preset" "$@") 2>&1 | tee "$root/build/$preset-ctest.log"
+    report=$root/build/$preset/reports/${#test_reports[@]}
+    mkdir -p "$(dirname "$report")"
+    rm -f -- "$report.xml"
+    (cd "$root" && ctest --preset "$preset" --no-label-summary --output-junit "$report.xml" \
+        --test-output-size-passed 1000000 "$@") 2>&1 | tee "$report.log" |
+        show_progress tests '^ *([0-9]+)/([0-9]+) Test +#.*(Passed|Skipped) +[0-9.]+ sec$' \
+            '^( +Start +[0-9]+: |Test project |Total Test time|[0-9]+% tests passed|The following tests did not|$)|\(Skipped\)$' ||
+        true
+    [[ -s $report.xml ]] || die "ctest wrote no report; its output is above"
+    test_reports+=("$report.xml")
 }
 
-# The line in which ctest sums up a preset.
-closing_line() { grep -E '^[0-9]+% tests passed' "$root/build/$1-ctest.log" | tail -n 1; }
-
-# fuzz_one TARGET SECONDS: seeds first; a crash leaves its input in build/asan/found.
-fuzz_one() {
-    local target=$1 seconds=$2 name seeds found=$root/build/asan/found
-    name=$(basename "$target")
-    mkdir -p "$found" "$root/build/asan/corpus/$name"
-    seeds=("$root/tests/fuzz/seeds/$name")
-    [[ ! -d $root/build/asan/seeds/$name ]] || seeds=("$root/build/asan/seeds/$name")
-    "$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=65536 \
-        -print_final_stats=0 -verbosity=0 -artifact_prefix="$found/$name-" \
-        "$root/build/asan/corpus/$name" "${seeds[@]}" \
-        >"$root/build/asan/$name.log" 2>&1 || {
-        tail -n 40 "$root/build/asan/$name.log" >&2
+# Prints the totals and the reasons for skips. Fails if a test failed.
+summarise_tests() {
+    ((${#test_reports[@]})) || return 0
+    python3 -B "$root/tools/lib/test_summary.py" "${test_reports[@]}" || {
+        said_why=1
         return 1
     }
-    note "$name: no fault in $seconds s"
 }
 
-# fuzz_all SECONDS: every fuzz target, as many at once as there are cores.
+# fuzz_one FOLDER SECONDS TARGET: seeds first; a crash leaves its input in FOLDER/found.
+fuzz_one() {
+    local folder=$1 seconds=$2 target=$3 name seeds
+    name=$(basename "$target")
+    mkdir -p "$folder/found" "$folder/corpus/$name"
+    seeds=$root/tests/fuzz/seeds/$name
+    [[ ! -d $folder/seeds/$name ]] || seeds=$folder/seeds/$name
+    "$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=65536 \
+        -print_final_stats=0 -verbosity=0 -artifact_prefix="$folder/found/$name-" \
+        "$folder/corpus/$name" "$seeds" >"$folder/$name.log" 2>&1 || {
+        tail -n 40 "$folder/$name.log" >&2
+        return 1
+    }
+}
+
+# fuzz_all PRESET SECONDS: every fuzz target, as many at once as there are cores.
 fuzz_all() {
+    local targets=("$root/build/$1"/bin/*_fuzz)
     export root
-    export -f fuzz_one note
-    printf '%s\0' "$root"/build/asan/bin/*_fuzz |
-        xargs -0 -P "$(nproc)" -I '{}' bash -c 'fuzz_one "$@"' fuzz_one '{}' "$1" ||
-        die "a fuzz target found a fault; what each printed is above, the inputs lie in build/asan/found"
+    export -f fuzz_one
+    printf '%s\0' "${targets[@]}" |
+        xargs -0 -n 1 -P "$(nproc)" bash -c 'fuzz_one "$@"' fuzz_one "$root/build/$1" "$2" ||
+        die "a fuzz target found a fault; what each printed is above, the inputs lie in build/$1/found"
+    note "${#targets[@]} targets, $2 s each: no fault"
 }

@@ -1,48 +1,58 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Builds the test bed (tests/bed), once for each content of its sources. Needs common.sh.
+# Builds the Go programs that tests use: the control plane (tests/bed), the KubeVirt stand-in
+# (tests/launcher/standin) and the evaluator of hook conditions (tests/cel). Needs common.sh.
 
-# What the tests look for: tests/support/bed.h.
+# The tests look for the programs at these paths.
 readonly bed_program=$root/build/bed/bed
+readonly launchers_program=$root/build/launchers/launchers
+readonly cel_program=$root/build/cel/cel
 
-bed_key() {
-    (cd "$root/tests/bed" && cat -- *.go go.mod go.sum "$root/tools/lib/bed.sh" | sha256sum | cut -c 1-16)
+# Trades the programs' speed for compile time. Benchmarks do not call this.
+use_quick_go_builds() {
+    GOFLAGS="$(go env GOFLAGS) -trimpath '-gcflags=all=-l -dwarf=false'"
+    export GOFLAGS
 }
 
-# build_bed: leaves the program at $bed_program. Where it cannot be built it says why and removes an
-# older one, so that the tests that need it are skipped; a fault of its sources is an error.
-build_bed() {
-    local key version folder=$root/build/bed log=$root/build/bed/build.log
-    key=$(bed_key)
-    mkdir -p "$folder"
-    if [[ -x $folder/$key/bed ]]; then
-        note "the test bed is there"
-    else
-        rm -f -- "$bed_program"
-        if ! command -v go >/dev/null; then
-            note "skipped: no Go on this machine, tests on a real API server are skipped"
-            return
-        fi
-        # Loading the packages gets their modules, and compares Go's version with go.mod.
-        if ! (cd "$root/tests/bed" && go list -deps . >/dev/null) 2>"$log"; then
-            note "skipped: Go cannot load the test bed ($(tail -n 1 "$log")), tests on a real API server are skipped"
-            return
-        fi
-        note "building the test bed, which takes ten minutes and more the first time"
-        mkdir -p "$folder/$key"
-        # What the API server says of itself comes from the linker, as in Kubernetes' own build.
-        version=$(sed -n 's/^\tk8s.io\/kubernetes //p' "$root/tests/bed/go.mod")
-        (cd "$root/tests/bed" &&
-            go build -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" \
-                -o "$folder/$key/bed.new" . &&
-            mv -- "$folder/$key/bed.new" "$folder/$key/bed") >"$log" 2>&1 || {
-            tail -n 20 "$log" >&2
-            die "the test bed does not build; all of it is in build/bed/build.log"
-        }
+# Prints why Go cannot build the programs, or nothing if it can.
+go_problem() {
+    local needed
+    needed=$(sed -n 's/^go //p' "$root/tests/bed/go.mod")
+    if ! command -v go >/dev/null; then
+        echo "Go is not installed: install Go $needed or later"
+    elif ! (cd "$root/tests/bed" && go list -m) >/dev/null 2>&1; then
+        echo "$(GOTOOLCHAIN=local go env GOVERSION) is too old: install Go $needed or later"
     fi
-    ln -sfn -- "$key/bed" "$bed_program"
-    find "$folder" -mindepth 1 -maxdepth 1 -type d ! -name "$key" ! -name etcd -exec rm -r -- {} +
 }
+
+# Prints what the tests against a real API server lack on this machine, or nothing.
+bed_problem() {
+    go_problem
+    command -v kubectl >/dev/null || echo "kubectl is not installed: install any recent version"
+}
+
+# build_go FOLDER PROGRAM [LINKER-FLAGS]
+build_go() {
+    local folder=$1 program=$2 log
+    log=$(dirname "$program")/build.log
+    mkdir -p "$(dirname "$program")"
+    (cd "$root/$folder" && GOGC=400 go build -ldflags "-s -w ${3:-}" -o "$program" .) >"$log" 2>&1 || {
+        tail -n 20 "$log" >&2
+        die "Go cannot build $folder; the full output is in ${log#"$root/"}"
+    }
+}
+
+build_bed() {
+    local version
+    [[ -x $bed_program ]] || note "building the control plane, which takes about five minutes without Go's cache"
+    # The API server gets its version from the linker, as in Kubernetes' own build.
+    version=$(sed -n 's/^\tk8s.io\/kubernetes //p' "$root/tests/bed/go.mod")
+    build_go tests/bed "$bed_program" "-X k8s.io/component-base/version.gitVersion=$version"
+}
+
+build_launchers() { build_go tests/launcher/standin "$launchers_program"; }
+
+build_cel() { build_go tests/cel "$cel_program"; }
 
 # old_etcd: Debian's etcd (3.4), which streams no lists, unpacked and not installed: the package would
 # start a service. Sets SCOUT_OLD_ETCD, or says why not.

@@ -3,7 +3,7 @@
 # Which packages of Debian 12 are needed for what, and how they get here. Needs common.sh.
 
 readonly build_packages=(
-    build-essential cmake ninja-build ccache pkg-config git
+    build-essential clang-19 lld-19 cmake ninja-build ccache pkg-config git
     libboost1.81-dev libboost-json1.81-dev
     libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc
     libspdlog-dev libfmt-dev libexpected-dev libyaml-cpp-dev libpugixml-dev libsimdjson-dev libxxhash-dev libcli11-dev
@@ -32,9 +32,9 @@ readonly lab_packages=(libvirt-daemon libvirt-clients iproute2 python3)
 
 readonly test_packages=(
     libgtest-dev libgmock-dev openssl dbus-daemon iperf3 iputils-ping "${lab_packages[@]}"
-    clang-19 libclang-rt-19-dev llvm-19
+    libclang-rt-19-dev llvm-19 clang-tidy-19 clang-format-19 shellcheck python3-venv python3-yaml
 )
-readonly full_packages=(clang-tidy-19 clang-format-19 libclang-19-dev llvm-19-dev)
+readonly full_packages=(libclang-19-dev llvm-19-dev)
 
 readonly free_kib_needed=$((6 * 1024 * 1024))
 

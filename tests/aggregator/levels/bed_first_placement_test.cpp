@@ -292,7 +292,7 @@ TEST_F(BedFirstPlacementTest, NamedModelsAndMigrationTargetsDoNotAskUs) {
 
 TEST_F(BedFirstPlacementTest, ALevelThatNoNodeHasIsToldOnTheVmiButNotByADryRun) {
     if (!scout::test::test_data()) {
-        GTEST_SKIP() << "KubeVirt's definitions are not there";
+        GTEST_SKIP() << "SCOUT_TEST_DATA names no folder of real documents";
     }
     create(kube::resources::virtual_machine_instances(), space,
            {{"metadata", {{"name", "vm"}, {"namespace", space}}},
@@ -331,7 +331,7 @@ protected:
         BedFirstPlacementTest::SetUp();
         const auto data = scout::test::test_data();
         if (!data) {
-            GTEST_SKIP() << "KubeVirt's definitions are not there";
+            GTEST_SKIP() << "SCOUT_TEST_DATA names no folder of real documents";
         }
         create(kube::resources::kubevirts(), space,
                {{"metadata", {{"name", "kubevirt"}}},

@@ -27,7 +27,7 @@ protected:
         program = named != nullptr ? named : SCOUT_BUILT_CEL;
         if (!std::filesystem::exists(program)) {
             GTEST_SKIP()
-                << "no evaluator: build it with tools/lib/cel.sh, or name it with SCOUT_CEL";
+                << "no evaluator: build it with tools/lib/go.sh, or name it with SCOUT_CEL";
         }
     }
     /// What the condition says of each VMI.

@@ -75,7 +75,7 @@ func (r *record) of(vmi string, events ...string) []happening {
 
 func TestMain(m *testing.M) {
 	bed, data := os.Getenv("SCOUT_BED"), os.Getenv("SCOUT_TEST_DATA")
-	const built = "../../../build/bed/bed" // by tools/lib/bed.sh
+	const built = "../../../build/bed/bed" // by tools/lib/go.sh
 	if _, err := os.Stat(built); bed == "" && err == nil {
 		bed, _ = filepath.Abs(built)
 	}

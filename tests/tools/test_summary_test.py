@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests of tools/lib/test_summary.py, on reports that ctest writes."""
+
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import test_summary
+
+NO_DATA = "a_test.cpp:7: Skipped\nSCOUT_TEST_DATA names no folder of real documents\n[  SKIPPED ] A.B"
+NO_IPV6 = "a_test.cpp:9: Skipped\nno IPv6 here\n[  SKIPPED ] A.C"
+
+
+def entry(name, output="", code=0, skip="SKIPPED|no cluster: "):
+    return (f'add_test({name} sh -c [[echo "$0"; exit {code}]] [=[{output}]=])\n'
+            f'set_tests_properties({name} PROPERTIES SKIP_REGULAR_EXPRESSION "{skip}")\n')
+
+
+def summarise(*entries, data=""):
+    """Returns the exit code and the lines of the summary."""
+    with tempfile.TemporaryDirectory() as folder:
+        report = Path(folder, "report.xml")
+        Path(folder, "CTestTestfile.cmake").write_text("".join(entries))
+        subprocess.run(["ctest", "--test-dir", folder, "--output-junit", report], capture_output=True, check=False)
+        done = subprocess.run([sys.executable, test_summary.__file__, report], stdout=subprocess.PIPE, text=True,
+                              env={**os.environ, "SCOUT_TEST_DATA": data}, check=False)
+    return done.returncode, done.stdout.splitlines()
+
+
+class SummaryTest(unittest.TestCase):
+    def test_skips_are_counted_by_reason(self):
+        self.assertEqual(summarise(entry("a"), entry("b", NO_DATA), entry("c", NO_DATA), entry("d", NO_IPV6)), (0, [
+            "skipped 2: SCOUT_TEST_DATA names no folder of real documents",
+            "skipped 1: no IPv6 here",
+            "1 passed, 0 failed, 3 skipped"]))
+
+    def test_a_failed_test_fails_the_run(self):
+        self.assertEqual(summarise(entry("a"), entry("b", code=1)),
+                         (1, ["failed: b", "1 passed, 1 failed, 0 skipped"]))
+
+    def test_a_missing_program_is_a_failure(self):
+        self.assertEqual(summarise("add_test(a ./absent)\n"), (1, ["failed: a", "0 passed, 1 failed, 0 skipped"]))
+
+    def test_a_skip_does_not_hide_a_failure_in_the_same_program(self):
+        self.assertEqual(summarise(entry("a", NO_IPV6 + "\n[  FAILED  ] A.D", code=1))[0], 1)
+
+    def test_no_test_is_a_failure(self):
+        self.assertEqual(summarise()[0], 1)
+
+    def test_with_data_a_skip_for_missing_input_fails(self):
+        for skipping in (entry("a", NO_DATA), entry("a", NO_DATA, skip="no bed: "), entry("a", "no cluster: why")):
+            with self.subTest(skipping):
+                code, lines = summarise(entry("other"), skipping, data="data")
+                self.assertEqual((code, lines[-1]), (1, "1 passed, 1 failed, 0 skipped"))
+                self.assertIn("skipped although SCOUT_TEST_DATA is set", lines[0])
+
+    def test_with_data_other_skips_are_allowed(self):
+        self.assertEqual(summarise(entry("a"), entry("b", NO_IPV6), data="data")[0], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Runs each language's linter on the files added since 0.6.0. Needs common.sh and build.sh.
+: "${root:?}"
+
+readonly lint_base=96bd070
+readonly lint_tools=$root/build/lint-tools
+
+# Installs ruff and mypy into build/, unless the pinned versions are there.
+need_python_linters() {
+    local pins=$root/tools/lib/lint-requirements.txt log=$root/build/lint-tools.log
+    cmp -s "$pins" "$lint_tools/installed.txt" && return
+    { /usr/bin/python3 -m venv --clear "$lint_tools" && "$lint_tools/bin/pip" install -r "$pins"; } >"$log" 2>&1 || {
+        tail -n 5 "$log" >&2
+        die "pip cannot install ruff and mypy; the full output is in build/lint-tools.log"
+    }
+    cp "$pins" "$lint_tools/installed.txt"
+}
+
+lint_cpp() {
+    clang-format-19 --dry-run --Werror "$@" || return
+    build tidy scout_proto_sources || return
+    # Each new header is checked as a file of its own, so findings in included headers are left out.
+    printf '%s\0' "$@" | xargs -0 -n 1 -P "$(jobs_for_build)" \
+        clang-tidy-19 --quiet -p build/tidy --header-filter='^$' --extra-arg=-fno-caret-diagnostics
+}
+
+# go vet checks whole packages.
+lint_go() {
+    local folder
+    dirname "$@" | sort -u | while IFS= read -r folder; do
+        (cd "$folder" && go vet .) || return
+    done
+}
+
+# run_linter NAME COMMAND… -- FILE…: does nothing without files. Adds NAME to the caller's `failed` on findings.
+run_linter() {
+    local name=$1 words=()
+    shift
+    while [[ $1 != -- ]]; do
+        words+=("$1")
+        shift
+    done
+    shift
+    (($#)) || return 0
+    note "$name: $# new files"
+    (cd "$root" && "${words[@]}" "$@") || failed+=("$name")
+}
+
+lint_new_files() {
+    local files file cpp=() python=() typed=() shell=() go=() failed=()
+    if ! git -C "$root" cat-file -e "$lint_base^{commit}" 2>/dev/null; then
+        [[ -z ${CI:-} ]] || die "the linters need commit $lint_base to find new files: run 'git fetch --unshallow'"
+        note "skipped: new files are unknown, because this copy lacks commit $lint_base"
+        return
+    fi
+    files=$(python3 -B "$root/tools/lib/new_files.py" "$root" "$lint_base")
+    while IFS= read -r file; do
+        case $file in
+            "") ;;
+            *.cpp | *.h) cpp+=("$file") ;;
+            tests/*.py) python+=("$file") ;;
+            *.py) python+=("$file") typed+=("$file") ;;
+            *.go) go+=("$file") ;;
+            *.sh) shell+=("$file") ;;
+            *) if head -n 1 "$root/$file" | grep -qE '^#!.*[/ ](ba)?sh$'; then shell+=("$file"); fi ;;
+        esac
+    done <<<"$files"
+    need_python_linters
+    run_linter ruff "$lint_tools/bin/ruff" check --quiet -- "${python[@]}"
+    run_linter mypy "$lint_tools/bin/mypy" --strict --no-error-summary --follow-imports=silent \
+        --cache-dir build/mypy -- "${typed[@]}"
+    run_linter shellcheck shellcheck --external-sources -- "${shell[@]}"
+    run_linter "go vet" lint_go -- "${go[@]}"
+    run_linter clang-tidy lint_cpp -- "${cpp[@]}"
+    ((${#failed[@]} == 0)) || die "these linters have findings, printed above: ${failed[*]}"
+}
