@@ -15,4 +15,6 @@ if(BUILD_TESTING)  # certificates and launchers as the tests have them
     add_subdirectory(agent_streams)
     scout_program(hook_bench GRPC SOURCES hook_bench.cpp ../tests/launcher/fake_launcher.cpp
         LINK scout::agent scout::test_support scout_bench_report)
+    scout_program(policy_bench GRPC SOURCES policy_bench.cpp
+        LINK scout::aggregator scout::test_support scout_bench_report)
 endif()

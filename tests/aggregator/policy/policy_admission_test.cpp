@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/policy/policy_admission.h"
 
-#include <algorithm>
-#include <ctime>
-#include <limits>
 #include <string>
 #include <utility>
 #include <vector>
@@ -271,52 +268,19 @@ TEST_F(PolicyAdmissionTest, WhatNoPolicyLooksLikePassesSoon) {
         << "an empty value is told of each";
 }
 
-std::string review_of(const json::object& labels) {
-    return test::review({.group = "migrations.kubevirt.io",
-                         .kind = "MigrationPolicy",
-                         .object = policy("z", choosing(labels))});
-}
-
-std::clock_t least_time(const auto& work) {
-    auto least = std::numeric_limits<std::clock_t>::max();
-    for (int i = 0; i < 9; ++i) {
-        const auto begin = std::clock();
-        work();
-        least = std::min(least, std::clock() - begin);
-    }
-    return least;
-}
-
-/// A policy is judged on the loop: neither its labels times the others nor the square of its labels
-/// may be the cost. The work is held against itself, as sanitizers slow our code and no library's,
-/// and counted in time of the processor: that of the wall is also that of others.
-TEST_F(PolicyAdmissionTest, TimeGrowsWithTheLabelsAndHardlyWithAThousandOthers) {
-    const auto taken = [this](const json::object& labels) {
-        return least_time([this, body = review_of(labels)] { EXPECT_EQ(post(body).status, 200U); });
-    };
-    const auto twentieth = taken(empty_labels(350));
-    const auto alone = taken(empty_labels(7'000));
+/// bench/policy_bench.cpp measures the time for the same input.
+TEST_F(PolicyAdmissionTest, JudgesLargeAndUsualPoliciesAmongAThousandOthers) {
+    EXPECT_EQ(refusal_of(ask_about(policy("z", choosing(empty_labels(350))))), "");
+    EXPECT_EQ(refusal_of(ask_about(policy("z", choosing(empty_labels(7'000))))), "");
     std::vector<json::object> others;
     for (int i = 0; i < 1000; ++i) {
         others.push_back(policy("p" + std::to_string(i),
                                 choosing({{"app", std::to_string(i)}, {"env", "prod"}})));
     }
     know(others);
-    const auto among_others = taken(empty_labels(7'000));
 
-    EXPECT_LT(alone, 100 * twentieth) << "20 times if linear, 400 times if square";
-    EXPECT_LT(among_others, 4 * alone);
-    EXPECT_LT(taken({{"app", "7"}}), alone) << "a usual policy among the others";
-
-#if defined(NDEBUG) && !defined(__clang__)  // the sanitizers' builds are clang's
-    const auto read = least_time(
-        [body = review_of(empty_labels(7'000))] { EXPECT_TRUE(json::parse(body).is_object()); });
-    EXPECT_LT(among_others, 50 * std::max<std::clock_t>(read, 100)) << "reading it took " << read;
-    RecordProperty("read_us", std::to_string(read));
-#endif
-    RecordProperty("twentieth_us", std::to_string(twentieth));
-    RecordProperty("alone_us", std::to_string(alone));
-    RecordProperty("among_others_us", std::to_string(among_others));
+    EXPECT_EQ(refusal_of(ask_about(policy("z", choosing(empty_labels(7'000))))), "");
+    EXPECT_EQ(refusal_of(ask_about(policy("z", choosing({{"app", "7"}})))), "");
 }
 
 }  // namespace

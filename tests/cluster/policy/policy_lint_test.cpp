@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/policy/policy_lint.h"
 
-#include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
@@ -241,8 +240,8 @@ TEST(NewPolicyTest, ThoseOfSingleMovesStandForNothing) {
     EXPECT_EQ(lint_new_policy(policy, {&ours}).size(), 2U);
 }
 
-/// The budget is 200 ms for 1,000 policies; many times that here, for builds with sanitizers.
-TEST_F(PolicyLintTest, AThousandPoliciesTakeNoTime) {
+/// bench/policy_bench.cpp measures the time for the same input.
+TEST_F(PolicyLintTest, ReadsAThousandPolicies) {
     std::string text;
     for (int i = 0; i < 1000; ++i) {
         const auto n = std::to_string(i);
@@ -250,9 +249,7 @@ TEST_F(PolicyLintTest, AThousandPoliciesTakeNoTime) {
                                     "}, namespaceSelector: {env: prod}}, allowPostCopy: true}") +
                 "---\n";
     }
-    const auto begin = std::chrono::steady_clock::now();
     EXPECT_EQ(lint(text).policies, 1000U);
-    EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds{5});
 }
 
 }  // namespace
