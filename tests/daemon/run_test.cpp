@@ -116,11 +116,8 @@ TEST(RunTest, LeavesAtOnceWithItsCodeWhenACallIsStuck) {
 }
 
 TEST(RunTest, LeavesAtOnceOnTheSecondSignalEvenIfTheLoopHangs) {
-    const auto begun = std::chrono::steady_clock::now();
-
-    EXPECT_EQ(exit_code(Starting::at_once, Stopping::blocks_the_loop, 2, 60s), 1);
-
-    EXPECT_LT(std::chrono::steady_clock::now() - begun, 30s);
+    // A daemon that waited for its stop limit would hang the test.
+    EXPECT_EQ(exit_code(Starting::at_once, Stopping::blocks_the_loop, 2, 24h), 1);
 }
 
 TEST(RunTest, PetsTheWatchdogFromTheLoopAndStopsPettingWhenItHangs) {

@@ -16,10 +16,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Task<> pet_for(std::chrono::milliseconds time) {
+Task<> receive_pets(const test::NotifySocket* manager, int count) {
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    while (count > 0) {
+        timer.expires_after(1ms);
+        co_await timer.async_wait(asio::use_awaitable);
+        count -= manager->poll() == "WATCHDOG=1" ? 1 : 0;
+    }
+}
+
+Task<> pet_until_received(const test::NotifySocket* manager, int count) {
     using namespace asio::experimental::awaitable_operators;
-    asio::steady_timer timer(co_await asio::this_coro::executor, time);
-    co_await (pet_watchdog() || timer.async_wait(asio::use_awaitable));
+    co_await (pet_watchdog() || receive_pets(manager, count));
 }
 
 TEST(SystemdTest, TellsReadyAndStoppingInTheManagersWords) {
@@ -38,15 +46,12 @@ TEST(SystemdTest, PetsTheWatchdogFourTimesInItsInterval) {
     ::setenv("WATCHDOG_PID", std::to_string(::getpid()).c_str(), 1);
     ASSERT_EQ(watchdog_interval(), 20ms);
     asio::io_context loop{1};
+    const auto begun = std::chrono::steady_clock::now();
 
-    test::run_to_end(loop, pet_for(200ms));
+    test::run_to_end(loop, pet_until_received(&manager, 5));
 
-    int pets = 0;
-    while (manager.poll() == "WATCHDOG=1") {
-        ++pets;
-    }
-    EXPECT_GE(pets, 4);
-    EXPECT_LE(pets, 11);
+    // Four intervals separate five notifications. Load can only lengthen them.
+    EXPECT_GE(std::chrono::steady_clock::now() - begun, 4 * 20ms);
 }
 
 TEST(SystemdTest, IsSilentWithoutAManager) {

@@ -7,7 +7,6 @@
 #include <malloc.h>
 
 #include "base/async/task_scope.h"
-#include "base/clock.h"
 #include "base/os/files.h"
 #include "launcher/launcher_sockets.h"
 #include "tests/launcher/domain_texts.h"
@@ -39,7 +38,6 @@ protected:
     test::TemporaryFolder pods;
     asio::io_context loop{1};
     wire::CallHome home{loop.get_executor()};
-    SystemClock clock;
 };
 
 TEST_F(LauncherClientTest, ReadsWhatALauncherAnswers) {
@@ -115,13 +113,14 @@ TEST_F(LauncherClientTest, DamagedAnswersAreErrors) {
 
 TEST_F(LauncherClientTest, SilenceEndsAtTheLimit) {
     const test::RawListener silent(test::sockets_of(pods.path(), "p1") / "launcher-sock");
-    const auto client = open({.handshake = 50ms, .call = 50ms, .dirty_rate = 50ms});
-    const auto begun = clock.steady();
+    // Each call has one short limit. A call that used another limit would not time out.
+    const auto short_handshake = open({.handshake = 50ms, .call = 1h, .dirty_rate = 1h});
+    const auto short_call = open({.handshake = 1h, .call = 50ms, .dirty_rate = 1h});
+    const auto short_dirty_rate = open({.handshake = 1h, .call = 1h, .dirty_rate = 50ms});
 
-    EXPECT_EQ(run(client->handshake()).error().code, Errc::timed_out);
-    EXPECT_EQ(run(client->domain()).error().code, Errc::timed_out);
-    EXPECT_EQ(run(client->dirty_rate()).error().code, Errc::timed_out);
-    EXPECT_LT(clock.steady() - begun, 5s);
+    EXPECT_EQ(run(short_handshake->handshake()).error().code, Errc::timed_out);
+    EXPECT_EQ(run(short_call->domain()).error().code, Errc::timed_out);
+    EXPECT_EQ(run(short_dirty_rate->dirty_rate()).error().code, Errc::timed_out);
 }
 
 TEST_F(LauncherClientTest, GarbageBreaksTheConnection) {
@@ -135,7 +134,7 @@ TEST_F(LauncherClientTest, GarbageBreaksTheConnection) {
 
 TEST_F(LauncherClientTest, OthersAreAnsweredWhileOneHangs) {
     test::FakeLauncher hanging(pods.path(), "p1");
-    const auto stuck = open({.handshake = 10s, .call = 10s, .dirty_rate = 10s});
+    const auto stuck = open({.handshake = 1h, .call = 1h, .dirty_rate = 1h});
     std::filesystem::rename(pods.path() / "p1", pods.path() / "p3");
     test::FakeLauncher good(pods.path(), "p2");
     good.answer(test::domain_text({.name = "vm-2"}));
@@ -143,7 +142,6 @@ TEST_F(LauncherClientTest, OthersAreAnsweredWhileOneHangs) {
     hanging.hang(true);
     TaskScope scope(loop.get_executor());
     std::optional<Errc> ended;
-    const auto begun = clock.steady();
     auto story = [&]() -> Task<> {
         scope.spawn("stuck", [&]() -> Task<> {
             const auto answer = co_await stuck->domain();
@@ -156,7 +154,6 @@ TEST_F(LauncherClientTest, OthersAreAnsweredWhileOneHangs) {
     run(story());
 
     EXPECT_EQ(ended, Errc::cancelled);
-    EXPECT_LT(clock.steady() - begun, 5s);
 }
 
 TEST_F(LauncherClientTest, MayGoWhileACallIsUnderWay) {

@@ -136,8 +136,11 @@ TEST_F(LauncherGuestsTest, LauncherThatHangsCostsItsOwnGuestAlone) {
         first->hang(true);
         co_await expect_guests("shop/vm-1:unknown shop/vm-2:running");
         const auto before = second->asked();
-        asio::steady_timer pause(loop, 300ms);
-        co_await pause.async_wait(as_result);
+        asio::steady_timer pause(loop);
+        for (int i = 0; i < 6000 && second->asked() <= before + 5; ++i) {
+            pause.expires_after(10ms);
+            co_await pause.async_wait(as_result);
+        }
         EXPECT_GT(second->asked(), before + 5);
         first->hang(false);
         co_await expect_guests("shop/vm-1:running shop/vm-2:running");
@@ -220,7 +223,8 @@ TEST_F(LauncherGuestsTest, ProbesNothing) {
 }
 
 TEST_F(LauncherGuestsTest, LauncherIsAskedAtOnceForWhoCannotWait) {
-    config.ask = {.poll = 60s};
+    config.ask = {.poll = 1h};
+    config.calls = {.handshake = 1h, .call = 1h, .dirty_rate = 1h};
     auto first = launcher("p1", text("vm-1"));
     auto second = launcher("p2", text("vm-2"));
     unsigned news = 0;
@@ -232,16 +236,15 @@ TEST_F(LauncherGuestsTest, LauncherIsAskedAtOnceForWhoCannotWait) {
                                          .grace = R"({"MarkedForGracefulShutdown":true})"}));
         const auto before = second->asked();
         std::vector<std::string> asked{"p1", "nobody"};
-        co_await guests->ask_now(std::move(asked), 10s);
+        co_await guests->ask_now(std::move(asked), 1h);
         EXPECT_TRUE(guests->launchers().launchers().at("p1").domain->marked);
         EXPECT_EQ(news, 1U);
         EXPECT_EQ(second->asked(), before);
 
         first->hang(true);
-        const auto begun = clock.steady();
+        // Only the limit of ask_now() can end this wait: the call itself has an hour.
         std::vector<std::string> hanging{"p1"};
         co_await guests->ask_now(std::move(hanging), 30ms);
-        EXPECT_LT(clock.steady() - begun, 5s);
         first->hang(false);
     });
 }

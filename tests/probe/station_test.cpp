@@ -154,7 +154,7 @@ TEST_F(StationTest, AMigrationOnTheProbersNodeEndsItsStreams) {
     auto path = std::async(std::launch::async, [this, &endless] {
         return near.probe(endless.admit("127.0.0.1", true, "test").value(), "test", budget);
     });
-    static_cast<void>(path.wait_for(300ms));
+    EXPECT_TRUE(test::wait_until([this] { return near.fills_path(); }));
     near.set_migrating(true);
 
     const auto ended = path.get();

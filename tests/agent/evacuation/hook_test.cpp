@@ -176,11 +176,15 @@ TEST_F(HookTest, LauncherThatNeedsItsTimeIsAskedAgainAndNotForEver) {
     const auto held = call(vmi_json("uid-a"));
     EXPECT_FALSE(held.ok());
     EXPECT_THAT(held.error_message(), HasSubstr("has not said whether it was told to stop"));
-    EXPECT_LT(clock.steady() - begun, 2s);
+    const auto hold_ends_by = clock.steady() + Evacuations::silent_limit;
     EXPECT_FALSE(call(vmi_json("uid-b")).ok());
-    EXPECT_TRUE(test::wait_until([this] { return call(vmi_json("uid-a")).ok(); }));
+    EXPECT_TRUE(test::wait_until([this, hold_ends_by] {
+        const bool overdue = clock.steady() >= hold_ends_by;
+        const bool allowed = call(vmi_json("uid-a")).ok();
+        EXPECT_TRUE(allowed || !overdue) << "a call that began after the limit was vetoed";
+        return allowed;
+    }));
     EXPECT_GE(clock.steady() - begun, Evacuations::silent_limit);
-    EXPECT_LT(clock.steady() - begun, 2 * Evacuations::silent_limit);
 }
 
 TEST_F(HookTest, LauncherThatAnswersLateIsHeardAtTheNextQuestion) {
@@ -277,8 +281,11 @@ TEST_F(HookTest, StaleSocketIsReplacedAndAnotherFileIsNot) {
     auto story = [&]() -> Task<> {
         TaskScope running(loop.get_executor());
         running.spawn("server", [&] { return server.run(); });
-        asio::steady_timer timer(loop, 100ms);
-        co_await timer.async_wait(as_result);
+        asio::steady_timer timer(loop);
+        for (int i = 0; i < 6000 && server.trouble().find("no socket") == std::string::npos; ++i) {
+            timer.expires_after(10ms);
+            co_await timer.async_wait(as_result);
+        }
         EXPECT_THAT(server.trouble(), HasSubstr("a file that is no socket is there"));
         co_await running.close();
         co_await server.stop(&pool);

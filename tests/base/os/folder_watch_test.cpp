@@ -6,7 +6,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/clock.h"
 #include "base/os/files.h"
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
@@ -19,29 +18,25 @@ using testing::IsEmpty;
 
 class FolderWatchTest : public testing::Test {
 protected:
-    /// How long one wait took while `during` happened.
-    std::chrono::milliseconds wait(FolderWatch& watch, std::chrono::milliseconds limit,
-                                   const std::function<void()>& during) {
-        const auto begun = clock.steady();
+    /// Runs `during` within one wait. Returns true if a change ended the wait, false on timeout.
+    bool wait(FolderWatch& watch, std::chrono::milliseconds limit,
+              const std::function<void()>& during) {
         asio::steady_timer soon(loop, 20ms);
         soon.async_wait([&](const boost::system::error_code&) { during(); });
-        test::run_to_end(loop, watch.wait(limit, 10ms));
-        return std::chrono::duration_cast<std::chrono::milliseconds>(clock.steady() - begun);
+        return test::run_to_end(loop, watch.wait(limit, 10ms));
     }
 
     asio::io_context loop{1};
-    SystemClock clock;
     test::TemporaryFolder folder;
 };
 
 TEST_F(FolderWatchTest, WakesWhenAFileIsWrittenReplacedOrRemoved) {
     FolderWatch watch(loop.get_executor(), folder.path());
 
-    EXPECT_LT(wait(watch, 10s, [&] { folder.write("a", "1"); }), 5s);
-    EXPECT_LT(wait(watch, 10s,
-                   [&] { static_cast<void>(write_file_atomically(folder.path() / "a", "2")); }),
-              5s);
-    EXPECT_LT(wait(watch, 10s, [&] { std::filesystem::remove(folder.path() / "a"); }), 5s);
+    EXPECT_TRUE(wait(watch, 1min, [&] { folder.write("a", "1"); }));
+    EXPECT_TRUE(wait(watch, 1min,
+                     [&] { static_cast<void>(write_file_atomically(folder.path() / "a", "2")); }));
+    EXPECT_TRUE(wait(watch, 1min, [&] { std::filesystem::remove(folder.path() / "a"); }));
 }
 
 TEST_F(FolderWatchTest, FollowsAFolderThatIsRemovedAndComesBack) {
@@ -49,9 +44,9 @@ TEST_F(FolderWatchTest, FollowsAFolderThatIsRemovedAndComesBack) {
     std::filesystem::create_directory(inner);
     FolderWatch watch(loop.get_executor(), inner);
 
-    EXPECT_LT(wait(watch, 10s, [&] { std::filesystem::remove(inner); }), 5s);
-    EXPECT_GE(wait(watch, 50ms, [&] { std::filesystem::create_directory(inner); }), 50ms);
-    EXPECT_LT(wait(watch, 10s, [&] { folder.write("inner/a", "1"); }), 5s);
+    EXPECT_TRUE(wait(watch, 1min, [&] { std::filesystem::remove(inner); }));
+    EXPECT_FALSE(wait(watch, 50ms, [&] { std::filesystem::create_directory(inner); }));
+    EXPECT_TRUE(wait(watch, 1min, [&] { folder.write("inner/a", "1"); }));
 }
 
 TEST_F(FolderWatchTest, WatchesSeveralFoldersAndForgetsThoseNoLongerNamed) {
@@ -62,13 +57,13 @@ TEST_F(FolderWatchTest, WatchesSeveralFoldersAndForgetsThoseNoLongerNamed) {
     FolderWatch watch(loop.get_executor(), first);
     watch.watch({first, second});
 
-    EXPECT_LT(wait(watch, 10s, [&] { folder.write("first/a", "1"); }), 5s);
-    EXPECT_LT(wait(watch, 10s, [&] { std::filesystem::create_directory(second / "b"); }), 5s);
+    EXPECT_TRUE(wait(watch, 1min, [&] { folder.write("first/a", "1"); }));
+    EXPECT_TRUE(wait(watch, 1min, [&] { std::filesystem::create_directory(second / "b"); }));
     watch.watch({second});
     // The end of a watch is a notice too.
     test::run_to_end(loop, watch.wait(50ms, 10ms));
-    EXPECT_GE(wait(watch, 100ms, [&] { folder.write("first/a", "2"); }), 100ms);
-    EXPECT_LT(wait(watch, 10s, [&] { std::filesystem::rename(second / "b", second / "c"); }), 5s);
+    EXPECT_FALSE(wait(watch, 100ms, [&] { folder.write("first/a", "2"); }));
+    EXPECT_TRUE(wait(watch, 1min, [&] { std::filesystem::rename(second / "b", second / "c"); }));
 }
 
 TEST_F(FolderWatchTest, SignatureSeesContentsComeAndGo) {

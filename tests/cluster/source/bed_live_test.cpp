@@ -40,6 +40,7 @@ protected:
 TEST_F(BedLiveTest, ReadsTheNodesInTheirOrderAndTellsWhatIsNotThere) {
     create_node("live-b", {{"kubernetes.io/arch", "amd64"}});
     create_node("live-a", {{"kubernetes.io/arch", "arm64"}});
+    const auto before = clock.wall();
 
     const auto dump = read(access);
 
@@ -51,7 +52,8 @@ TEST_F(BedLiveTest, ReadsTheNodesInTheirOrderAndTellsWhatIsNotThere) {
     EXPECT_THAT(names, IsSupersetOf({"live-a", "live-b"}));
     EXPECT_TRUE(std::is_sorted(names.begin(), names.end()));
     EXPECT_THAT(dump->left_out, left_out("kubevirts.kubevirt.io", "no such kind"));
-    EXPECT_LT(clock.wall() - dump->moment, 1min);
+    EXPECT_GE(dump->moment, before);
+    EXPECT_LE(dump->moment, clock.wall());
 }
 
 TEST_F(BedLiveTest, WhatMayNotBeListedIsLeftOutByName) {

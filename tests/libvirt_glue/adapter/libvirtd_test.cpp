@@ -125,6 +125,7 @@ TEST_F(LibvirtdTest, FindsByResyncWhatWasUndefinedWhileTheDaemonWasAway) {
     const auto before = live->clock.wall();
     sandbox->kill();
     ASSERT_TRUE(live->run_until_told("state-changed web unknown event"));
+    const auto reported = live->clock.wall();
     EXPECT_EQ(live->hypervisor->connection().reach, Reach::unreachable);
     sandbox->forget("web");
     const auto again = live->clock.steady() + 3s;
@@ -135,7 +136,7 @@ TEST_F(LibvirtdTest, FindsByResyncWhatWasUndefinedWhileTheDaemonWasAway) {
     ASSERT_NE(live->guest("web"), nullptr);
     EXPECT_EQ(live->guest("web")->state, "unknown");
     EXPECT_GE(live->guest("web")->since, before);
-    EXPECT_LE(live->guest("web")->since, before + 2s);
+    EXPECT_LE(live->guest("web")->since, reported);
     EXPECT_EQ(live->guest("web")->since, live->hypervisor->connection().since);
 
     live->seen.clear();
