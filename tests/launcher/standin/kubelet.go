@@ -145,7 +145,8 @@ func (k *kubelets) start(ctx context.Context, pod object) error {
 			return err
 		}
 	}
-	if mine.one, err = start(k.podsFolder(mine.node), mine.uid, domain); err != nil {
+	polled := func() { k.journal.tell(happening{Event: "launcher-polled", VMI: mine.vmi, Node: mine.node}) }
+	if mine.one, err = start(k.podsFolder(mine.node), mine.uid, domain, polled); err != nil {
 		return err
 	}
 	k.breathe(mine, vmi, pod)

@@ -7,11 +7,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -24,6 +26,8 @@ type launcher struct {
 	lock   sync.Mutex
 	domain string
 	hangs  bool
+	polled func() // called once, when an agent first reads the domain; may be nil
+	once   sync.Once
 }
 
 const socketsFolder = "volumes/kubernetes.io~empty-dir/sockets" // below that of a pod
@@ -39,8 +43,8 @@ func (rawCodec) Unmarshal(data []byte, value any) error {
 }
 func (rawCodec) Name() string { return "proto" }
 
-func start(pods, uid, domain string) (*launcher, error) {
-	one := &launcher{folder: filepath.Join(pods, uid), domain: domain}
+func start(pods, uid, domain string, polled func()) (*launcher, error) {
+	one := &launcher{folder: filepath.Join(pods, uid), domain: domain, polled: polled}
 	sockets := filepath.Join(one.folder, socketsFolder)
 	if err := os.MkdirAll(sockets, 0o755); err != nil {
 		return nil, err
@@ -86,9 +90,13 @@ func (one *launcher) answer(stream grpc.ServerStream) error {
 		if err := one.wait(stream); err != nil {
 			return err
 		}
+		domain := one.text()
+		if one.polled != nil && domain != "" && isAgent(stream) {
+			defer one.once.Do(one.polled)
+		}
 		response = success()
 		response = protowire.AppendTag(response, 2, protowire.BytesType)
-		response = protowire.AppendString(response, one.text())
+		response = protowire.AppendString(response, domain)
 	case "/kubevirt.cmd.v1.Cmd/GetDomainStats":
 		response = success()
 		response = protowire.AppendTag(response, 2, protowire.BytesType)
@@ -106,6 +114,13 @@ func (one *launcher) answer(stream grpc.ServerStream) error {
 		response = done()
 	}
 	return stream.SendMsg(&response)
+}
+
+// isAgent reports whether a call comes from an agent. The only other caller is the stand-in's virt-handler,
+// which uses grpc-go.
+func isAgent(stream grpc.ServerStream) bool {
+	names := metadata.ValueFromIncomingContext(stream.Context(), "user-agent")
+	return len(names) == 0 || !strings.Contains(names[0], "grpc-go")
 }
 
 // A Response with success=1.

@@ -49,7 +49,7 @@ func run(pods string, count int, space, domain string) error {
 		if err != nil {
 			return err
 		}
-		started, err := start(pods, podUID(number), text)
+		started, err := start(pods, podUID(number), text, nil)
 		if err != nil {
 			return err
 		}

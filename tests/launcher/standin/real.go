@@ -130,7 +130,7 @@ func realGuest(arguments []string) error {
 	if real.space, real.name, found = strings.Cut(*name, "_"); !found {
 		return fmt.Errorf("expected --name NAMESPACE_NAME, found %q", *name)
 	}
-	one, err := start(*pods, *pod, "")
+	one, err := start(*pods, *pod, "", nil)
 	if err != nil {
 		return err
 	}
