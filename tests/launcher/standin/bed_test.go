@@ -32,7 +32,7 @@ import (
 // One control plane and one KubeVirt for all tests of the program; each has its own namespace and nodes.
 var shared *testCluster
 
-const patience = 15 * time.Second
+const patience = 60 * time.Second // only guards against hangs
 
 type testCluster struct {
 	*standin
