@@ -1,55 +1,37 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Many VMs of one node are told to stop: how soon each is asked to be moved, and that none is lost among the others.
+"""Many VMs of one node are told to stop: each is asked to be moved, and none is lost among the others.
+
+bench/evacuation_numbers.py measures the latencies of the same scenarios.
 
 usage: crowd_test.py BIN LAUNCHERS BED [unittest options]
 environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
 """
 
-import time
-
 from cluster import moves
 from stories import TAKES, StoryTest, run_stories, seconds_between
 
-# For the p99 of mark to request; where the API server itself needs longer than this for a read, nothing is said of it.
-MOST_MS, QUIET_MS = 250, 25
 MOST_CALLS_EACH = 8
-MOST_SECONDS = 20  # most of those that do not fit are let go before; they are killed after 45
 
 
-def at(values, share):
-    """The value that so many of them do not exceed."""
-    return sorted(values)[min(len(values) - 1, int(len(values) * share))]
+class CrowdStories(StoryTest):
+    """Setup that the tests share with the benchmark."""
 
-
-class CrowdTest(StoryTest):
     # The guest's own time is as by default: with so many at once virt-handler's questions come late too.
     config = {"evacuation": {"mode": "act"}}
 
-    def test_1_from_mark_to_eviction(self):
-        names = [self.vm(f"vm-{number}", strategy="External", node="n2", settles=0) for number in range(120)]
-        time.sleep(2)
-        marked, reads = [], []
+    def crowd(self, count, **options):
+        """Creates that many VMs and waits until the agent has polled all of them. Returns their names."""
+        names = [self.vm(f"vm-{number}", wait_for_agent=False, **options) for number in range(count)]
         for name in names:
-            self.tell("mark", name)
-            begun = time.monotonic()
-            self.read(name)
-            reads.append((time.monotonic() - begun) * 1000)
-            marked.append(seconds_between(self.told(name, "mark")[0], self.event(name, "evacuation-marked")) * 1000)
-        # The audit log has a call once it is answered; a VM is marked before that.
-        self.until(lambda: self.eviction_requests(names))
-        requests = self.eviction_requests(names)
-        asked = [seconds_between(self.told(name, "mark")[0], requests[name]) * 1000 for name in names]
-        for what, values in (("mark to the eviction's request", asked), ("mark to KubeVirt's mark", marked),
-                             ("a read of the VMI", reads)):
-            print(f"{what}: p50 {at(values, 0.5):.0f} ms, p99 {at(values, 0.99):.0f} ms, "
-                  f"most {max(values):.0f} ms of {len(values)}")
-        print(f"p50 of mark to request is {at(asked, 0.5) / at(reads, 0.5):.1f} reads of a VMI")
-        self.assertEqual(len(requests), len(names))
-        if at(reads, 0.99) < QUIET_MS:
-            self.assertLess(at(asked, 0.99), MOST_MS)
-        else:
-            print(f"p99 is not held to {MOST_MS} ms: reads take {QUIET_MS} ms or more, the machine is busy")
+            self.event(name, "launcher-polled")
+        return names
+
+    def mark_at_once(self, names):
+        """Marks all VMs without waiting in between. Returns the final event of each."""
+        for name in names:
+            self.standin.tell(f"mark {self.space}/{name}")
+        return {name: self.end_of(name) for name in names}
 
     def eviction_requests(self, names):
         """When the API server got the eviction of each VM's launcher that was no dry run: the second one. None before."""
@@ -62,12 +44,20 @@ class CrowdTest(StoryTest):
             return None
         return {vm: sorted(times, key=lambda each: each["time"])[1] for vm, times in requests.items()}
 
-    def test_2_two_hundred_marks_at_once(self):
-        names = [self.vm(f"vm-{number}", node="n3", settles=0, **{TAKES: "0.5"}) for number in range(200)]
-        time.sleep(2)
+
+class CrowdTest(CrowdStories):
+    def test_1_from_mark_to_eviction(self):
+        names = self.crowd(120, strategy="External", node="n2")
         for name in names:
-            self.standin.tell(f"mark {self.space}/{name}")
-        ends = {name: self.end_of(name) for name in names}
+            self.tell("mark", name)
+            self.event(name, "evacuation-marked")
+        # The audit log has a call once it is answered; a VM is marked before that.
+        self.until(lambda: self.eviction_requests(names))
+        self.assertEqual(set(self.eviction_requests(names)), set(names))
+
+    def test_2_two_hundred_marks_at_once(self):
+        names = self.crowd(200, node="n3", **{TAKES: "0.5"})
+        ends = self.mark_at_once(names)
         moved = [name for name, end in ends.items() if end["event"] == "moved"]
         stopped = [name for name, end in ends.items() if end["event"] == "guest-stopped"]
         killed = [(name, [(one["event"], one.get("answer", ""), seconds_between(self.told(name, "mark")[0], one))
@@ -80,11 +70,15 @@ class CrowdTest(StoryTest):
             given_up = bool(self.told(name, "evacuation-cancelled"))
             let_go = self.told(name, "acpi") or {one["answer"] for one in self.told(name, "hook")} != {"veto"}
             self.assertFalse(let_go and not given_up, name)
-        waited = [seconds_between(self.told(name, "mark")[0], self.told(name, "acpi")[0]) for name in stopped]
         asked = [name for name in stopped if self.told(name, "evacuation-created")]
-        print(f"of {len(names)}: {len(moved)} moved, {len(stopped)} let go, {len(asked)} of them after they were begun; "
-              f"from mark to ACPI: p50 {at(waited, 0.5):.1f} s, p99 {at(waited, 0.99):.1f} s, most {max(waited):.1f} s")
-        self.assertLess(at(waited, 0.5), MOST_SECONDS)
+        print(f"of {len(names)}: {len(moved)} moved, {len(stopped)} let go, {len(asked)} of them after they were begun")
+        # The agent releases most VMs that do not fit in the queue; it does not hold them until their deadline.
+        decisions = self.decisions("n3")
+        reasons = [next((reason for state, reason in decisions.get(name, []) if state in ("given-up", "released")), "")
+                   for name in stopped]
+        self.assertIn("too many VMs of this node wait to be moved", reasons)
+        at_deadline = [reason for reason in reasons if reason.startswith(("time is over", "there is no time left"))]
+        self.assertLess(len(at_deadline), len(stopped) / 2)
         for name in names:
             self.assertLessEqual(len(self.told(name, "evacuation-created")), 2, name)
         calls = self.our_calls()

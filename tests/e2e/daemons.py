@@ -10,7 +10,8 @@ import time
 import unittest
 from pathlib import Path
 
-STOP_LIMIT = 5.0  # seconds that a daemon may take to end
+# Guards against hangs, in seconds. A daemon enforces its own stop limit: after 5 s it exits with code 1.
+STOP_LIMIT = 60.0
 START_LIMIT = 60.0
 CAN, CANNOT, ERROR, UNKNOWN = 0, 1, 2, 3  # scoutctl's exit codes
 
@@ -62,17 +63,15 @@ class DaemonsTest(unittest.TestCase):
 
     @classmethod
     def stop(cls, name, sent=signal.SIGTERM):
-        """Seconds until the end, and the exit code."""
+        """Returns the exit code, or None if the daemon had to be killed."""
         daemon = cls.daemons.pop(name)
-        begun = time.monotonic()
         daemon.send_signal(sent)
         try:
-            code = daemon.wait(timeout=STOP_LIMIT + 5)
+            return daemon.wait(timeout=STOP_LIMIT)
         except subprocess.TimeoutExpired:
             daemon.kill()
             daemon.wait()
-            code = None
-        return time.monotonic() - begun, code
+            return None
 
     @classmethod
     def log_of(cls, name):

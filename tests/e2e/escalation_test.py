@@ -7,8 +7,7 @@ usage: escalation_test.py BIN LAUNCHERS BED [unittest options]
 environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
 """
 
-from stories import (LONGER_THAN_ANY, RESERVE, TAKES, WRITES, StoryTest, TwoReplicasTest, run_stories,
-                     seconds_between)
+from stories import LONGER_THAN_ANY, RESERVE, TAKES, WRITES, StoryTest, TwoReplicasTest, run_stories
 
 POLICIES = "/apis/migrations.kubevirt.io/v1alpha1/migrationpolicies"
 SCOUT_CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
@@ -40,7 +39,8 @@ class EscalationTest(FastGuests, StoryTest):
         self.tell("mark")
         end = self.end_of()
         self.assertEqual(end["event"], "moved", end)
-        self.assertLess(seconds_between(self.told("vm", "mark")[0], end), 45 - RESERVE)
+        # The agent cancels a migration that runs into the guest's reserve.
+        self.assertEqual(self.told("vm", "evacuation-cancelled", "acpi"), [])
         state = self.read()["status"]["migrationState"]
         self.assertTrue(state["migrationPolicyName"].startswith("virt-scout-move-"), state)
         self.assertTrue(state["migrationConfiguration"]["allowWorkloadDisruption"])

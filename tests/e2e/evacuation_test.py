@@ -7,6 +7,7 @@ usage: evacuation_test.py BIN LAUNCHERS BED [unittest options]
 environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
 """
 
+import re
 import signal
 import time
 
@@ -19,6 +20,16 @@ MOST_CALLS, MOST_CALLS_IN_VAIN = 8, 12
 
 class EvacuationTest(StoryTest):
     """One VM after another on the same three nodes."""
+
+    def expect_cancel_then_shutdown(self):
+        """The agent cancelled the evacuation once, and the guest shut down before its launcher would kill it.
+
+        tests/agent/evacuation/evacuation_time_test.cpp checks the exact deadline with a fake clock.
+        """
+        self.assertEqual(self.end_of()["event"], "guest-stopped")
+        self.assertIn(f"evacuation rules mode=act reserve={RESERVE}s", self.whole_log_of("n1"))
+        self.assertEqual(len(self.told("vm", "evacuation-cancelled")), 1)
+        self.assertTrue(self.told("vm", "acpi"))
 
     def test_01_the_whole_chain(self):
         self.vm()
@@ -38,7 +49,10 @@ class EvacuationTest(StoryTest):
         self.assertEqual(calls.count("create pods/eviction"), 2, "a dry run and the eviction")
         self.assertIn("get virtualmachineinstances", calls)
         self.assertLess(calls.index("get virtualmachineinstances"), calls.index("create pods/eviction"))
-        time.sleep(2)
+        # The leader's last write for an evacuation records the mode on the finished migration.
+        self.wait_for_state("vm", "moved")
+        self.until(lambda: "virt-scout.io/migration-mode" in self.moves()[0]["metadata"].get("annotations", {}))
+        self.event("vm", "launcher-ended")
         print("calls of ours:", self.our_calls())
         self.assertLessEqual(len(self.our_calls()), MOST_CALLS)
         # The one patch is the stamp, tried once in a leader's life and undone here; a touch would lengthen the back-off.
@@ -48,7 +62,7 @@ class EvacuationTest(StoryTest):
     def test_02_a_vm_that_cannot_be_moved_in_time_gets_all_of_it(self):
         self.vm(memory="4Ti")
         self.tell("mark")
-        self.expect_stop_let_go()
+        self.expect_stop_let_go("a migration of it (needs|does not end)")
         self.expect_no_request()
         self.assertLessEqual(len(self.our_calls()), MOST_CALLS_IN_VAIN)
 
@@ -73,7 +87,7 @@ class EvacuationTest(StoryTest):
     def test_05_strategy_none(self):
         self.vm(strategy="None")
         self.tell("mark")
-        self.expect_stop_let_go()
+        self.expect_stop_let_go("its eviction strategy is None")
         self.expect_no_request()
 
     def test_06_not_migratable(self):
@@ -81,18 +95,14 @@ class EvacuationTest(StoryTest):
             name = strategy.lower()
             self.vm(name, strategy, "False")
             self.tell("mark", name)
-            self.expect_stop_let_go(name)
+            self.expect_stop_let_go("it cannot be migrated", name)
         self.expect_no_request()
 
     def test_07_a_move_that_does_not_end_is_cancelled_in_time(self):
         self.vm(grace=8, **{TAKES: LONGER_THAN_ANY})
         self.tell("mark")
         self.event("vm", "move-started")
-        self.assertEqual(self.end_of()["event"], "guest-stopped")
-        marked, pressed = self.told("vm", "mark")[0], self.told("vm", "acpi")[0]
-        # The launcher kills at grace + 15 s; the reserve comes off that.
-        self.assertLess(seconds_between(marked, pressed), 8 + 15 - RESERVE + 1)
-        self.assertEqual(len(self.told("vm", "evacuation-cancelled")), 1)
+        self.expect_cancel_then_shutdown()
         cancelled, failed = self.told("vm", "evacuation-cancelled")[0], self.told("vm", "move-failed")[0]
         self.assertLess(cancelled["time"], failed["time"])
         self.until(lambda: not self.moves())
@@ -117,16 +127,14 @@ class EvacuationTest(StoryTest):
         self.event("vm", "move-started")
         self.tell("kill")
         self.until(lambda: self.read()["status"]["phase"] == "Failed")
-        time.sleep(2)
+        self.wait_for_state("vm", "released")  # a final state: the agent requests no eviction after it
         self.assertEqual(len(self.told("vm", "evacuation-marked")), 1)
 
     # KubeVirt waits 20 s after a failure: too late for this one. Ours waits for nothing.
     def test_10_a_failed_move_is_followed_by_ours_and_by_the_end(self):
         self.vm(grace=8, **{FAILS: "run", TAKES: "0.5"})
         self.tell("mark")
-        self.assertEqual(self.end_of()["event"], "guest-stopped")
-        self.assertLess(seconds_between(self.told("vm", "mark")[0], self.told("vm", "acpi")[0]), 8 + 15 - RESERVE + 1)
-        self.assertEqual(len(self.told("vm", "evacuation-cancelled")), 1)
+        self.expect_cancel_then_shutdown()
         self.assertEqual([one for one in self.our_calls() if one.startswith("create virtual")][:1],
                          ["create virtualmachineinstancemigrations"])
         self.until(lambda: not [one for one in self.moves() if one.get("status", {}).get("phase") != "Failed"])
@@ -212,9 +220,12 @@ class EvacuationTest(StoryTest):
     # rights, and what is read is read again.
     def test_14_the_api_server_is_away(self):
         self.vm(grace=60)
+        uid = self.read()["metadata"]["uid"]
         self.tell_bed("stop apiserver")
         self.tell_mark_without_answer()
-        time.sleep(5)
+        # The outage lasts until the stop is held and the leader has failed to carry out an order for this VMI.
+        self.assertEqual(self.event("vm", "hook")["answer"], "veto")
+        self.until(lambda: re.search(rf"order answered step=\S+ vmi_uid={uid} ", self.whole_log_of("n1")))
         self.tell_bed("start apiserver")
         self.assertEqual(self.end_of()["event"], "moved")
         self.assertEqual(self.told("vm", "acpi"), [])
@@ -237,7 +248,7 @@ class AwayTest(StoryTest):
         self.vm(strategy="External", grace=10)  # it is killed 25 s after the mark
         self.stop("n1", signal.SIGKILL)
         self.tell("mark")
-        time.sleep(12)
+        time.sleep(12)  # the outage is the input: an agent that counted from its own start would release too late
         self.start_agent("n1")
         self.expect_shutdown()
 
@@ -312,7 +323,7 @@ class NoPluginsTest(StoryTest):
     def test_1_nothing_is_requested_at_the_mark(self):
         self.vm()
         self.tell("mark")
-        self.expect_stop_let_go()
+        self.assertEqual(self.end_of()["event"], "guest-stopped")
         self.assertEqual(self.told("vm", "hook"), [])
         self.expect_no_request()
         said = self.protection()

@@ -156,7 +156,7 @@ class AimedTest(AimedStories):
     def make_waiting(self):
         """One to n3, behind two others until let_begin()."""
         for name in ("one", "two"):
-            self.vm(name, settles=0, **{TAKES: LONGER_THAN_ANY})
+            self.vm(name, wait_for_agent=False, **{TAKES: LONGER_THAN_ANY})
             self.plain(name)
         for name in ("one", "two"):
             self.event(name, "move-started")

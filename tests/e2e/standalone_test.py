@@ -88,11 +88,9 @@ class StandaloneTest(DaemonsTest):
 
     def test_6_a_restarted_aggregator_answers_at_once_from_its_snapshot(self):
         _, before = self.ask_json("node", NODE)
-        took, code = self.stop("aggregator")
-        self.assertLess(took, STOP_LIMIT)
-        self.assertEqual(code, 0, self.log_of("aggregator"))
+        self.assertEqual(self.stop("aggregator"), 0, self.log_of("aggregator"))
         self.start_aggregator()
-        until = time.monotonic() + 10
+        until = time.monotonic() + START_LIMIT
         code = ERROR
         while code == ERROR and time.monotonic() < until:
             code, out, err = self.ask("node", NODE, "-o", "json")
@@ -180,7 +178,7 @@ class StandaloneTest(DaemonsTest):
         self.assertEqual(asked.returncode, 0, asked.stderr)
         self.assertEqual(self.readiness(http), (200, "ready"))
         daemon.terminate()
-        self.assertEqual(daemon.wait(timeout=STOP_LIMIT + 5), 0, log.read_text())
+        self.assertEqual(daemon.wait(timeout=STOP_LIMIT), 0, log.read_text())
 
     @staticmethod
     def readiness(address):
@@ -196,9 +194,7 @@ class StandaloneTest(DaemonsTest):
 
     def test_8_both_stop_in_time_and_leave_nothing(self):
         for name, sent in (("agent", signal.SIGTERM), ("aggregator", signal.SIGINT)):
-            took, code = self.stop(name, sent)
-            self.assertLess(took, STOP_LIMIT)
-            self.assertEqual(code, 0, self.log_of(name))
+            self.assertEqual(self.stop(name, sent), 0, self.log_of(name))
         self.assertEqual(processes_naming(str(self.state)), [])
         self.assertEqual(list(self.state.glob("*.sock")), [])
 

@@ -3,10 +3,10 @@
 
 import json
 import os
+import re
 import shutil
 import signal
 import sys
-import time
 import unittest
 from datetime import datetime
 from pathlib import Path
@@ -53,9 +53,9 @@ class StoryTest(ClusterTest):
             for name in (*self.replicas, *self.nodes):
                 sys.stderr.write(f"--- {name}\n{self.log_of(name)[-2500:]}\n")
 
-    def vm(self, name="vm", strategy="LiveMigrate", migratable="True", grace=30, node="n1", memory="64Mi", settles=1.0,
-           selector=None, requests=None, **notes):
-        """A running VM whose launcher is there and, after `settles` seconds, known to the agent."""
+    def vm(self, name="vm", strategy="LiveMigrate", migratable="True", grace=30, node="n1", memory="64Mi",
+           wait_for_agent=True, selector=None, requests=None, **notes):
+        """Creates a running VM. Waits for its launcher and, by default, until the node's agent has polled it."""
         self.api.make(vmis(self.space), {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
             "metadata": {"name": name, "annotations": {key.replace("_", "-"): value for key, value in notes.items()}},
@@ -68,7 +68,8 @@ class StoryTest(ClusterTest):
                  **({} if migratable == "True" else {"reason": "DisksNotLiveMigratable"})}]}})
         self.event(name, "launcher-started")
         self.until(lambda: self.read(name)["status"].get("activePods"))
-        time.sleep(settles)
+        if wait_for_agent:
+            self.event(name, "launcher-polled")
         return name
 
     def read(self, name="vm"):
@@ -109,12 +110,25 @@ class StoryTest(ClusterTest):
         made = [one for one in self.our_calls() if "eviction" in one or one.startswith(("create virtual", "delete"))]
         self.assertEqual(made, [])
 
-    def expect_stop_let_go(self, name="vm", within=3.0):
-        """Its guest was let go right after the mark, and stopped by itself."""
-        end = self.end_of(name)
-        self.assertEqual(end["event"], "guest-stopped")
-        first = self.told(name, "acpi")[0]
-        self.assertLess(seconds_between(self.told(name, "mark")[0], first), within)
+    def decisions(self, node="n1"):
+        """The evacuation states that the node's agent has logged: VM name -> [(state, reason)], in order."""
+        found = {}
+        pattern = rf'launcher told to stop state=(\S+) vmi={self.space}/(\S+) pod=\S+ reason="?(.*?)"?$'
+        for state, name, reason in re.findall(pattern, self.whole_log_of(node), re.MULTILINE):
+            found.setdefault(name, []).append((state, reason))
+        return found
+
+    def wait_for_state(self, name, *states):
+        """Waits until the agent of n1 logs one of the states for the VM. Returns the reason of the first match."""
+        def reasons():
+            return [reason for state, reason in self.decisions().get(name, []) if state in states]
+        self.until(reasons)
+        return reasons()[0]
+
+    def expect_stop_let_go(self, reason, name="vm"):
+        """The guest shut down by itself, and the agent released it for this reason rather than at its deadline."""
+        self.assertEqual(self.end_of(name)["event"], "guest-stopped")
+        self.assertRegex(self.wait_for_state(name, "given-up", "released"), reason)
 
     @classmethod
     def hooks_are_there(cls):

@@ -251,7 +251,7 @@ class Faults(TwoClustersTest):
 
     def test_without_its_aggregator_the_targets_distrust_is_still_seen(self):
         West.believe()
-        self.assertEqual(West.stop("first")[1], 0)
+        self.assertEqual(West.stop("first"), 0)
         result = self.check()
         West.believe(East)
         West.start_replica("first")
@@ -264,11 +264,10 @@ class Faults(TwoClustersTest):
         with ThreadPoolExecutor(1) as pool:
             pool.submit(East.scoutctl, "preflight", "shop/db", "--to", URL)
             East.until(lambda: hangs)
-            seconds, code = East.stop("first", signal.SIGTERM)
+            code = East.stop("first", signal.SIGTERM)
         East.start_replica("first")
         East.until(lambda: East.scoutctl("probe", "e1", "e2").returncode == 0)
         self.assertEqual(code, 0)
-        self.assertLess(seconds, 5)
 
     def test_each_address_of_a_name_is_tried(self):
         live = [f"10.83.0.{last}" for last in range(100, 109)]
