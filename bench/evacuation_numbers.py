@@ -56,6 +56,12 @@ class CrowdNumbers(CrowdStories):
                   for name, end in ends.items() if end["event"] == "guest-stopped"]
         seconds_row("200 SIGTERMs at once, ACPI of unmoved VMs, p50", percentile(delays, 0.5),
                     "launcher's kill", DEFAULT_GRACE_SECONDS + LAUNCHER_EXTRA_SECONDS, 20)
+        moved = sum(end["event"] == "moved" for end in ends.values())
+        row("the same, VMs that migrate in time", str(moved), f"VMs told to stop: {len(ends)}",
+            f"{moved / len(ends):.2f} x", "> 0", moved > 0)
+        killed = sum(end["event"] == "guest-killed" for end in ends.values())
+        row("the same, guests that are killed", str(killed), f"VMs told to stop: {len(ends)}",
+            f"{killed / len(ends):.2f} x", "0", killed == 0)
 
 
 class DeadlineNumbers(TwoReplicasTest):
