@@ -16,10 +16,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "tools/lib")]
 
-from cluster import SPACE  # noqa: E402
-from crowd_test import CrowdStories  # noqa: E402
-from process_numbers import row  # noqa: E402
-from stories import LONGER_THAN_ANY, RESERVE, TAKES, TwoReplicasTest, run_stories, seconds_between  # noqa: E402
+from cluster import SPACE
+from crowd_test import CrowdStories
+from process_numbers import row
+from stories import LONGER_THAN_ANY, RESERVE, TAKES, TwoReplicasTest, run_stories, seconds_between
 
 LAUNCHER_EXTRA_SECONDS = 15  # a launcher kills its guest this long after the VM's grace period
 DEFAULT_GRACE_SECONDS = 30

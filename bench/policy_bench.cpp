@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdio>
+#include <exception>
 #include <string>
 #include <utility>
 #include <vector>
@@ -182,5 +183,10 @@ bool measure_lint() {
 }  // namespace
 
 int main() {
-    return measure_admission() && measure_lint() ? 0 : 1;
+    try {
+        return measure_admission() && measure_lint() ? 0 : 1;
+    } catch (const std::exception& error) {
+        std::fprintf(stderr, "policy_bench: %s\n", error.what());
+        return 1;
+    }
 }

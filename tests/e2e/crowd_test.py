@@ -50,7 +50,7 @@ class CrowdStories(StoryTest):
 
 class CrowdTest(CrowdStories):
     # Grace period and reserve are both 30 s above their defaults. A stop is held as long as by default, and a slow
-    # machine has 30 s more to shut the guests down. The benchmark checks that no guest is killed with the defaults.
+    # machine has 30 s more to shut the guests down. DefaultTimesTest uses the defaults.
     grace = 60
     config = {"evacuation": {"mode": "act", "reserveSeconds": 40}}
 
@@ -104,6 +104,13 @@ class CrowdTest(CrowdStories):
         self.assertLessEqual(len(calls), MOST_CALLS_EACH * len(names))
         self.until(lambda: not [one for one in self.api.get(moves(self.space))["items"]
                                 if one.get("status", {}).get("phase") not in ("Succeeded", "Failed")])
+
+
+class DefaultTimesTest(CrowdTest):
+    """The same with the default grace period and reserve. It needs the optimised build and an idle machine."""
+
+    grace = 30
+    config = CrowdStories.config
 
 
 if __name__ == "__main__":

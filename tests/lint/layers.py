@@ -4,6 +4,7 @@
 import re
 from collections import defaultdict
 from graphlib import CycleError, TopologicalSorter
+from itertools import pairwise
 from posixpath import dirname
 
 COMMON = {"base", "migration"}
@@ -73,6 +74,6 @@ def find_cycle(edges):
         TopologicalSorter(edges).prepare()
     except CycleError as error:
         cycle = error.args[1][::-1]
-        steps = [f"{edges[folder][included]} includes {included}/" for folder, included in zip(cycle, cycle[1:])]
+        steps = [f"{edges[folder][included]} includes {included}/" for folder, included in pairwise(cycle)]
         return [f"{edges[cycle[0]][cycle[1]]}: cycle: {'; '.join(steps)}"]
     return []

@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # Builds the Go programs that tests use: the control plane (tests/bed), the KubeVirt stand-in
 # (tests/launcher/standin) and the evaluator of hook conditions (tests/cel). Needs common.sh.
+: "${root:?}"
 
 # The tests look for the programs at these paths.
 readonly bed_program=$root/build/bed/bed
@@ -10,7 +11,7 @@ readonly cel_program=$root/build/cel/cel
 
 # Trades the programs' speed for compile time. Benchmarks do not call this.
 use_quick_go_builds() {
-    GOFLAGS="$(go env GOFLAGS) -trimpath '-gcflags=all=-l -dwarf=false'"
+    printf -v GOFLAGS "%s -trimpath '-gcflags=all=-l -dwarf=false'" "$(go env GOFLAGS)"
     export GOFLAGS
 }
 

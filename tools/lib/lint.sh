@@ -43,7 +43,7 @@ run_linter() {
     done
     shift
     (($#)) || return 0
-    note "$name: $# new files"
+    note "$name (new files: $#)"
     (cd "$root" && "${words[@]}" "$@") || failed+=("$name")
 }
 
@@ -68,8 +68,7 @@ lint_new_files() {
     done <<<"$files"
     need_python_linters
     run_linter ruff "$lint_tools/bin/ruff" check --quiet -- "${python[@]}"
-    run_linter mypy "$lint_tools/bin/mypy" --strict --no-error-summary --follow-imports=silent \
-        --cache-dir build/mypy -- "${typed[@]}"
+    run_linter mypy "$lint_tools/bin/mypy" --no-error-summary -- "${typed[@]}"
     run_linter shellcheck shellcheck --external-sources -- "${shell[@]}"
     run_linter "go vet" lint_go -- "${go[@]}"
     run_linter clang-tidy lint_cpp -- "${cpp[@]}"

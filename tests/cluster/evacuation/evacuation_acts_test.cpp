@@ -53,7 +53,7 @@ protected:
     }
     template <class T>
     T run(Task<T> task) {
-        return test::run_to_end(loop, std::move(task));
+        return scout::test::run_to_end(loop, std::move(task));
     }
     StepOutcome carry_out(EvacuationStep step, const std::string& object = {}) {
         return run(acts.carry_out(subject, {.step = step, .object = object}));
@@ -66,8 +66,8 @@ protected:
     }
 
     asio::io_context loop;
-    test::FakeClock clock;
-    test::ScriptedTransport transport;
+    scout::test::FakeClock clock;
+    scout::test::ScriptedTransport transport;
     kube::Client client{transport, clock, {.backoff = {1ms, 2ms}}};
     EvacuationActs acts{client, clock};
     EvacuationSubject subject{.space = "ns",
@@ -82,8 +82,8 @@ protected:
 TEST_F(EvacuationActsTest, ReadsTheVmiAndSaysWhenThereIsNone) {
     answer(200, vmi_json(R"({"phase":"Running","nodeName":"n1","conditions":[
         {"type":"LiveMigratable","status":"False","reason":"DisksNotLiveMigratable"}]})"));
-    answer(404, test::status_json(404, "NotFound"));
-    answer(403, test::status_json(403, "Forbidden"));
+    answer(404, scout::test::status_json(404, "NotFound"));
+    answer(403, scout::test::status_json(403, "Forbidden"));
     transport.then({.error = Errc::timed_out});
 
     const auto found = run(acts.read_vmi(subject));
@@ -166,7 +166,7 @@ TEST_F(EvacuationActsTest, SaysOfAVmWithALivenessProbeWhetherItIsKilledForThat) 
                     HasSubstr("/namespaces/ns/events?fieldSelector=regarding.kind"));
     }
     answer(200, probed());
-    answer(403, test::status_json(403, "Forbidden"));
+    answer(403, scout::test::status_json(403, "Forbidden"));
     EXPECT_FALSE(run(acts.read_vmi(subject)).liveness_kill);
 
     // It is deleted, by an eviction or a preemption for one: nobody asks for Events.
@@ -222,14 +222,15 @@ INSTANTIATE_TEST_SUITE_P(
                    R"(violate the pod's disruption budget."})",
                    StepOutcome::refused},
         std::tuple{201U, std::string{"{}"}, StepOutcome::would_evict},
-        std::tuple{404U, test::status_json(404, "NotFound"), StepOutcome::refused},
-        std::tuple{409U, test::status_json(409, "Conflict"), StepOutcome::refused},
-        std::tuple{500U, test::status_json(500, "InternalError"), StepOutcome::unavailable}));
+        std::tuple{404U, scout::test::status_json(404, "NotFound"), StepOutcome::refused},
+        std::tuple{409U, scout::test::status_json(409, "Conflict"), StepOutcome::refused},
+        std::tuple{500U, scout::test::status_json(500, "InternalError"),
+                   StepOutcome::unavailable}));
 
 TEST_F(EvacuationActsTest, AStampCountsByWhatWasStored) {
     answer(200, vmi_json(R"({"evacuationNodeName":"n1"})"));
     answer(200, vmi_json("{}"));
-    answer(422, test::status_json(422, "Invalid"));
+    answer(422, scout::test::status_json(422, "Invalid"));
 
     EXPECT_EQ(carry_out(EvacuationStep::stamp), StepOutcome::done);
     EXPECT_EQ(carry_out(EvacuationStep::stamp), StepOutcome::undone);
@@ -243,8 +244,8 @@ TEST_F(EvacuationActsTest, AStampCountsByWhatWasStored) {
 
 TEST_F(EvacuationActsTest, AMigrationOfOursSetsNoPriorityAndGivesUpSoonWhereNothingFits) {
     answer(201);
-    answer(400, test::status_json(400, "BadRequest"));
-    answer(503, test::status_json(503, "ServiceUnavailable"));
+    answer(400, scout::test::status_json(400, "BadRequest"));
+    answer(503, scout::test::status_json(503, "ServiceUnavailable"));
 
     EXPECT_EQ(carry_out(EvacuationStep::create_move), StepOutcome::done);
     EXPECT_EQ(carry_out(EvacuationStep::create_move), StepOutcome::refused);
@@ -262,9 +263,9 @@ TEST_F(EvacuationActsTest, AMigrationOfOursSetsNoPriorityAndGivesUpSoonWhereNoth
 
 TEST_F(EvacuationActsTest, TheMarkIsCancelledAsKubeVirtWantsIt) {
     answer(200, "");
-    answer(400, test::status_json(400, "BadRequest"));
-    answer(404, test::status_json(404, "NotFound"));
-    answer(500, test::status_json(500, "InternalError"));
+    answer(400, scout::test::status_json(400, "BadRequest"));
+    answer(404, scout::test::status_json(404, "NotFound"));
+    answer(500, scout::test::status_json(500, "InternalError"));
 
     EXPECT_EQ(carry_out(EvacuationStep::cancel_mark), StepOutcome::done);
     EXPECT_EQ(carry_out(EvacuationStep::cancel_mark), StepOutcome::refused);
@@ -281,7 +282,7 @@ TEST_F(EvacuationActsTest, TheMarkIsCancelledAsKubeVirtWantsIt) {
 
 TEST_F(EvacuationActsTest, WhatIsGoneNeedsNoDeletion) {
     answer(200);
-    answer(404, test::status_json(404, "NotFound"));
+    answer(404, scout::test::status_json(404, "NotFound"));
 
     EXPECT_EQ(carry_out(EvacuationStep::delete_move, "k-1"), StepOutcome::done);
     EXPECT_EQ(carry_out(EvacuationStep::delete_target, "virt-launcher-vm1-y"), StepOutcome::done);
@@ -307,9 +308,9 @@ std::string move_json(const std::string& name, const std::string& vmi, const std
 }
 
 TEST_F(EvacuationActsTest, ListsTheMigrationsOfThisVmi) {
-    answer(200,
-           test::list_json("20", {move_json("a", "vm1", "Failed"),
-                                  move_json("b", "other", "Running"), move_json("c", "vm1", "")}));
+    answer(200, scout::test::list_json(
+                    "20", {move_json("a", "vm1", "Failed"), move_json("b", "other", "Running"),
+                           move_json("c", "vm1", "")}));
     const auto answered = run(acts.list_moves(subject));
 
     EXPECT_EQ(request().target,
@@ -323,7 +324,7 @@ TEST_F(EvacuationActsTest, ListsTheMigrationsOfThisVmi) {
 }
 
 TEST_F(EvacuationActsTest, TheVmiTellsTheTargetPodOfOneThatWasHandedOff) {
-    answer(200, test::list_json("20", {move_json("a", "vm1", "TargetReady")}));
+    answer(200, scout::test::list_json("20", {move_json("a", "vm1", "TargetReady")}));
     answer(200, vmi_json(R"({"migrationState":{"migrationUid":"u-a","targetPod":"p-2"}})"));
     const auto answered = run(acts.list_moves(subject));
     ASSERT_THAT(answered.moves, SizeIs(1));
@@ -332,18 +333,18 @@ TEST_F(EvacuationActsTest, TheVmiTellsTheTargetPodOfOneThatWasHandedOff) {
 }
 
 TEST_F(EvacuationActsTest, AListThatCannotBeReadIsNoneThatIsEmpty) {
-    answer(200, test::list_json("20", {R"({"metadata":{"name":7}})"}));
+    answer(200, scout::test::list_json("20", {R"({"metadata":{"name":7}})"}));
     EXPECT_EQ(run(acts.list_moves(subject)).outcome, StepOutcome::unavailable);
     answer(200, "no list");
     EXPECT_EQ(run(acts.list_moves(subject)).outcome, StepOutcome::unavailable);
-    answer(403, test::status_json(403, "Forbidden"));
+    answer(403, scout::test::status_json(403, "Forbidden"));
     EXPECT_EQ(run(acts.list_moves(subject)).outcome, StepOutcome::refused);
 }
 
 TEST_F(EvacuationActsTest, ANameThatIsTooLongForALabelIsLookedForByHand) {
     subject.vmi = std::string(64, 'v');
-    answer(200, test::list_json("20", {move_json("a", "vm1", "Running"),
-                                       move_json("b", subject.vmi, "Running")}));
+    answer(200, scout::test::list_json("20", {move_json("a", "vm1", "Running"),
+                                              move_json("b", subject.vmi, "Running")}));
     const auto answered = run(acts.list_moves(subject));
     EXPECT_THAT(request().target, Not(HasSubstr("labelSelector")));
     ASSERT_THAT(answered.moves, SizeIs(1));

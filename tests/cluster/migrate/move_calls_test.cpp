@@ -51,7 +51,7 @@ protected:
         transport.then({.status = status, .body = std::move(body)});
     }
     [[nodiscard]] kube::ApiResult<MovesCancelled> cancel() {
-        return test::run_to_end(loop, calls.cancel("ns", "vm1"));
+        return scout::test::run_to_end(loop, calls.cancel("ns", "vm1"));
     }
     /// What was done, reads left out.
     [[nodiscard]] std::vector<std::string> done() const {
@@ -66,8 +66,8 @@ protected:
     }
 
     asio::io_context loop;
-    test::FakeClock clock;
-    test::ScriptedTransport transport;
+    scout::test::FakeClock clock;
+    scout::test::ScriptedTransport transport;
     kube::Client client{transport, clock, {.backoff = {1ms, 2ms}}};
     MoveCalls calls{client};
 };
@@ -75,7 +75,7 @@ protected:
 TEST_F(MoveCallsTest, MakesOneAndTellsItsName) {
     answer(201, move("scoutctl-abc", ""));
 
-    const auto made = test::run_to_end(loop, calls.make("ns", "{}"));
+    const auto made = scout::test::run_to_end(loop, calls.make("ns", "{}"));
 
     ASSERT_TRUE(made);
     EXPECT_EQ(made->meta.name, "scoutctl-abc");
@@ -83,9 +83,9 @@ TEST_F(MoveCallsTest, MakesOneAndTellsItsName) {
 }
 
 TEST_F(MoveCallsTest, OneThatIsRefusedIsSaidWithTheServersWords) {
-    answer(409, test::status_json(409, "AlreadyExists"));
+    answer(409, scout::test::status_json(409, "AlreadyExists"));
 
-    const auto made = test::run_to_end(loop, calls.make("ns", "{}"));
+    const auto made = scout::test::run_to_end(loop, calls.make("ns", "{}"));
 
     ASSERT_FALSE(made);
     EXPECT_THAT(made.error().error.message, HasSubstr("HTTP 409"));
@@ -124,7 +124,7 @@ TEST_F(MoveCallsTest, DeletesTheTargetPodOfOneThatHasNotStarted) {
     answer(200);
     answer(200, list({move("m", "TargetReady", "2026-03-01T10:00:00Z")}));
     answer(200, vmi(R"({"migrationState":{"migrationUid":"of m","targetPod":"virt-launcher-t"}})"));
-    answer(404, test::status_json(404, "NotFound"));
+    answer(404, scout::test::status_json(404, "NotFound"));
 
     const auto cancelled = cancel();
 
@@ -186,7 +186,7 @@ TEST_F(MoveCallsTest, NothingIsDoneInPostCopyNorWithoutAMigration) {
 TEST_F(MoveCallsTest, WhereTheMarkCannotBeTakenAwayTheMigrationStays) {
     answer(200, vmi(R"({"evacuationNodeName":"n1"})"));
     answer(200, list({move("evacuation", "Running")}));
-    answer(403, test::status_json(403, "Forbidden"));
+    answer(403, scout::test::status_json(403, "Forbidden"));
 
     const auto refused = cancel();
 
@@ -196,7 +196,7 @@ TEST_F(MoveCallsTest, WhereTheMarkCannotBeTakenAwayTheMigrationStays) {
 }
 
 TEST_F(MoveCallsTest, AVmiThatIsNotThereIsNotFound) {
-    answer(404, test::status_json(404, "NotFound"));
+    answer(404, scout::test::status_json(404, "NotFound"));
     const auto gone = cancel();
     ASSERT_FALSE(gone);
     EXPECT_EQ(gone.error().error.code, Errc::not_found);
