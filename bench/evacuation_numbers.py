@@ -16,7 +16,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "tools/lib")]
 
-from cluster import SPACE
+from cluster import SPACE, Api
 from crowd_test import CrowdStories
 from process_numbers import row
 from stories import LONGER_THAN_ANY, RESERVE, TAKES, TwoReplicasTest, run_stories, seconds_between
@@ -65,6 +65,8 @@ class CrowdNumbers(CrowdStories):
 
 
 class DeadlineNumbers(TwoReplicasTest):
+    api: Api
+
     def seconds_to_acpi(self, name: str) -> float:
         self.tell("mark", name)
         acpi = self.event(name, "acpi")
