@@ -89,11 +89,11 @@ function(scout_program name)
     scout_compile(${name} ${headers} ${arg_SOURCES})
 endfunction()
 
-# scout_test(name [GRPC] SOURCES … LINK … [LABEL label] [WHOLE]): one GoogleTest program, one ctest entry for each
-# test in it. WHOLE: one entry for all of it, where its tests share something that takes long to start; it is skipped
-# if all of that is missing ("no bed: …"). Such entries begin first.
+# scout_test(name [GRPC] SOURCES … LINK … [LABEL label] [WHOLE [SLOW suite …]]): one GoogleTest program, with one ctest
+# entry for each suite. WHOLE makes one entry for the program, for tests that share a control plane; it is skipped if
+# that is missing ("no bed: …"). SLOW suites get a second entry, which only tools/full runs.
 function(scout_test name)
-    cmake_parse_arguments(arg "GRPC;WHOLE" "LABEL" "SOURCES;LINK" ${ARGN})
+    cmake_parse_arguments(arg "GRPC;WHOLE" "LABEL" "SOURCES;LINK;SLOW" ${ARGN})
     add_executable(${name}_test)
     target_link_libraries(${name}_test PRIVATE scout_test_flags scout::test_support scout::test_main ${arg_LINK})
     scout_choose_headers(headers test)
@@ -107,12 +107,30 @@ function(scout_test name)
         add_dependencies(unit_tests_${folder} ${name}_test)
     endif()
     if(arg_WHOLE)
-        add_test(NAME ${name} COMMAND ${name}_test)
-        set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST 200
+        list(TRANSFORM arg_SLOW APPEND ".*")
+        list(JOIN arg_SLOW ":" slow)
+        set(entries ${name})
+        add_test(NAME ${name} COMMAND ${name}_test "--gtest_filter=*-${slow}")
+        if(slow)
+            list(APPEND entries ${name}_slow)
+            add_test(NAME ${name}_slow CONFIGURATIONS full COMMAND ${name}_test "--gtest_filter=${slow}")
+        endif()
+        set_tests_properties(${entries} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST 200
             SKIP_REGULAR_EXPRESSION "no bed: ")
         return()
     endif()
-    gtest_discover_tests(${name}_test
-        DISCOVERY_TIMEOUT 60
-        PROPERTIES LABELS "${labels}" TIMEOUT 300 SKIP_REGULAR_EXPRESSION "\\[  SKIPPED \\]")
+    set(suites "${CMAKE_CURRENT_BINARY_DIR}/${name}_suites.cmake")
+    add_custom_command(TARGET ${name}_test POST_BUILD BYPRODUCTS "${suites}" VERBATIM
+        COMMAND "${CMAKE_COMMAND}" "-DPROGRAM=$<TARGET_FILE:${name}_test>" -DNAME=${name} -DLABEL=${labels}
+            "-DOUTPUT=${suites}" -P "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/ScoutListSuites.cmake")
+    # A program that was not built fails instead of having no tests.
+    file(CONFIGURE OUTPUT "${suites}.include" CONTENT [[
+if(EXISTS "@suites@")
+    include("@suites@")
+else()
+    add_test(@name@.NOT_BUILT @name@.NOT_BUILT)
+    set_tests_properties(@name@.NOT_BUILT PROPERTIES LABELS @labels@)
+endif()
+]] @ONLY)
+    set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${suites}.include")
 endfunction()

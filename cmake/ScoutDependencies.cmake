@@ -23,5 +23,4 @@ target_include_directories(scout_libvirt_headers SYSTEM INTERFACE ${LIBVIRT_INCL
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 if(BUILD_TESTING)
     find_package(GTest REQUIRED)
-    include(GoogleTest)
 endif()

@@ -69,7 +69,7 @@ scout_test(aggregator_bed GRPC
         query/bed_query_test.cpp
         runtime/bed_scout_config_test.cpp
     LINK scout::aggregator scout::test_kube_bed scout::test_certificates
-    LABEL bed WHOLE)
+    LABEL bed WHOLE SLOW BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest)
 
 scout_test(aggregator_moving_bed GRPC
     SOURCES

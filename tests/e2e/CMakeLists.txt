@@ -21,27 +21,32 @@ add_test(NAME e2e_launchers
 set_tests_properties(e2e_launchers PROPERTIES LABELS "e2e" TIMEOUT 180
     SKIP_REGULAR_EXPRESSION "no launchers: ")
 
-# scout_stories(NAME SCRIPT [FULL] [CLASSES …]): runs test classes of SCRIPT_test.py, or all of them, on a real API
-# server. FULL leaves them to tools/full.
+# scout_stories(NAME SCRIPT [FULL] [OPTIONS …]): runs SCRIPT_test.py on a real API server. OPTIONS go to unittest.
+# FULL leaves them to tools/full.
 function(scout_stories name script)
-    cmake_parse_arguments(arg "FULL" "" "CLASSES" ${ARGN})
+    cmake_parse_arguments(arg "FULL" "" "OPTIONS" ${ARGN})
     if(arg_FULL)
         set(only CONFIGURATIONS full)
     endif()
     add_test(NAME e2e_${name} ${only}
         COMMAND Python3::Interpreter -B ${script}_test.py
             "$<TARGET_FILE_DIR:scoutctl>" "${CMAKE_SOURCE_DIR}/build/launchers/launchers"
-            "${CMAKE_SOURCE_DIR}/build/bed/bed" ${arg_CLASSES}
+            "${CMAKE_SOURCE_DIR}/build/bed/bed" ${arg_OPTIONS}
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(e2e_${name} PROPERTIES LABELS "bed" TIMEOUT 1200 COST 100
         SKIP_REGULAR_EXPRESSION "no cluster: ")
 endfunction()
 
-foreach(script escalation evacuation fleet migrate named_target policies)
+foreach(script fleet named_target policies)
     scout_stories(${script} ${script})
 endforeach()
-scout_stories(crowd crowd FULL CLASSES CrowdTest)
+scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")
+
+foreach(script escalation evacuation migrate)
+    scout_stories(${script} ${script} FULL)
+endforeach()
+scout_stories(crowd crowd FULL OPTIONS CrowdTest)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-    scout_stories(crowd_default_times crowd FULL CLASSES DefaultTimesTest)
+    scout_stories(crowd_default_times crowd FULL OPTIONS DefaultTimesTest)
     set_tests_properties(e2e_crowd_default_times PROPERTIES RUN_SERIAL ON)
 endif()

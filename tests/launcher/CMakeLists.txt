@@ -8,7 +8,7 @@ scout_test(launcher GRPC
 find_program(SCOUT_GO go)
 if(SCOUT_GO)
     add_test(NAME standin_go
-        COMMAND "${SCOUT_GO}" test -vet=off -count=1 -parallel=4
+        COMMAND "${SCOUT_GO}" test -v -vet=off -count=1 -parallel=4
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/standin")
     set_tests_properties(standin_go PROPERTIES LABELS "bed" TIMEOUT 600
         SKIP_REGULAR_EXPRESSION "no bed: ")

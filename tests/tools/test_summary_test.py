@@ -37,6 +37,13 @@ class SummaryTest(unittest.TestCase):
             "skipped 1: no IPv6 here",
             "1 passed, 0 failed, 3 skipped"]))
 
+    def test_the_tests_within_an_entry_are_counted(self):
+        google = NO_IPV6 + "\n[==========] 5 tests from 1 test suite ran. (3 ms total)"
+        python = "test_a ... skipped 'no tun'\nRan 3 tests in 0.1s"
+        go = "--- PASS: TestA (0.1s)\n--- PASS: TestB (0.1s)"
+        code, lines = summarise(entry("a", google, skip="never"), entry("b", python), entry("c", go))
+        self.assertEqual((code, lines[-1]), (0, "8 passed, 0 failed, 2 skipped"))
+
     def test_a_failed_test_fails_the_run(self):
         self.assertEqual(summarise(entry("a"), entry("b", code=1)),
                          (1, ["failed: b", "1 passed, 1 failed, 0 skipped"]))

@@ -58,7 +58,7 @@ run_ctest() {
     rm -f -- "$report.xml"
     (cd "$root" && ctest --preset "$preset" --no-label-summary --output-junit "$report.xml" \
         --test-output-size-passed 1000000 "$@") 2>&1 | tee "$report.log" |
-        show_progress tests '^ *([0-9]+)/([0-9]+) Test +#.*(Passed|Skipped) +[0-9.]+ sec$' \
+        show_progress "test suites" '^ *([0-9]+)/([0-9]+) Test +#.*(Passed|Skipped) +[0-9.]+ sec$' \
             '^( +Start +[0-9]+: |Test project |Total Test time|[0-9]+% tests passed|The following tests did not|$)|\(Skipped\)$' ||
         true
     [[ -s $report.xml ]] || die "ctest wrote no report; its output is above"

@@ -9,9 +9,9 @@ readonly bed_program=$root/build/bed/bed
 readonly launchers_program=$root/build/launchers/launchers
 readonly cel_program=$root/build/cel/cel
 
-# Trades the programs' speed for compile time. Benchmarks do not call this.
+# Turns inlining off outside the standard library, which saves compile time. Benchmarks do not call this.
 use_quick_go_builds() {
-    printf -v GOFLAGS "%s -trimpath '-gcflags=all=-l -dwarf=false'" "$(go env GOFLAGS)"
+    printf -v GOFLAGS "%s -trimpath '-gcflags=all=-l -dwarf=false' -gcflags=std=-dwarf=false" "$(go env GOFLAGS)"
     export GOFLAGS
 }
 

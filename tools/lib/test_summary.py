@@ -19,6 +19,8 @@ SKIP = re.compile(
     r": Skipped\n(.+)|\.\.\. skipped ['\"](.+)['\"]$|^(no (?:bed|cluster|data|kubectl|lab|launchers): .+|nothing to check: .+)",
     re.MULTILINE,
 )
+TESTS_RUN = re.compile(r"^(?:\[=+\] (?=\d+ tests? from \d+ test suites? ran)|Ran )(\d+) tests? ", re.MULTILINE)
+GO_TEST_PASSED = re.compile(r"^--- PASS: ", re.MULTILINE)
 MISSING_INPUT = re.compile(r"SCOUT_TEST_DATA|^no (bed|cluster|data|evaluator|kubectl|launchers): ")
 
 
@@ -29,17 +31,18 @@ class Summary:
     skipped: Counter[str] = field(default_factory=Counter)
 
     def add(self, case: ElementTree.Element, has_data: bool) -> None:
-        """Counts one ctest entry. An entry that runs a whole program can pass and contain skips."""
+        """Counts the tests of one ctest entry. An entry that failed counts as one failure."""
         name = case.get("name", "")
-        reasons = ["".join(groups) for groups in SKIP.findall(case.findtext("system-out") or "")]
+        output = case.findtext("system-out") or ""
+        reasons = ["".join(groups) for groups in SKIP.findall(output)]
         missing = [reason for reason in reasons if has_data and MISSING_INPUT.search(reason)]
         skip = case.find("skipped")
         if missing:
             self.failed.append(f"{name} (skipped although SCOUT_TEST_DATA is set: {missing[0]})")
         elif case.get("status") == "run":
-            self.passed += 1
+            self.passed += max(0, tests_run(output) - len(reasons))
             self.skipped.update(reasons)
-        elif skip is not None and skip.get("message", "").startswith("SKIP_") and not has_failure(case):
+        elif skip is not None and skip.get("message", "").startswith("SKIP_") and not has_failure(output):
             self.skipped.update(reasons or ["no reason given"])
         else:
             self.failed.append(name)
@@ -52,9 +55,14 @@ class Summary:
         ]
 
 
-def has_failure(case: ElementTree.Element) -> bool:
+def tests_run(output: str) -> int:
+    """The number of tests that a runner reports, skipped ones included. A plain script is one test."""
+    return sum(map(int, TESTS_RUN.findall(output))) or len(GO_TEST_PASSED.findall(output)) or 1
+
+
+def has_failure(output: str) -> bool:
     """ctest reports a program as skipped if one of its tests was, even if another one failed."""
-    return "[  FAILED  ]" in (case.findtext("system-out") or "")
+    return "[  FAILED  ]" in output
 
 
 def main(reports: list[str]) -> int:

@@ -10,6 +10,7 @@
 
 #include "tests/cli/program.h"
 #include "tests/support/temporary_folder.h"
+#include "tests/support/test_size.h"
 
 namespace scout::cli::large_dump_test {
 namespace {
@@ -69,7 +70,7 @@ TEST(LargeDumpTest, AMatrixIsHeldByClassesOfNodes) {
 }
 
 TEST(LargeDumpTest, AMatrixIsWrittenWhileItIsMade) {
-    expect_bounded(300, "json");
+    expect_bounded(scout::test::size_for_build(300, 100), "json");
 }
 
 }  // namespace

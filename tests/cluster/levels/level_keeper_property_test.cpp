@@ -14,6 +14,7 @@
 #include "migration/levels/matrix.h"
 #include "tests/cluster/node_objects.h"
 #include "tests/support/profiles.h"
+#include "tests/support/test_size.h"
 
 namespace scout::cluster::level_keeper_property_test {
 namespace {
@@ -24,7 +25,7 @@ using migration::Verdict;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr int operations = 100'000;
+constexpr int operations = scout::test::size_for_build(100'000, 20'000);
 constexpr std::size_t most_nodes = 30;
 
 Labels with(Labels labels, const char* key, const char* value = "true") {

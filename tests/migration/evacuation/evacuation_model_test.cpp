@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/migration/evacuation_story.h"
+#include "tests/support/test_size.h"
 
 namespace scout::migration::evacuation_model_test {
 namespace {
@@ -16,7 +17,7 @@ struct Least {
 };
 
 TEST(EvacuationModelTest, WhateverHappensNothingIsLostAndNothingHeldForEver) {
-    constexpr std::uint64_t stories = 12'000;
+    constexpr auto stories = scout::test::size_for_build<std::uint64_t>(12'000, 2'000);
     StoryCounts counts;
     for (std::uint64_t seed = 1; seed <= stories; ++seed) {
         SCOPED_TRACE("seed " + std::to_string(seed));

@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "migration/pressure/pressure_relief.h"
+#include "tests/support/test_size.h"
 
 namespace scout::migration::pressure_relief_model_test {
 namespace {
@@ -311,7 +312,7 @@ private:
 class PressureReliefModelTest : public testing::TestWithParam<unsigned> {};
 
 TEST_P(PressureReliefModelTest, WhatIsPromisedHolds) {
-    constexpr unsigned seeds = 15;
+    constexpr unsigned seeds = scout::test::size_for_build(15U, 2U);
     std::size_t moves = 0;
     const auto first = GetParam();
     for (auto seed = first; seed < first + seeds && !testing::Test::HasFailure(); ++seed) {
@@ -320,7 +321,7 @@ TEST_P(PressureReliefModelTest, WhatIsPromisedHolds) {
         model.run();
         moves += model.moves();
     }
-    EXPECT_GT(moves, 220U) << "or nothing was shown";
+    EXPECT_GT(moves, 220U * seeds / 15) << "or nothing was shown";
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, PressureReliefModelTest, testing::Values(1U, 16U, 31U, 46U));
