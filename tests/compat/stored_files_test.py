@@ -132,7 +132,7 @@ class StoredFilesTest(Standalone):
         """Stops the aggregator and returns the nodes of the snapshot that it writes on exit."""
         file = self.state / "aggregator" / releases.SNAPSHOT
         file.unlink(missing_ok=True)
-        self.assertEqual(self.stop("aggregator")[1], 0, self.log_of("aggregator"))
+        self.assertEqual(self.stop("aggregator"), 0, self.log_of("aggregator"))
         return snapshot_format.nodes_of(file.read_bytes())
 
     def test_every_file_has_a_check(self):

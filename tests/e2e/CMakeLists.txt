@@ -19,7 +19,9 @@ add_test(NAME e2e_launchers
         "$<TARGET_FILE_DIR:scoutctl>" "${CMAKE_SOURCE_DIR}/build/launchers/launchers"
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_launchers PROPERTIES LABELS "e2e" TIMEOUT 180
-    SKIP_REGULAR_EXPRESSION "no launchers: ")
+    SKIP_REGULAR_EXPRESSION "no launchers: "
+    # The test bounds the agent's peak memory, so AddressSanitizer must not hold on to freed memory.
+    ENVIRONMENT ASAN_OPTIONS=quarantine_size_mb=0:detect_stack_use_after_return=0)
 
 # scout_stories(NAME SCRIPT [FULL] [OPTIONS …]): runs SCRIPT_test.py on a real API server. OPTIONS go to unittest.
 # FULL leaves them to tools/full.

@@ -17,6 +17,7 @@
 #include "migration/placement/node_selector.h"
 #include "tests/support/ask_program.h"
 #include "tests/support/bed.h"
+#include "tests/support/test_size.h"
 
 namespace scout::migration::bed_node_selector_test {
 namespace {
@@ -24,7 +25,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::uint32_t seed = 20261129;
-constexpr std::size_t cases = 100'000;
+constexpr auto cases = scout::test::size_for_build<std::size_t>(100'000, 20'000);
 
 using Words = std::vector<std::string>;
 using Terms = std::vector<NodeSelectorTerm>;
