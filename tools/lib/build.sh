@@ -6,14 +6,14 @@
 export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
 
 # show_progress NOUN STEP NOISE: filters a tool's output. Lines that match STEP, whose groups are the numbers done
-# and in all, become one line for each tenth. Lines that match NOISE are dropped. Other lines pass.
+# and in all, become at most one line for each tenth. Lines that match NOISE are dropped. Other lines pass.
 show_progress() {
-    local noun=$1 step=$2 noise=$3 line tenth shown=0 started=$SECONDS
+    local noun=$1 step=$2 noise=$3 line tenth shown=0 started=$SECONDS last=$SECONDS
     while IFS= read -r line; do
         if [[ $line =~ $step ]]; then
             tenth=$((10 * BASH_REMATCH[1] / BASH_REMATCH[2]))
-            if ((tenth != shown && SECONDS - started >= 5)); then
-                shown=$tenth
+            if ((tenth != shown && SECONDS - last >= 10)); then
+                shown=$tenth last=$SECONDS
                 note "${BASH_REMATCH[1]} of ${BASH_REMATCH[2]} $noun after $(elapsed $((SECONDS - started)))"
             fi
         elif ! [[ $line =~ $noise ]]; then
@@ -59,7 +59,7 @@ run_ctest() {
     (cd "$root" && ctest --preset "$preset" --no-label-summary --output-junit "$report.xml" \
         --test-output-size-passed 1000000 "$@") 2>&1 | tee "$report.log" |
         show_progress "test suites" '^ *([0-9]+)/([0-9]+) Test +#.*(Passed|Skipped) +[0-9.]+ sec$' \
-            '^( +Start +[0-9]+: |Test project |Total Test time|[0-9]+% tests passed|The following tests did not|$)|\(Skipped\)$' ||
+            '^( +Start +[0-9]+: |Test project |Errors while running|Total Test time|[0-9]+% tests passed|The following tests did not|$)|\(Skipped\)$' ||
         true
     [[ -s $report.xml ]] || die "ctest wrote no report; its output is above"
     test_reports+=("$report.xml")

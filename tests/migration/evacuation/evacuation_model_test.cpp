@@ -17,7 +17,7 @@ struct Least {
 };
 
 TEST(EvacuationModelTest, WhateverHappensNothingIsLostAndNothingHeldForEver) {
-    constexpr auto stories = scout::test::size_for_build<std::uint64_t>(12'000, 2'000);
+    constexpr auto stories = scout::test::size_for_build<std::uint64_t>(12'000, 4'000);
     StoryCounts counts;
     for (std::uint64_t seed = 1; seed <= stories; ++seed) {
         SCOPED_TRACE("seed " + std::to_string(seed));

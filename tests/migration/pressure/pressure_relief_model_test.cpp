@@ -324,7 +324,8 @@ TEST_P(PressureReliefModelTest, WhatIsPromisedHolds) {
     EXPECT_GT(moves, 220U * seeds / 15) << "or nothing was shown";
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, PressureReliefModelTest, testing::Values(1U, 16U, 31U, 46U));
+INSTANTIATE_TEST_SUITE_P(Seeds, PressureReliefModelTest,
+                         testing::Range(1U, scout::test::size_for_build(61U, 16U), 15U));
 
 }  // namespace
 }  // namespace scout::migration::pressure_relief_model_test
