@@ -12,4 +12,7 @@ if(SCOUT_GO)
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/standin")
     set_tests_properties(standin_go PROPERTIES LABELS "bed" TIMEOUT 600
         SKIP_REGULAR_EXPRESSION "no bed: ")
+else()
+    add_test(NAME standin_go COMMAND "${CMAKE_COMMAND}" -E echo "no bed: Go is not installed")
+    set_tests_properties(standin_go PROPERTIES LABELS "bed" SKIP_REGULAR_EXPRESSION "no bed: ")
 endif()

@@ -19,14 +19,14 @@ def entry(name, output="", code=0, skip="SKIPPED|no cluster: "):
             f'set_tests_properties({name} PROPERTIES SKIP_REGULAR_EXPRESSION "{skip}")\n')
 
 
-def summarise(*entries, data=""):
+def summarise(*entries, data="", ci=""):
     """Returns the exit code and the lines of the summary."""
     with tempfile.TemporaryDirectory() as folder:
         report = Path(folder, "report.xml")
         Path(folder, "CTestTestfile.cmake").write_text("".join(entries))
         subprocess.run(["ctest", "--test-dir", folder, "--output-junit", report], capture_output=True, check=False)
         done = subprocess.run([sys.executable, test_summary.__file__, report], stdout=subprocess.PIPE, text=True,
-                              env={**os.environ, "SCOUT_TEST_DATA": data}, check=False)
+                              env={**os.environ, "SCOUT_TEST_DATA": data, "CI": ci}, check=False)
     return done.returncode, done.stdout.splitlines()
 
 
@@ -54,6 +54,17 @@ class SummaryTest(unittest.TestCase):
     def test_a_skip_does_not_hide_a_failure_in_the_same_program(self):
         self.assertEqual(summarise(entry("a", NO_IPV6 + "\n[  FAILED  ] A.D", code=1))[0], 1)
 
+    def test_a_filter_that_selects_nothing_is_a_failure(self):
+        for output in ("Ran 0 tests in 0.0s", "[==========] 0 tests from 0 test suites ran. (0 ms total)"):
+            with self.subTest(output):
+                self.assertEqual(summarise(entry("a"), entry("b", output))[1],
+                                 ["failed: b (its filter selects no test)", "1 passed, 1 failed, 0 skipped"])
+
+    def test_ci_needs_the_two_hosts(self):
+        entries = entry("a"), entry("b", "no lab: not root", skip="no lab: ")
+        self.assertEqual(summarise(*entries, data="data")[0], 0)
+        self.assertEqual(summarise(*entries, ci="true")[0], 1)
+
     def test_no_test_is_a_failure(self):
         self.assertEqual(summarise()[0], 1)
 
@@ -62,7 +73,7 @@ class SummaryTest(unittest.TestCase):
             with self.subTest(skipping):
                 code, lines = summarise(entry("other"), skipping, data="data")
                 self.assertEqual((code, lines[-1]), (1, "1 passed, 1 failed, 0 skipped"))
-                self.assertIn("skipped although SCOUT_TEST_DATA is set", lines[0])
+                self.assertIn("may not be skipped here", lines[0])
 
     def test_with_data_other_skips_are_allowed(self):
         self.assertEqual(summarise(entry("a"), entry("b", NO_IPV6), data="data")[0], 0)

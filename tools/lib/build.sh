@@ -61,14 +61,19 @@ run_ctest() {
         show_progress "test suites" '^ *([0-9]+)/([0-9]+) Test +#.*(Passed|Skipped) +[0-9.]+ sec$' \
             '^( +Start +[0-9]+: |Test project |Errors while running|Total Test time|[0-9]+% tests passed|The following tests did not|$)|\(Skipped\)$' ||
         true
-    [[ -s $report.xml ]] || die "ctest wrote no report; its output is above"
+    if ! grep -qs '<testcase' "$report.xml"; then
+        [[ " $* " == *" --no-tests=ignore "* ]] || die "ctest ran no test; its output is above"
+        return 0
+    fi
     test_reports+=("$report.xml")
 }
 
 # Prints the totals and the reasons for skips. Fails if a test failed.
 summarise_tests() {
-    ((${#test_reports[@]})) || return 0
-    python3 -B "$root/tools/lib/test_summary.py" "${test_reports[@]}" || {
+    local reports=("${test_reports[@]}")
+    test_reports=()
+    ((${#reports[@]})) || return 0
+    python3 -B "$root/tools/lib/test_summary.py" "${reports[@]}" || {
         said_why=1
         return 1
     }

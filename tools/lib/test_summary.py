@@ -4,7 +4,8 @@
 usage: test_summary.py REPORT…
 
 Exits with 1 if a test failed or no test was selected. If SCOUT_TEST_DATA is set, a test that was
-skipped for lack of data or of the control plane counts as failed.
+skipped for lack of data or of the control plane counts as failed. If CI is set, so does a skipped test
+on two hosts.
 """
 
 import os
@@ -30,15 +31,17 @@ class Summary:
     failed: list[str] = field(default_factory=list)
     skipped: Counter[str] = field(default_factory=Counter)
 
-    def add(self, case: ElementTree.Element, has_data: bool) -> None:
+    def add(self, case: ElementTree.Element) -> None:
         """Counts the tests of one ctest entry. An entry that failed counts as one failure."""
         name = case.get("name", "")
         output = case.findtext("system-out") or ""
         reasons = ["".join(groups) for groups in SKIP.findall(output)]
-        missing = [reason for reason in reasons if has_data and MISSING_INPUT.search(reason)]
+        missing = [reason for reason in reasons if not may_skip(reason)]
         skip = case.find("skipped")
         if missing:
-            self.failed.append(f"{name} (skipped although SCOUT_TEST_DATA is set: {missing[0]})")
+            self.failed.append(f"{name} (may not be skipped here: {missing[0]})")
+        elif case.get("status") == "run" and tests_run(output) == 0:
+            self.failed.append(f"{name} (its filter selects no test)")
         elif case.get("status") == "run":
             self.passed += max(0, tests_run(output) - len(reasons))
             self.skipped.update(reasons)
@@ -55,9 +58,16 @@ class Summary:
         ]
 
 
+def may_skip(reason: str) -> bool:
+    if reason.startswith("no lab: "):
+        return not os.environ.get("CI")
+    return not (os.environ.get("SCOUT_TEST_DATA") and MISSING_INPUT.search(reason))
+
+
 def tests_run(output: str) -> int:
     """The number of tests that a runner reports, skipped ones included. A plain script is one test."""
-    return sum(map(int, TESTS_RUN.findall(output))) or len(GO_TEST_PASSED.findall(output)) or 1
+    counts = TESTS_RUN.findall(output)
+    return sum(map(int, counts)) if counts else len(GO_TEST_PASSED.findall(output)) or 1
 
 
 def has_failure(output: str) -> bool:
@@ -69,7 +79,7 @@ def main(reports: list[str]) -> int:
     summary = Summary()
     for report in reports:
         for case in ElementTree.parse(report).iter("testcase"):
-            summary.add(case, bool(os.environ.get("SCOUT_TEST_DATA")))
+            summary.add(case)
     print("\n".join(summary.lines()))
     return 1 if summary.failed or not (summary.passed or summary.skipped) else 0
 
