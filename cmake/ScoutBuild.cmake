@@ -40,6 +40,8 @@ target_compile_options(scout_flags INTERFACE
     # GCC 12 puts Asio's operator new of coroutine frames into the caller and then finds that its
     # operator delete, a call, does not fit.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>
+    # In a unity build GCC takes every source for a header, and warns about file-local types in it.
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
     # GCC 12's std::stable_sort names a function that its own headers mark deprecated.
     $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 target_compile_definitions(scout_flags INTERFACE BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
