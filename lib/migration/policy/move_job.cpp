@@ -11,8 +11,8 @@ constexpr std::uint64_t pauses_in_a_second = 3;  // 300 ms, and a little
 constexpr std::uint64_t most_seconds = 999'999;
 
 MoveOutlook ends(MoveOutlook::Kind kind, std::uint64_t remaining, std::uint64_t a_second) {
-    const auto seconds = remaining / a_second + (remaining % a_second == 0 ? 0 : 1);
-    const auto left = std::clamp<std::uint64_t>(seconds, 1, most_seconds);
+    const auto needed = remaining / a_second + (remaining % a_second == 0 ? 0 : 1);
+    const auto left = std::clamp<std::uint64_t>(needed, 1, most_seconds);
     return {.kind = kind, .left = std::chrono::seconds{static_cast<std::int64_t>(left)}};
 }
 
