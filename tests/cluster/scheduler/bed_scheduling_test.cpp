@@ -20,7 +20,6 @@
 #include "tests/support/ask_program.h"
 #include "tests/support/bed.h"
 #include "tests/support/test_data.h"
-#include "tests/support/test_size.h"
 
 namespace scout::cluster::bed_scheduling_test {
 namespace {
@@ -31,7 +30,7 @@ using migration::Verdict;
 namespace scheduling = migration::scheduling;
 
 constexpr std::uint64_t seed = 20'261'129;
-constexpr int clusters = scout::test::size_for_build(2500, 600);
+constexpr int clusters = 2500;
 
 /// What both sides call alike: a cordon is also a taint, and of volumes several plugins speak.
 using Kinds = std::set<std::string>;
