@@ -10,7 +10,7 @@ if(SCOUT_GO)
     add_test(NAME standin_go
         COMMAND "${SCOUT_GO}" test -v -vet=off -count=1 -parallel=4
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/standin")
-    set_tests_properties(standin_go PROPERTIES LABELS "bed" TIMEOUT 600
+    set_tests_properties(standin_go PROPERTIES LABELS "bed;tests/launcher" TIMEOUT 600
         SKIP_REGULAR_EXPRESSION "no bed: ")
 else()
     add_test(NAME standin_go COMMAND "${CMAKE_COMMAND}" -E echo "no bed: Go is not installed")
