@@ -6,7 +6,7 @@ scout_library(agent GRPC
         evacuation/evacuation_metrics.cpp evacuation/evacuation_orders.cpp evacuation/evacuations.cpp
         evacuation/evacuations_hook.cpp evacuation/evacuations_leader.cpp evacuation/evacuator.cpp
         evacuation/followed_launcher.cpp evacuation/hook_payload.cpp evacuation/hook_server.cpp
-        evacuation/hook_service.cpp evacuation/mark_times.cpp evacuation/protection.cpp
+        evacuation/hook_service.cpp evacuation/mark_times.cpp evacuation/protection.cpp evacuation/stop_hooks.cpp
         host/host_history.cpp host/host_identity.cpp host/node_reading.cpp host/prober.cpp
         preflight/probe_service.cpp
         pressure/launcher_pods.cpp pressure/launcher_ranks.cpp pressure/login_manager.cpp

@@ -227,27 +227,31 @@ void Agent::report(std::string host_identity) {
     scope_.spawn("reporter", [this] { return reporter_->run(); });
 }
 
-std::optional<std::chrono::seconds> Agent::kubelet_grace(std::chrono::seconds pod_grace) const {
-    if (!pressure_) {
-        return std::nullopt;
-    }
-    const auto evicted = pressure_->pressure().kubelet_grace(pod_grace);
-    return evicted ? evicted : shutdown_->grace();
+const migration::NodePressure* Agent::known_pressure() const {
+    return pressure_ && pressure_->shutdown() ? &pressure_->pressure() : nullptr;
 }
 
 void Agent::protect() {
     if (parts_.launchers == nullptr) {
         return;
     }
+    const auto kubelet_grace = [this](std::chrono::seconds pod_grace) {
+        const auto* const pressure = known_pressure();
+        const auto evicted = pressure ? pressure->kubelet_grace(pod_grace) : std::nullopt;
+        return evicted || !shutdown_ ? evicted : shutdown_->grace();
+    };
+    const auto soft_grace = [this](std::chrono::seconds pod_grace) {
+        const auto* const pressure = known_pressure();
+        return pressure ? pressure->soft_grace(pod_grace) : std::nullopt;
+    };
     Protection::Options options{.evacuations = {.node = options_.node_name,
                                                 .assumed = options_.assumed,
-                                                .kubelet_grace =
-                                                    [this](std::chrono::seconds pod_grace) {
-                                                        return kubelet_grace(pod_grace);
-                                                    },
+                                                .kubelet_grace = kubelet_grace,
+                                                .soft_grace = soft_grace,
                                                 .hook = !options_.hook_socket.empty()},
                                 .hook_socket = options_.hook_socket,
-                                .state_dir = options_.prober.state_dir};
+                                .state_dir = options_.prober.state_dir,
+                                .pods_dir = options_.pods_dir};
     protection_ = std::make_unique<Protection>(
         std::move(options), Protection::Parts{.loop = parts_.loop,
                                               .clock = parts_.clock,

@@ -61,6 +61,7 @@ struct AgentOptions {
     std::optional<ProbeOptions> probes =
         {};  ///< of the network; needs a link to an aggregator that signs
     std::uint64_t seed = 0;
+    std::filesystem::path pods_dir = {};  ///< the kubelet's; empty: there are no launchers
 };
 
 /// The node's agent: probes, follows the guests, reports, and tells how it is. Loop thread.
@@ -90,10 +91,9 @@ private:
     void report(std::string host_identity);
     void look_at_kubelet(const PressureConfig& config);
     void turned(bool shuts_down, std::optional<std::chrono::seconds> pods_get);
-    /// Of a pod that is told to stop now and not deleted: what an eviction gives it if the kubelet
-    /// evicts now, else what the node's shutdown gives. None: neither is known of.
-    [[nodiscard]] std::optional<std::chrono::seconds> kubelet_grace(
-        std::chrono::seconds pod_grace) const;
+    /// The node's pressure if the kubelet's configuration is known, or else null. Thresholds that
+    /// are only assumed must not shorten a hold.
+    [[nodiscard]] const migration::NodePressure* known_pressure() const;
     void subscribe();
     [[nodiscard]] Task<> follow_changes();
     [[nodiscard]] Task<> watch_pool();

@@ -34,7 +34,8 @@ AgentOptions options_of(const AgentConfig& config, std::uint64_t seed) {
         .pressure = pressure_of(config),
         .system_bus = system_bus_of(config),
         .probes = probes_of(config),
-        .seed = seed};
+        .seed = seed,
+        .pods_dir = config.pods_dir};
 }
 
 }  // namespace scout::agent

@@ -57,6 +57,7 @@ ClusterFacts ClusterSide::facts() const {
     }
     facts.placement = parts_->placement.counters();
     facts.grace = parts_->grace.counters();
+    facts.stop_hooks = parts_->stop_hooks.counters();
     facts.target_moves = parts_->targets.moves();
     facts.target_pods = parts_->targets.pods();
     facts.policy_lint = parts_->policies.counters();

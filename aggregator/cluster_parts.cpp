@@ -6,6 +6,8 @@
 #include <random>
 #include <utility>
 
+#include "aggregator/evacuation/observed_stop.h"
+
 namespace scout::aggregator {
 namespace {
 
@@ -93,6 +95,7 @@ ClusterSide::Parts::Parts(const asio::any_io_executor& loop, ClusterSettings set
              {.levels = std::move(settings.levels), .plan = {}, .seed = random_seed()}),
       placement({.levels = labels, .settings = live, .vmis = objects.vmis, .events = events}),
       grace(objects.namespaces),
+      stop_hooks(live),
       targets({.nodes = objects.nodes,
                .vmis = objects.vmis,
                .migrations = objects.migrations,
@@ -170,7 +173,11 @@ ClusterSide::Causes::Causes(const asio::any_io_executor& loop, Parts& parts, con
             .launchers = parts.objects.launchers,
             .elector = parts.elector,
             .events = parts.events,
-            .history = parts.history},
+            .history = parts.history,
+            .observed =
+                [&parts](const auto& vmi, const auto& launcher) {
+                    return describe_observed_stop(parts.objects, vmi, launcher);
+                }},
            client, clock),
       moves(loop,
             {.nodes = parts.objects.nodes,

@@ -17,6 +17,7 @@
 #include "aggregator/evacuation/evacuation_desk.h"
 #include "aggregator/evacuation/grace_admission.h"
 #include "aggregator/evacuation/hook_keeper.h"
+#include "aggregator/evacuation/stop_hook_admission.h"
 #include "aggregator/levels/level_labels.h"
 #include "aggregator/levels/placement_admission.h"
 #include "aggregator/migrate/move_landings.h"
@@ -100,6 +101,7 @@ struct ClusterSide::Parts {
     LevelLabels labels;
     PlacementAdmission placement;
     GraceAdmission grace;
+    StopHookAdmission stop_hooks;
     TargetAdmission targets;
     PolicyAdmission policies;
     TunedPolicies tuned;

@@ -196,6 +196,9 @@ Status ClusterSide::serve_https() {
     parts_->https->route("POST", "/grace", [this](daemon::HttpRequest request) {
         return parts_->grace.serve(std::move(request));
     });
+    parts_->https->route("POST", "/prestop", [this](daemon::HttpRequest request) {
+        return parts_->stop_hooks.serve(std::move(request));
+    });
     parts_->https->route("POST", "/target/move", [this](daemon::HttpRequest request) {
         return parts_->targets.serve_move(std::move(request));
     });

@@ -85,6 +85,7 @@ struct ClusterFacts {
     std::uint64_t agents_certified = 0;  ///< certificates for agents
     AdmissionCounters placement;         ///< first placement
     AdmissionCounters grace;
+    AdmissionCounters stop_hooks;
     AdmissionCounters target_moves;  ///< migrations that carry a term
     AdmissionCounters target_pods;
     AdmissionCounters policy_lint;  ///< migration policies that are made or changed

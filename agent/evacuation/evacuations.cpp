@@ -17,13 +17,15 @@ using migration::StepOutcome;
 /// The time that is left goes on by itself.
 constexpr std::chrono::seconds think_again{1};
 /// A launcher remembers its numbers for 3.25 s (dossier §1.4).
-constexpr std::chrono::seconds measure_again{3};
+constexpr std::chrono::milliseconds measure_again{3'300};
 constexpr unsigned stock_slots = 2;
 /// So long virt-handler waits for an agent that is not there: then its node is left out, with a few
 /// seconds for that to be written.
 constexpr auto longest_unseen = agent_silence_limit + std::chrono::seconds{5};
 /// After a start all launchers have been asked once by then.
 constexpr std::chrono::seconds finding{15};
+/// A launcher shows SIGTERM well within this time after its preStop hook ends.
+constexpr std::chrono::seconds sigterm_timeout{5};
 
 /// Null: the launcher is gone, or has none.
 const launcher::Domain* domain_of(const launcher::LauncherTable& launchers,
@@ -59,6 +61,7 @@ FollowedLauncher::Made Evacuations::made(SteadyTime now) const {
     made.settings.node = options_.node;
     made.settings.act = rules.mode != EvacuationMode::off;
     made.settings.stamp = rules.stamp;
+    made.settings.cancellable = rules.cancellable;
     made.settings.reserve = rules.reserve;
     made.settings.patience = rules.patience;
     made.observed = rules.mode == EvacuationMode::observe;
@@ -85,15 +88,26 @@ FollowedLauncher* Evacuations::find(std::string_view vmi_uid) {
 FollowedLauncher* Evacuations::adopt(const std::string& pod_uid, const launcher::Launcher& launcher,
                                      SteadyTime now) {
     const auto& domain = launcher.domain;
-    if (!domain || !is_told_to_stop(*domain)) {
-        return nullptr;
-    }
-    auto* const twin = find(domain->vmi_uid);
-    if (disowned_.contains(pod_uid) || (twin != nullptr && !twin->is_over())) {
+    if (!domain || disowned_.contains(pod_uid)) {
         return nullptr;
     }
     auto how = made(now);
-    how.marked_at = marked_at(pod_uid, launcher, now);
+    const bool hooked = stop_hooks_.contains(pod_uid);
+    const bool stops = (hooked || domain->marked) && can_be_evacuated(*domain);
+    if (!stops && !(how.observed && was_signalled(*domain))) {
+        return nullptr;
+    }
+    // A pod that only claims to run this VMI must not keep out the real launcher.
+    std::erase_if(followed_, [this, &domain](const auto& each) {
+        const bool impostor = each.second.vmi_uid() == domain->vmi_uid && each.second.is_unproven();
+        return impostor && disowned_.insert(each.first).second;
+    });
+    if (const auto* const twin = find(domain->vmi_uid); twin != nullptr && !twin->is_over()) {
+        return nullptr;
+    }
+    // In mode act the hook would have reported the stop at once.
+    how.marked_at = how.observed ? now : marked_at(pod_uid, launcher, now);
+    how.prestop = how.observed || !domain->marked;
     how.asked_before = how.marked_at < begun_;
     how.node_ends = node_ends_;
     how.handler_stops = handler_stops_;
@@ -126,6 +140,11 @@ void Evacuations::note_marks(const launcher::LauncherTable& launchers, SteadyTim
     if (now >= all_found_at_) {
         unseen_since_.reset();
     }
+    for (const auto& [pod, hook] : stop_hooks_) {
+        marks_revision_ += marks_.try_emplace(pod, hook.started).second ? 1 : 0;
+        hook_seen_at_[pod] = now;
+    }
+    std::erase_if(hook_seen_at_, [&all](const auto& each) { return !all.contains(each.first); });
     for (const auto& [pod, launcher] : all) {
         if (launcher.domain && launcher.domain->marked) {
             static_cast<void>(marked_at(pod, launcher, now));
@@ -138,11 +157,37 @@ void Evacuations::note_marks(const launcher::LauncherTable& launchers, SteadyTim
     }
 }
 
+/// A kubelet that restarts kills a preStop hook and forgets its eviction. The pod then runs on, and
+/// its next stop needs a new evacuation with a new deadline.
+void Evacuations::forget_abandoned_stops(const launcher::LauncherTable& launchers) {
+    marks_revision_ += std::erase_if(marks_, [this, &launchers](const auto& mark) {
+        const auto& pod = mark.first;
+        const auto launcher = launchers.launchers().find(pod);
+        const auto seen = hook_seen_at_.find(pod);
+        const auto hook_ended = seen == hook_seen_at_.end() ? begun_ : seen->second;
+        if (launcher == launchers.launchers().end() || !launcher->second.domain ||
+            launcher->second.domain->marked ||
+            launcher->second.unmarked.value_or(begun_) < hook_ended + sigterm_timeout) {
+            return false;
+        }
+        const auto found = followed_.find(pod);
+        if (found != followed_.end() &&
+            (!found->second.was_over() || orders_.has(found->second.vmi_uid()))) {
+            return false;
+        }
+        members_changed_ = followed_.erase(pod) > 0 || members_changed_;
+        hook_seen_at_.erase(pod);
+        return true;
+    });
+}
+
 void Evacuations::follow(const launcher::LauncherTable& launchers, SteadyTime now) {
     const auto& all = launchers.launchers();
     for (auto& [pod, each] : followed_) {
+        each.saw_stop_hook(stop_hooks_.contains(pod), now);
         each.saw(domain_of(launchers, pod), now);
     }
+    forget_abandoned_stops(launchers);
     note_marks(launchers, now);
     std::erase_if(disowned_, [&all](const auto& pod) { return !all.contains(pod); });
     if (!rules_ || is_mode(EvacuationMode::off)) {
@@ -208,7 +253,10 @@ void Evacuations::learn_aborts(SteadyTime now) {
 
 void Evacuations::think(FollowedLauncher& launcher, SteadyTime now) const {
     if (options_.kubelet_grace) {
-        launcher.kubelet_gives(options_.kubelet_grace(launcher.pod_grace()), now);
+        // FollowedLauncher applies the pod's own grace period, once the leader has reported it.
+        constexpr std::chrono::hours any{24};
+        launcher.kubelet_gives(options_.kubelet_grace(any),
+                               options_.soft_grace ? options_.soft_grace(any) : std::nullopt, now);
     }
     launcher.look_ahead(now);
 }
@@ -233,7 +281,7 @@ void Evacuations::look_ahead(SteadyTime now) {
 void Evacuations::give_orders(SteadyTime now) {
     for (auto& [pod, each] : followed_) {
         const bool judged = each.is_observed() && each.is_over();
-        if (judged || orders_.has(each.vmi_uid())) {
+        if (judged || each.is_unproven() || orders_.has(each.vmi_uid())) {
             continue;
         }
         auto order = each.next(now);
@@ -251,6 +299,7 @@ void Evacuations::give_orders(SteadyTime now) {
 
 void Evacuations::note(const std::string& pod_uid, FollowedLauncher& launcher) {
     const bool was_over = launcher.was_over();
+    lines_changed_ = (launcher.take_deadline_change() && !was_over) || lines_changed_;
     if (!launcher.take_change()) {
         return;
     }
@@ -287,9 +336,16 @@ SteadyTime Evacuations::wake() const {
     if (lines_changed_ && there_ && tell_lines_at_ > now) {
         next = std::min(next, tell_lines_at_);
     }
+    // A running hook needs its heartbeat, and one that ended may have been abandoned.
+    if (!stop_hooks_.empty() || !hook_seen_at_.empty()) {
+        next = std::min(next, now + think_again);
+    }
     for (const auto& [pod, each] : followed_) {
-        if (!each.is_over()) {
+        if (!each.is_over() || each.machine().blocks_owner_stop()) {
             next = std::min(next, now + think_again);
+        }
+        if (!each.is_over() && each.measure_at > now) {
+            next = std::min(next, each.measure_at);
         }
         if (const auto time = each.is_observed() ? std::nullopt : each.machine().wake(now)) {
             next = std::min(next, *time);
@@ -317,16 +373,19 @@ void Evacuations::measured(const std::string& pod_uid, const launcher::DomainSta
     }
 }
 
-void Evacuations::measured_dirty_rate(const std::string& pod_uid, std::uint64_t mib_s) {
-    if (const auto found = followed_.find(pod_uid); found != followed_.end()) {
-        found->second.measured_dirty_rate(mib_s, clock_.steady());
-        changed_();
-    }
+bool Evacuations::take_dirty_rate_turn(std::string_view pod_uid) {
+    const auto found = followed_.find(pod_uid);
+    return found != followed_.end() && found->second.take_dirty_rate_turn(clock_.steady());
 }
 
-bool Evacuations::wants_dirty_rate(std::string_view pod_uid) const {
-    const auto found = followed_.find(pod_uid);
-    return found != followed_.end() && found->second.wants_dirty_rate(clock_.steady());
+std::vector<std::string> Evacuations::to_cancel() {
+    std::vector<std::string> pods;
+    for (auto& [pod, each] : followed_) {
+        if (each.take_cancel_turn(clock_.steady())) {
+            pods.push_back(pod);
+        }
+    }
+    return pods;
 }
 
 }  // namespace scout::agent

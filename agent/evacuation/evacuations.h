@@ -16,6 +16,7 @@
 #include "agent/evacuation/evacuation_orders.h"
 #include "agent/evacuation/followed_launcher.h"
 #include "agent/evacuation/mark_times.h"
+#include "agent/evacuation/stop_hook_times.h"
 #include "agent/state/messages.h"
 #include "base/clock.h"
 #include "launcher/launcher_table.h"
@@ -48,6 +49,8 @@ public:
         /// What the kubelet gives a pod that is told to stop now, of which the pod's own time is
         /// given; none: it is not known to be about to stop any, or that is not known.
         std::function<std::optional<std::chrono::seconds>(std::chrono::seconds)> kubelet_grace = {};
+        /// The same for a soft eviction, whether or not one is due.
+        std::function<std::optional<std::chrono::seconds>(std::chrono::seconds)> soft_grace = {};
         /// virt-handler may ask; else a guest is asked to shut down at the mark, and to act is too
         /// late.
         bool hook = true;
@@ -63,9 +66,17 @@ public:
     /// Pods whose launchers are to be asked for numbers now; each once, until some time later.
     [[nodiscard]] std::vector<std::string> to_measure();
     void measured(const std::string& pod_uid, const launcher::DomainStats& stats);
-    void measured_dirty_rate(const std::string& pod_uid, std::uint64_t mib_s);
-    /// How fast its guest writes is not known, or not any more, and can be measured.
-    [[nodiscard]] bool wants_dirty_rate(std::string_view pod_uid) const;
+    /// Whether to start a dirty-rate measurement now. True once for each.
+    [[nodiscard]] bool take_dirty_rate_turn(std::string_view pod_uid);
+    /// Pods whose launchers must abort their migration now, because it blocks an owner's stop.
+    [[nodiscard]] std::vector<std::string> to_cancel();
+
+    /// The preStop hooks that run now. A hook starts an evacuation as SIGTERM does. Call turn()
+    /// next.
+    void saw_stop_hooks(RunningStopHooks hooks);
+    /// Whether this pod's preStop hook keeps waiting. Call it after turn().
+    [[nodiscard]] bool holds_stop_hook(const std::string& pod_uid,
+                                       const launcher::LauncherTable& launchers) const;
 
     /// What the agent before kept of marks(). Launchers that are found to be marked in the first
     /// seconds from now on, and are not in it, were marked while no agent was there: no earlier
@@ -136,6 +147,7 @@ private:
                                        const launcher::Launcher& launcher, SteadyTime now);
     void tell_node_ends();
     void note_marks(const launcher::LauncherTable& launchers, SteadyTime now);
+    void forget_abandoned_stops(const launcher::LauncherTable& launchers);
     void follow(const launcher::LauncherTable& launchers, SteadyTime now);
     void expire(SteadyTime now);
     void learn_aborts(SteadyTime now);
@@ -159,6 +171,8 @@ private:
     std::set<std::string, std::less<>> disowned_;  ///< pods that spoke for VMIs of others
     EvacuationOrders orders_;
     migration::AbortTimes aborts_;
+    RunningStopHooks stop_hooks_;
+    MarkTimes hook_seen_at_;  ///< when each pod's preStop hook was last seen running
     MarkTimes marks_;
     std::uint64_t marks_revision_ = 0;
     std::optional<SteadyTime> unseen_since_;  ///< until all launchers are found

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What evacuations answer virt-handler.
+// What evacuations answer virt-handler and the launchers' preStop hooks.
 #include <algorithm>
 #include <utility>
 
@@ -112,6 +112,36 @@ migration::HookAnswer Evacuations::answer_unheard(const StopQuestion& question,
                 "deciding: its launcher has not said whether it was told to stop, which is "
                 "waited for for " +
                 std::to_string(silent_limit.count()) + " s at most"};
+}
+
+void Evacuations::saw_stop_hooks(RunningStopHooks hooks) {
+    stop_hooks_ = std::move(hooks);
+}
+
+bool Evacuations::holds_stop_hook(const std::string& pod_uid,
+                                  const launcher::LauncherTable& launchers) const {
+    const auto hook = stop_hooks_.find(pod_uid);
+    if (hook == stop_hooks_.end() || (rules_ && !is_mode(EvacuationMode::act))) {
+        return false;
+    }
+    const auto now = clock_.steady();
+    if (const auto found = followed_.find(pod_uid); found != followed_.end()) {
+        return found->second.machine().holds_sigterm(now);
+    }
+    const auto waited = now - hook->second.found;
+    const auto launcher = launchers.launchers().find(pod_uid);
+    const auto* const domain = launcher != launchers.launchers().end() && launcher->second.domain
+                                   ? &*launcher->second.domain
+                                   : nullptr;
+    // The target of a running migration: its guest is evacuated once it has arrived.
+    if (rules_ && domain != nullptr && launcher::is_not_yet_here(*domain)) {
+        return waited < domain->grace.value_or(migration::StopTimes{}.vmi_grace);
+    }
+    // A release is final, so wait briefly for the rules, for a fresh domain, and for the leader's
+    // verdict on another pod that claims the same VMI.
+    const bool undecided = !rules_ || !launchers.asked_since(pod_uid, hook->second.found) ||
+                           (domain != nullptr && can_be_evacuated(*domain));
+    return undecided && waited < silent_limit;
 }
 
 }  // namespace scout::agent

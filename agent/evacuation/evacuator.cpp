@@ -18,6 +18,8 @@ constexpr std::size_t measured_at_once = 8;
 constexpr std::chrono::seconds turn_limit{3};
 /// So exactly the next agent knows when this one was there.
 constexpr std::chrono::seconds alive_every{3};
+/// A launcher in its preStop hook has no mark, so LauncherTable polls it only every ten seconds.
+constexpr std::chrono::milliseconds hooked_poll_interval{900};
 
 }  // namespace
 
@@ -31,21 +33,81 @@ Evacuator::Evacuator(Evacuations::Options options, Parts parts)
       scope_(parts_.loop) {
     news_ =
         parts_.launchers.watch_launchers([this](const launcher::LauncherTable&) { pacer_.wake(); });
+    if (!parts_.pods_dir.empty()) {
+        stop_hooks_.emplace(parts_.pods_dir,
+                            StopHooks::Parts{.loop = parts_.loop,
+                                             .clock = parts_.clock,
+                                             .pool = parts_.pool,
+                                             .launchers = parts_.launchers,
+                                             .on_new_hook = [this] { pacer_.wake(); }});
+    }
 }
 
 Task<> Evacuator::run() {
     co_await remember();
     scope_.spawn("marks", [this] { return keep_marks(); });
+    if (stop_hooks_) {
+        scope_.spawn("preStop hooks", [this] { return stop_hooks_->run(); });
+    }
     for (;;) {
-        evacuations_.turn(parts_.launchers.launchers());
-        marks_pacer_.wake();
-        for (auto& pod : evacuations_.to_measure()) {
-            scope_.spawn("launcher numbers", [this, pod] { return measure(pod); });
-        }
-        if (evacuations_.has_next()) {
-            parts_.tell();
-        }
+        turn();
         co_await pacer_.wait_until(evacuations_.wake());
+    }
+}
+
+void Evacuator::turn() {
+    const auto& launchers = parts_.launchers.launchers();
+    if (stop_hooks_) {
+        auto hooks = stop_hooks_->running();
+        poll_hooked(hooks);
+        evacuations_.saw_stop_hooks(std::move(hooks));
+    }
+    evacuations_.turn(launchers);
+    if (stop_hooks_) {
+        stop_hooks_->answer([this, &launchers](const std::string& pod) {
+            return evacuations_.holds_stop_hook(pod, launchers);
+        });
+    }
+    marks_pacer_.wake();
+    for (auto& pod : evacuations_.to_measure()) {
+        scope_.spawn("launcher numbers", [this, pod] { return measure(pod); });
+    }
+    for (auto& pod : evacuations_.to_cancel()) {
+        scope_.spawn("cancel migration", [this, pod] { return cancel_migration(pod); });
+    }
+    if (evacuations_.has_next()) {
+        parts_.tell();
+    }
+}
+
+void Evacuator::poll_hooked(const RunningStopHooks& hooks) {
+    const auto now = parts_.clock.steady();
+    std::vector<std::string> pods;
+    bool due = now - polled_at_ >= hooked_poll_interval;
+    for (const auto& [pod, hook] : hooks) {
+        pods.push_back(pod);
+        due = due || hook.found > polled_at_;
+    }
+    if (due && !pods.empty()) {
+        polled_at_ = now;
+        scope_.spawn("launchers in preStop", [this, pods] { return poll(pods); });
+    }
+}
+
+Task<> Evacuator::poll(std::vector<std::string> pods) {
+    co_await parts_.launchers.ask_now(std::move(pods), hooked_poll_interval);
+    pacer_.wake();
+}
+
+Task<> Evacuator::cancel_migration(std::string pod_uid) {
+    const auto cancelled = co_await parts_.launchers.cancel_migration(pod_uid);
+    if (cancelled) {
+        spdlog::info(
+            "aborting the migration of a stopped VM so that its guest can shut down pod={}",
+            log_value(pod_uid));
+    } else {
+        spdlog::warn("failed to abort the migration of a stopped VM pod={} error={}",
+                     log_value(pod_uid), log_value(cancelled.error().message));
     }
 }
 
@@ -111,20 +173,13 @@ Task<> Evacuator::measure(std::string pod_uid) {
         co_return;
     }
     evacuations_.measured(pod_uid, *numbers);
-    if (!evacuations_.wants_dirty_rate(pod_uid)) {
+    if (!evacuations_.take_dirty_rate_turn(pod_uid)) {
         co_return;
     }
     const auto place = co_await dirty_rates_->enter(turn_limit);
-    // Another one may have told it meanwhile.
-    if (!place || !evacuations_.wants_dirty_rate(pod_uid)) {
-        co_return;
-    }
-    const auto rate = co_await parts_.launchers.dirty_rate(pod_uid);
-    if (rate) {
-        evacuations_.measured_dirty_rate(pod_uid, *rate);
-    } else {
-        spdlog::debug("launcher tells no dirty rate pod={} error={}", log_value(pod_uid),
-                      log_value(rate.error().message));
+    if (place) {
+        // The reply is an old measurement. The new one arrives with the next statistics.
+        static_cast<void>(co_await parts_.launchers.dirty_rate(pod_uid));
     }
 }
 

@@ -7,11 +7,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <boost/asio/any_io_executor.hpp>
 
 #include "agent/evacuation/evacuation_metrics.h"
 #include "agent/evacuation/evacuations.h"
+#include "agent/evacuation/stop_hooks.h"
 #include "agent/state/pacer.h"
 #include "base/async/offload.h"
 #include "base/async/places.h"
@@ -33,8 +35,9 @@ public:
         launcher::Launchers& launchers;
         BlockingPool& pool;
         EvacuationMetrics& metrics;
-        std::filesystem::path marks_file;  ///< for the next agent; empty: none
-        std::function<void()> tell;        ///< there are messages for the leader
+        std::filesystem::path marks_file;     ///< for the next agent; empty: none
+        std::function<void()> tell;           ///< there are messages for the leader
+        std::filesystem::path pods_dir = {};  ///< empty: preStop hooks are not answered
     };
     Evacuator(Evacuations::Options options, Parts parts);
 
@@ -56,6 +59,10 @@ public:
     [[nodiscard]] const Evacuations& evacuations() const noexcept { return evacuations_; }
 
 private:
+    void turn();
+    void poll_hooked(const RunningStopHooks& hooks);
+    [[nodiscard]] Task<> poll(std::vector<std::string> pods);
+    [[nodiscard]] Task<> cancel_migration(std::string pod_uid);
     [[nodiscard]] Task<> measure(std::string pod_uid);
     [[nodiscard]] Task<std::optional<launcher::DomainStats>> numbers_of(std::string pod_uid);
     [[nodiscard]] Task<> remember();
@@ -66,6 +73,8 @@ private:
     LoopPacer marks_pacer_;
     bool remembers_ = false;
     Evacuations evacuations_;
+    std::optional<StopHooks> stop_hooks_;
+    SteadyTime polled_at_{};  ///< the launchers whose preStop hooks run
     std::shared_ptr<Places> numbers_;
     std::shared_ptr<Places> dirty_rates_;
     TaskScope scope_;

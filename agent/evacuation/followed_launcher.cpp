@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "migration/evacuation/vm_protection.h"
+
 namespace scout::agent {
 namespace {
 
@@ -21,6 +23,9 @@ constexpr std::chrono::seconds deletion_seen_within{3};
 constexpr std::chrono::milliseconds numbers_within{150};
 /// Measuring costs the guest's host a little.
 constexpr std::chrono::seconds rate_is_good_for{10};
+/// A new dirty rate shows in the launcher's cached statistics after 3.3 s, or twice that.
+constexpr std::chrono::seconds rate_within{7};
+constexpr std::chrono::seconds cancel_interval{3};
 constexpr std::uint64_t kib = 1024;
 constexpr std::uint64_t mib = std::uint64_t{1} << 20U;
 /// No guest has, or writes, more; products of what a launcher says stay in range.
@@ -53,9 +58,14 @@ migration::LauncherFacts launcher_facts(const launcher::Domain& domain) noexcept
             .migrating = launcher::migration_in_progress(domain)};
 }
 
-bool is_told_to_stop(const launcher::Domain& domain) noexcept {
-    return domain.marked && !domain.vmi_uid.empty() && launcher::is_alive(domain) &&
+bool can_be_evacuated(const launcher::Domain& domain) noexcept {
+    return !domain.vmi_uid.empty() && launcher::is_alive(domain) &&
            !launcher::is_not_yet_here(domain) && !domain.first_shutdown_request;
+}
+
+bool was_signalled(const launcher::Domain& domain) noexcept {
+    return domain.marked && !domain.vmi_uid.empty() && !launcher::is_not_yet_here(domain) &&
+           !launcher::has_moved_away(domain);
 }
 
 FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& domain,
@@ -70,6 +80,7 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
       assumed_(made.assumed),
       escalation_(made.escalation),
       machine_(settings_for(made, domain.vmi_uid), made.leader_heard),
+      prestop_(made.prestop),
       node_ends_(made.node_ends),
       handler_stops_(made.handler_stops) {
     if (made.leader_lost) {
@@ -91,39 +102,53 @@ void FollowedLauncher::keep(const launcher::Domain& domain) {
     tied_ = !domain.cpu || !domain.cpu->ties || !domain.cpu->ties->empty();
 }
 
+void FollowedLauncher::saw_stop_hook(bool running, SteadyTime now) {
+    prestop_ = observed_ || (running && !signalled_);
+    if (prestop_) {
+        signal_delay_ = std::chrono::floor<std::chrono::seconds>(now - marked_at_);
+    }
+}
+
 void FollowedLauncher::saw(const launcher::Domain* domain, SteadyTime now) {
     gone_ = domain == nullptr;
-    if (gone_) {
-        machine_.saw_launcher({.alive = false, .marked = true}, now);
-        return;
+    // Under observation the question is what would have happened had the guest been held.
+    migration::LauncherFacts facts{.alive = observed_};
+    if (domain != nullptr && !observed_) {
+        keep(*domain);
+        signalled_ = domain->marked;
+        facts = launcher_facts(*domain);
     }
-    keep(*domain);
-    const auto ago = std::chrono::floor<std::chrono::milliseconds>(now - marked_at_);
-    machine_.saw_launcher(launcher_facts(*domain), now, ago);
+    facts.marked = true;
+    machine_.saw_launcher(facts, now,
+                          std::chrono::floor<std::chrono::milliseconds>(now - marked_at_));
 }
 
 void FollowedLauncher::measured(const launcher::DomainStats& stats, SteadyTime now) {
-    const auto before = stats_ ? stats_->dirty_mib_s : std::nullopt;
+    if (stats.dirty_mib_s && !stats_) {
+        stale_rate_start_ = stats.dirty_rate_start;
+    } else if (stats.dirty_mib_s && stats.dirty_rate_start != stale_rate_start_) {
+        dirty_mib_s_ = stats.dirty_mib_s;
+    }
     stats_ = stats;
     copy_speed_.saw(stats.job.data_remaining, stats.job.memory_bps, now);
     write_rate_.saw(stats.job.dirty_rate);
-    if (stats.dirty_mib_s) {
-        rate_at_ = now;
-    } else {
-        stats_->dirty_mib_s = before;
-    }
 }
 
-void FollowedLauncher::measured_dirty_rate(std::uint64_t mib_s, SteadyTime now) {
-    if (stats_) {
-        stats_->dirty_mib_s = mib_s;
-        rate_at_ = now;
+bool FollowedLauncher::take_dirty_rate_turn(SteadyTime now) {
+    if (is_over() || gone_ || observed_ || is_unproven() || machine_.is_running() ||
+        now < next_rate_at_) {
+        return false;
     }
+    next_rate_at_ = now + rate_is_good_for;
+    return true;
 }
 
-bool FollowedLauncher::wants_dirty_rate(SteadyTime now) const {
-    return !is_over() && !gone_ && !machine_.is_running() &&
-           (!rate_at_ || now - *rate_at_ >= rate_is_good_for);
+bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
+    if (observed_ || !machine_.blocks_owner_stop() || now < next_cancel_at_) {
+        return false;
+    }
+    next_cancel_at_ = now + cancel_interval;
+    return true;
 }
 
 void FollowedLauncher::saw_vmi(migration::VmiFacts facts, SteadyTime now) {
@@ -133,6 +158,7 @@ void FollowedLauncher::saw_vmi(migration::VmiFacts facts, SteadyTime now) {
 
 void FollowedLauncher::take(const EvacuationFacts& facts, const Clock& clock) {
     const auto now = clock.steady();
+    unproven_ = facts.unproven;
     numbers_ = facts.numbers;
     downtime_ = facts.downtime;
     disks_ = facts.disks;
@@ -200,6 +226,7 @@ void FollowedLauncher::answered(const migration::EvacuationOrder& order, Evacuat
         if (result.vmi) {
             vmi_grace_ = result.vmi->grace;
             liveness_kill_ = liveness_kill_ || result.liveness_kill;
+            kubelet_stop_ = result.kubelet_stop;
             look_ahead(now);
         }
         machine_.read_vmi(result.vmi ? std::optional{std::move(result.vmi->facts)} : std::nullopt,
@@ -223,18 +250,66 @@ void FollowedLauncher::look_ahead(SteadyTime now) {
     outlook_ = migration::outlook_of(subject(now), assumed_);
     outlook_.queued_in_time = queued;
     outlook_.next_evacuation = next_evacuation_;
-    outlook_.numbers_due = stats_ ? std::nullopt : std::optional{followed_since_ + numbers_within};
+    outlook_.numbers_due = numbers_due();
     machine_.saw_outlook(outlook_, now);
 }
 
-void FollowedLauncher::kubelet_gives(std::optional<std::chrono::seconds> grace, SteadyTime now) {
-    if (grace && now - followed_since_ <= kubelet_looks_within) {
-        kubelet_grace_ = std::min(kubelet_grace_.value_or(*grace), *grace);
+/// KubeVirt fixes a migration's policy at the hand-off, 2 to 3 s after the request. That is before
+/// the first dirty rate is known. So if escalation is allowed, the request waits for the rate,
+/// provided that the migration still fits.
+std::optional<SteadyTime> FollowedLauncher::numbers_due() const {
+    if (!stats_) {
+        return followed_since_ + numbers_within;
+    }
+    const auto duration =
+        outlook_.escalated ? std::optional{outlook_.escalated->duration} : outlook_.duration;
+    const auto due = followed_since_ + rate_within;
+    const bool fits = duration && due + *duration + migration::start_margin <= machine_.cancel_at();
+    const bool wanted = escalation_ != migration::Escalation::none && !dirty_mib_s_ && !observed_;
+    return wanted && fits ? std::optional{due} : std::nullopt;
+}
+
+/// The kubelet chooses the grace period when it starts the eviction. A threshold that is passed
+/// later does not shorten it.
+void FollowedLauncher::kubelet_gives(std::optional<std::chrono::seconds> now_due,
+                                     std::optional<std::chrono::seconds> soft, SteadyTime now) {
+    if (now - followed_since_ > kubelet_looks_within) {
+        return;
+    }
+    if (now_due && *now_due > migration::minimum_grace) {
+        likely_grace_ = now_due;
+    }
+    if (now == followed_since_) {
+        eviction_grace_ = now_due ? now_due : soft;
     }
 }
 
+/// The agent's own measurement is no proof of an eviction. A wrong short deadline loses the VM,
+/// while a wrong long one costs the guest a second or two that it could not have used.
+std::optional<std::chrono::seconds> FollowedLauncher::kubelet_grace(SteadyTime now) const {
+    if (kubelet_stop_ == migration::KubeletStop::immediate) {
+        return migration::minimum_grace;
+    }
+    if (kubelet_stop_ == migration::KubeletStop::evicted) {
+        return likely_grace_ ? likely_grace_ : eviction_grace_;
+    }
+    // A deletion through the API has its own grace period, and the leader may report it late.
+    const bool settled = observed_ || now - followed_since_ >= deletion_seen_within;
+    return settled && !deleted_first_ ? likely_grace_ : std::nullopt;
+}
+
 std::chrono::seconds FollowedLauncher::pod_grace() const noexcept {
-    return domain_grace_.value_or(migration::StopTimes{}.vmi_grace) + migration::pod_patience;
+    const auto stock =
+        domain_grace_.value_or(migration::StopTimes{}.vmi_grace) + migration::pod_patience;
+    return pod_ ? pod_->grace.value_or(stock) : stock;
+}
+
+std::chrono::seconds FollowedLauncher::launcher_grace() const noexcept {
+    // What its launcher says is in force; what the VMI says may have been changed since.
+    const auto stock =
+        domain_grace_.value_or(vmi_grace_.value_or(migration::StopTimes{}.vmi_grace)) +
+        migration::launcher_patience;
+    return pod_ ? pod_->launcher_grace.value_or(stock) : stock;
 }
 
 std::optional<std::chrono::milliseconds> FollowedLauncher::take_abort() {
@@ -257,19 +332,18 @@ void FollowedLauncher::set_queued(bool in_time, SteadyTime now) {
     settle();
 }
 
-migration::StopTimes FollowedLauncher::times() const {
+migration::StopTimes FollowedLauncher::times(SteadyTime now) const {
     migration::StopTimes times;
-    // What its launcher says is in force; what the VMI says may have been changed since.
-    times.vmi_grace = domain_grace_.value_or(vmi_grace_.value_or(times.vmi_grace));
-    if (pod_) {
-        times.pod_grace = pod_->grace;
-        times.deletion_grace = pod_->deletion_grace;
-        times.launcher_grace = pod_->launcher_grace;
+    times.prestop = prestop_;
+    times.launcher_grace = launcher_grace() + signal_delay_;
+    times.pod_grace = pod_grace();
+    if (pod_ && pod_->deletion_grace) {
+        // A deletion cannot extend a stop that had begun before it.
+        times.deletion_grace =
+            deleted_first_ ? *pod_->deletion_grace : std::min(*pod_->deletion_grace, pod_grace());
     }
-    // Who deletes a pod by the API says himself how long it has; but what the kubelet gave before
-    // that only ever gets less.
-    if (!deleted_first_) {
-        times.kubelet_grace = kubelet_grace_;
+    if (const auto grace = kubelet_grace(now)) {
+        times.kubelet_grace = std::min(*grace, pod_grace());
     }
     if (node_ends_) {
         const auto ends = std::chrono::floor<std::chrono::seconds>(*node_ends_ - marked_at_);
@@ -295,10 +369,13 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
     migration::MoveSubject subject{
         .memory = bytes(memory_kib_, kib), .settings = numbers_, .downtime = downtime_};
     subject.disks = disks();
-    subject.liveness_kill = liveness_kill_;
+    // Probes also fail on a node that is under pressure or shutting down.
+    subject.liveness_kill =
+        liveness_kill_ ||
+        (kubelet_stop_ == migration::KubeletStop::failed_probe && !likely_grace_ && !node_ends_);
     subject.handler_stops = handler_stops_;
     subject.pod_failed = pod_ && pod_->phase == "Failed";
-    subject.times = times();
+    subject.times = times(now);
     subject.escalation = escalation_;
     subject.escalated = escalated_;
     const auto& vmi = machine_.vmi();
@@ -315,7 +392,7 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
         };
         subject.resident = huge_pages_ ? std::optional{subject.memory} : in(stats_->rss_kib, kib);
         const auto rate = write_rate_.least();
-        subject.dirty_rate = rate ? rate : in(stats_->dirty_mib_s, mib);
+        subject.dirty_rate = rate ? rate : in(dirty_mib_s_, mib);
         subject.remaining = stats_->job.data_remaining;
         subject.copy_speed = copy_speed_.fastest();
     }
@@ -324,7 +401,7 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
 
 migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
     const auto& vmi = machine_.vmi();
-    const bool wanted = !vmi || vmi->is_to_be_moved();
+    const bool wanted = vmi && vmi->is_to_be_moved();
     const auto duration =
         outlook_.escalated ? std::optional{outlook_.escalated->duration} : outlook_.duration;
     return {.duration = duration.value_or(std::chrono::milliseconds{0}),
@@ -371,7 +448,16 @@ bool FollowedLauncher::take_change() {
     return true;
 }
 
+bool FollowedLauncher::take_deadline_change() {
+    return std::exchange(seen_cancel_at_, machine_.cancel_at()) != machine_.cancel_at();
+}
+
 EvacuationLine FollowedLauncher::line(const Clock& clock) const {
+    const auto cancel_in =
+        std::chrono::floor<std::chrono::milliseconds>(machine_.cancel_at() - clock.steady());
+    // Without the agent SIGTERM arrives, and the launcher's own limit starts to run.
+    const auto kept = outlook_.budget.ends - std::chrono::floor<std::chrono::milliseconds>(
+                                                 machine_.cancel_at() - marked_at_);
     const auto left =
         std::chrono::floor<std::chrono::milliseconds>(machine_.stop_by() - clock.steady());
     return {.space = space_,
@@ -380,7 +466,9 @@ EvacuationLine FollowedLauncher::line(const Clock& clock) const {
             .pod_uid = pod_uid_,
             .state = state(),
             .reason = reason(),
-            .stop_by = clock.wall() + left};
+            .stop_by = clock.wall() + left,
+            .cancel_in = cancel_in,
+            .cancel_after_loss = launcher_grace() - kept};
 }
 
 }  // namespace scout::agent

@@ -20,10 +20,13 @@ namespace scout::agent {
 /// What a launcher says to its evacuation.
 [[nodiscard]] migration::LauncherFacts launcher_facts(const launcher::Domain& domain) noexcept;
 
-/// A guest lives in it, and its launcher was told to stop. Not so of the target of a migration that
-/// has not arrived: what becomes of that is the source's affair. Nor of a guest that was asked to
-/// shut down already: so on KubeVirt without node hooks, and after it was let go.
-[[nodiscard]] bool is_told_to_stop(const launcher::Domain& domain) noexcept;
+/// Whether a guest runs in this launcher and has not been asked to shut down. The target of a
+/// migration does not count before the guest arrives.
+[[nodiscard]] bool can_be_evacuated(const launcher::Domain& domain) noexcept;
+
+/// Whether the launcher got SIGTERM while it had a guest. Nothing holds a stop in mode observe, so
+/// the guest is usually shutting down by the time the agent polls.
+[[nodiscard]] bool was_signalled(const launcher::Domain& domain) noexcept;
 
 /// One launcher that was told to stop: its evacuation, and what else is known of it. Loop thread;
 /// time is passed in.
@@ -40,6 +43,7 @@ public:
         std::optional<SteadyTime> node_ends = {};  ///< as node_ends()
         bool handler_stops = false;                ///< likewise
         bool asked_before = false;  ///< of it, perhaps, when this agent was not there yet
+        bool prestop = false;       ///< its preStop hook runs, and it has not got SIGTERM
     };
 
     /// `domain` is told to stop.
@@ -48,12 +52,15 @@ public:
 
     /// What its launcher says now; null: it is gone, or has no domain any more.
     void saw(const launcher::Domain* domain, SteadyTime now);
-    /// A dirty rate stays until another one is measured.
+    /// Whether its preStop hook runs. Call it before saw().
+    void saw_stop_hook(bool running, SteadyTime now);
+    /// A dirty rate counts only if it was measured after the first statistics were read.
     void measured(const launcher::DomainStats& stats, SteadyTime now);
-    /// After measured(), and alone: the rest may be told anew meanwhile.
-    void measured_dirty_rate(std::uint64_t mib_s, SteadyTime now);
-    /// It is worth a measurement: not while a migration runs, of which libvirt tells itself.
-    [[nodiscard]] bool wants_dirty_rate(SteadyTime now) const;
+    /// Whether to start a dirty-rate measurement now. libvirt reports the rate by itself while a
+    /// migration runs.
+    [[nodiscard]] bool take_dirty_rate_turn(SteadyTime now);
+    /// Whether to tell the launcher now to abort its migration: Evacuation::blocks_owner_stop().
+    [[nodiscard]] bool take_cancel_turn(SteadyTime now);
     /// What virt-handler or the leader's watches know, which may lag.
     void saw_vmi(migration::VmiFacts facts, SteadyTime now);
     void take(const EvacuationFacts& facts, const Clock& clock);
@@ -66,10 +73,11 @@ public:
         node_ends_ = at;
         handler_stops_ = handler_stops;
     }
-    /// What the kubelet gives who is told to stop now; none: not known to be less than others. It
-    /// and this agent do not look in the same moment, so the least of the first seconds counts.
-    void kubelet_gives(std::optional<std::chrono::seconds> grace, SteadyTime now);
-    /// As KubeVirt makes its pod.
+    /// `now_due`: the grace period of a pod that the kubelet stops now, by the agent's own
+    /// measurement. `soft`: that of a soft eviction. Either may be unknown.
+    void kubelet_gives(std::optional<std::chrono::seconds> now_due,
+                       std::optional<std::chrono::seconds> soft, SteadyTime now);
+    /// Its pod's terminationGracePeriodSeconds, or what KubeVirt would set.
     [[nodiscard]] std::chrono::seconds pod_grace() const noexcept;
     /// The slowest abort that was seen on this node, from the next look_ahead() on.
     void set_slowest_abort(std::chrono::milliseconds slowest) noexcept { slowest_abort_ = slowest; }
@@ -83,6 +91,8 @@ public:
     [[nodiscard]] migration::HookAnswer answer(SteadyTime now);
     /// True once after each change of state or reason.
     [[nodiscard]] bool take_change();
+    /// True once after each change of the time at which its migration is cancelled.
+    [[nodiscard]] bool take_deadline_change();
     [[nodiscard]] EvacuationLine line(const Clock& clock) const;
 
     [[nodiscard]] const std::string& vmi_uid() const noexcept { return vmi_uid_; }
@@ -101,12 +111,17 @@ public:
     [[nodiscard]] bool was_over() const noexcept { return seen_over_; }
     /// The VMI was told by the leader, so what virt-handler says of it is older.
     [[nodiscard]] bool is_told() const noexcept { return vmi_told_; }
+    /// The leader knows no such launcher on this node. Any pod can imitate a launcher's socket.
+    [[nodiscard]] bool is_unproven() const noexcept { return unproven_ && !vmi_told_; }
 
     SteadyTime measure_at{};  ///< its launcher is asked for numbers then
 
 private:
     [[nodiscard]] migration::MoveSubject subject(SteadyTime now) const;
-    [[nodiscard]] migration::StopTimes times() const;
+    [[nodiscard]] migration::StopTimes times(SteadyTime now) const;
+    [[nodiscard]] std::optional<std::chrono::seconds> kubelet_grace(SteadyTime now) const;
+    [[nodiscard]] std::chrono::seconds launcher_grace() const noexcept;
+    [[nodiscard]] std::optional<SteadyTime> numbers_due() const;
     [[nodiscard]] migration::CopiedDisks disks() const;
     void take_moves(std::vector<migration::MoveFacts> moves, bool live, SteadyTime now);
     void keep(const launcher::Domain& domain);
@@ -132,14 +147,23 @@ private:
     std::chrono::milliseconds slowest_abort_{0};
     bool abort_taken_ = false;
     std::optional<std::chrono::seconds> domain_grace_;
-    std::optional<std::chrono::seconds> kubelet_grace_;
+    std::optional<std::chrono::seconds> likely_grace_;    ///< by the thresholds that are passed
+    std::optional<std::chrono::seconds> eviction_grace_;  ///< if an Event proves an eviction
+    migration::KubeletStop kubelet_stop_ = migration::KubeletStop::unknown;
+    bool prestop_ = false;  ///< its preStop hook delays SIGTERM
+    bool signalled_ = false;
+    std::chrono::seconds signal_delay_{0};  ///< how long the hook has delayed SIGTERM
     std::optional<SteadyTime> node_ends_;
     bool handler_stops_ = false;
     bool gone_ = false;
     std::optional<launcher::DomainStats> stats_;
     migration::CopySpeed copy_speed_;
     migration::WriteRate write_rate_;
-    std::optional<SteadyTime> rate_at_;
+    std::optional<std::uint64_t> dirty_mib_s_;
+    std::optional<std::uint64_t> stale_rate_start_;  ///< the measurement from before the stop
+    SteadyTime next_rate_at_{};
+    SteadyTime next_cancel_at_{};
+    bool unproven_ = false;
     std::optional<std::chrono::seconds> vmi_grace_;
     bool vmi_told_ = false;
     bool liveness_kill_ = false;  ///< its leader read so
@@ -159,6 +183,7 @@ private:
     migration::EvacuationState seen_state_{};
     std::string seen_reason_;
     bool seen_over_ = false;
+    SteadyTime seen_cancel_at_{};
 };
 
 }  // namespace scout::agent

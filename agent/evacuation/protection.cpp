@@ -28,7 +28,8 @@ Protection::Protection(Options options, Parts parts)
                   .metrics = metrics_,
                   .marks_file = options_.state_dir.empty() ? std::filesystem::path{}
                                                            : options_.state_dir / "launcher-marks",
-                  .tell = parts_.tell}),
+                  .tell = parts_.tell,
+                  .pods_dir = options_.pods_dir}),
       service_({.loop = parts_.loop,
                 .clock = parts_.clock,
                 .evacuator = evacuator_,

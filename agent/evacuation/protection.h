@@ -31,6 +31,7 @@ public:
         std::string hook_socket;  ///< empty: no hook, so nothing is held
         /// Where a restart finds since when launchers are marked; empty: nowhere.
         std::filesystem::path state_dir;
+        std::filesystem::path pods_dir = {};  ///< where preStop hooks wait; empty: nowhere
     };
     struct Parts {
         asio::any_io_executor loop;

@@ -50,7 +50,7 @@ Task<> weigh(launcher::Launchers* launchers, std::string pod_uid,
         if (kib && !domain->huge_pages) {
             load.resident_bytes = *kib << 10U;
         }
-        const auto mib = co_await launchers->dirty_rate(pod_uid);
+        const auto mib = co_await measure_dirty_rate(launchers, pod_uid);
         if (mib) {
             load.dirty_bytes_per_second = *mib << 20U;
         }
@@ -68,6 +68,18 @@ grpc::Status told(const Result<T>& answer, v1::Document& into) {
 }
 
 }  // namespace
+
+Task<Result<std::uint64_t>> measure_dirty_rate(launcher::Launchers* launchers,
+                                               std::string pod_uid) {
+    const auto previous = co_await launchers->dirty_rate(pod_uid);
+    if (previous) {
+        // The launcher repeats a successful reply for three seconds.
+        Alarm pause(co_await asio::this_coro::executor);
+        static_cast<void>(co_await pause.wait(3100ms));
+    }
+    auto current = co_await launchers->dirty_rate(std::move(pod_uid));
+    co_return current;
+}
 
 Task<> heed_migrations(launcher::Launchers* launchers, probe::Station* station) {
     Alarm pause(co_await asio::this_coro::executor);
@@ -117,7 +129,7 @@ public:
         const auto load = std::make_shared<std::promise<GuestLoad>>();
         auto weighed = load->get_future();
         door.post([start = start_weighing, pod = request->pod_uid(), load] { start(pod, load); });
-        const auto weighing = budget.part(3s);
+        const auto weighing = budget.part(8s);
 
         while (weighed.wait_for(Budget::glance) != std::future_status::ready) {
             if (weighing.over()) {

@@ -48,4 +48,9 @@ private:
     hypervisor::Subscription news_;
 };
 
+/// A guest's current dirty rate in MiB/s. It takes two calls: each returns the measurement that the
+/// call before it started.
+[[nodiscard]] Task<Result<std::uint64_t>> measure_dirty_rate(launcher::Launchers* launchers,
+                                                             std::string pod_uid);
+
 }  // namespace scout::agent

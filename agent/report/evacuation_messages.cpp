@@ -102,6 +102,19 @@ StepOutcome outcome_from(v1::EvacuationResult::Outcome outcome) {
     }
 }
 
+migration::KubeletStop kubelet_stop_from(v1::EvacuationResult::KubeletStop stop) {
+    switch (stop) {
+        case v1::EvacuationResult::EVICTED:
+            return migration::KubeletStop::evicted;
+        case v1::EvacuationResult::IMMEDIATE:
+            return migration::KubeletStop::immediate;
+        case v1::EvacuationResult::FAILED_PROBE:
+            return migration::KubeletStop::failed_probe;
+        default:
+            return migration::KubeletStop::unknown;
+    }
+}
+
 EvacuationMode mode_from(v1::EvacuationRules::Mode mode) {
     switch (mode) {
         case v1::EvacuationRules::MODE_ACT:
@@ -141,6 +154,8 @@ v1::Evacuations to_wire(const EvacuationsMessage& message) {
         told.set_state(std::string{migration::to_string(line.state)});
         told.set_reason(wire::clean(line.reason, reason_limit));
         told.set_stop_by_unix_ms(line.stop_by.time_since_epoch().count());
+        told.set_cancel_in_ms(line.cancel_in.count());
+        told.set_cancel_after_loss_ms(line.cancel_after_loss.count());
     }
     return out;
 }
@@ -162,7 +177,8 @@ EvacuationRules from_wire(const v1::EvacuationRules& rules) {
         .reserve = seconds{std::min(rules.reserve_seconds(), most_rule_seconds)},
         .patience = seconds{std::min(rules.patience_seconds(), most_rule_seconds)},
         .escalation =
-            migration::escalation_named(rules.escalation()).value_or(migration::Escalation::none)};
+            migration::escalation_named(rules.escalation()).value_or(migration::Escalation::none),
+        .cancellable = !rules.no_cancel()};
 }
 
 EvacuationFacts from_wire(const v1::EvacuationFacts& facts) {
@@ -172,6 +188,7 @@ EvacuationFacts from_wire(const v1::EvacuationFacts& facts) {
                         .disks = disks_from(facts.numbers()),
                         .escalated = facts.numbers().escalated(),
                         .slots = std::max(1U, facts.slots())};
+    out.unproven = facts.unproven();
     if (facts.has_vmi()) {
         out.vmi = vmi_from(facts.vmi());
     }
@@ -200,6 +217,7 @@ EvacuationResult from_wire(const v1::EvacuationResult& result) {
     if (result.has_vmi()) {
         out.vmi = vmi_from(result.vmi());
         out.liveness_kill = result.liveness_kill();
+        out.kubelet_stop = kubelet_stop_from(result.kubelet_stop());
     }
     if (auto moves = moves_from(result.moves())) {
         out.moves = *std::move(moves);

@@ -68,6 +68,8 @@ struct EvacuationLine {
     migration::EvacuationState state{};
     std::string reason;
     WallTime stop_by{};  ///< until when its guest must have begun to stop
+    std::chrono::milliseconds cancel_in{0};
+    std::chrono::milliseconds cancel_after_loss{0};
 };
 
 struct EvacuationsMessage {
@@ -116,6 +118,7 @@ struct EvacuationRules {
     std::chrono::seconds reserve{10};
     std::chrono::seconds patience{60};
     migration::Escalation escalation = migration::Escalation::none;
+    bool cancellable = true;  ///< KubeVirt serves evacuate/cancel
 };
 
 struct ToldVmi {
@@ -143,6 +146,7 @@ struct EvacuationFacts {
     unsigned slots = 1;
     /// Before then KubeVirt begins no evacuation of it; none: it does not wait.
     std::optional<WallTime> next_evacuation;
+    bool unproven = false;  ///< the cluster has no such launcher on this node
 };
 
 struct EvacuationResult {
@@ -152,6 +156,7 @@ struct EvacuationResult {
     std::optional<ToldVmi> vmi;
     std::vector<migration::MoveFacts> moves;
     bool liveness_kill = false;  ///< of read-vmi: Events say so
+    migration::KubeletStop kubelet_stop = migration::KubeletStop::unknown;  ///< likewise
 };
 
 using Request = std::variant<Welcome, WantProfile, WantFull, SignedCertificate, EvacuationRules,

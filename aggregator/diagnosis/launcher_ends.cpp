@@ -255,6 +255,30 @@ void LauncherEnds::tell(const Ending& ending, const migration::CauseAnswer& answ
          .reason = "LauncherEnded",
          .action = "Record",
          .note = note_of(pod, *answer.cause, answer)});
+    report_observed(ending, *answer.cause);
+}
+
+void LauncherEnds::report_observed(const Ending& ending, Cause cause) {
+    const auto& pod = *ending.pod;
+    const bool disrupted = cause == Cause::node_pressure || cause == Cause::api_eviction ||
+                           cause == Cause::preemption || cause == Cause::taint ||
+                           cause == Cause::node_shutdown ||
+                           (cause == Cause::unknown && pod.deletion);
+    auto note = disrupted && ending.vmi && sources_.observed ? sources_.observed(*ending.vmi, pod)
+                                                             : std::string{};
+    if (note.empty()) {
+        return;
+    }
+    spdlog::info("observed a stop vmi={} cause={} result={}",
+                 log_value(pod.meta.space.str() + "/" + pod.vmi_name), to_string(cause),
+                 log_value(note));
+    sources_.events.record(
+        {.regarding = cluster::vmi_reference(pod.meta.space.str(), pod.vmi_name, pod.vmi_uid),
+         .related = {},
+         .warning = false,
+         .reason = "EvacuationObserved",
+         .action = "Record",
+         .note = std::move(note)});
 }
 
 }  // namespace scout::aggregator

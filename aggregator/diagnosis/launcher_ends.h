@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -53,6 +54,8 @@ public:
         kube::LeaderElector& elector;
         kube::EventRecorder& events;
         CauseHistory& history;
+        /// What evacuation would have done, in mode observe; an empty result is not reported.
+        std::function<std::string(const kube::Vmi&, const kube::LauncherPod&)> observed = {};
     };
     /// `settle`: from a launcher's end until it is judged. What tells of it comes from several who
     /// know nothing of each other: the kubelet, virt-handler, virt-controller.
@@ -88,6 +91,7 @@ private:
     [[nodiscard]] migration::CauseAnswer answer_of(const Ending& ending,
                                                    const cluster::Records& records) const;
     void keep(const Ending& ending, const migration::CauseAnswer& answer);
+    void report_observed(const Ending& ending, migration::Cause cause);
     void tell(const Ending& ending, const migration::CauseAnswer& answer);
 
     Sources sources_;

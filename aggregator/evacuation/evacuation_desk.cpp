@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/object_references.h"
 
 namespace scout::aggregator {
@@ -56,11 +57,19 @@ EvacuationDesk::EvacuationDesk(const asio::any_io_executor& loop, Sources source
               finished(ticket, outcome, std::move(result));
           },
           limits),
+      abandoned_(loop, {.view = view_,
+                        .acts = acts_,
+                        .events = sources_.events,
+                        .clock = clock_,
+                        .has_agent = [this](std::string_view vmi_uid) { return names(vmi_uid); }}),
       alarm_(loop),
       scope_(loop) {
     view_.on_change([this](std::string_view vmi_uid) { take_change(vmi_uid); });
     // What was held before is the business of whoever leads meanwhile.
-    sources_.elector.on_change([this](bool /*leads*/) { left_.clear(); });
+    sources_.elector.on_change([this](bool /*leads*/) {
+        left_.clear();
+        abandoned_.clear();
+    });
     sources_.settings.on_change([this] { take_rules(); });
     sources_.objects.kubevirts.on_change([this](const auto& /*change*/) { take_rules(); });
 }
@@ -88,6 +97,16 @@ void EvacuationDesk::close(SessionId session) {
     auto held = held_on(found->second.node);
     if (!held.empty()) {
         left_[found->second.node] = std::move(held);
+    }
+    for (const auto& [uid, entry] : found->second.entries) {
+        const auto& named = entry.named;
+        if (entry.proven && named.cancel_in &&
+            (is_held(named.state) || named.state == EvacuationState::given_up)) {
+            const auto cancel_at = std::min(entry.named_at + *named.cancel_in,
+                                            clock_.steady() + named.cancel_after_loss);
+            abandoned_.add(named, found->second.node,
+                           is_held(named.state) ? cancel_at : clock_.steady());
+        }
     }
     orders_.forget(session);
     naming_.erase(session);
@@ -181,6 +200,7 @@ bool EvacuationDesk::replace(SessionId id, Session& session, std::vector<NamedEv
             named_before = entry.named;
         }
         entry.named = std::move(named);
+        entry.named_at = clock_.steady();
         proven_still += entry.proven ? 1 : 0;
         prove(entry, session.node);
         proven_now += entry.proven ? 1 : 0;
@@ -213,27 +233,27 @@ void EvacuationDesk::follow() {
 }
 
 /// An agent's word is only told of VMs that are on its node.
-void EvacuationDesk::tell_people(const Session& session, const Entry& entry,
+void EvacuationDesk::tell_people(const Session& session, Entry& entry,
                                  const std::optional<NamedEvacuation>& before) {
     const auto& named = entry.named;
-    // Of what is given up it may only later be known what that costs its guest.
-    const bool is_news =
-        !before || named.state != before->state ||
-        (named.state == EvacuationState::given_up && named.reason != before->reason);
-    if (!entry.proven || !is_news || !sources_.elector.leads()) {
+    // A migration can succeed despite its cancellation, so the warning waits for the release.
+    if (named.state == EvacuationState::given_up) {
+        entry.given_up_for = named.reason;
+    }
+    if (!entry.proven || (before && named.state == before->state) || !sources_.elector.leads()) {
         return;
     }
+    const auto stopped = "its launcher on " + session.node + " was told to stop, ";
     if (named.state == EvacuationState::moving) {
-        sources_.events.record(note_of(named, false,
-                                       "its launcher on " + session.node +
-                                           " was told to stop, so it is moved: " + named.reason));
-    } else if (named.state == EvacuationState::given_up ||
-               (named.state == EvacuationState::released && before && is_held(before->state) &&
-                is_wanted(named))) {
+        sources_.events.record(note_of(named, false, stopped + "so it is moved: " + named.reason));
+        return;
+    }
+    const auto& earlier = entry.given_up_for;
+    if (named.state == EvacuationState::released && before &&
+        (!earlier.empty() || (is_held(before->state) && is_wanted(named)))) {
+        const auto first = earlier.empty() || earlier == named.reason ? "" : earlier + "; ";
         sources_.events.record(
-            note_of(named, true,
-                    "its launcher on " + session.node +
-                        " was told to stop, and it is not moved: " + named.reason));
+            note_of(named, true, stopped + "and it is not moved: " + first + named.reason));
     }
 }
 
@@ -290,6 +310,7 @@ Task<> EvacuationDesk::run() {
 
 Task<> EvacuationDesk::stop() {
     co_await orders_.end();
+    co_await abandoned_.stop();
     co_await scope_.close();
 }
 
@@ -304,6 +325,7 @@ void EvacuationDesk::look_again() {
         flush(id, session);
     }
     sweep_policies();
+    abandoned_.poll();
 }
 
 void EvacuationDesk::drained(SessionId session) {
@@ -337,8 +359,8 @@ void EvacuationDesk::flush(SessionId id, Session& session) {
 
 void EvacuationDesk::send_rules(SessionId id, Session& session) {
     session.rules_due = false;
-    const auto rules =
-        to_wire(sources_.settings.current().evacuation, stamp_works_, view_.strategy());
+    auto rules = to_wire(sources_.settings.current().evacuation, stamp_works_, view_.strategy());
+    rules.set_no_cancel(!cluster::serves_evacuate_cancel(view_.kubevirt_version()));
     auto text = rules.SerializeAsString();
     if (text == session.rules_told) {
         return;

@@ -15,6 +15,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include "aggregator/evacuation/abandoned_migrations.h"
 #include "aggregator/evacuation/evacuation_orders.h"
 #include "aggregator/evacuation/evacuation_view.h"
 #include "aggregator/runtime/live_settings.h"
@@ -115,6 +116,8 @@ private:
         bool due = true;      ///< facts that may have changed
         std::string told;     ///< the last facts
         SteadyTime told_at{};
+        SteadyTime named_at{};
+        std::string given_up_for;  ///< the agent's last reason in the state given-up
         bool open_order = false;
         std::optional<SteadyTime> would_mark;  ///< a dry run said so
         std::set<std::string> listed;          ///< names of its migrations that it was told
@@ -152,7 +155,7 @@ private:
     void accept(SessionId id, Session& session, Named named);
     [[nodiscard]] bool replace(SessionId id, Session& session, std::vector<NamedEvacuation> all);
     void follow();
-    void tell_people(const Session& session, const Entry& entry,
+    void tell_people(const Session& session, Entry& entry,
                      const std::optional<NamedEvacuation>& before);
     [[nodiscard]] bool is_wanted(const NamedEvacuation& named) const;
     void look_again();
@@ -182,6 +185,7 @@ private:
     EvacuationView view_;
     cluster::EvacuationActs acts_;
     EvacuationOrders orders_;
+    AbandonedMigrations abandoned_;
     Alarm alarm_;
     Sessions sessions_;
     std::set<SessionId> naming_;  ///< sessions that name any

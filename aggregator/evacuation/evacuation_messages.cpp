@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/evacuation/evacuation_messages.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 #include <utility>
@@ -36,13 +37,20 @@ std::optional<Value> named(const std::array<Value, Count>& values, std::string_v
 }
 
 NamedEvacuation from_wire(wire::Checks& checks, const v1::Evacuation& message) {
+    const auto bounded = [](std::int64_t ms) {
+        using std::chrono::milliseconds;
+        return std::clamp<milliseconds>(milliseconds{ms}, milliseconds{0}, std::chrono::hours{24});
+    };
     return {.space = checks.name("namespace", message.namespace_()),
             .vmi = checks.name("vmi", message.vmi()),
             .vmi_uid = checks.name("vmi_uid", message.vmi_uid()),
             .pod_uid = checks.name("pod_uid", message.pod_uid()),
             .state = named(states, message.state()),
             .reason = wire::cut(message.reason(), reason_limit),
-            .stop_by_unix_ms = checks.unix_ms("stop_by_unix_ms", message.stop_by_unix_ms())};
+            .stop_by_unix_ms = checks.unix_ms("stop_by_unix_ms", message.stop_by_unix_ms()),
+            .cancel_in = message.has_cancel_in_ms() ? std::optional{bounded(message.cancel_in_ms())}
+                                                    : std::nullopt,
+            .cancel_after_loss = bounded(message.cancel_after_loss_ms())};
 }
 
 v1::EvacuationRules::Mode to_wire(cluster::EvacuationMode mode) {
@@ -172,6 +180,20 @@ v1::EvacuationResult::Outcome to_wire(migration::StepOutcome outcome) {
             break;
     }
     return v1::EvacuationResult::UNAVAILABLE;
+}
+
+v1::EvacuationResult::KubeletStop to_wire(migration::KubeletStop stop) {
+    switch (stop) {
+        case migration::KubeletStop::evicted:
+            return v1::EvacuationResult::EVICTED;
+        case migration::KubeletStop::immediate:
+            return v1::EvacuationResult::IMMEDIATE;
+        case migration::KubeletStop::failed_probe:
+            return v1::EvacuationResult::FAILED_PROBE;
+        case migration::KubeletStop::unknown:
+            break;
+    }
+    return v1::EvacuationResult::KUBELET_STOP_UNSPECIFIED;
 }
 
 std::string_view outcome_word(migration::StepOutcome outcome) noexcept {

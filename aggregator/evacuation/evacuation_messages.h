@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -34,6 +35,9 @@ struct NamedEvacuation {
     std::optional<migration::EvacuationState> state;  ///< none: one that we do not know
     std::string reason;
     std::int64_t stop_by_unix_ms = 0;  ///< 0: not known
+    /// Unset by agents that expect no takeover; see evacuation.proto.
+    std::optional<std::chrono::milliseconds> cancel_in = {};
+    std::chrono::milliseconds cancel_after_loss{0};
 };
 
 /// One that does not say of which launcher it is, or of a VMI that was named before it, is left
@@ -51,6 +55,7 @@ struct NamedEvacuation {
 [[nodiscard]] v1::PodFacts to_wire(const kube::LauncherPod& pod);
 [[nodiscard]] v1::MigrationNumbers to_wire(const cluster::MigrationNumbers& numbers);
 [[nodiscard]] v1::EvacuationResult::Outcome to_wire(migration::StepOutcome outcome);
+[[nodiscard]] v1::EvacuationResult::KubeletStop to_wire(migration::KubeletStop stop);
 /// "done", "would-evict", …
 [[nodiscard]] std::string_view outcome_word(migration::StepOutcome outcome) noexcept;
 

@@ -84,6 +84,7 @@ Task<StepOutcome> EvacuationOrders::read_vmi(cluster::EvacuationSubject subject,
     if (answer.facts && answer.facts->uid == uid) {
         *result->mutable_vmi() = to_wire(*answer.facts, answer.grace);
         result->set_liveness_kill(answer.liveness_kill);
+        result->set_kubelet_stop(to_wire(answer.kubelet_stop));
     }
     co_return answer.outcome;
 }
@@ -108,6 +109,7 @@ Task<StepOutcome> EvacuationOrders::act(OrderLeave leave, migration::EvacuationO
     if (order.step == EvacuationStep::delete_target) {
         // What was the target of a move that has ended since is the launcher of the VM.
         auto subject = leave.subject;
+        subject.pod.clear();  // its Events are not needed
         const auto answer = co_await acts_.read_vmi(std::move(subject));
         const bool waits = answer.facts && answer.facts->uid == leave.subject.vmi_uid &&
                            answer.facts->node == leave.subject.node &&

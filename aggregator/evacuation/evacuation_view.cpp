@@ -211,19 +211,21 @@ v1::EvacuationFacts EvacuationView::facts(const NamedEvacuation& named, std::str
     facts.set_vmi_uid(named.vmi_uid);
     facts.set_slots(cluster::slots(kubevirt, running_elsewhere(node)));
     if (!is_proven) {
+        facts.set_unproven(sources_.launchers.readable());
         return facts;
     }
     const auto seen = vmi(named);
+    const auto launcher = pod(named.pod_uid);
     if (seen) {
-        auto of_vmi = cluster::vmi_facts(*seen, strategy());
+        auto of_vmi = cluster::vmi_facts(*seen, strategy(), launcher && launcher->holds_shares);
         of_vmi.node_gone = is_gone(of_vmi.node);
         *facts.mutable_vmi() = to_wire(of_vmi, cluster::grace_of(*seen));
         const auto space = sources_.namespaces.find({}, named.space);
         *facts.mutable_numbers() = to_wire(cluster::migration_numbers(
             *seen, space ? space->labels : kube::Labels{}, policies_, kubevirt));
     }
-    if (const auto found = pod(named.pod_uid)) {
-        *facts.mutable_pod() = to_wire(*found);
+    if (launcher) {
+        *facts.mutable_pod() = to_wire(*launcher);
     }
     add_moves(facts, named, seen.get());
     return facts;

@@ -127,7 +127,7 @@ Task<> HookKeeper::turn() {
     }
     look_at_nodes();
     const auto wanted = wish();
-    tell(wanted);
+    sources_.settings.tell_protection(wanted.protection);
     if (!not_before_ || clock_.steady() >= *not_before_) {
         co_await keep(wanted.there);
     }
@@ -150,28 +150,16 @@ void HookKeeper::look_at_nodes() {
     cover_.look(names, clock_.steady());
 }
 
+/// Why the Plugin must not exist although KubeVirt may support it.
 std::optional<cluster::Protection> HookKeeper::obstacle() const {
     const auto mode = sources_.settings.current().evacuation.mode;
     if (mode != cluster::EvacuationMode::act) {
         return no("NotActing", "evacuation.mode is " + std::string{cluster::to_string(mode)} +
                                    ": no stop is held, and nothing is moved");
     }
-    // One answer that there is no such kind may be a mistake; after two the object is not there.
-    const bool absent = sources_.plugins.reflector().state() == kube::ReflectorState::absent;
-    if (absent && !plugin()) {
-        return no("NoNodeHooks",
-                  "this KubeVirt has no node hooks, which came with 1.9: the guest begins to stop "
-                  "when its launcher is told to, and nothing is moved then");
-    }
     const auto now = clock_.steady();
     if (cover_.agents(now) == 0 && (!plugin() || cover_.has_listened(now))) {
-        return no("NoAgent",
-                  "no agent follows launchers: the node hook would find nobody who answers");
-    }
-    if (!plugin() && !cover_.has_listened(now)) {
-        return cluster::Protection{.state = cluster::Protection::State::unknown,
-                                   .reason = "Beginning",
-                                   .message = "which nodes have an agent is being found out"};
+        return no("NoAgent", "no agent follows launchers: no stop is held");
     }
     if (const auto left_out = cover_.left_out().size(); left_out > cluster::most_left_out) {
         return no("TooFewAgents",
@@ -182,35 +170,38 @@ std::optional<cluster::Protection> HookKeeper::obstacle() const {
 }
 
 HookKeeper::Wish HookKeeper::wish() const {
+    using State = cluster::Protection::State;
     if (auto why_not = obstacle()) {
         return {.there = false, .protection = *std::move(why_not)};
     }
-    if (!trouble_.empty()) {
-        return {.there = true, .protection = no("NotWritten", trouble_)};
-    }
+    // One answer that there is no such kind may be a mistake; after two the object is not there.
+    const bool absent = sources_.plugins.reflector().state() == kube::ReflectorState::absent;
+    const bool listened = cover_.has_listened(clock_.steady());
     const bool listed = sources_.settings.current().evacuation.hooks;
-    auto message = "the node hook is in place, without " +
-                   std::to_string(cover_.left_out().size()) +
-                   " nodes on which no agent follows launchers";
-    if (!listed) {
-        message += "; but KubeVirt lists no feature gate " + std::string{cluster::hooks_gate} +
-                   ", without which 1.9 calls no hook";
+    const auto& silent = cover_.silent();
+    Wish wish{.there = plugin() != nullptr || (!absent && listened), .protection = {}};
+    if (silent.size() > cluster::most_left_out || (!listened && !silent.empty())) {
+        wish.protection = {.state = State::unknown,
+                           .reason = "Beginning",
+                           .message = "which nodes have an agent is being found out"};
+        return wish;
     }
-    return {.there = true,
-            .protection = {.state = listed ? cluster::Protection::State::yes
-                                           : cluster::Protection::State::unknown,
-                           .reason = listed ? "NodeHook" : "GateNotListed",
-                           .message = std::move(message)}};
-}
-
-void HookKeeper::tell(const Wish& wish) {
-    auto protection = wish.protection;
-    if (wish.there && trouble_.empty() && !plugin()) {
-        protection = {.state = cluster::Protection::State::unknown,
-                      .reason = "Beginning",
-                      .message = "the node hook is being put in place"};
+    auto message = "new launchers get a preStop hook; " + std::to_string(silent.size()) +
+                   " nodes have no agent; ";
+    if (wish.there && listed && !trouble_.empty()) {
+        wish.protection = no("NotWritten", message + "the Plugin is not written: " + trouble_);
+    } else if (listed && plugin()) {
+        wish.protection = {.state = State::yes,
+                           .reason = "NodeHook",
+                           .message = message + "the Plugin protects older launchers"};
+    } else {
+        wish.protection = {
+            .state = State::yes,
+            .reason = "PreStopHook",
+            .message = message + "scoutctl protection lists the VMs without the hook"};
     }
-    sources_.settings.tell_protection(std::move(protection));
+    wish.protection.nodes_without_agent.assign(silent.begin(), silent.end());
+    return wish;
 }
 
 Task<> HookKeeper::keep(bool there) {
@@ -257,8 +248,11 @@ void HookKeeper::count(const Status& done) {
     not_before_ = now + (may_pass ? try_again_after : try_refused_again_after);
     if (trouble_ != done.error().message) {
         trouble_ = done.error().message;
-        spdlog::warn("the node hook's object is not written, tried again reason={}",
-                     log_value(trouble_));
+        // KubeVirt refuses Plugins while their gate is off.
+        const bool listed = sources_.settings.current().evacuation.hooks;
+        spdlog::log(listed ? spdlog::level::warn : spdlog::level::debug,
+                    "the node hook's object is not written, tried again reason={}",
+                    log_value(trouble_));
     }
 }
 

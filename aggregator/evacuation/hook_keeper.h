@@ -82,7 +82,6 @@ private:
     };
 
     [[nodiscard]] kube::Informer<kube::Plugin>::Pointer plugin() const;
-    /// Why the object should not be there; none: nothing speaks against it.
     [[nodiscard]] std::optional<cluster::Protection> obstacle() const;
     [[nodiscard]] Wish wish() const;
     [[nodiscard]] Task<> turn();
@@ -97,7 +96,6 @@ private:
     [[nodiscard]] std::vector<cluster::EvacuationSubject> held_in_vain() const;
     void look_at_nodes();
     void count(const Status& done);
-    void tell(const Wish& wish);
 
     Sources sources_;
     kube::Client& client_;

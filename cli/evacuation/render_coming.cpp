@@ -64,6 +64,8 @@ json::object json_vm(const cluster::VmProtection& vm) {
         answer.needed ? json::value(answer.needed->count()) : json::value(nullptr);
     object["memoryBytes"] = vm.memory > 0 ? json::value(vm.memory) : json::value(nullptr);
     object["withOthers"] = vm.with_others ? json::value(*vm.with_others) : json::value(nullptr);
+    object["mechanism"] = json_text(to_string(vm.mechanism));
+    object["needsHook"] = vm.needs_hook;
     return object;
 }
 
@@ -111,6 +113,9 @@ std::string advice_lines(const std::vector<cluster::VmProtection>& vms, const Ta
         if (!vm.advice.empty()) {
             by_advice[vm.advice].push_back(vm.vmi);
         }
+        if (vm.needs_hook && vm.advice != cluster::get_hook_advice) {
+            by_advice[std::string{cluster::get_hook_advice}].push_back(vm.vmi);
+        }
     }
     std::string out;
     for (const auto& [advice, names] : by_advice) {
@@ -137,7 +142,7 @@ std::string to_table(const ProtectionListing& answer, const TableStyle& style) {
     if (answer.vms.empty()) {
         return "no VM runs there\n";
     }
-    Table table({"VM", "NODE", "STRATEGY", "TIME", "MOVE", "VERDICT", "WHY"});
+    Table table({"VM", "NODE", "STRATEGY", "TIME", "MOVE", "VERDICT", "HELD BY", "WHY"});
     for (const auto& vm : answer.vms) {
         const auto& verdict = vm.answer.verdict;
         table.add({{.text = vm.vmi, .tone = Tone::strong},
@@ -147,6 +152,7 @@ std::string to_table(const ProtectionListing& answer, const TableStyle& style) {
                    {.text = std::to_string(vm.answer.budget.ends.count()) + " s"},
                    {.text = forecast_text(vm.answer.forecast)},
                    {.text = std::string(to_string(verdict)), .tone = verdict_tone(verdict)},
+                   {.text = std::string(to_string(vm.mechanism))},
                    {.text = why_text(vm)}});
     }
     auto out = table.text(style.colour) + "\n" + advice_lines(answer.vms, style);

@@ -5,8 +5,9 @@ scout_library(cluster
         diagnosis/cause_facts.cpp diagnosis/cause_story.cpp diagnosis/launcher_names.cpp diagnosis/move_requester.cpp
         diagnosis/own_acts.cpp diagnosis/stuck_moves.cpp diagnosis/unseen_end.cpp diagnosis/watched_records.cpp
         evacuation/drain_plan.cpp evacuation/drain_summary.cpp evacuation/evacuation_acts.cpp
-        evacuation/evacuation_facts.cpp evacuation/hook_plugin.cpp evacuation/launcher_grace.cpp
-        evacuation/protection_advice.cpp evacuation/vm_protection.cpp
+        evacuation/evacuation_facts.cpp evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp
+        evacuation/launcher_grace.cpp evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
+        evacuation/stop_holders.cpp evacuation/vm_protection.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
         manifest/json_stream.cpp manifest/manifest_values.cpp manifest/manifests.cpp manifest/yaml_json.cpp

@@ -211,20 +211,23 @@ std::string status_body(const kube::ScoutConfig& config, const SettingsInForce& 
                           .reason = protection.reason,
                           .message = protection.message};
     if (config.observed_generation == config.generation && tells(config, in_force) &&
-        tells(config, protecting)) {
+        tells(config, protecting) && config.nodes_without_agent == protection.nodes_without_agent) {
         return {};
     }
     const auto& resource = kube::resources::scout_configs();
     json::array conditions{condition_of(config, in_force, now),
                            condition_of(config, protecting, now)};
+    json::object status{{"observedGeneration", config.generation},
+                        {"conditions", std::move(conditions)},
+                        {"inForce", values(settings)}};
+    if (const auto& nodes = protection.nodes_without_agent; !nodes.empty()) {
+        status["nodesWithoutAgent"] = json::array(nodes.begin(), nodes.end());
+    }
     return json::serialize(
         json::object{{"apiVersion", resource.group + "/" + resource.version},
                      {"kind", resource.kind},
                      {"metadata", {{"name", config.meta.name}, {"uid", config.meta.uid}}},
-                     {"status",
-                      {{"observedGeneration", config.generation},
-                       {"conditions", std::move(conditions)},
-                       {"inForce", values(settings)}}}});
+                     {"status", std::move(status)}});
 }
 
 }  // namespace scout::cluster

@@ -59,6 +59,7 @@ struct Protection {
     State state = State::unknown;
     std::string reason = "Starting";  ///< in CamelCase
     std::string message = "the cluster is being read";
+    std::vector<std::string> nodes_without_agent = {};
 
     bool operator==(const Protection&) const = default;
 };

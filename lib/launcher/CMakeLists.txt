@@ -4,4 +4,4 @@ scout_library(launcher GRPC
     SOURCES domain_json.cpp guarded_socket.cpp launcher_client.cpp launcher_guests.cpp launcher_sockets.cpp
         launcher_table.cpp stats_json.cpp
     PUBLIC scout::base scout::migration scout::hypervisor scout::wire
-    PRIVATE scout::documents scout::kube simdjson::simdjson)
+    PRIVATE scout::documents scout::kube Boost::json simdjson::simdjson)

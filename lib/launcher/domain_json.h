@@ -104,6 +104,8 @@ struct DomainStats {
     PodDisks pod_disks;
     JobInfo job;                               ///< empty: no migration goes on
     std::optional<std::uint64_t> dirty_mib_s;  ///< MiB/s, the last one that was measured
+    /// When that measurement started, on QEMU's own clock. It identifies the measurement.
+    std::optional<std::uint64_t> dirty_rate_start;
 
     friend bool operator==(const DomainStats&, const DomainStats&) = default;
 };

@@ -5,6 +5,8 @@
 #include <functional>
 #include <utility>
 
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <grpcpp/channel.h>
 #include <grpcpp/create_channel_posix.h>
 #include <grpcpp/support/channel_arguments.h>
@@ -64,6 +66,13 @@ Status outcome(const cmd::Response& response, std::string_view method) {
                 std::string{method} + ": the launcher says: " +
                     (response.message().empty() ? "no reason"
                                                 : wire::cut(response.message(), words_limit)));
+}
+
+/// The launcher finds its domain by the VMI's namespace and name.
+std::string vmi_reference(const Domain& domain) {
+    boost::json::object vmi;
+    vmi["metadata"] = {{"namespace", domain.space}, {"name", domain.name}, {"uid", domain.vmi_uid}};
+    return boost::json::serialize(vmi);
 }
 
 class GrpcLauncherClient final : public LauncherClient {
@@ -149,6 +158,23 @@ public:
         auto answer = co_await ask<cmd::Response>(&cmd::Cmd::Stub::async_interface::Ping, "Ping",
                                                   limits_.call);
         co_return answer ? Status{} : fail(std::move(answer.error()));
+    }
+
+    Task<Status> cancel_migration(Domain domain) override {
+        auto start = [stub = cmd_](auto* context, auto* request, auto* response, auto done) {
+            stub->async()->CancelVirtualMachineMigration(context, request, response,
+                                                         std::move(done));
+        };
+        cmd::VMIRequest request;
+        request.mutable_vmi()->set_vmijson(vmi_reference(domain));
+        const auto guard = expect_answer();
+        const auto answer = co_await channel_.call<cmd::Response>(std::move(start),
+                                                                  std::move(request), limits_.call);
+        constexpr const char* name = "CancelVirtualMachineMigration";
+        if (!answer.status.ok()) {
+            co_return fail(failure(answer.status, guard->exceeded(), name));
+        }
+        co_return outcome(answer.response, name);
     }
 
 private:

@@ -25,7 +25,7 @@ struct CallLimits {
     std::chrono::milliseconds dirty_rate{20'000};  ///< it measures for a second, and may queue
 };
 
-/// Asks one launcher over its cmd socket, and only what changes nothing (dossier §1.4). Loop
+/// Asks one launcher over its cmd socket, and only cancel_migration() changes anything. Loop
 /// thread. Calls may be under way side by side; what is under way when it goes is given up.
 ///
 /// Errors of all calls: unavailable (the connection broke, or the launcher says that it cannot
@@ -52,11 +52,13 @@ public:
     [[nodiscard]] virtual Task<Result<std::optional<Domain>>> domain() = 0;
     /// At most 3.25 s old: the launcher remembers them so long. Nothing: no domain is defined.
     [[nodiscard]] virtual Task<Result<std::optional<DomainStats>>> stats() = 0;
-    /// How fast the guest writes to its memory, in MiB/s. The guest is measured for a second,
-    /// unless it was within the last 3 s.
+    /// Starts a dirty-rate measurement, unless one was made in the last 3 s. Returns the PREVIOUS
+    /// measurement in MiB/s, of any age; a guest's first call fails.
     [[nodiscard]] virtual Task<Result<std::uint64_t>> dirty_rate() = 0;
     [[nodiscard]] virtual Task<Result<std::string>> qemu_version() = 0;
     [[nodiscard]] virtual Task<Status> ping() = 0;
+    /// Starts to abort the outgoing migration of `domain`. Repeating it is harmless.
+    [[nodiscard]] virtual Task<Status> cancel_migration(Domain domain) = 0;
 };
 
 }  // namespace scout::launcher

@@ -331,6 +331,21 @@ Task<Result<std::uint64_t>> LauncherGuests::dirty_rate(std::string pod_uid) {
     co_return rate;
 }
 
+Task<Status> LauncherGuests::cancel_migration(std::string pod_uid) {
+    const auto known = table_.launchers().find(pod_uid);
+    auto domain = known == table_.launchers().end() ? std::nullopt : known->second.domain;
+    if (!domain) {
+        co_return fail(Errc::not_found, "launcher of pod " + pod_uid + ": it has no domain");
+    }
+    auto linked = co_await link_to_pod(std::move(pod_uid));
+    if (!linked) {
+        co_return fail(std::move(linked.error()));
+    }
+    const auto link = *std::move(linked);
+    auto cancelled = co_await link->client->cancel_migration(*std::move(domain));
+    co_return cancelled;
+}
+
 /// At the start everybody is waited for, so that no guest seems to be missing; later nobody.
 bool LauncherGuests::may_publish() const {
     return looked_ && (state_.reach != Reach::connecting || table_.all_asked_since(SteadyTime{}));

@@ -76,6 +76,7 @@ public:
     void ask_all() override;
     [[nodiscard]] Task<Result<std::optional<DomainStats>>> stats(std::string pod_uid) override;
     [[nodiscard]] Task<Result<std::uint64_t>> dirty_rate(std::string pod_uid) override;
+    [[nodiscard]] Task<Status> cancel_migration(std::string pod_uid) override;
 
 private:
     /// The connection to one launcher.

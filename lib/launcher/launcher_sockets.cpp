@@ -22,6 +22,7 @@ namespace {
 
 constexpr const char* ready_name = "launcher-sock";
 constexpr const char* unresponsive_name = "launcher-unresponsive";
+constexpr const char* stop_hook_name = "virt-scout-stop";
 constexpr int folder_flags = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 /// A pod's UID has 36 characters; the kubelet's own names are not much longer.
 constexpr std::size_t uid_limit = 128;
@@ -152,6 +153,36 @@ Result<UniqueFd> connect_launcher(const std::filesystem::path& pods_dir,
                                        ": something else is under the name of its socket by now");
     }
     return connect_to(place, socket.pod_uid);
+}
+
+Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
+                                    const std::string& pod_uid) {
+    const auto no_hook = [] { return fail(Errc::not_found, "no preStop hook runs"); };
+    // One cheap call settles the usual case. It follows links, so it proves nothing.
+    if (::access((pods_dir / pod_uid / sockets_folder / stop_hook_name).c_str(), F_OK) != 0) {
+        return no_hook();
+    }
+    const auto folder = open_pods(pods_dir).and_then(
+        [&pod_uid](const UniqueFd& pods) { return open_sockets(pods, pod_uid); });
+    // The pod owns the folder. O_PATH lets us check the type before anything is really opened.
+    const UniqueFd place{
+        folder ? ::openat(folder->get(), stop_hook_name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1};
+    struct stat info{};
+    if (!place || ::fstat(place.get(), &info) != 0 || !S_ISFIFO(info.st_mode)) {
+        return no_hook();
+    }
+    const auto path = "/proc/self/fd/" + std::to_string(place.get());
+    UniqueFd writer{::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC)};
+    if (!writer) {
+        const int error = errno;
+        return fail(Errc::unavailable,
+                    "preStop hook of pod " + pod_uid + ": " + system_text(error));
+    }
+    using namespace std::chrono;
+    const auto now = floor<milliseconds>(system_clock::now().time_since_epoch());
+    const auto changed = seconds{std::clamp<std::int64_t>(info.st_mtim.tv_sec, 0, 1LL << 40)} +
+                         floor<milliseconds>(nanoseconds{info.st_mtim.tv_nsec});
+    return StopHookPipe{.writer = std::move(writer), .age = now - changed};
 }
 
 }  // namespace scout::launcher

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <string>
@@ -48,5 +49,16 @@ inline constexpr std::size_t launchers_limit = 1'000;
 /// once. Errors: not_found (gone), refused (it is another one, or no socket), unavailable.
 [[nodiscard]] Result<UniqueFd> connect_launcher(const std::filesystem::path& pods_dir,
                                                 const LauncherSocket& socket);
+
+/// The FIFO on which a running preStop hook of virt-scout waits.
+struct StopHookPipe {
+    UniqueFd writer;                   ///< non-blocking
+    std::chrono::milliseconds age{0};  ///< since it was created or last written to
+};
+
+/// Opens the FIFO for writing. Blocking. Errors: not_found (no hook runs), unavailable (the FIFO
+/// has no reader: its hook has not opened it yet, or was killed).
+[[nodiscard]] Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
+                                                  const std::string& pod_uid);
 
 }  // namespace scout::launcher

@@ -62,7 +62,7 @@ PodDisks pod_disks(const std::vector<Block>& blocks) {
 struct Counters {
     std::vector<Block> blocks;
     Counter total, rss, unused, available, data_total, data_processed, data_remaining, memory_bps,
-        written, dirty_rate;
+        written, dirty_rate, dirty_rate_start;
 };
 
 Status read_stats(kube::JsonObject& object, DomainStats& stats, Counters& of) {
@@ -90,7 +90,9 @@ Status read_stats(kube::JsonObject& object, DomainStats& stats, Counters& of) {
     return object.read(Field{"Name", stats.name}, Field{"UUID", stats.uuid}, memory, job,
                        Field{"Block", blocks},
                        Nested{"DirtyRate", Field{"MegabytesPerSecondSet", of.dirty_rate.set},
-                              Field{"MegabytesPerSecond", of.dirty_rate.value}});
+                              Field{"MegabytesPerSecond", of.dirty_rate.value},
+                              Field{"CalcStartTimeSet", of.dirty_rate_start.set},
+                              Field{"CalcStartTime", of.dirty_rate_start.value}});
 }
 
 }  // namespace
@@ -118,6 +120,7 @@ Result<std::optional<DomainStats>> parse_domain_stats(std::string json) {
                  .memory_bps = counters.memory_bps.told(),
                  .dirty_rate = counters.written.told()};
     stats.dirty_mib_s = counters.dirty_rate.told();
+    stats.dirty_rate_start = counters.dirty_rate_start.told();
     return stats;
 }
 

@@ -270,6 +270,11 @@ spec:
                       lastTransitionTime:
                         type: string
                         format: date-time
+                nodesWithoutAgent:
+                  description: KubeVirt nodes on which no agent holds stops, in evacuation mode act. At most 200.
+                  type: array
+                  items:
+                    type: string
                 inForce:
                   description: What the aggregator works by, wherever it was set.
                   type: object

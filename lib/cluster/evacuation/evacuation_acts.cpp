@@ -11,6 +11,7 @@
 
 #include "cluster/diagnosis/cause_facts.h"
 #include "cluster/evacuation/evacuation_facts.h"
+#include "cluster/evacuation/kubelet_stop.h"
 #include "cluster/model/vmi_calls.h"
 #include "cluster/policy/policy_body.h"
 #include "kube/client/decode_text.h"
@@ -85,20 +86,20 @@ Task<EvacuationActs::VmiAnswer> EvacuationActs::read_vmi(EvacuationSubject subje
     if (!vmi) {
         answer.outcome = outcome_of(vmi.error());
     } else if (const auto& seen = *vmi) {
-        answer.facts = vmi_facts(*seen, subject.strategy);
+        answer.facts = vmi_facts(*seen, subject.strategy, subject.holds_shares);
         answer.grace = grace_of(*seen);
         answer.waiting_target = waiting_target(*seen);
-        if (seen->liveness_probe && !subject.pod.empty() && !subject.pod_deleting) {
-            answer.liveness_kill = co_await is_liveness_kill(std::move(subject));
+        if (!subject.pod.empty() && !subject.pod_deleting && !seen->deletion) {
+            EventSubject pod{.kind = "Pod", .space = subject.space, .name = subject.pod};
+            const auto events = co_await told_.about(std::move(pod), events_limit);
+            if (events) {
+                const auto now = clock_.wall();
+                answer.liveness_kill = seen->liveness_probe && is_killed_for_liveness(*events, now);
+                answer.kubelet_stop = kubelet_stop(*events, subject.pod_uid, now);
+            }
         }
     }
     co_return answer;
-}
-
-Task<bool> EvacuationActs::is_liveness_kill(EvacuationSubject subject) {
-    EventSubject pod{.kind = "Pod", .space = subject.space, .name = subject.pod};
-    const auto events = co_await told_.about(std::move(pod), events_limit);
-    co_return events&& is_killed_for_liveness(*events, clock_.wall());
 }
 
 Task<EvacuationActs::MovesAnswer> EvacuationActs::list_moves(EvacuationSubject subject) {

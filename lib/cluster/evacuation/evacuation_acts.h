@@ -28,6 +28,7 @@ struct EvacuationSubject {
     std::string node;
     std::string strategy;       ///< of the KubeVirt object
     bool pod_deleting = false;  ///< by the API: nothing else ends it then
+    bool holds_shares = false;  ///< kube::LauncherPod::holds_shares
 };
 
 /// Does an evacuation's steps by calls to the API server (dossier §4, §16). Loop thread; client and
@@ -51,9 +52,10 @@ public:
         /// it: a moved guest would be as ill. False also where they do not say why, cannot be read
         /// or come too late.
         bool liveness_kill = false;
+        migration::KubeletStop kubelet_stop = migration::KubeletStop::unknown;
     };
-    /// Within a second, or unavailable; Events, if it has a liveness probe, within half a second
-    /// more.
+    /// Also reads the pod's Events, for half a second at most, if `subject` names a pod that is not
+    /// deleted.
     [[nodiscard]] Task<VmiAnswer> read_vmi(EvacuationSubject subject);
 
     struct MovesAnswer {
@@ -76,7 +78,6 @@ private:
     [[nodiscard]] kube::CallOptions urgent(std::chrono::milliseconds limit) const;
     [[nodiscard]] Task<kube::ApiResult<std::optional<kube::Vmi>>> get_vmi(
         EvacuationSubject subject, std::chrono::milliseconds limit);
-    [[nodiscard]] Task<bool> is_liveness_kill(EvacuationSubject subject);
     [[nodiscard]] Task<migration::StepOutcome> stamp(EvacuationSubject subject);
     [[nodiscard]] Task<migration::StepOutcome> evict(EvacuationSubject subject, bool dry_run);
     [[nodiscard]] Task<migration::StepOutcome> create_move(EvacuationSubject subject);

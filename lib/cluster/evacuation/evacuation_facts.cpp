@@ -30,9 +30,11 @@ MovePhase move_phase(std::string_view phase) noexcept {
     return found != phases.end() ? found->second : MovePhase::pending;
 }
 
-std::string lost_at_stop(const kube::Vmi& vmi) {
-    return vmi.shares_files ? "its virtiofs shares end when its launcher's pod is told to stop"
-                            : std::string{};
+std::string lost_at_stop(const kube::Vmi& vmi, bool holds_shares) {
+    return vmi.shares_files && !holds_shares
+               ? "its virtiofs shares end when its launcher's pod is told to stop, because "
+                 "their containers lack virt-scout's preStop hook"
+               : std::string{};
 }
 
 std::string waiting_target(const kube::Vmi& vmi) {
@@ -40,10 +42,10 @@ std::string waiting_target(const kube::Vmi& vmi) {
     return state && !state->start && !state->completed ? state->target_pod.str() : std::string{};
 }
 
-migration::VmiFacts vmi_facts(const kube::Vmi& vmi, std::string_view strategy) {
+migration::VmiFacts vmi_facts(const kube::Vmi& vmi, std::string_view strategy, bool holds_shares) {
     const auto* const said = kube::find_condition(vmi.conditions, "LiveMigratable");
     const bool can = said != nullptr && said->status == "True";
-    auto lost = lost_at_stop(vmi);
+    auto lost = lost_at_stop(vmi, holds_shares);
     return {.uid = vmi.meta.uid,
             .deleting = vmi.deletion.has_value(),
             .phase = vmi.phase.str(),

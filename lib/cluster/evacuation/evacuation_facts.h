@@ -15,12 +15,14 @@ namespace scout::cluster {
 
 /// Why a VMI that KubeVirt can migrate cannot be once its launcher was told to stop: each of its
 /// virtiofs shares is served by a container of that pod, which ends at SIGTERM, and QEMU migrates
-/// such a device with its server's help alone. Empty: nothing like that.
-[[nodiscard]] std::string lost_at_stop(const kube::Vmi& vmi);
+/// such a device with its server's help alone. Empty: nothing like that. `holds_shares`: our
+/// preStop hook keeps these containers running.
+[[nodiscard]] std::string lost_at_stop(const kube::Vmi& vmi, bool holds_shares);
 
 /// What a VMI says to an evacuation; one that has lost_at_stop() is not migratable. `strategy`:
 /// that of the KubeVirt object, for a VMI without.
-[[nodiscard]] migration::VmiFacts vmi_facts(const kube::Vmi& vmi, std::string_view strategy);
+[[nodiscard]] migration::VmiFacts vmi_facts(const kube::Vmi& vmi, std::string_view strategy,
+                                            bool holds_shares = false);
 
 /// Its spec.terminationGracePeriodSeconds, or KubeVirt's default (dossier §3.2).
 [[nodiscard]] std::chrono::seconds grace_of(const kube::Vmi& vmi) noexcept;

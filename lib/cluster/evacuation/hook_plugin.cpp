@@ -124,9 +124,13 @@ void HookCover::heard(const std::string& node, SteadyTime now) {
 
 void HookCover::look(const std::vector<std::string_view>& nodes, SteadyTime now) {
     NodeNames there;
+    silent_.clear();
     for (const auto node : nodes) {
         there.emplace(node);
         const auto agent = agents_.find(node);
+        if (agent == agents_.end() || now - agent->second.heard >= agent_silence_limit) {
+            silent_.emplace(node);
+        }
         const auto heard = agent == agents_.end() ? began_ : std::max(began_, agent->second.heard);
         if (now - heard >= agent_silence_limit) {
             left_out_.emplace(node);

@@ -65,6 +65,8 @@ public:
     void look(const std::vector<std::string_view>& nodes, SteadyTime now);
 
     [[nodiscard]] const NodeNames& left_out() const noexcept { return left_out_; }
+    /// Nodes whose agent was not heard lately, as of the last look().
+    [[nodiscard]] const NodeNames& silent() const noexcept { return silent_; }
     /// Who leads has done so for long enough to have heard of every agent that is there.
     [[nodiscard]] bool has_listened(SteadyTime now) const noexcept;
     /// Agents that are there.
@@ -78,6 +80,7 @@ private:
 
     std::map<std::string, Agent, std::less<>> agents_;
     NodeNames left_out_;
+    NodeNames silent_;
     SteadyTime began_{};
 };
 

@@ -69,7 +69,7 @@ GraceRaise raise_launcher_grace(const kube::NewPod& pod, std::string_view wanted
     if (!pod.launcher_grace) {
         raise.warnings.push_back(
             "the launcher keeps its grace: expected " + std::string{kube::launcher_grace_flag} +
-            " with a number in the command of its container compute, found none");
+            " with a number in the command or args of its container compute, found none");
         return raise;
     }
     const auto& grace = *pod.launcher_grace;
@@ -77,7 +77,8 @@ GraceRaise raise_launcher_grace(const kube::NewPod& pod, std::string_view wanted
     json::array patch;
     if (time > grace.time) {
         patch.push_back(change("replace",
-                               "/spec/containers/" + std::to_string(grace.container) + "/command/" +
+                               "/spec/containers/" + std::to_string(grace.container) +
+                                   (grace.in_args ? "/args/" : "/command/") +
                                    std::to_string(grace.word),
                                json::string(word_of(grace, time))));
     }

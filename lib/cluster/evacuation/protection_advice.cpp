@@ -62,7 +62,7 @@ std::string time_advice(const migration::ProtectionFacts& facts,
 std::string protection_advice(const migration::ProtectionFacts& facts,
                               const migration::ProtectionAnswer& answer, bool is_own) {
     const bool fits = answer.forecast && answer.forecast->expected.moved() &&
-                      answer.forecast->expected.duration <= answer.left();
+                      answer.forecast->expected.duration + migration::start_margin <= answer.left();
     switch (answer.verdict) {
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:

@@ -21,17 +21,10 @@ namespace {
 using migration::ProtectionVerdict;
 using std::chrono::seconds;
 
-constexpr const char* gate_advice =
-    "add Plugins to spec.configuration.developerConfiguration.featureGates of the KubeVirt object "
-    "(KubeVirt 1.9 or newer)";
-constexpr const char* mode_advice =
-    R"(kubectl patch scoutconfig default --type merge -p '{"spec":{"evacuation":{"mode":"act"}}}')";
-constexpr const char* install_advice =
-    "if virt-scout is installed, kubectl create -f daemonset/scoutconfig.yaml and then: ";
-constexpr const char* plugin_advice =
-    "the condition Protecting of the ScoutConfig, if there is one, and the leader's log say what "
-    "keeps it from being there";
-constexpr const char* agent_advice = "see to virt-scout's agent on its node";
+EvacuationRules rules_in_force(const kube::ScoutConfig* config, const kube::KubeVirt* kubevirt) {
+    std::vector<std::string> faults;
+    return evacuation_rules(config, kubevirt, faults);
+}
 
 migration::StopTimes times_of(const kube::Vmi& vmi, const kube::LauncherPod* launcher) {
     migration::StopTimes times{.vmi_grace = grace_of(vmi)};
@@ -47,6 +40,13 @@ bool is_tied(const kube::Vmi& vmi) {
     const auto& demands = vmi.other_demands;
     return vmi.holds_devices || vmi.shares_files ||
            std::find(demands.begin(), demands.end(), "launchSecurity") != demands.end();
+}
+
+/// Whether KubeVirt would migrate it, given a hook that holds its stop.
+bool could_migrate(const kube::Vmi& vmi, migration::EvictionStrategy strategy) {
+    const auto* const said = kube::find_condition(vmi.conditions, "LiveMigratable");
+    return migration::wanted_move(strategy, said != nullptr && said->status == "True") !=
+           migration::WantedMove::none;
 }
 
 /// "DisksNotLiveMigratable (disk x is …)"
@@ -106,76 +106,32 @@ ProtectionRules::ProtectionRules(const kube::KubeVirt* kubevirt, const kube::Sco
                                  std::vector<migration::MigrationPolicy> policies,
                                  bool plugins_known)
     : kubevirt_(kubevirt),
+      rules_(rules_in_force(config, kubevirt)),
+      holders_(rules_, config, plugin, plugins_known),
       policies_(std::move(policies)),
-      by_namespaces_(migration::go_by_namespaces(policies_)) {
-    std::vector<std::string> faults;
-    rules_ = evacuation_rules(config, kubevirt, faults);
-    everywhere_ = look_for_hook(config != nullptr, plugin, plugins_known);
-    left_out_ = left_out_by(plugin);
-}
-
-/// The leader puts the Plugin in place in mode act alone, so it tells the mode where the
-/// ScoutConfig is not among the objects.
-ProtectionRules::Obstacle ProtectionRules::look_for_hook(bool has_config,
-                                                         const kube::Plugin* plugin,
-                                                         bool plugins_known) const {
-    const bool there = own_hook(plugin) != nullptr;
-    if (kubevirt_ != nullptr && !rules_.hooks) {
-        return {"KubeVirt lists no feature gate " + std::string{hooks_gate} +
-                    ", so it asks nobody before it stops a guest",
-                gate_advice};
-    }
-    if (rules_.mode != EvacuationMode::act && has_config) {
-        return {"evacuation.mode is " + std::string{to_string(rules_.mode)} +
-                    ": no stop is held, and nothing is moved",
-                mode_advice};
-    }
-    if (!there && !plugins_known) {
-        return {.why =
-                    "no Plugin object was read, so it is not known whether KubeVirt asks an agent "
-                    "before it stops a guest",
-                .advice = {},
-                .known = false};
-    }
-    if (rules_.mode != EvacuationMode::act && !there) {
-        return {"no ScoutConfig and no Plugin " + std::string{hook_plugin_name} +
-                    " is known, so nothing says that virt-scout holds a stop",
-                std::string{install_advice} + mode_advice};
-    }
-    if (!there) {
-        return {"there is no Plugin object " + std::string{hook_plugin_name} +
-                    ", by which KubeVirt asks agents",
-                plugin_advice};
-    }
-    return {};
-}
+      by_namespaces_(migration::go_by_namespaces(policies_)) {}
 
 /// Where kinds that decide were not read.
 std::string ProtectionRules::what_to_read(const VmSurroundings& around) const {
     std::string kinds{kubevirt_ == nullptr ? "kubevirts" : ""};
-    if (!everywhere_.known) {
-        kinds +=
-            (kinds.empty() ? "" : ",") +
-            std::string{"scoutconfigs,plugins.plugin.kubevirt.io,namespaces,migrationpolicies"};
-    } else if (around.space == nullptr && by_namespaces_) {
+    if (around.space == nullptr && by_namespaces_) {
         kinds += (kinds.empty() ? "" : ",") + std::string{"namespaces"};
     }
     return kinds.empty() ? kinds : "read these kinds too: kubectl get " + kinds + " -A -o yaml";
 }
 
-ProtectionRules::Obstacle ProtectionRules::hook_on(const kube::Vmi& vmi,
-                                                   const VmSurroundings& around) const {
-    if (!everywhere_.why.empty()) {
-        return everywhere_;
+StopHolder ProtectionRules::holder_of(const kube::Vmi& vmi, const VmSurroundings& around) const {
+    auto holder = holders_.find(vmi.node.view(), around.launcher);
+    if (kubevirt_ == nullptr && holder.needs_hook) {
+        return {};  // the Plugin may hold it
     }
     if (around.node_gone) {
-        return {"there is no Node object of its node any more: KubeVirt moves nothing from there",
-                {}};
+        return {.mechanism = Mechanism::none,
+                .why =
+                    "there is no Node object of its node any more: KubeVirt moves nothing from "
+                    "there"};
     }
-    if (left_out_.contains(vmi.node.view())) {
-        return {"no agent that is alive answers for its node", agent_advice};
-    }
-    return {};
+    return holder;
 }
 
 migration::MoveSubject ProtectionRules::subject_of(const kube::Vmi& vmi,
@@ -203,7 +159,8 @@ migration::MoveSubject ProtectionRules::subject_of(const kube::Vmi& vmi,
 }
 
 migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
-                                                     const VmSurroundings& around) const {
+                                                     const VmSurroundings& around,
+                                                     const StopHolder& holder) const {
     migration::ProtectionFacts facts;
     const auto of_cluster =
         kubevirt_ == nullptr ? std::string_view{} : kubevirt_->eviction_strategy.view();
@@ -212,12 +169,13 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
     facts.strategy_said = own.empty() ? of_cluster : own;
     if (const auto* said = kube::find_condition(vmi.conditions, "LiveMigratable")) {
         const bool can = said->status == "True";
-        facts.not_migratable = can ? lost_at_stop(vmi) : said_by(*said);
+        facts.not_migratable =
+            can ? lost_at_stop(vmi, around.launcher != nullptr && around.launcher->holds_shares)
+                : said_by(*said);
         facts.migratable = can && facts.not_migratable.empty();
     }
     facts.strategy_known = kubevirt_ != nullptr || !own.empty();
-    auto obstacle = hook_on(vmi, around);
-    (obstacle.known ? facts.no_hook : facts.missing) = std::move(obstacle.why);
+    (holder.mechanism == Mechanism::none ? facts.no_hook : facts.missing) = holder.why;
     if (kubevirt_ == nullptr) {
         facts.missing =
             "the KubeVirt object, which says whether anybody is asked before its guest "
@@ -229,6 +187,10 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
             "numbers by which it would be moved";
     }
     facts.subject = subject_of(vmi, around);
+    facts.subject.times.prestop = holder.mechanism == Mechanism::prestop;
+    if (around.launcher != nullptr) {
+        facts.storage_limit = around.launcher->storage_limit.str();
+    }
     facts.copied = copied_disks_text(vmi);
     facts.next_grace = wanted_grace(
         vmi.wanted_grace.view(),
@@ -265,7 +227,8 @@ void ProtectionRules::look_at_policies(const kube::Vmi& vmi, const VmSurrounding
 }
 
 VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& around) const {
-    auto facts = facts_of(vmi, around);
+    const auto holder = holder_of(vmi, around);
+    auto facts = facts_of(vmi, around, holder);
     auto answer = migration::judge_protection(facts, {});
     if (answer.verdict == ProtectionVerdict::guarded && answer.escalated) {
         look_at_policies(vmi, around, facts);
@@ -278,18 +241,25 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
                      .memory = facts.subject.memory,
                      .answer = std::move(answer),
                      .advice = {},
-                     .with_others = std::nullopt};
+                     .with_others = std::nullopt,
+                     .mechanism = holder.mechanism,
+                     .needs_hook = holder.needs_hook && could_migrate(vmi, facts.strategy)};
     out.answer.why += under_way_text(vmi);
     switch (out.answer.verdict) {
         case ProtectionVerdict::no_hook:
-            out.advice = hook_on(vmi, around).advice;
+            out.advice = holder.advice;
             break;
         case ProtectionVerdict::unknown:
-            out.advice = what_to_read(around);
+            out.advice = holder.mechanism == Mechanism::unknown && !holder.advice.empty() &&
+                                 kubevirt_ != nullptr
+                             ? holder.advice
+                             : what_to_read(around);
+            break;
+        case ProtectionVerdict::not_migratable:
+            out.advice = out.needs_hook ? get_hook_advice : "";
             break;
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:
-        case ProtectionVerdict::not_migratable:
         case ProtectionVerdict::strategy:
             out.advice = protection_advice(facts, out.answer, !out.strategy_of_cluster);
     }

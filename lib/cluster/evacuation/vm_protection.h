@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cluster/evacuation/hook_plugin.h"
+#include "cluster/evacuation/stop_holders.h"
 #include "cluster/model/evacuation_rules.h"
 #include "cluster/model/objects.h"
 #include "migration/evacuation/evacuation_outlook.h"
@@ -36,6 +37,8 @@ struct VmProtection {
     /// Of a protected one: also if all launchers of its node were told to stop at once, for
     /// KubeVirt moves a few at a time. None: not looked at.
     std::optional<bool> with_others;
+    Mechanism mechanism = Mechanism::unknown;
+    bool needs_hook = false;  ///< one migration or restart gives it the preStop hook
 };
 
 /// Takes part in this: it runs, and nobody has asked for its end.
@@ -63,26 +66,19 @@ public:
     [[nodiscard]] VmProtection judge(const kube::Vmi& vmi, const VmSurroundings& around) const;
 
 private:
-    struct Obstacle {
-        std::string why;
-        std::string advice;
-        bool known = true;  ///< false: it may be none
-    };
-    [[nodiscard]] Obstacle look_for_hook(bool has_config, const kube::Plugin* plugin,
-                                         bool plugins_known) const;
     [[nodiscard]] std::string what_to_read(const VmSurroundings& around) const;
-    [[nodiscard]] Obstacle hook_on(const kube::Vmi& vmi, const VmSurroundings& around) const;
+    [[nodiscard]] StopHolder holder_of(const kube::Vmi& vmi, const VmSurroundings& around) const;
     [[nodiscard]] migration::MoveSubject subject_of(const kube::Vmi& vmi,
                                                     const VmSurroundings& around) const;
     [[nodiscard]] migration::ProtectionFacts facts_of(const kube::Vmi& vmi,
-                                                      const VmSurroundings& around) const;
+                                                      const VmSurroundings& around,
+                                                      const StopHolder& holder) const;
     void look_at_policies(const kube::Vmi& vmi, const VmSurroundings& around,
                           migration::ProtectionFacts& facts) const;
 
     const kube::KubeVirt* kubevirt_;
     EvacuationRules rules_;
-    Obstacle everywhere_;  ///< why no stop in the cluster is asked about; empty: they are
-    NodeNames left_out_;   ///< nodes on which nobody is asked
+    StopHolders holders_;
     std::vector<migration::MigrationPolicy> policies_;
     bool by_namespaces_;  ///< one of them
 };

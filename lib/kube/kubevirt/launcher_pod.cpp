@@ -64,6 +64,12 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
                Field{"message", record.message}, Field{"conditions", record.conditions},
                Field{"containerStatuses", states}});
     pod.requests.containers = std::move(containers.requests);
+    pod.storage_limit = containers.storage_limit;
+    pod.holds_shares = !containers.guest.empty();
+    for (const auto& container : containers.guest) {
+        pod.stop_hook = container.is_compute ? container.hook : pod.stop_hook;
+        pod.holds_shares = pod.holds_shares && container.hook == StopHook::ours;
+    }
     if (grace) {
         pod.launcher_grace = grace->time;
     }

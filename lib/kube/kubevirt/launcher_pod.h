@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "kube/kubevirt/stop_hook.h"
 #include "kube/objects/meta.h"
 
 namespace scout::kube {
@@ -56,7 +57,10 @@ struct LauncherPod {
     std::optional<std::chrono::seconds> grace;  ///< spec.terminationGracePeriodSeconds
     /// --grace-period-seconds of its command: its guest is killed then (dossier §3.2).
     std::optional<std::chrono::seconds> launcher_grace;
-    std::optional<WallTime> ended;  ///< the last of its containers
+    StopHook stop_hook = StopHook::none;  ///< of the container compute
+    bool holds_shares = false;            ///< compute and all virtiofs containers have our hook
+    SharedText storage_limit;             ///< ephemeral-storage, of compute; empty: none
+    std::optional<WallTime> ended;        ///< the last of its containers
     /// All that tells why it ends or ended. Null while nothing ends it; also of one that ended by
     /// itself, of which nothing more is to be told: after each migration there is such a source.
     std::shared_ptr<const PodRecord> ending;

@@ -29,6 +29,7 @@ Result<NewPod> decode_new_pod(PaddedText object) {
                                      Field{target_term_key, pod.target_term}},
                               Field{"affinity", affinity}, Field{"containers", containers},
                               Field{"terminationGracePeriodSeconds", pod.grace}});
+    pod.guest_containers = std::move(containers.guest);
     return decoded(std::move(pod), std::move(status));
 }
 

@@ -4,10 +4,12 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "kube/json/padded_text.h"
 #include "kube/kubevirt/launcher_grace.h"
+#include "kube/kubevirt/stop_hook.h"
 
 namespace scout::kube {
 
@@ -31,6 +33,7 @@ struct NewPod {
     std::optional<std::chrono::seconds> grace;  ///< spec.terminationGracePeriodSeconds
     std::optional<LauncherGrace> launcher_grace;
     std::string wanted_grace;  ///< annotation of grace_key, copied from the VMI; empty: none
+    std::vector<GuestContainer> guest_containers;
 };
 
 /// Errors: invalid, with the path of what is wrong.

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "kube/kubevirt/read_launcher.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "kube/kubevirt/read_migration_settings.h"
@@ -14,12 +16,40 @@
 namespace scout::kube {
 namespace {
 
+struct PreStop {
+    std::vector<std::string> command;
+};
+
+struct Lifecycle {
+    std::optional<PreStop> pre_stop;
+};
+
 /// One of spec.containers.
 struct Container {
     ContainerSpec spec;
     ContainerRequests requests;
+    SharedText storage_limit;
     std::vector<std::string> command;
+    std::vector<std::string> args;
+    std::optional<Lifecycle> lifecycle;
 };
+
+GuestContainer guest_container(Container& container, std::size_t index) {
+    GuestContainer guest;
+    guest.index = index;
+    guest.is_compute = container.spec.name == "compute";
+    guest.has_lifecycle = container.lifecycle.has_value();
+    if (container.lifecycle && container.lifecycle->pre_stop) {
+        guest.hook_command = std::move(container.lifecycle->pre_stop->command);
+        // Another webhook may have wrapped our command in its own.
+        const bool ours = std::any_of(
+            guest.hook_command.begin(), guest.hook_command.end(),
+            [](const auto& word) { return word.find(stop_hook_marker) != std::string::npos; });
+        const auto foreign = guest.hook_command.empty() ? StopHook::other : StopHook::command;
+        guest.hook = ours ? StopHook::ours : foreign;
+    }
+    return guest;
+}
 
 std::optional<std::chrono::seconds> seconds_of(std::string_view text) {
     std::uint32_t number = 0;
@@ -50,10 +80,22 @@ std::optional<LauncherGrace> grace_in(const std::vector<std::string>& command) {
 
 }  // namespace
 
+[[nodiscard]] static Status read_json(JsonValue value, PreStop& target) {
+    return read_members(value, Nested{"exec", Field{"command", target.command}});
+}
+
+[[nodiscard]] static Status read_json(JsonValue value, Lifecycle& target) {
+    return read_members(value, Field{"preStop", target.pre_stop});
+}
+
 [[nodiscard]] static Status read_json(JsonValue value, Container& target) {
     auto& spec = target.spec;
+    QuantityText storage_limit{target.storage_limit};
     return read_members(value, Field{"name", spec.name}, Field{"command", target.command},
-                        Nested{"resources", Nested{"limits", Field{"memory", spec.memory_limit}},
+                        Field{"args", target.args}, Field{"lifecycle", target.lifecycle},
+                        Nested{"resources",
+                               Nested{"limits", Field{"memory", spec.memory_limit},
+                                      Field{"ephemeral-storage", storage_limit}},
                                Field{"requests", target.requests}});
 }
 
@@ -98,10 +140,17 @@ Status read_json(JsonValue value, LauncherContainers& target) {
     for (std::size_t at = 0; at < containers.size(); ++at) {
         target.specs.push_back(containers[at].spec);
         add(std::move(containers[at].requests), target.requests);
-        if (containers[at].spec.name == "compute") {
-            target.target = grace_in(containers[at].command);
+        const auto name = containers[at].spec.name.view();
+        if (name == "compute" || name.starts_with("virtiofs-")) {
+            target.guest.push_back(guest_container(containers[at], at));
+        }
+        if (name == "compute") {
+            target.storage_limit = containers[at].storage_limit;
+            const auto in_args = grace_in(containers[at].args);
+            target.target = in_args ? in_args : grace_in(containers[at].command);
             if (target.target) {
                 target.target->container = at;
+                target.target->in_args = in_args.has_value();
             }
         }
     }

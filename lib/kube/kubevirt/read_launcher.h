@@ -8,6 +8,7 @@
 #include "kube/kubevirt/launcher_grace.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/read_pod.h"
+#include "kube/kubevirt/stop_hook.h"
 
 // Shared by the decoders of pods.
 
@@ -19,6 +20,8 @@ struct LauncherContainers {
     std::optional<LauncherGrace>& target;
     std::vector<ContainerSpec> specs = {};         ///< all of them
     std::vector<ContainerRequests> requests = {};  ///< of those that request something
+    std::vector<GuestContainer> guest = {};
+    SharedText storage_limit = {};  ///< the ephemeral-storage limit of compute
 };
 [[nodiscard]] Status read_json(JsonValue value, LauncherContainers& target);
 

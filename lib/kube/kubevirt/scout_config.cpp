@@ -35,7 +35,8 @@ Result<ScoutConfig> decode_scout_config(JsonObject& object) {
                     Nested{"spec", levels, Field{"placement", placement}, evacuation, pressure,
                            policies, history},
                     Nested{"status", Field{"observedGeneration", config.observed_generation},
-                           Field{"conditions", config.conditions}});
+                           Field{"conditions", config.conditions},
+                           Field{"nodesWithoutAgent", config.nodes_without_agent}});
     return decoded(std::move(config), std::move(status));
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -40,6 +41,7 @@ struct ScoutConfig {
 
     std::int64_t observed_generation = 0;
     std::vector<Condition> conditions;
+    std::vector<std::string> nodes_without_agent;
 
     bool operator==(const ScoutConfig&) const = default;
 };

@@ -17,6 +17,8 @@ using Why = EvacuationWhy;
 
 /// It tells its facts each 10 s.
 constexpr std::chrono::seconds leader_is_silent_after{15};
+/// KubeVirt records the result of a migration a few seconds after the source guest is gone.
+constexpr std::chrono::seconds result_timeout{10};
 constexpr const char* leaderless = "no leader of the aggregators is heard, who would move it";
 
 }  // namespace
@@ -68,6 +70,11 @@ void Evacuation::use(EvacuationSettings settings, SteadyTime now) {
 
 void Evacuation::saw_launcher(const LauncherFacts& facts, SteadyTime now, milliseconds marked_ago) {
     const bool was_migrating = launcher_.migrating;
+    const auto* const move = unfinished();
+    if (launcher_.alive && !facts.alive &&
+        (was_migrating || (move != nullptr && move->phase >= MovePhase::prepared))) {
+        result_due_ = now + result_timeout;
+    }
     launcher_ = facts;
     note_abort(was_migrating, now);
     if (facts.marked && state_ == EvacuationState::idle) {
@@ -167,7 +174,8 @@ void Evacuation::judge(SteadyTime now) {
         case EvacuationState::released:
             return;
         case EvacuationState::suspected:
-            if (!is_over(now) && (read_live_ || (read_failed_ && vmi_) || is_leaderless(now))) {
+            if (!is_over(now) && (read_live_ || (read_failed_ && vmi_) || is_leaderless(now) ||
+                                  launcher_.shutting_down)) {
                 decide(now);
             }
             return;
@@ -198,6 +206,18 @@ bool Evacuation::is_last_question(SteadyTime now) const noexcept {
     return away && !handed_off && !launcher_.migrating && now + (now - marked_at_) >= stop_by();
 }
 
+bool Evacuation::has_succeeded() const {
+    return std::any_of(moves_.begin(), moves_.end(), [this](const auto& move) {
+        return move.name == followed_ && move.phase == MovePhase::succeeded;
+    });
+}
+
+/// A launcher deletes its domain right after a migration, so a poll rarely sees the state Migrated.
+bool Evacuation::awaits_migration_result(SteadyTime now) const {
+    return result_due_ && now < *result_due_ && vmi_ && vmi_->phase == "Running" &&
+           unfinished() != nullptr;
+}
+
 /// Facts that end it in whatever state, for the better or the worse.
 bool Evacuation::is_over(SteadyTime now) {
     const bool elsewhere = vmi_ && !vmi_->node.empty() && vmi_->node != settings_.node;
@@ -207,10 +227,12 @@ bool Evacuation::is_over(SteadyTime now) {
         reason = {Why::deleted, "the VMI is gone"};
     } else if (vmi_ && vmi_->deleting) {
         reason = {Why::deleted, "the VMI is being deleted"};
-    } else if (elsewhere || launcher_.moved_away) {
+    } else if (elsewhere || launcher_.moved_away || (!launcher_.alive && has_succeeded())) {
         enter(EvacuationState::moved,
               {Why::moved, elsewhere ? "it runs on " + vmi_->node
                                      : std::string{"its guest has left for another node"}});
+        return true;
+    } else if (awaits_migration_result(now)) {
         return true;
     } else if (!launcher_.alive && why_ != Why::slow_abort) {
         reason = {Why::stopped, "its guest does not run any more"};
@@ -254,6 +276,7 @@ void Evacuation::follow(SteadyTime now) {
         return;
     }
     plan_escalation(now);
+    note_stall(now);
     if (waits_too_long(now) && may_replace(now)) {
         replace(now);
     }
@@ -314,6 +337,9 @@ HookAnswer Evacuation::answer(SteadyTime now) {
         case EvacuationState::suspected:
         case EvacuationState::held:
         case EvacuationState::moving:
+            if (!launcher_.alive) {
+                break;
+            }
             if (is_last_question(now)) {
                 cut_short_ = state_ != EvacuationState::suspected;
                 enter(EvacuationState::released,
@@ -322,10 +348,11 @@ HookAnswer Evacuation::answer(SteadyTime now) {
                 break;
             }
             vetoed_ = true;
+            // No countdown: each distinct text becomes a separate Event.
             return {.allow = false,
                     .why = (state_ == EvacuationState::suspected ? "deciding: " : "held: ") +
-                           reason_ + "; its guest may stop in " +
-                           in_seconds(left_until(stop_by(), now)) + " at the latest"};
+                           reason_ + "; the hold ends after " +
+                           in_seconds(left_until(stop_by(), marked_at_)) + " at the latest"};
         case EvacuationState::idle:
         case EvacuationState::moved:
         case EvacuationState::given_up:
@@ -333,6 +360,20 @@ HookAnswer Evacuation::answer(SteadyTime now) {
             break;
     }
     return {};
+}
+
+bool Evacuation::holds_sigterm(SteadyTime now) const noexcept {
+    if (state_ == EvacuationState::given_up) {
+        // The guest cannot shut down before the migration is aborted anyway.
+        return launcher_.alive && now < stop_by() && !leader_lost_;
+    }
+    return launcher_.alive && state_ != EvacuationState::idle && !is_over();
+}
+
+bool Evacuation::blocks_owner_stop() const noexcept {
+    const bool deleted = vmi_gone_ || (vmi_ && vmi_->deleting);
+    return settings_.act && deleted && launcher_.alive && launcher_.migrating &&
+           !launcher_.post_copy;
 }
 
 }  // namespace scout::migration

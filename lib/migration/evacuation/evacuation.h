@@ -131,8 +131,9 @@ struct Outlook {
 struct EvacuationSettings {
     std::string node;  ///< on which the launcher is
     std::string vmi_uid;
-    bool act = true;     ///< else nothing is held (mode observe)
-    bool stamp = false;  ///< status.evacuationNodeName may stay when it is patched
+    bool act = true;          ///< else nothing is held (mode observe)
+    bool stamp = false;       ///< status.evacuationNodeName may stay when it is patched
+    bool cancellable = true;  ///< KubeVirt serves evacuate/cancel (1.7 and later)
     std::chrono::milliseconds reserve{10'000};   ///< for the guest's own shutdown
     std::chrono::milliseconds patience{60'000};  ///< with a leader that is not heard
 };
@@ -215,6 +216,11 @@ public:
     [[nodiscard]] std::optional<SteadyTime> wake(SteadyTime now) const;
     /// To PreVMStop.
     [[nodiscard]] HookAnswer answer(SteadyTime now);
+    /// Whether the launcher's preStop hook keeps delaying SIGTERM.
+    [[nodiscard]] bool holds_sigterm(SteadyTime now) const noexcept;
+    /// Whether a migration blocks the shutdown that the VM's owner asked for. virt-handler does not
+    /// abort the migration of a deleted VMI, so only a call to the launcher can.
+    [[nodiscard]] bool blocks_owner_stop() const noexcept;
 
     /// The cluster's rules changed; node and VMI stay.
     void use(EvacuationSettings settings, SteadyTime now);
@@ -249,6 +255,9 @@ private:
     void follow_move(SteadyTime now);
     void follow_abort(SteadyTime now);
     void note_abort(bool was_migrating, SteadyTime now);
+    void note_stall(SteadyTime now);
+    [[nodiscard]] bool has_succeeded() const;
+    [[nodiscard]] bool awaits_migration_result(SteadyTime now) const;
     [[nodiscard]] bool is_of_here(const VmiFacts& facts) const noexcept;
     [[nodiscard]] bool is_over(SteadyTime now);
     [[nodiscard]] bool runs_into_the_reserve(SteadyTime now) const noexcept;
@@ -335,6 +344,8 @@ private:
     std::optional<SteadyTime> refused_since_;  ///< to be read
     std::string followed_;                     ///< name of the migration under way
     unsigned failures_ = 0;
+    std::optional<SteadyTime> retry_at_;    ///< when to stop waiting for KubeVirt's own retry
+    std::optional<SteadyTime> result_due_;  ///< of a migration during which the guest disappeared
 
     bool replaced_ = false;  ///< a migration that would wait too long, by one of ours
     std::optional<SteadyTime> replaced_by_;  ///< that must be there then; none: nothing is replaced

@@ -14,6 +14,8 @@ using Why = EvacuationWhy;
 constexpr std::chrono::seconds our_pause{1};
 /// A few calls and what watches lag; KubeVirt may have marked it anew meanwhile.
 constexpr std::chrono::seconds replacing_limit{5};
+/// KubeVirt's evacuation controller needs milliseconds when it reacts at all.
+constexpr std::chrono::seconds kubevirt_retry_timeout{2};
 constexpr unsigned most_doublings = 10;
 
 /// An evacuation that KubeVirt begins no earlier than Outlook::next_evacuation.
@@ -57,8 +59,10 @@ bool Evacuation::waits_too_long(SteadyTime now) const {
 /// One of ours waits for nothing. Once: where KubeVirt makes its own anew it goes on doing so.
 bool Evacuation::may_replace(SteadyTime now) const {
     const auto duration = planned(now);
-    return !replaced_ && !ours_ && !cancel_refused_ && !outlook_.handler_stops && vmi_ &&
-           !vmi_->node_gone && vmi_->is_to_be_moved() && duration && now + *duration <= cancel_at();
+    const bool mark_can_go = settings_.cancellable || !is_marked_by_kubevirt();
+    return !replaced_ && !ours_ && !cancel_refused_ && mark_can_go && !outlook_.handler_stops &&
+           vmi_ && !vmi_->node_gone && vmi_->is_to_be_moved() && duration &&
+           now + *duration <= cancel_at();
 }
 
 void Evacuation::replace(SteadyTime now) {
@@ -113,6 +117,19 @@ void Evacuation::plan_escalation(SteadyTime now) {
     escalation_due_ = !escalated_ && !fits(now) && may_escalate();
 }
 
+/// KubeVirt's evacuation controller skips a VMI while the target pod of a failed migration lives,
+/// and nothing wakes it when that pod ends. A migration of ours needs no wake-up and no back-off.
+void Evacuation::note_stall(SteadyTime now) {
+    const bool failed = std::any_of(moves_.begin(), moves_.end(), [](const auto& move) {
+        return move.phase == MovePhase::failed;
+    });
+    const bool stalled = state_ == EvacuationState::held && failed && !ours_ && !is_replacing() &&
+                         is_marked_by_kubevirt() && vmi_->is_to_be_moved() &&
+                         unfinished() == nullptr;
+    retry_at_ =
+        stalled ? std::optional{retry_at_.value_or(now + kubevirt_retry_timeout)} : std::nullopt;
+}
+
 void Evacuation::follow_move(SteadyTime now) {
     if (!followed_.empty()) {
         const auto at = std::find_if(moves_.begin(), moves_.end(),
@@ -130,6 +147,7 @@ void Evacuation::follow_move(SteadyTime now) {
     }
     if (const auto* const move = to_follow()) {
         end_replacing();
+        refusals_ = 0;
         followed_ = move->name;
         enter(EvacuationState::moving, {Why::going_on, "migration " + followed_ + " is under way"});
     }

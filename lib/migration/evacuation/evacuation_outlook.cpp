@@ -33,14 +33,19 @@ bool is_careful(const MoveSubject& subject) {
     return subject.escalated && subject.settings.allow_post_copy;
 }
 
-/// How long a move of so much takes at best; none: it does not end.
+/// How long a move of so much takes at best; none: it does not end. `elapsed` is the part of
+/// KubeVirt's completion timeout that is used up.
 std::optional<milliseconds> best_case(const MoveSubject& subject, const MoveAssumptions& assumed,
-                                      std::uint64_t bytes, milliseconds setup) {
-    const auto load = load_of(subject, assumed, bytes, setup);
+                                      std::uint64_t bytes, milliseconds setup,
+                                      milliseconds elapsed = {}) {
+    auto load = load_of(subject, assumed, bytes, setup);
+    const milliseconds timeout =
+        completion_limit(subject.settings, load.memory.most + load.disks.counted);
+    load.start = std::min(elapsed, timeout);
     const auto course =
         judged_course(load, subject.settings, subject.downtime,
                       is_careful(subject) ? Escalation::post_copy : Escalation::none);
-    return course.moved() ? std::optional{course.duration} : std::nullopt;
+    return course.moved() ? std::optional{course.duration - load.start} : std::nullopt;
 }
 
 /// More than the guest's memory is QEMU's own.
@@ -60,13 +65,14 @@ std::optional<milliseconds> rest_of(MoveSubject subject, std::uint64_t remaining
     assumed.bandwidth = std::max(assumed.bandwidth, speed);
     // What is left of them is part of the rest.
     subject.disks.bytes = {};
-    const auto by_link = best_case(subject, assumed, rest, milliseconds{0});
+    const auto elapsed = subject.running.value_or(milliseconds{0});
+    const auto by_link = best_case(subject, assumed, rest, milliseconds{0}, elapsed);
     if (!by_link || !subject.copy_speed) {
         return by_link;
     }
     subject.dirty_rate.reset();
     assumed.bandwidth = std::min(speed, assumed.bandwidth / 2) * 2;
-    const auto by_speed = best_case(subject, assumed, rest, milliseconds{0});
+    const auto by_speed = best_case(subject, assumed, rest, milliseconds{0}, elapsed);
     return by_speed ? std::max(by_link, by_speed) : by_link;
 }
 

@@ -30,7 +30,8 @@ bool Evacuation::runs_into_the_reserve(SteadyTime now) const noexcept {
 /// evicts every few seconds. KubeVirt then makes another migration at once for each that is deleted
 /// (dossier §16).
 bool Evacuation::mark_stays() const noexcept {
-    return cancel_refused_ || taken_back_.size() > 1;
+    return cancel_refused_ || taken_back_.size() > 1 ||
+           (!settings_.cancellable && is_marked_by_kubevirt());
 }
 
 bool Evacuation::was_deleted(const std::string& move) const {
@@ -105,7 +106,7 @@ std::optional<EvacuationOrder> Evacuation::taking_back() const {
     const bool anothers = vmi_ && !vmi_->marked_node.empty() && !is_marked_by_kubevirt();
     const bool marked =
         is_marked_by_kubevirt() || (requested_ && !ours_) || (perhaps_requested_ && !anothers);
-    const bool in_vain = vmi_ && vmi_->node_gone;
+    const bool in_vain = !settings_.cancellable || (vmi_ && vmi_->node_gone);
     if (marked && !mark_cancelled_ && !announced && !in_vain) {
         return EvacuationOrder{EvacuationStep::cancel_mark, {}};
     }

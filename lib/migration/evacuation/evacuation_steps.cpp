@@ -143,20 +143,28 @@ std::optional<EvacuationOrder> Evacuation::request(SteadyTime now) const {
     if (!moves_known_) {
         return EvacuationOrder{EvacuationStep::list_moves, {}};
     }
+    const bool begun = requested_ || is_marked_by_kubevirt();
+    if (!begun && outlook_.awaits_numbers(now)) {
+        return std::nullopt;
+    }
     if (auto order = escalation()) {
         return order;
     }
-    if (requested_ || is_marked_by_kubevirt() || outlook_.awaits_numbers(now)) {
+    if (retry_at_ && now >= *retry_at_) {
+        return EvacuationOrder{EvacuationStep::create_move, {}};
+    }
+    if (begun) {
         return std::nullopt;
     }
     const bool is_moved = vmi_ && vmi_->is_to_be_moved();
-    const bool waits = is_moved && begins_too_late(now);
-    if (settings_.stamp && !stamp_useless_ && !waits) {
+    // A mark that cannot be cancelled would make KubeVirt replace every migration that we cancel.
+    const bool avoid_mark = is_moved && (begins_too_late(now) || !settings_.cancellable);
+    if (settings_.stamp && !stamp_useless_ && !avoid_mark) {
         return EvacuationOrder{EvacuationStep::stamp, {}};
     }
     // By the mark of another node KubeVirt would take it for moved already, and do nothing.
     const bool marked_elsewhere = vmi_ && !vmi_->marked_node.empty();
-    if (!eviction_useless_ && !outlook_.pod_failed && !marked_elsewhere && !waits) {
+    if (!eviction_useless_ && !outlook_.pod_failed && !marked_elsewhere && !avoid_mark) {
         return EvacuationOrder{would_be_marked_ ? EvacuationStep::evict : EvacuationStep::dry_run,
                                {}};
     }
@@ -186,11 +194,13 @@ std::optional<SteadyTime> Evacuation::wake(SteadyTime now) const {
             consider(leader_heard_ + settings_.patience);
             consider(outlook_.numbers_due.value_or(now));
             consider(replaced_by_.value_or(now));
+            consider(retry_at_.value_or(now));
             [[fallthrough]];
         case EvacuationState::moving:
             consider(cancel_at());
             [[fallthrough]];
         case EvacuationState::given_up:
+            consider(result_due_.value_or(now));
             consider(stop_by());
             consider(ends_at());
             [[fallthrough]];

@@ -87,6 +87,11 @@ seconds evacuation_back_off(unsigned failures) noexcept {
 StopBudget stop_budget(const StopTimes& times) noexcept {
     StopBudget budget{.ends = times.launcher_grace.value_or(times.vmi_grace + launcher_patience),
                       .limit = StopLimit::launcher};
+    const auto pod_grace = times.pod_grace.value_or(times.vmi_grace + pod_patience);
+    if (times.prestop) {
+        budget = times.deletion_grace ? StopBudget{*times.deletion_grace, StopLimit::deletion}
+                                      : StopBudget{pod_grace, StopLimit::pod};
+    }
     const auto at_most = [&budget](std::optional<seconds> ends, StopLimit limit) {
         if (ends && *ends < budget.ends) {
             budget = {.ends = *ends, .limit = limit};
@@ -97,7 +102,7 @@ StopBudget stop_budget(const StopTimes& times) noexcept {
         at_most(times.deletion_grace, StopLimit::deletion);
         at_most(times.kubelet_grace, StopLimit::kubelet);
     } else {
-        at_most(times.pod_grace.value_or(times.vmi_grace + pod_patience), StopLimit::pod);
+        at_most(pod_grace, StopLimit::pod);
     }
     budget.ends = std::max(budget.ends, seconds::zero());
     return budget;

@@ -65,6 +65,20 @@ struct StopTimes {
     /// evictionMaxPodGracePeriod and the pod's at a soft one, a share of its time when the node
     /// shuts down.
     std::optional<std::chrono::seconds> kubelet_grace;
+    /// A preStop hook delays SIGTERM, so the launcher's own limit does not run. The other times
+    /// then count from the start of the hook.
+    bool prestop = false;
+};
+
+/// The time between SIGTERM and SIGKILL when the kubelet grants no grace period.
+inline constexpr std::chrono::seconds minimum_grace{2};
+
+/// Why the kubelet stops a launcher whose pod is not deleted, according to the pod's Events.
+enum class KubeletStop : std::uint8_t {
+    unknown,
+    evicted,       ///< node pressure; the threshold decides the grace period
+    immediate,     ///< a storage limit, or a restarted kubelet rejected the pod
+    failed_probe,  ///< no eviction, and the liveness probe has just failed
 };
 
 enum class StopLimit : std::uint8_t { launcher, pod, deletion, kubelet };

@@ -134,34 +134,41 @@ std::string kubelet_text(const ProtectionFacts& facts) {
 }
 
 /// Of a move that does not end in time by its policy.
-void judge_escalated(const ProtectionFacts& facts, const EscalatedMove& escalated,
-                     ProtectionAnswer& answer) {
+void judge_escalated(const ProtectionFacts& facts, const MoveAssumptions& assumed,
+                     const EscalatedMove& move, ProtectionAnswer& answer) {
     const auto escalation = facts.subject.escalation;
     const std::string word{to_string(escalation)};
+    auto subject = facts.subject;
+    subject.settings = escalated(subject.settings, escalation, move.completion_per_gib);
+    const auto expected = forecast_of(subject, assumed).expected;
+    if (!expected.moved() || expected.duration + start_margin > answer.left()) {
+        answer.why += "; it is tried with " + word + ", but is not expected to end in time";
+        return;
+    }
     if (!facts.escalation_refused.empty()) {
         answer.why += "; with " + word + " it would end in time, but " + facts.escalation_refused;
         return;
     }
     answer.verdict = ProtectionVerdict::guarded;
     answer.why += "; with " + word + ", which evacuation.escalation allows, it takes " +
-                  in_whole_seconds(escalated.duration) +
+                  in_whole_seconds(move.duration) +
                   (escalation == Escalation::post_copy ? " at worst" : " at best") +
                   kubelet_text(facts);
 }
 
-void judge_time(const ProtectionFacts& facts, const MigrationForecast& forecast,
-                ProtectionAnswer& answer) {
+void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
+                const MigrationForecast& forecast, ProtectionAnswer& answer) {
     const auto& [optimistic, expected, pessimistic] = forecast;
     const auto left = answer.left();
     const auto in_time = [left](const MigrationCourse& course) {
-        return course.moved() && course.duration <= left;
+        return course.moved() && course.duration + start_margin <= left;
     };
     const auto budget = budget_text(answer.budget, answer.kept);
-    if (!in_time(optimistic)) {
+    if (!optimistic.moved() || optimistic.duration > left) {
         answer.verdict = ProtectionVerdict::too_big;
         answer.why = "at best a move " + course_text(optimistic) + ", and " + budget;
         if (answer.escalated) {
-            judge_escalated(facts, *answer.escalated, answer);
+            judge_escalated(facts, assumed, *answer.escalated, answer);
         }
         return;
     }
@@ -173,17 +180,20 @@ void judge_time(const ProtectionFacts& facts, const MigrationForecast& forecast,
         answer.why = "a move takes " + in_whole_seconds(expected.duration) + ", at worst it " +
                      course_text(pessimistic) + "; " + budget;
     } else {
-        answer.why =
-            "a move would be begun, for it takes " + in_whole_seconds(optimistic.duration) +
-            " at best; but it is expected that it " + course_text(expected) + ", and " + budget;
+        answer.verdict = ProtectionVerdict::too_big;
+        answer.why = "a migration is tried, because it takes " +
+                     in_whole_seconds(optimistic.duration) + " at best; but the expected one " +
+                     course_text(expected) + ", its start can take " +
+                     in_whole_seconds(start_margin) + " more, and " + budget;
     }
     answer.why += kubelet_text(facts);
 }
 
 std::optional<seconds> needed_for(const MigrationForecast& forecast, milliseconds kept) {
     const auto& course = forecast.expected.moved() ? forecast.expected : forecast.optimistic;
-    return course.moved() ? std::optional{std::chrono::ceil<seconds>(course.duration + kept)}
-                          : std::nullopt;
+    return course.moved()
+               ? std::optional{std::chrono::ceil<seconds>(course.duration + start_margin + kept)}
+               : std::nullopt;
 }
 
 }  // namespace
@@ -247,7 +257,11 @@ ProtectionAnswer judge_protection(const ProtectionFacts& facts, const MoveAssump
         answer.verdict = found->first;
         answer.why = std::move(found->second);
     } else if (answer.forecast) {
-        judge_time(facts, *answer.forecast, answer);
+        judge_time(facts, assumed, *answer.forecast, answer);
+        if (!facts.storage_limit.empty()) {
+            answer.why += "; above its ephemeral-storage limit of " + facts.storage_limit +
+                          " the kubelet kills it after " + in_whole_seconds(minimum_grace);
+        }
         answer.why += facts.copied.empty() ? std::string{} : "; " + facts.copied;
     }
     return answer;

@@ -39,6 +39,10 @@ inline constexpr std::size_t protection_verdicts = 6;
 [[nodiscard]] std::chrono::seconds longest_grace(const KubeletGraces& kubelet,
                                                  std::chrono::seconds pod_grace) noexcept;
 
+/// Forecasts assume the fastest start of a migration. Real clusters take about this much longer
+/// to schedule and prepare the target.
+inline constexpr std::chrono::seconds start_margin{6};
+
 struct ProtectionFacts {
     EvictionStrategy strategy = EvictionStrategy::none;
     bool strategy_known = true;  ///< false: the cluster's word would count, and is not known
@@ -49,6 +53,7 @@ struct ProtectionFacts {
     std::string missing;  ///< what decides about that and is not known; empty: nothing
     MoveSubject subject;  ///< memory 0: not known
     std::string escalation_refused;  ///< why it is not escalated after all; empty: it is
+    std::string storage_limit;       ///< the launcher's ephemeral-storage limit; empty: none
     std::string copied;  ///< what is to be said of disks that a move copies; empty: nothing
     std::optional<KubeletGraces> kubelet;  ///< none: nobody told
     /// That its next launcher will have, as somebody has asked for already; none: nobody has.
@@ -84,8 +89,8 @@ struct ProtectionAnswer {
 };
 
 /// What keeps the VM itself from being moved comes before what is amiss around it; time is looked
-/// at last. As when it is decided in earnest, a move that ends in time by the optimistic course is
-/// begun, and one that does by what its escalation allows.
+/// at last. A VM is protected if its migration ends in time by the expected forecast, escalated if
+/// necessary. The agent also tries migrations that fit only the optimistic forecast.
 [[nodiscard]] ProtectionAnswer judge_protection(const ProtectionFacts& facts,
                                                 const MoveAssumptions& assumed);
 

@@ -8,6 +8,8 @@ namespace scout::migration {
 namespace {
 
 constexpr std::chrono::seconds slow_start{5};
+/// An early burst, over untouched pages or into socket buffers, must not count for ever.
+constexpr std::chrono::seconds speed_window{10};
 
 }  // namespace
 
@@ -21,6 +23,7 @@ void CopySpeed::saw(std::optional<std::uint64_t> remaining,
     if (!last_ && *remaining == 0) {
         return;
     }
+    auto speed = copied_a_second.value_or(0);
     if (!last_) {
         since_ = now;
     } else if (*remaining == last_->remaining) {
@@ -29,15 +32,20 @@ void CopySpeed::saw(std::optional<std::uint64_t> remaining,
         const std::chrono::duration<double> took = now - last_->at;
         const auto fell = static_cast<double>(last_->remaining - *remaining) / took.count();
         constexpr double most = 1e18;
-        fastest_ = std::max(fastest_, static_cast<std::uint64_t>(std::min(fell, most)));
+        speed = std::max(speed, static_cast<std::uint64_t>(std::min(fell, most)));
     }
-    fastest_ = std::max(fastest_, copied_a_second.value_or(0));
+    recent_.push_back({.speed = speed, .at = now});
+    std::erase_if(recent_, [now](const auto& sample) { return now - sample.at > speed_window; });
     last_ = {.remaining = *remaining, .at = now};
 }
 
 std::optional<std::uint64_t> CopySpeed::fastest() const noexcept {
     const bool watched = last_ && last_->at - since_ >= slow_start;
-    return watched && fastest_ > 0 ? std::optional{fastest_} : std::nullopt;
+    std::uint64_t fastest = 0;
+    for (const auto& sample : recent_) {
+        fastest = std::max(fastest, sample.speed);
+    }
+    return watched && fastest > 0 ? std::optional{fastest} : std::nullopt;
 }
 
 void WriteRate::saw(std::optional<std::uint64_t> rate) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 #include "base/clock.h"
@@ -11,8 +12,8 @@
 namespace scout::migration {
 
 /// How fast a migration that runs gets on, by what QEMU tells of it now and then: bytes per second,
-/// the most that was seen. Local disks that are copied along count. Pure; one thread; nothing here
-/// fails.
+/// the most that was seen in the last ten seconds. Local disks that are copied along count. Pure;
+/// one thread; nothing here fails.
 ///
 /// The speed of copying alone would say too little. Pages that were never touched count as
 /// remaining and cost next to nothing: over these what remains falls, and the link is idle. What a
@@ -30,9 +31,13 @@ private:
         std::uint64_t remaining = 0;
         SteadyTime at{};
     };
+    struct Sample {
+        std::uint64_t speed = 0;
+        SteadyTime at{};
+    };
     std::optional<Seen> last_;
     SteadyTime since_{};
-    std::uint64_t fastest_ = 0;
+    std::deque<Sample> recent_;
 };
 
 /// How much the guest of a migration that runs writes in a second, by what libvirt tells of it now

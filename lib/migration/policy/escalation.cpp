@@ -11,6 +11,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+/// The launcher's timeouts run while the target starts, which takes seconds on a busy node.
+constexpr seconds pause_slack{10};
 constexpr std::string_view node_label = "kubevirt.io/nodeName";
 constexpr std::string_view space_label = "kubernetes.io/metadata.name";
 /// KubeVirt sets and removes them as it goes.
@@ -98,16 +100,33 @@ std::optional<EscalatedMove> escalated_move(const MigrationLoad& load,
     const auto latest =
         limited ? std::min(settings.completion_per_gib, latest_switch) : latest_switch;
     const auto last = switches_over(escalation) ? latest : seconds{1};
+    std::optional<EscalatedMove> best;
+    milliseconds best_slack{-1};
     for (seconds each{1}; each <= last; ++each) {
-        const auto course =
-            judged_course(load, escalated(settings, escalation, each), downtime, escalation);
-        if (course.moved() && course.duration <= left) {
-            return EscalatedMove{
-                .duration = course.duration,
-                .completion_per_gib = switches_over(escalation) ? each : seconds::zero()};
+        const auto tried = escalated(settings, escalation, each);
+        const auto course = judged_course(load, tried, downtime, escalation);
+        if (!course.moved() || course.duration > left) {
+            continue;
+        }
+        const EscalatedMove move{
+            .duration = course.duration,
+            .completion_per_gib = switches_over(escalation) ? each : seconds::zero()};
+        if (escalation != Escalation::pause) {
+            return move;
+        }
+        // KubeVirt pauses the guest at the timeout and aborts at twice the timeout. Take the first
+        // timeout that lets the paused copy take three times as long, or else the best one.
+        const auto timeout = completion_limit(tried, load.memory.most + load.disks.counted);
+        const auto slack = std::min(left, load.setup + 2 * timeout) - course.duration;
+        if (slack >= pause_slack + 2 * course.downtime) {
+            return move;
+        }
+        if (slack > best_slack) {
+            best = move;
+            best_slack = slack;
         }
     }
-    return std::nullopt;
+    return best;
 }
 
 Labels lasting_labels(const Labels& labels) {

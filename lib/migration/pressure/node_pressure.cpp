@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/text/number.h"
-#include "migration/pressure/eviction_order.h"
 
 namespace scout::migration {
 namespace {
@@ -26,12 +25,6 @@ bool falls_towards(const SignalRoom& before, const SignalRoom& now, std::uint64_
     const auto left = static_cast<double>(now.available - std::min(now.available, threshold));
     return left / fallen * static_cast<double>(between.count()) <=
            static_cast<double>(ahead.count());
-}
-
-/// Of the same resource it gives pods less time.
-bool is_harder(const EvictionThreshold& threshold, const EvictionThreshold& than) noexcept {
-    return !threshold.soft_grace && than.soft_grace &&
-           ranked_as(threshold.signal) == ranked_as(than.signal);
 }
 
 }  // namespace
@@ -149,29 +142,26 @@ std::set<PressureSignal> NodePressure::near() const {
     return near;
 }
 
-const ThresholdOutlook* NodePressure::acting() const noexcept {
-    const ThresholdOutlook* acting = nullptr;
-    for (const auto& outlook : outlooks_) {
-        const bool acts = outlook.passed_since && outlook.evicts_in == milliseconds{0};
-        if (acts && (acting == nullptr || is_harder(outlook.threshold, acting->threshold))) {
-            acting = &outlook;
-        }
-    }
-    return acting;
-}
-
 std::optional<std::chrono::seconds> NodePressure::kubelet_grace(
     std::chrono::seconds pod_grace) const noexcept {
-    const auto* passed = acting();
-    if (passed == nullptr) {
-        // The kubelet may have seen it pass before this was looked at.
-        const auto found = std::find_if(outlooks_.begin(), outlooks_.end(), [](const auto& each) {
-            return each.passed_since.has_value();
-        });
-        passed = found != outlooks_.end() ? &*found : nullptr;
+    std::optional<std::chrono::seconds> longest;
+    for (const auto& outlook : outlooks_) {
+        if (outlook.passed_since) {
+            const auto grace = eviction_grace(outlook.threshold, kubelet_, pod_grace);
+            longest = std::max(longest.value_or(grace), grace);
+        }
     }
-    return passed != nullptr ? std::optional{eviction_grace(passed->threshold, kubelet_, pod_grace)}
-                             : std::nullopt;
+    return longest;
+}
+
+std::optional<std::chrono::seconds> NodePressure::soft_grace(
+    std::chrono::seconds pod_grace) const noexcept {
+    for (const auto& threshold : kubelet_.thresholds) {
+        if (threshold.soft_grace) {
+            return eviction_grace(threshold, kubelet_, pod_grace);
+        }
+    }
+    return std::nullopt;
 }
 
 }  // namespace scout::migration

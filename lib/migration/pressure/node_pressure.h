@@ -80,12 +80,14 @@ public:
     }
     /// Of which a threshold is warned of or passed.
     [[nodiscard]] std::set<PressureSignal> near() const;
-    /// What the kubelet evicts for now, of the two limits of memory the hard one; null: nothing.
-    [[nodiscard]] const ThresholdOutlook* acting() const noexcept;
-    /// What the kubelet gives a pod to stop that it evicts now, or began to evict just before: a
-    /// second at a hard threshold, at a soft one evictionMaxPodGracePeriod, or the pod's own time
-    /// if that is less (dossier §12.1). None: no threshold is passed.
+    /// The grace period of a pod that the kubelet evicts now; none if no threshold is passed.
+    /// When soft and hard thresholds are both passed, the kubelet picks one at random and then
+    /// waits out that grace period. This returns the soft one: a wrong guess then costs nothing,
+    /// because no guest can shut down in the hard one's second.
     [[nodiscard]] std::optional<std::chrono::seconds> kubelet_grace(
+        std::chrono::seconds pod_grace) const noexcept;
+    /// The grace period of a soft eviction; none if the kubelet has no soft threshold.
+    [[nodiscard]] std::optional<std::chrono::seconds> soft_grace(
         std::chrono::seconds pod_grace) const noexcept;
 
 private:

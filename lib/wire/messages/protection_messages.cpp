@@ -74,6 +74,8 @@ v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm
     }
     out.set_why(vm.answer.why);
     out.set_advice(vm.advice);
+    out.set_mechanism(std::string{to_string(vm.mechanism)});
+    out.set_needs_hook(vm.needs_hook);
     if (vm.with_others) {
         out.set_with_others(*vm.with_others);
     }
@@ -102,6 +104,8 @@ cluster::VmProtection vm_of(const v1::ProtectionResponse::Vm& message, Checks& c
     }
     vm.answer.why = cut(message.why(), text_limit);
     vm.advice = cut(message.advice(), text_limit);
+    vm.mechanism = cluster::mechanism_named(message.mechanism());
+    vm.needs_hook = message.needs_hook();
     if (message.has_with_others()) {
         vm.with_others = message.with_others();
     }

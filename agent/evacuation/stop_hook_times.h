@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/clock.h"
+
+namespace scout::agent {
+
+struct RunningStopHook {
+    SteadyTime started;  ///< the pod's grace period counts from here
+    SteadyTime found;    ///< by this agent
+};
+
+/// The preStop hooks that run now, by pod UID.
+using RunningStopHooks = std::map<std::string, RunningStopHook, std::less<>>;
+
+}  // namespace scout::agent

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "agent/evacuation/stop_hooks.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include "agent/evacuation/stop_hook_times.h"
+#include "base/async/offload.h"
+#include "base/async/task.h"
+#include "base/logging.h"
+#include "base/result.h"
+#include "launcher/launcher_sockets.h"
+
+namespace scout::agent {
+namespace {
+
+/// A hook waits this long for a line (cluster/evacuation/stop_hook_patch.cpp).
+constexpr std::chrono::milliseconds hook_timeout{4'000};
+/// inotify is only a hint, and a node can run out of watches.
+constexpr std::chrono::milliseconds scan_interval{1'500};
+/// A hook opens its FIFO a moment after it creates it.
+constexpr std::chrono::milliseconds reopen_delay{100};
+constexpr std::chrono::milliseconds scan_debounce{20};
+constexpr std::chrono::milliseconds min_hold_interval{250};
+
+struct HookScan {
+    std::map<std::string, launcher::StopHookPipe> opened;
+    std::string error;
+};
+
+Result<HookScan> open_stop_hooks(const std::filesystem::path& pods_dir,
+                                 const std::vector<std::string>& pods) {
+    HookScan scan;
+    for (const auto& pod : pods) {
+        auto pipe = launcher::open_stop_hook(pods_dir, pod);
+        if (pipe) {
+            scan.opened.emplace(pod, *std::move(pipe));
+        } else if (pipe.error().code != Errc::not_found) {
+            scan.error = std::move(pipe.error().message);
+        }
+    }
+    return scan;
+}
+
+}  // namespace
+
+StopHooks::StopHooks(std::filesystem::path pods_dir, Parts parts)
+    : pods_dir_(std::move(pods_dir)), parts_(std::move(parts)), folders_(parts_.loop, pods_dir_) {}
+
+Task<> StopHooks::run() {
+    auto delay = reopen_delay;
+    for (;;) {
+        const bool unopened = co_await scan();
+        const bool soon = unopened || !parts_.launchers.looked();
+        const bool changed = co_await folders_.wait(soon ? delay : scan_interval, scan_debounce);
+        delay = changed ? reopen_delay : std::min(2 * delay, scan_interval);
+    }
+}
+
+/// Returns the pods that have no open FIFO.
+std::vector<std::string> StopHooks::watch_launchers() {
+    std::vector<std::string> pods;
+    for (const auto& [pod, launcher] : parts_.launchers.launchers().launchers()) {
+        pods.push_back(pod);
+    }
+    if (pods != watched_) {
+        std::vector<std::filesystem::path> folders;
+        folders.reserve(pods.size());
+        for (const auto& pod : pods) {
+            folders.push_back(pods_dir_ / pod / launcher::sockets_folder);
+        }
+        folders_.watch(folders);
+        watched_ = pods;
+    }
+    std::erase_if(pods, [this](const auto& pod) { return pipes_.contains(pod); });
+    return pods;
+}
+
+Task<bool> StopHooks::scan() {
+    auto work = [dir = pods_dir_, pods = watch_launchers()] { return open_stop_hooks(dir, pods); };
+    auto found = co_await offload(parts_.pool, hook_timeout, std::move(work));
+    const auto error = found ? found->error : found.error().message;
+    if (!error.empty() && error != last_error_) {
+        spdlog::info("cannot open a preStop hook yet; retrying error={}", log_value(error));
+    }
+    last_error_ = error;
+    if (found && !found->opened.empty()) {
+        const auto now = parts_.clock.steady();
+        for (auto& [pod, pipe] : found->opened) {
+            const auto age = std::clamp(pipe.age, std::chrono::milliseconds{0}, hook_timeout);
+            pipes_[pod] = {.writer = std::move(pipe.writer),
+                           .times = {.started = now - age, .found = now}};
+        }
+        parts_.on_new_hook();
+    }
+    co_return !error.empty();
+}
+
+RunningStopHooks StopHooks::running() const {
+    RunningStopHooks hooks;
+    for (const auto& [pod, pipe] : pipes_) {
+        hooks.emplace(pod, pipe.times);
+    }
+    return hooks;
+}
+
+void StopHooks::answer(const std::function<bool(const std::string& pod_uid)>& holds) {
+    const auto now = parts_.clock.steady();
+    for (auto entry = pipes_.begin(); entry != pipes_.end();) {
+        auto& pipe = entry->second;
+        const bool hold = holds(entry->first);
+        bool ended = false;
+        if (!hold || now - pipe.held_at >= min_hold_interval) {
+            pipe.held_at = now;
+            const std::string_view line = hold ? "hold\n" : "release\n";
+            ended = ::write(pipe.writer.get(), line.data(), line.size()) < 0 && errno != EAGAIN;
+        }
+        entry = ended ? pipes_.erase(entry) : std::next(entry);
+    }
+}
+
+}  // namespace scout::agent

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <boost/asio/any_io_executor.hpp>
+
+#include "agent/evacuation/stop_hook_times.h"
+#include "base/async/offload.h"
+#include "base/async/task.h"
+#include "base/clock.h"
+#include "base/os/folder_watch.h"
+#include "base/os/unique_fd.h"
+#include "launcher/launchers.h"
+
+namespace scout::agent {
+
+/// Finds the running preStop hooks of this node's launchers and writes to their FIFOs. The hook
+/// itself is in cluster/evacuation/stop_hook_patch.h. Loop thread; the process ignores SIGPIPE.
+class StopHooks {
+public:
+    struct Parts {
+        asio::any_io_executor loop;
+        const Clock& clock;
+        BlockingPool& pool;
+        const launcher::Launchers& launchers;
+        std::function<void()> on_new_hook;
+    };
+    StopHooks(std::filesystem::path pods_dir, Parts parts);
+
+    /// Watches the launchers' folders until it is cancelled.
+    [[nodiscard]] Task<> run();
+
+    [[nodiscard]] RunningStopHooks running() const;
+
+    /// Writes "hold" or "release" to each hook, and forgets the hooks that have ended. A hook ends
+    /// by itself unless this is called about once a second.
+    void answer(const std::function<bool(const std::string& pod_uid)>& holds);
+
+private:
+    struct Pipe {
+        UniqueFd writer;
+        RunningStopHook times;
+        SteadyTime held_at{};  ///< the last "hold"
+    };
+
+    /// Returns whether a FIFO could not be opened.
+    [[nodiscard]] Task<bool> scan();
+    [[nodiscard]] std::vector<std::string> watch_launchers();
+
+    std::filesystem::path pods_dir_;
+    Parts parts_;
+    FolderWatch folders_;
+    std::vector<std::string> watched_;                ///< pod UIDs
+    std::map<std::string, Pipe, std::less<>> pipes_;  ///< by pod UID
+    std::string last_error_;
+};
+
+}  // namespace scout::agent

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include <boost/asio/any_io_executor.hpp>
+
+#include "aggregator/evacuation/evacuation_messages.h"
+#include "aggregator/evacuation/evacuation_view.h"
+#include "base/async/task.h"
+#include "base/async/task_scope.h"
+#include "base/clock.h"
+#include "cluster/evacuation/evacuation_acts.h"
+#include "kube/events/event_recorder.h"
+
+namespace scout::aggregator {
+
+/// Cancels the migrations of evacuations whose agent is gone.
+///
+/// KubeVirt does not shut a guest down while it migrates. Without its agent, a migration that takes
+/// too long would run until the guest is killed. The migration may still succeed, so it is
+/// cancelled at the agent's own deadline and not before. Loop thread; stop() before it goes.
+class AbandonedMigrations {
+public:
+    struct Parts {
+        const EvacuationView& view;
+        cluster::EvacuationActs& acts;
+        kube::EventRecorder& events;
+        const Clock& clock;
+        std::function<bool(std::string_view vmi_uid)> has_agent;
+    };
+    AbandonedMigrations(const asio::any_io_executor& loop, Parts parts);
+
+    void add(const NamedEvacuation& named, const std::string& node, SteadyTime cancel_at);
+    void clear() { entries_.clear(); }
+    /// Starts the cancellations that are due. Call it about once a second.
+    void poll();
+    [[nodiscard]] Task<> stop() { return scope_.close(); }
+
+private:
+    struct Entry {
+        NamedEvacuation named;
+        std::string node;
+        SteadyTime cancel_at;
+        SteadyTime next_try;
+        bool busy = false;
+        bool reported = false;
+    };
+
+    [[nodiscard]] bool is_needed(const Entry& entry) const;
+    [[nodiscard]] Task<> try_cancel(cluster::EvacuationSubject subject);
+    /// Returns whether nothing is left to cancel.
+    [[nodiscard]] Task<bool> cancel(cluster::EvacuationSubject subject);
+    void report(const cluster::EvacuationSubject& subject);
+
+    Parts parts_;
+    std::map<std::string, Entry, std::less<>> entries_;  ///< by VMI UID
+    TaskScope scope_;
+};
+
+}  // namespace scout::aggregator

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/evacuation/stop_holders.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cluster/evacuation/hook_plugin.h"
+#include "cluster/model/evacuation_rules.h"
+#include "kube/kubevirt/launcher_pod.h"
+#include "kube/kubevirt/plugin.h"
+#include "kube/kubevirt/scout_config.h"
+#include "kube/kubevirt/stop_hook.h"
+#include "kube/objects/meta.h"
+
+namespace scout::cluster {
+namespace {
+
+constexpr const char* mode_advice =
+    R"(kubectl patch scoutconfig default --type merge -p '{"spec":{"evacuation":{"mode":"act"}}}')";
+constexpr const char* install_advice =
+    "if virt-scout is installed, kubectl create -f daemonset/scoutconfig.yaml and then: ";
+constexpr const char* agent_advice = "check virt-scout's agent on its node";
+constexpr const char* read_settings_advice =
+    "read these kinds too: kubectl get "
+    "scoutconfigs,plugins.plugin.kubevirt.io,namespaces,migrationpolicies -A -o yaml";
+
+/// The leader creates the Plugin only in mode act, so it stands in for a missing ScoutConfig.
+std::optional<StopHolder> mode_obstacle(const EvacuationRules& rules, bool has_config,
+                                        bool has_plugin, bool complete) {
+    if (rules.mode == EvacuationMode::act || (!has_config && has_plugin)) {
+        return std::nullopt;
+    }
+    if (has_config) {
+        return StopHolder{.mechanism = Mechanism::none,
+                          .why = "evacuation.mode is " + std::string{to_string(rules.mode)} +
+                                 ": no stop is held, and nothing is moved",
+                          .advice = mode_advice};
+    }
+    if (!complete) {
+        return StopHolder{.why = "no ScoutConfig was read, so the evacuation mode is not known",
+                          .advice = read_settings_advice};
+    }
+    return StopHolder{.mechanism = Mechanism::none,
+                      .why = "no ScoutConfig and no Plugin " + std::string{hook_plugin_name} +
+                             " is known, so nothing says that virt-scout holds a stop",
+                      .advice = std::string{install_advice} + mode_advice};
+}
+
+/// What the leader's condition Protecting says about the agents.
+std::optional<StopHolder> agent_obstacle(const kube::ScoutConfig& config) {
+    const auto* const condition = kube::find_condition(config.conditions, "Protecting");
+    if (condition == nullptr) {
+        return std::nullopt;
+    }
+    if (condition->reason == "NoAgent" || condition->reason == "NoAgents") {
+        return StopHolder{.mechanism = Mechanism::none,
+                          .why = "no agent holds stops in this cluster",
+                          .advice = "check the DaemonSet virt-scout-agent"};
+    }
+    if (condition->reason == "TooFewAgents" || condition->reason == "Starting" ||
+        condition->reason == "Beginning" || condition->reason == "NotActing") {
+        return StopHolder{.why =
+                              "it is not known whether its node has an agent: the ScoutConfig's "
+                              "condition Protecting says " +
+                              condition->reason.str()};
+    }
+    return std::nullopt;
+}
+
+StopHolder without_any_hook(const kube::LauncherPod& launcher) {
+    if (launcher.stop_hook == kube::StopHook::other) {
+        return {.mechanism = Mechanism::none,
+                .why = "its launcher has a preStop hook that virt-scout's cannot be combined with",
+                .advice = "make the other preStop hook an exec hook, then migrate the VM once"};
+    }
+    return {.mechanism = Mechanism::none,
+            .why =
+                "its launcher has no preStop hook: the pod was created before evacuation.mode was "
+                "act, or while the aggregator was down",
+            .advice = std::string{get_hook_advice},
+            .needs_hook = true};
+}
+
+}  // namespace
+
+std::string_view to_string(Mechanism mechanism) noexcept {
+    switch (mechanism) {
+        case Mechanism::none:
+            return "none";
+        case Mechanism::prestop:
+            return "prestop";
+        case Mechanism::plugin:
+            return "plugin";
+        case Mechanism::unknown:
+            break;
+    }
+    return "unknown";
+}
+
+Mechanism mechanism_named(std::string_view word) noexcept {
+    for (const auto mechanism : {Mechanism::none, Mechanism::prestop, Mechanism::plugin}) {
+        if (to_string(mechanism) == word) {
+            return mechanism;
+        }
+    }
+    return Mechanism::unknown;
+}
+
+StopHolders::StopHolders(const EvacuationRules& rules, const kube::ScoutConfig* config,
+                         const kube::Plugin* plugin, bool complete)
+    : cluster_obstacle_(
+          mode_obstacle(rules, config != nullptr, own_hook(plugin) != nullptr, complete)),
+      plugin_works_(rules.hooks && own_hook(plugin) != nullptr),
+      plugin_unread_(rules.hooks && !plugin_works_ && !complete),
+      left_out_(left_out_by(plugin)) {
+    if (config != nullptr && !cluster_obstacle_) {
+        cluster_obstacle_ = agent_obstacle(*config);
+        without_agent_.insert(config->nodes_without_agent.begin(),
+                              config->nodes_without_agent.end());
+    }
+}
+
+StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* launcher) const {
+    if (cluster_obstacle_) {
+        return *cluster_obstacle_;
+    }
+    const bool hooked = launcher != nullptr && launcher->stop_hook == kube::StopHook::ours;
+    if (without_agent_.contains(node) || (!hooked && plugin_works_ && left_out_.contains(node))) {
+        return {.mechanism = Mechanism::none,
+                .why = "no agent that is alive answers for its node",
+                .advice = agent_advice};
+    }
+    if (hooked) {
+        return {.mechanism = Mechanism::prestop};
+    }
+    if (plugin_works_) {
+        return {.mechanism = Mechanism::plugin,
+                .needs_hook = launcher != nullptr && launcher->stop_hook != kube::StopHook::other};
+    }
+    if (plugin_unread_) {
+        return {.why =
+                    "no Plugin object was read, so it is not known whether KubeVirt asks an agent "
+                    "before it stops a guest",
+                .advice = read_settings_advice};
+    }
+    if (launcher == nullptr) {
+        return {.why = "its launcher pod was not read, so it is not known to have the preStop hook",
+                .advice = "read these kinds too: kubectl get pods -A -o yaml"};
+    }
+    return without_any_hook(*launcher);
+}
+
+}  // namespace scout::cluster

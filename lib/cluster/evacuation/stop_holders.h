@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cluster/evacuation/hook_plugin.h"
+#include "cluster/model/evacuation_rules.h"
+#include "kube/kubevirt/launcher_pod.h"
+#include "kube/kubevirt/plugin.h"
+#include "kube/kubevirt/scout_config.h"
+
+namespace scout::cluster {
+
+/// What delays a guest's shutdown while it migrates.
+enum class Mechanism : std::uint8_t { unknown, none, prestop, plugin };
+[[nodiscard]] std::string_view to_string(Mechanism mechanism) noexcept;
+/// Returns unknown for any other word.
+[[nodiscard]] Mechanism mechanism_named(std::string_view word) noexcept;
+
+inline constexpr std::string_view get_hook_advice =
+    "migrate it once (scoutctl migrate NAMESPACE/VM) or restart it, so that its new launcher gets "
+    "the preStop hook";
+
+struct StopHolder {
+    Mechanism mechanism = Mechanism::unknown;
+    std::string why = {};     ///< set if the mechanism is none or unknown
+    std::string advice = {};  ///< empty: nothing helps
+    bool needs_hook = false;  ///< a new launcher would get the preStop hook that this one lacks
+};
+
+/// Finds the mechanism that holds the stop of a launcher.
+class StopHolders {
+public:
+    /// `config` and `plugin` may be null. `complete`: a null one does not exist, rather than being
+    /// absent from a dump.
+    StopHolders(const EvacuationRules& rules, const kube::ScoutConfig* config,
+                const kube::Plugin* plugin, bool complete);
+
+    /// `launcher` is null if the pod was not read.
+    [[nodiscard]] StopHolder find(std::string_view node, const kube::LauncherPod* launcher) const;
+
+private:
+    std::optional<StopHolder> cluster_obstacle_;
+    bool plugin_works_ = false;
+    bool plugin_unread_ = false;  ///< the gate is on, and the Plugin may exist
+    NodeNames without_agent_;
+    NodeNames left_out_;  ///< by the Plugin's condition
+};
+
+}  // namespace scout::cluster

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kube/kubevirt/new_pod.h"
+
+namespace scout::cluster {
+
+struct StopHookPatch {
+    std::string patch;  ///< a JSON Patch of the pod; empty: no change
+    std::vector<std::string> warnings;
+};
+
+/// Adds virt-scout's preStop hook to a launcher's `compute` and virtiofs containers.
+///
+/// The hook creates a FIFO and waits while the agent writes "hold" to it. Any other line, or four
+/// seconds of silence, ends it. The hook of `compute` relays each "hold" to the virtiofs
+/// containers. An existing exec hook runs beside ours and keeps its exit code. A container with
+/// another kind of hook is left unchanged.
+[[nodiscard]] StopHookPatch add_stop_hooks(const kube::NewPod& pod);
+
+}  // namespace scout::cluster

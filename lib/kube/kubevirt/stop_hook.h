@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace scout::kube {
+
+/// The first line of the script in virt-scout's preStop hook.
+inline constexpr std::string_view stop_hook_marker =
+    "# virt-scout: delay SIGTERM while the VM migrates\n";
+
+/// What a container's lifecycle.preStop is.
+enum class StopHook : std::uint8_t {
+    none,
+    ours,
+    command,  ///< someone else's exec action; ours can run beside it
+    other,    ///< someone else's httpGet, tcpSocket or sleep action
+};
+
+/// A container that a migration needs: `compute`, or one that serves a virtiofs share.
+struct GuestContainer {
+    std::size_t index = 0;  ///< in spec.containers
+    bool is_compute = false;
+    bool has_lifecycle = false;
+    StopHook hook = StopHook::none;
+    std::vector<std::string> hook_command;
+};
+
+}  // namespace scout::kube
