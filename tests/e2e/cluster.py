@@ -28,6 +28,9 @@ rules:
     userGroups: ["system:serviceaccounts:{SPACE}"]
   - level: None
 """
+# Shorter than KubeVirt's own times, and with scraped dirty rates. A test's standin_options override these.
+QUICK_KUBEVIRT = ("--ready-time=300ms", "--prepare-time=100ms", "--failed-target-time=0s", "--source-exit-time=0s",
+                  "--dirty-rate-time=10ms", "--scrape-time=1s")
 
 
 class Lines:
@@ -177,6 +180,7 @@ class ClusterTest(DaemonsTest):
     config = {}  # the spec of the ScoutConfig
     manifests = "daemonset/base"
     standin_options = ()
+    gates = ("Plugins",)  # KubeVirt's feature gates
     scheduler = False  # the cluster's own, and not the stand-in, places target pods
 
     @classmethod
@@ -208,7 +212,7 @@ class ClusterTest(DaemonsTest):
     def play_kubevirt(cls):
         cls.standin = cls.child([cls.launchers_program, "kubevirt", "--kubeconfig", cls.kubeconfig,
                                  "--disks", cls.disks, f"--scheduler={str(cls.scheduler).lower()}",
-                                 *cls.standin_options])
+                                 *QUICK_KUBEVIRT, *cls.standin_options])
         cls.standin.wait(lambda line: '"ready"' in line)
 
     @classmethod
@@ -294,7 +298,7 @@ class ClusterTest(DaemonsTest):
         cls.api.make("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kubevirt"}})
         cls.api.make("/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts", {
             "apiVersion": "kubevirt.io/v1", "kind": "KubeVirt", "metadata": {"name": "kubevirt"},
-            "spec": {"configuration": {"developerConfiguration": {"featureGates": ["Plugins"]}}},
+            "spec": {"configuration": {"developerConfiguration": {"featureGates": list(cls.gates)}}},
             "status": {"phase": "Deployed", "observedKubeVirtVersion": "v1.9.0"}})
         for node in cls.nodes:
             cls.make_node(node, cls.hosts.get(node))

@@ -99,7 +99,7 @@ func withCluster(bed, data string, run func() int) (int, error) {
 	defer os.RemoveAll(folder)
 	state := filepath.Join(folder, "bed")
 	shared = &testCluster{disks: filepath.Join(folder, "disks"), told: &record{}}
-	for number := range 60 {
+	for number := range 100 {
 		for _, part := range []string{"pods", "plugins"} {
 			if err := os.MkdirAll(filepath.Join(shared.disks, nodeName(number), part), 0o755); err != nil {
 				return 1, err
@@ -135,7 +135,8 @@ func withCluster(bed, data string, run func() int) (int, error) {
 	defer end()
 	shared.standin, err = startStandin(ctx, settings{kubeconfig: shared.kubeconfig, disks: shared.disks,
 		backOff: time.Second, ready: 50 * time.Millisecond, stopsIn: 200 * time.Millisecond,
-		times: moveTimes{prepare: 50 * time.Millisecond, run: 500 * time.Millisecond}}, shared.told)
+		rateTime: 50 * time.Millisecond,
+		times:    moveTimes{failedTarget: 3 * time.Second, sourceExit: time.Second, prepare: 50 * time.Millisecond, run: 500 * time.Millisecond}}, shared.told)
 	if err != nil {
 		return 1, err
 	}
@@ -175,7 +176,15 @@ func applyDefinitions(folder string) error {
 			}
 		}
 	}
-	return nil
+	if _, err := c.admin.Resource(namespaces).Create(context.Background(), &unstructured.Unstructured{Object: object{
+		"apiVersion": "v1", "kind": "Namespace", "metadata": object{"name": kubevirtSpace}}}, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	_, err = c.admin.Resource(kubevirts).Namespace(kubevirtSpace).Create(context.Background(), &unstructured.Unstructured{
+		Object: object{"apiVersion": "kubevirt.io/v1", "kind": "KubeVirt", "metadata": object{"name": "kubevirt"},
+			"spec": object{"configuration": object{"developerConfiguration": object{"featureGates": []any{"Plugins"}}}}}},
+		metav1.CreateOptions{})
+	return err
 }
 
 // scene is one test's namespace with two nodes of its own.
@@ -242,11 +251,15 @@ func (s *scene) until(what string, holds func() bool) {
 }
 
 // vmi makes one that runs, and waits for its launcher.
-func (s *scene) vmi(name, strategy, migratable string, annotations object) {
+func (s *scene) vmi(name, strategy, migratable string, annotations object, shares ...string) {
 	s.Helper()
 	conditions := []any{object{"type": "LiveMigratable", "status": migratable}}
 	spec := object{"domain": object{"devices": object{}, "memory": object{"guest": "64Mi"}},
 		"nodeSelector": object{"pair": s.space}, "terminationGracePeriodSeconds": int64(2)}
+	for _, share := range shares {
+		set(spec, append(listOf(spec, "domain", "devices", "filesystems"), object{"name": share, "virtiofs": object{}}),
+			"domain", "devices", "filesystems")
+	}
 	if strategy != "" {
 		spec["evictionStrategy"] = strategy
 	}

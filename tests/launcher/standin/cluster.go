@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -49,6 +50,7 @@ type cluster struct {
 	api        dynamic.Interface
 	controller dynamic.Interface
 	handler    dynamic.Interface
+	minor      atomic.Int64 // of the played release; 0: the latest
 	informers  map[schema.GroupVersionResource]cache.SharedIndexInformer
 }
 

@@ -16,7 +16,8 @@ const (
 )
 
 // evacuationController makes a migration for each VMI that shall leave its node (dossier §4.2). One worker,
-// which reads what there is before it makes something: there are never two.
+// which reads what there is before it makes something: there are never two. As in KubeVirt, no change of a pod
+// wakes it.
 type evacuationController struct {
 	cluster *cluster
 	journal *journal
@@ -124,6 +125,9 @@ func (e *evacuationController) make(ctx context.Context, vmi object, node string
 		"metadata": object{"generateName": "kubevirt-evacuation-", "namespace": space,
 			"annotations": object{evacuationKey: node}},
 		"spec": object{"vmiName": name, "priority": priority}}
+	if !e.cluster.isAtLeast(7) {
+		remove(move, "spec", "priority")
+	}
 	made, err := e.cluster.controller.Resource(moves).Namespace(space).Create(ctx,
 		&unstructured.Unstructured{Object: move}, metav1.CreateOptions{})
 	if err != nil {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"strings"
 	"sync"
@@ -24,7 +25,10 @@ type guest struct {
 	ended     func()        // the launcher has ended
 	tell      func(event, by, text string)
 
+	meter dirtyMeter
+
 	lock  sync.Mutex
+	exits bool // it has no domain any more, and ends by itself
 	told  bool // SIGTERM came
 	acpi  bool
 	off   bool
@@ -51,8 +55,7 @@ func (g *guest) obey(one *launcher, method string) bool {
 		}
 		one.say("")
 		g.changed()
-		// Once the answer has left.
-		g.later(10*time.Millisecond, func() { g.end(one) })
+		g.exitAfter(one, 10*time.Millisecond) // once the answer has left
 	default:
 		return false
 	}
@@ -65,8 +68,51 @@ func (g *guest) later(after time.Duration, what func()) {
 	g.stops = append(g.stops, time.AfterFunc(after, what))
 }
 
+// exitAfter ends the launcher after so long, whatever signal comes. Only the first call counts.
+func (g *guest) exitAfter(one *launcher, after time.Duration) {
+	g.lock.Lock()
+	again := g.exits
+	g.exits, g.off = true, true
+	g.lock.Unlock()
+	if !again {
+		g.later(after, func() { g.end(one) })
+	}
+}
+
+func (g *guest) isExiting() bool {
+	g.lock.Lock()
+	defer g.lock.Unlock()
+	return g.exits
+}
+
+// isAbandoned reports a launcher that only waits for its own exit.
+func (g *guest) isAbandoned(one *launcher) bool { return g.isExiting() && one.text() == "" }
+
+// awaitMigration blocks a shutdown call while a migration runs: libvirt gives it no job until then.
+func (g *guest) awaitMigration(ctx context.Context) error {
+	migrates := func() bool {
+		g.lock.Lock()
+		defer g.lock.Unlock()
+		return g.takes > 0 && !g.off
+	}
+	if migrates() {
+		g.tell("shutdown-blocked", "virt-handler", "")
+	}
+	for migrates() {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+	return nil
+}
+
 // sigterm is what reaches the launcher's process, and with it the grace clock's begin.
 func (g *guest) sigterm(one *launcher) {
+	if g.isExiting() {
+		return
+	}
 	if one.text() == "" { // no domain yet, so nothing to mark
 		g.end(one)
 		return
@@ -207,7 +253,7 @@ func (g *guest) stats() string {
 	}
 	text, _ := json.Marshal(object{
 		"Memory":               object{"TotalSet": true, "Total": g.memoryKiB, "RSSSet": true, "RSS": g.memoryKiB},
-		"DirtyRate":            object{}, // as libvirt has it while nobody has had it measured
+		"DirtyRate":            g.meter.stats(),
 		"MigrateDomainJobInfo": g.job(), "Vcpu": nil, "Net": nil, "Block": nil})
 	return string(text)
 }

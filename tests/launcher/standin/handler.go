@@ -59,7 +59,7 @@ func (h *handler) source(vmi object) *running {
 	target := textOf(vmi, "status", "migrationState", "targetPod")
 	unfinished := textOf(vmi, "status", "migrationState", "endTimestamp") == ""
 	for _, each := range h.kubelets.of(h.node, textOf(vmi, "metadata", "uid")) {
-		if _, name := split(each.key); name != target || !unfinished {
+		if _, name := split(each.key); (name != target || !unfinished) && !each.one.guest.isAbandoned(each.one) {
 			return each
 		}
 	}

@@ -14,8 +14,9 @@ import (
 
 // moveTimes say how long the parts of a migration take, where nothing real does them.
 type moveTimes struct {
-	schedule, prepare, run time.Duration
-	command                string // NAMESPACE/NAME SOURCE TARGET; exit code 0: the guest runs on the target
+	schedule, prepare, run   time.Duration
+	failedTarget, sourceExit time.Duration // that a launcher lives on without a guest
+	command                  string        // NAMESPACE/NAME SOURCE TARGET; exit code 0: the guest runs on the target
 }
 
 // going is a migration that runs.
@@ -29,7 +30,11 @@ var errAborted = errors.New("the migration was aborted")
 func (h *handler) workOnMove(ctx context.Context, key string) (time.Duration, error) {
 	vmi := h.cluster.cached(vmis, key)
 	state := objectOf(vmi, "status", "migrationState")
-	if state == nil || textOf(state, "endTimestamp") != "" {
+	if flagOf(state, "failed") && textOf(state, "targetNode") == h.node {
+		h.abandonTarget(vmi)
+	}
+	// Neither end of a migration looks at a VMI under deletion: nothing begins, and no abort is passed on.
+	if state == nil || textOf(state, "endTimestamp") != "" || isDeleting(vmi) {
 		return 0, nil
 	}
 	begun := textOf(state, "startTimestamp") != ""
@@ -49,21 +54,33 @@ func (h *handler) workOnMove(ctx context.Context, key string) (time.Duration, er
 	return 0, nil
 }
 
+// target is the launcher that the VMI's last migration leads to; nil if it has ended.
+func (h *handler) target(vmi object) *running {
+	state := objectOf(vmi, "status", "migrationState")
+	for _, each := range h.kubelets.of(textOf(state, "targetNode"), textOf(vmi, "metadata", "uid")) {
+		if _, name := split(each.key); name == textOf(state, "targetPod") {
+			return each
+		}
+	}
+	return nil
+}
+
+// abandonTarget: the target of a failed migration loses its domain, and its pod lives on for a while.
+func (h *handler) abandonTarget(vmi object) {
+	if target := h.target(vmi); target != nil {
+		target.one.guest.exitAfter(target.one, h.times.failedTarget)
+		target.one.say("")
+	}
+}
+
 // prepare makes the target ready: its launcher waits for the guest.
 func (h *handler) prepare(ctx context.Context, vmi object) (time.Duration, error) {
 	if annotationOf(vmi, failKey) == "prepare" {
 		return 0, nil // it never answers
 	}
-	name := textOf(vmi, "status", "migrationState", "targetPod")
-	space, _ := split(keyOf(vmi))
-	var target *running
-	for _, each := range h.kubelets.of(h.node, textOf(vmi, "metadata", "uid")) {
-		if each.key == space+"/"+name {
-			target = each
-		}
-	}
+	target := h.target(vmi)
 	if target == nil {
-		return 0, fmt.Errorf("expected the launcher of %s on %s", name, h.node)
+		return 0, fmt.Errorf("expected the target launcher of %s on %s", keyOf(vmi), h.node)
 	}
 	time.Sleep(h.times.prepare) // one of five workers, as there
 	domain, err := h.kubelets.domainOf(vmi)
@@ -148,25 +165,39 @@ func (h *handler) carry(ctx context.Context, vmi object, launcher *running, take
 		return h.carryBy(ctx, vmi)
 	}
 	numbers := objectOf(vmi, "status", "migrationState", "migrationConfiguration")
-	if switches := switchesAfter(vmi, numbers); switches > 0 && switches < takes {
-		takes = switches
-	}
-	ended := time.NewTimer(takes)
-	defer ended.Stop()
+	plan := planTransfer(vmi, numbers, takes)
 	watch := time.NewTicker(20 * time.Millisecond)
 	defer watch.Stop()
-	for {
+	for begun := time.Now(); ; {
 		select {
-		case <-ended.C:
-			return context.Cause(ctx)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-watch.C:
-			if launcher.one.guest.isOff() {
-				return errGuestGone
-			}
+		}
+		switch elapsed := time.Since(begun); {
+		case launcher.one.guest.isOff():
+			return errGuestGone
+		case launcher.shareLost.Load():
+			return errShareLost
+		case h.target(vmi) == nil:
+			return errTargetGone
+		case plan.mode != "" && elapsed >= plan.switchAt:
+			h.switchMode(ctx, vmi, launcher, plan.mode)
+			plan.mode = ""
+		case elapsed >= plan.endAt:
+			return plan.failure
 		}
 	}
+}
+
+// switchMode pauses the guest or switches to post-copy.
+func (h *handler) switchMode(ctx context.Context, vmi object, launcher *running, mode string) {
+	_ = launcher.one.change(func(domain object) {
+		set(kubevirtOf(domain), mode, "Migration", "Mode")
+		domain["Status"] = object{"Status": "Paused", "Reason": map[string]string{"Paused": "User", "PostCopy": "Postcopy"}[mode]}
+	})
+	_ = h.changeMove(ctx, vmi, func(_, state object) { state["mode"] = mode })
+	h.journal.tell(happening{Event: "move-switched", VMI: keyOf(vmi), Node: h.node, Text: mode})
 }
 
 // carryBy leaves it to a command, which ends early by itself when the guest is gone. To abort it is terminated:
@@ -191,13 +222,18 @@ func (h *handler) carryBy(ctx context.Context, vmi object) error {
 func (h *handler) arrive(ctx context.Context, vmi object, launcher *running) error {
 	state := objectOf(vmi, "status", "migrationState")
 	node := textOf(state, "targetNode")
-	space, _ := split(keyOf(vmi))
-	for _, each := range h.kubelets.of(node, textOf(vmi, "metadata", "uid")) {
-		if each.key == space+"/"+textOf(state, "targetPod") {
-			_ = each.one.setStatus("Running", "Unknown")
-		}
+	if target := h.target(vmi); target != nil {
+		_ = target.one.setStatus("Running", "Unknown")
 	}
 	launcher.one.guest.left(launcher.one)
+	launcher.one.guest.exitAfter(launcher.one, max(h.times.sourceExit, 100*time.Millisecond))
+	if isDeleting(h.cluster.cached(vmis, keyOf(vmi))) {
+		// The target's handler does not take the VMI over, so nobody shuts the guest down there.
+		h.forget(state)
+		h.journal.tell(happening{Event: "move-orphaned", VMI: keyOf(vmi), Node: node})
+		h.touch(keyOf(vmi))
+		return nil
+	}
 	err := h.changeMove(ctx, vmi, func(vmi, state object) {
 		state["endTimestamp"] = now()
 		state["completed"] = true
@@ -213,7 +249,8 @@ func (h *handler) arrive(ctx context.Context, vmi object, launcher *running) err
 	}
 	h.forget(state)
 	h.journal.tell(happening{Event: "moved", VMI: keyOf(vmi), Node: node})
-	return launcher.calls.order(ctx, "DeleteVirtualMachine")
+	launcher.one.guest.obey(launcher.one, "DeleteVirtualMachine")
+	return nil
 }
 
 // fail: the guest stays, or what is left of it.
@@ -226,8 +263,12 @@ func (h *handler) fail(ctx context.Context, vmi object, why error) error {
 			if move, is := kubevirtOf(domain)["Migration"].(object); is {
 				move["EndTimestamp"], move["Failed"], move["FailureReason"] = now(), true, why.Error()
 			}
+			if textOf(domain, "Status", "Status") == "Paused" {
+				domain["Status"] = object{"Status": "Running", "Reason": "Unknown"}
+			}
 		})
 	}
+	h.abandonTarget(vmi)
 	err := h.changeMove(ctx, vmi, func(vmi, state object) {
 		state["endTimestamp"] = now()
 		state["completed"], state["failed"] = true, true
@@ -241,12 +282,6 @@ func (h *handler) fail(ctx context.Context, vmi object, why error) error {
 	}
 	h.forget(state)
 	h.journal.tell(happening{Event: "move-failed", VMI: keyOf(vmi), Node: h.node, Text: why.Error()})
-	space, _ := split(keyOf(vmi))
-	for _, each := range h.kubelets.of(textOf(state, "targetNode"), textOf(vmi, "metadata", "uid")) {
-		if each.key == space+"/"+textOf(state, "targetPod") {
-			each.one.guest.end(each.one)
-		}
-	}
 	h.touch(keyOf(vmi))
 	return nil
 }

@@ -39,6 +39,9 @@ type hook struct {
 // call asks every hook of this point whose condition holds, in the order of the plugins' names. The first
 // failure of one that must not fail ends it.
 func (h *hooks) call(ctx context.Context, point string, vmi object) error {
+	if !h.cluster.callsNodeHooks() {
+		return nil
+	}
 	matching, err := h.matching(point, vmi)
 	if err != nil {
 		h.journal.tell(happening{Event: "hook-condition-failed", VMI: keyOf(vmi), Node: h.node, Text: err.Error()})

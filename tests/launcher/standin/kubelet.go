@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,10 +18,12 @@ import (
 
 // Annotations of a VMI that say how its guest and its migrations go.
 const (
-	stopsInKey  = "standin.virt-scout.io/guest-stop-seconds" // negative: it does not hear ACPI
-	dirtyKey    = "standin.virt-scout.io/dirty-mib-per-second"
-	moveTimeKey = "standin.virt-scout.io/move-seconds"
-	failKey     = "standin.virt-scout.io/fail-move" // schedule, prepare, start or run
+	stopsInKey    = "standin.virt-scout.io/guest-stop-seconds" // negative: it does not hear ACPI
+	dirtyKey      = "standin.virt-scout.io/dirty-mib-per-second"
+	oldDirtyKey   = "standin.virt-scout.io/old-dirty-mib-per-second" // measured an hour ago
+	pausedTimeKey = "standin.virt-scout.io/paused-move-seconds"
+	moveTimeKey   = "standin.virt-scout.io/move-seconds"
+	failKey       = "standin.virt-scout.io/fail-move" // schedule, prepare, start or run
 )
 
 // running is a launcher pod with its processes.
@@ -33,18 +36,25 @@ type running struct {
 	calls    *caller
 	ended    bool
 	evicted  bool // by the kubelet, for pressure
+
+	pod       object          // as it was created
+	alive     context.Context // ends with the launcher
+	stopping  sync.Once
+	shareLost atomic.Bool // a virtiofs container has ended
 }
 
 // kubelets play those of all nodes: they start launchers, pass signals, and tell how pods end.
 type kubelets struct {
-	cluster *cluster
-	journal *journal
-	loop    *loop
-	disks   string // below it a folder for each node, in it pods/ and plugins/
-	lab     string // folder of the lab that runs the guests; empty: they are played
-	domain  string // file with a domain to begin with
-	stopsIn time.Duration
-	changed func(node, vmi string) // a launcher's domain is another
+	cluster          *cluster
+	journal          *journal
+	loop             *loop
+	disks            string // below it a folder for each node, in it pods/ and plugins/
+	lab              string // folder of the lab that runs the guests; empty: they are played
+	domain           string // file with a domain to begin with
+	stopsIn          time.Duration
+	real             bool                   // the nodes have kubelets of their own
+	rateTime, scrape time.Duration          // see dirtyMeter
+	changed          func(node, vmi string) // a launcher's domain is another
 
 	lock sync.Mutex
 	pods map[string]*running // by UID
@@ -87,6 +97,9 @@ func (k *kubelets) work(ctx context.Context, key string) (time.Duration, error) 
 	if pod == nil || !k.plays(textOf(pod, "spec", "nodeName")) {
 		return 0, nil
 	}
+	if k.real {
+		return k.followReal(ctx, pod)
+	}
 	mine := k.byUID(textOf(pod, "metadata", "uid"))
 	switch {
 	case mine == nil && !isDeleting(pod) && !isFinal(textOf(pod, "status", "phase")):
@@ -94,75 +107,80 @@ func (k *kubelets) work(ctx context.Context, key string) (time.Duration, error) 
 	case mine == nil || mine.ended:
 		return 0, k.tellEnd(ctx, pod, mine)
 	case isDeleting(pod):
-		mine.one.guest.sigterm(mine.one)
 		grace := numberOf(pod, 30, "metadata", "deletionGracePeriodSeconds")
-		k.killAfter(mine, time.Duration(grace)*time.Second)
+		k.stop(mine, max(time.Duration(grace)*time.Second, forcedGrace))
 	}
 	return 0, nil
 }
 
-// endThoseWithoutPod: a pod object that is gone takes its processes along.
+// endThoseWithoutPod stops the processes of a pod whose object is gone, and then forgets them.
 func (k *kubelets) endThoseWithoutPod(key string) {
+	present := textOf(k.cluster.cached(pods, key), "metadata", "uid")
 	k.lock.Lock()
-	var left []*running
+	defer k.lock.Unlock()
 	for uid, each := range k.pods {
-		pod := k.cluster.cached(pods, key)
-		if each.key == key && (pod == nil || textOf(pod, "metadata", "uid") != uid) {
-			left = append(left, each)
+		switch {
+		case each.key != key || uid == present:
+		case each.ended:
 			delete(k.pods, uid)
+		case !k.real:
+			k.stop(each, forcedGrace)
 		}
 	}
-	k.lock.Unlock()
-	for _, each := range left {
-		each.one.guest.die(each.one, "kubelet")
-	}
 }
 
-func (k *kubelets) killAfter(mine *running, grace time.Duration) {
-	mine.one.guest.later(grace, func() { mine.one.guest.die(mine.one, "kubelet") })
-}
-
-// evict ends a pod because its node is short of memory: nothing is written before it has ended.
-func (k *kubelets) evict(mine *running, grace time.Duration) {
-	k.lock.Lock()
-	mine.evicted = true
-	k.lock.Unlock()
-	mine.one.guest.sigterm(mine.one)
-	k.killAfter(mine, grace)
-}
-
-func (k *kubelets) start(ctx context.Context, pod object) error {
+// launch starts the launcher of a pod; nil if its VMI is gone.
+func (k *kubelets) launch(ctx context.Context, pod object) (*running, error) {
 	space, _ := split(keyOf(pod))
 	vmi, err := k.cluster.live(ctx, vmis, space+"/"+annotationOf(pod, "kubevirt.io/domain"))
 	if err != nil || vmi == nil {
-		return err
+		return nil, err
 	}
-	mine := &running{key: keyOf(pod), uid: textOf(pod, "metadata", "uid"),
+	mine := &running{pod: pod, key: keyOf(pod), uid: textOf(pod, "metadata", "uid"),
 		node: textOf(pod, "spec", "nodeName"), vmi: keyOf(vmi), vmiUID: textOf(vmi, "metadata", "uid")}
 	domain := "" // a target has none before its migration is prepared
 	if labelOf(pod, "kubevirt.io/migrationJobUID") == "" {
 		if domain, err = k.domainOf(vmi); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	polled := func() { k.journal.tell(happening{Event: "launcher-polled", VMI: mine.vmi, Node: mine.node}) }
 	if mine.one, err = start(k.podsFolder(mine.node), mine.uid, domain, polled); err != nil {
-		return err
+		return nil, err
 	}
 	k.breathe(mine, vmi, pod)
 	if mine.calls, err = call(filepath.Join(mine.one.folder, socketsFolder)); err != nil {
-		return err
+		return nil, err
 	}
 	k.lock.Lock()
 	k.pods[mine.uid] = mine
 	k.lock.Unlock()
 	k.journal.tell(happening{Event: "launcher-started", VMI: mine.vmi, Node: mine.node,
 		Object: textOf(pod, "metadata", "name")})
+	return mine, nil
+}
+
+func (k *kubelets) start(ctx context.Context, pod object) error {
+	folder := filepath.Join(k.podsFolder(textOf(pod, "spec", "nodeName")), textOf(pod, "metadata", "uid"))
+	for _, each := range listOf(pod, "spec", "volumes") {
+		if volume := each.(object); objectOf(volume, "emptyDir") != nil {
+			if err := os.MkdirAll(filepath.Join(folder, emptyDirFolder, textOf(volume, "name")), 0o755); err != nil {
+				return err
+			}
+		}
+	}
+	mine, err := k.launch(ctx, pod)
+	if err != nil || mine == nil {
+		return err
+	}
+	statuses := []any{}
+	for _, each := range listOf(pod, "spec", "containers") {
+		statuses = append(statuses, object{"name": textOf(each.(object), "name"), "image": launcherImage, "imageID": "",
+			"ready": true, "restartCount": int64(0), "state": object{"running": object{"startedAt": now()}}})
+	}
 	return k.cluster.change(ctx, k.cluster.admin, pods, mine.key, "status", func(pod object) bool {
 		set(pod, "Running", "status", "phase")
-		set(pod, []any{object{"name": "compute", "image": "none", "imageID": "", "ready": true,
-			"restartCount": int64(0), "state": object{"running": object{"startedAt": now()}}}},
-			"status", "containerStatuses")
+		set(pod, statuses, "status", "containerStatuses")
 		setCondition(pod, "Ready", "True", "", "")
 		return true
 	})
@@ -173,6 +191,12 @@ func (k *kubelets) breathe(mine *running, vmi, pod object) {
 	g := &mine.one.guest
 	g.memoryKiB = memoryKiB(vmi)
 	g.dirtyMiB = int64(secondsOf(vmi, dirtyKey, 0) / time.Second)
+	g.meter.measure, g.meter.period, g.meter.scrape = g.dirtyRate, k.rateTime, k.scrape
+	if old := secondsOf(vmi, oldDirtyKey, -1); old >= 0 {
+		g.meter.store(rateMeasured, time.Now().Add(-time.Hour), int64(old/time.Second))
+	}
+	alive, end := context.WithCancel(context.Background())
+	mine.alive = alive
 	g.stopsIn = secondsOf(vmi, stopsInKey, k.stopsIn)
 	g.patience = graceOfLauncher(pod)
 	g.changed = func() { k.changed(mine.node, mine.vmi) }
@@ -181,7 +205,10 @@ func (k *kubelets) breathe(mine *running, vmi, pod object) {
 		mine.ended = true
 		k.lock.Unlock()
 		mine.calls.close()
-		_ = os.RemoveAll(mine.one.folder)
+		end()
+		if !k.real {
+			_ = os.RemoveAll(mine.one.folder)
+		}
 		k.loop.add(mine.key)
 		k.changed(mine.node, mine.vmi)
 	}
@@ -213,7 +240,7 @@ func (k *kubelets) tellEnd(ctx context.Context, pod object, mine *running) error
 		if mine.evicted {
 			phase = "Failed"
 			set(pod, "Evicted", "status", "reason")
-			set(pod, "The node was low on resource: memory.", "status", "message")
+			set(pod, evictedMessage, "status", "message")
 			setCondition(pod, "DisruptionTarget", "True", "TerminationByKubelet", "")
 		}
 		set(pod, phase, "status", "phase")

@@ -21,6 +21,9 @@ type settings struct {
 	kubeconfig, disks, domain, lab string
 	fork, scheduler                bool
 	backOff, ready, stopsIn        time.Duration
+	realKubelets                   bool
+	version                        string
+	rateTime, scrape               time.Duration
 	times                          moveTimes
 }
 
@@ -34,8 +37,15 @@ func readSettings(arguments []string) (settings, error) {
 	flags.BoolVar(&chosen.fork, "fork", false, "others may write VMIs' status")
 	flags.BoolVar(&chosen.scheduler, "scheduler", false, "target pods are left to the cluster's own scheduler")
 	flags.DurationVar(&chosen.backOff, "back-off", 20*time.Second, "after a first failed evacuation")
-	flags.DurationVar(&chosen.ready, "ready-time", 300*time.Millisecond, "until a bound target pod is ready")
-	flags.DurationVar(&chosen.times.prepare, "prepare-time", 100*time.Millisecond, "until a target is ready for its guest")
+	flags.DurationVar(&chosen.ready, "ready-time", 2200*time.Millisecond, "from a target pod's creation to the hand-off")
+	flags.BoolVar(&chosen.realKubelets, "real-kubelets", false, "the nodes' own kubelets run the launcher pods (tests/nodes)")
+	flags.StringVar(&chosen.version, "kubevirt-version", "", "release to play, such as v1.6.0; shown in the KubeVirt object")
+	flags.DurationVar(&chosen.rateTime, "dirty-rate-time", time.Second, "that a measurement of the dirty rate takes")
+	flags.DurationVar(&chosen.scrape, "scrape-time", 0, "between scrapes of virt-handler, which renew dirty rates; 0: none")
+	flags.DurationVar(&chosen.times.failedTarget, "failed-target-time", 8*time.Second,
+		"that the target pod of a failed migration lives on; 0: it is removed with the failure")
+	flags.DurationVar(&chosen.times.sourceExit, "source-exit-time", 8*time.Second, "that a launcher lives on after its guest left")
+	flags.DurationVar(&chosen.times.prepare, "prepare-time", 700*time.Millisecond, "until a target is ready for its guest")
 	flags.DurationVar(&chosen.times.run, "move-time", time.Second, "that a migration runs")
 	flags.DurationVar(&chosen.stopsIn, "guest-stop-time", 2*time.Second, "from its first ACPI request to a guest's end")
 	flags.StringVar(&chosen.times.command, "migrate-command", "",
@@ -89,9 +99,15 @@ func startStandin(ctx context.Context, chosen settings, out io.Writer) (*standin
 	if err := c.follow(ctx); err != nil {
 		return nil, err
 	}
+	if chosen.version != "" {
+		if err := c.playVersion(ctx, chosen.version); err != nil {
+			return nil, err
+		}
+	}
 	told := &journal{out: out}
 	s := &standin{cluster: c, journal: told, handlers: map[string]*handler{}}
 	s.kubelets = &kubelets{cluster: c, journal: told, loop: newLoop(), disks: chosen.disks, domain: chosen.domain, lab: chosen.lab,
+		real: chosen.realKubelets, rateTime: chosen.rateTime, scrape: chosen.scrape,
 		stopsIn: chosen.stopsIn, pods: map[string]*running{}, changed: func(node, vmi string) {
 			if one := s.handlers[node]; one != nil {
 				one.touch(vmi)
@@ -111,7 +127,8 @@ func startStandin(ctx context.Context, chosen settings, out io.Writer) (*standin
 	(&vmiController{cluster: c, loop: newLoop()}).run(ctx)
 	(&evacuationController{cluster: c, journal: told, loop: newLoop()}).run(ctx)
 	(&migrationController{cluster: c, journal: told, loop: newLoop(), backOff: chosen.backOff,
-		ready: chosen.ready, scheduler: chosen.scheduler, running: map[string]string{}}).run(ctx)
+		ready: chosen.ready, scheduler: chosen.scheduler, running: map[string]string{},
+		created: map[string]time.Time{}, keepsFailedTarget: chosen.times.failedTarget > 0}).run(ctx)
 	return s, nil
 }
 
@@ -150,7 +167,7 @@ func (s *standin) obey(words []string) error {
 	switch {
 	case words[0] == "mark":
 		one.one.guest.sigterm(one.one)
-	case words[0] == "evict" && len(words) == 3:
+	case words[0] == "evict" && len(words) == 3 && !s.kubelets.real:
 		seconds, err := strconv.ParseFloat(words[2], 64)
 		if err != nil {
 			return err

@@ -102,12 +102,15 @@ func (one *launcher) answer(stream grpc.ServerStream) error {
 		response = protowire.AppendTag(response, 2, protowire.BytesType)
 		response = protowire.AppendString(response, one.guest.stats())
 	case "/kubevirt.cmd.v1.Cmd/GetDomainDirtyRateStats":
-		response = success()
-		response = protowire.AppendTag(response, 2, protowire.VarintType)
-		response = protowire.AppendVarint(response, uint64(one.guest.dirtyRate()))
+		response = rateAnswer(one.guest.meter.call())
 	case "/kubevirt.cmd.v1.Cmd/Ping":
 		response = done()
 	default:
+		if strings.HasSuffix(method, "/ShutdownVirtualMachine") {
+			if err := one.guest.awaitMigration(stream.Context()); err != nil {
+				return err
+			}
+		}
 		if !one.guest.obey(one, method) {
 			return status.Errorf(codes.Unimplemented, "unknown method %s", method)
 		}
@@ -132,6 +135,14 @@ func done() []byte {
 func success() []byte {
 	outer := protowire.AppendTag(nil, 1, protowire.BytesType)
 	return protowire.AppendBytes(outer, done())
+}
+
+// rateAnswer is a DirtyRateStatsResponse.
+func rateAnswer(rate int64, err error) []byte {
+	if err != nil {
+		return field(nil, 1, field(nil, 2, []byte(err.Error())))
+	}
+	return protowire.AppendVarint(protowire.AppendTag(success(), 2, protowire.VarintType), uint64(rate))
 }
 
 // While it hangs nothing is answered, as long as somebody waits.

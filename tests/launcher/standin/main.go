@@ -22,6 +22,13 @@ import (
 )
 
 func main() {
+	if is, err := runContainer(os.Args); is {
+		if err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
 	parts := map[string]func([]string) error{"kubevirt": kubevirt, "guest": realGuest, "ask": ask}
 	if len(os.Args) > 1 && parts[os.Args[1]] != nil {
 		if err := parts[os.Args[1]](os.Args[2:]); err != nil {

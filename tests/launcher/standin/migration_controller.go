@@ -21,11 +21,14 @@ type migrationController struct {
 	journal *journal
 	loop    *loop
 	backOff time.Duration // after a first failure, 20 s in KubeVirt
-	ready   time.Duration // from a bound target pod until it is ready
+	ready   time.Duration // from a target pod's creation or binding to the hand-off
 
 	scheduler bool // target pods are left to that of the cluster
 
-	running map[string]string // by key, those that take up a slot: their source node
+	keepsFailedTarget bool // its launcher ends by itself
+
+	created map[string]time.Time // of target pods, by the key of their migration
+	running map[string]string    // by key, those that take up a slot: their source node
 }
 
 func (m *migrationController) run(ctx context.Context) {
@@ -61,6 +64,7 @@ func (m *migrationController) work(ctx context.Context, key string) (time.Durati
 	}
 	if move == nil {
 		delete(m.running, key)
+		delete(m.created, key)
 		return 0, nil
 	}
 	one, err := m.look(ctx, move)
@@ -120,11 +124,7 @@ func (m *migrationController) enter(ctx context.Context, one *step, phase string
 		}
 		setPhase(move, phase)
 		if phase == "Pending" {
-			for uid, node := range objectOf(one.vmi, "status", "activePods") {
-				if node == textOf(one.vmi, "status", "nodeName") {
-					set(move, m.nameOfPod(uid), "status", "migrationState", "sourcePod")
-				}
-			}
+			set(move, m.nameOfSource(one), "status", "migrationState", "sourcePod")
 		}
 		if state := objectOf(one.vmi, "status", "migrationState"); one.ours && textOf(state, "endTimestamp") != "" {
 			set(move, copied(state), "status", "migrationState")
@@ -133,26 +133,21 @@ func (m *migrationController) enter(ctx context.Context, one *step, phase string
 	})
 }
 
-func (m *migrationController) nameOfPod(uid string) string {
-	for _, pod := range m.cluster.all(pods) {
-		if textOf(pod, "metadata", "uid") == uid {
-			return textOf(pod, "metadata", "name")
-		}
-	}
-	return ""
-}
-
 func (m *migrationController) vmiKey(one *step) string {
 	space, _ := split(keyOf(one.move))
 	return space + "/" + textOf(one.move, "spec", "vmiName")
 }
 
-// fail ends it; its target pod goes with it.
+// fail ends it. Its target pod is deleted only before the hand-off.
 func (m *migrationController) fail(ctx context.Context, one *step, why string) error {
 	m.cluster.tellEvent(ctx, one.move, "VirtualMachineInstanceMigration", "virtualmachine-controller", "Warning",
 		"FailedMigration", "Migration failed: "+why)
-	if one.pod != nil && !isFinal(textOf(one.pod, "status", "phase")) {
-		if err := m.cluster.remove(ctx, m.cluster.controller, pods, one.pod, 0); err != nil {
+	if one.pod != nil && !isFinal(textOf(one.pod, "status", "phase")) && (!one.ours || !m.keepsFailedTarget) {
+		grace := int64(0)
+		if m.keepsFailedTarget {
+			grace = -1
+		}
+		if err := m.cluster.remove(ctx, m.cluster.controller, pods, one.pod, grace); err != nil {
 			return err
 		}
 	}

@@ -62,6 +62,7 @@ func (m *migrationController) begin(ctx context.Context, one *step) (time.Durati
 		return pauseWhenFull(one.move), nil
 	}
 	m.running[keyOf(one.move)] = source
+	m.created[keyOf(one.move)] = time.Now()
 	_, err = m.cluster.makePod(ctx, m.targetPod(one))
 	if err != nil {
 		delete(m.running, keyOf(one.move))
@@ -146,7 +147,7 @@ func (m *migrationController) schedule(ctx context.Context, one *step) (time.Dur
 	if status, _ := conditionOf(one.pod, "Ready"); status != "True" {
 		return m.wait(ctx, one, time.Since(created), secondsFor(one.move, pendingKey, 900*time.Second))
 	}
-	if left := m.ready - time.Since(boundAt(one.pod)); left > 0 {
+	if left := m.ready - min(time.Since(boundAt(one.pod)), time.Since(m.created[keyOf(one.move)])); left > 0 {
 		return left, nil
 	}
 	return 0, m.enter(ctx, one, "Scheduled")
@@ -247,9 +248,10 @@ func (m *migrationController) handOff(ctx context.Context, one *step) error {
 }
 
 func (m *migrationController) nameOfSource(one *step) string {
-	for uid, node := range objectOf(one.vmi, "status", "activePods") {
-		if node == textOf(one.vmi, "status", "nodeName") {
-			return m.nameOfPod(uid)
+	for _, pod := range m.cluster.all(pods) {
+		if labelOf(pod, "kubevirt.io/created-by") == textOf(one.vmi, "metadata", "uid") &&
+			textOf(pod, "spec", "nodeName") == textOf(one.vmi, "status", "nodeName") && !isFinal(textOf(pod, "status", "phase")) {
+			return textOf(pod, "metadata", "name")
 		}
 	}
 	return ""
@@ -298,7 +300,7 @@ func (m *migrationController) abort(ctx context.Context, one *step) (wait time.D
 		return 0, true, m.fail(ctx, one, "migration canceled")
 	case "Running":
 		state := objectOf(one.vmi, "status", "migrationState")
-		if !one.ours || textOf(state, "endTimestamp") != "" || flagOf(state, "abortRequested") {
+		if !one.ours || textOf(state, "endTimestamp") != "" || flagOf(state, "abortRequested") || isDeleting(one.vmi) {
 			return 0, false, nil
 		}
 		err = m.cluster.change(ctx, m.cluster.controller, vmis, keyOf(one.vmi), "", func(vmi object) bool {

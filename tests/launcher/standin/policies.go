@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -62,14 +61,4 @@ func byPolicy(numbers, policy object) string {
 		}
 	}
 	return textOf(policy, "metadata", "name")
-}
-
-// switchesAfter is when a migration that does not end is switched over, or its guest paused; 0: never, it is waited for.
-func switchesAfter(vmi, numbers object) time.Duration {
-	const gigabyte = 1_000_000_000
-	if !flagOf(numbers, "allowPostCopy") && !flagOf(numbers, "allowWorkloadDisruption") {
-		return 0
-	}
-	begun := (memoryKiB(vmi)<<10 + gigabyte - 1) / gigabyte
-	return time.Duration(numberOf(numbers, 150, "completionTimeoutPerGiB")*begun) * time.Second
 }

@@ -149,6 +149,7 @@ func (one *launcher) serve(real *realDomain, patience time.Duration) error {
 	ended := make(chan struct{})
 	g := &one.guest
 	g.real, g.patience, g.changed, g.ended = real, patience, func() {}, func() { close(ended) }
+	g.meter.measure, g.meter.period = g.dirtyRate, time.Second
 	g.tell = func(event, by, text string) { fmt.Println(strings.TrimSpace(event + " " + by + " " + text)) }
 	terminated := make(chan os.Signal, 1)
 	signal.Notify(terminated, syscall.SIGTERM)

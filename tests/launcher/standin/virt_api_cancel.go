@@ -27,16 +27,23 @@ func (v *virtAPI) serveSubresources(routes *http.ServeMux) {
 	root := "/apis/" + subresourceGroup + "/v1"
 	routes.HandleFunc("GET "+root, func(out http.ResponseWriter, _ *http.Request) {
 		out.Header().Set("Content-Type", "application/json")
+		resources := []any{}
+		if v.cluster.isAtLeast(7) {
+			resources = append(resources, object{"name": "virtualmachineinstances/evacuate/cancel", "namespaced": true,
+				"kind": "VirtualMachineInstance", "singularName": "", "verbs": []any{"update"}})
+		}
 		_ = json.NewEncoder(out).Encode(object{"kind": "APIResourceList", "apiVersion": "v1",
-			"groupVersion": subresourceGroup + "/v1", "resources": []any{object{
-				"name": "virtualmachineinstances/evacuate/cancel", "namespaced": true,
-				"kind": "VirtualMachineInstance", "singularName": "", "verbs": []any{"update"}}}})
+			"groupVersion": subresourceGroup + "/v1", "resources": resources})
 	})
 	routes.HandleFunc("PUT "+root+"/namespaces/{space}/virtualmachineinstances/{name}/evacuate/cancel", v.cancel)
 }
 
 // cancel takes the mark away again (dossier §4.2, §16).
 func (v *virtAPI) cancel(out http.ResponseWriter, in *http.Request) {
+	if !v.cluster.isAtLeast(7) {
+		http.Error(out, "404: Page Not Found", http.StatusNotFound)
+		return
+	}
 	if strings.Contains(in.Header.Get("Accept"), "json") {
 		http.Error(out, "406: Not Acceptable", http.StatusNotAcceptable)
 		return

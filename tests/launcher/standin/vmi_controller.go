@@ -4,7 +4,7 @@ package main
 
 import (
 	"context"
-	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -97,6 +97,11 @@ func launcherPod(vmi, labels, annotations object) object {
 			labels[key] = value
 		}
 	}
+	for key, value := range objectOf(vmi, "metadata", "annotations") {
+		if strings.HasPrefix(key, "virt-scout.io/") {
+			annotations[key] = value
+		}
+	}
 	labels["kubevirt.io"] = "virt-launcher"
 	labels["kubevirt.io/created-by"] = uid
 	labels["vm.kubevirt.io/name"] = name
@@ -104,21 +109,12 @@ func launcherPod(vmi, labels, annotations object) object {
 	annotations["kubevirt.io/domain"] = name
 	annotations["kubevirt.io/migrationTransportUnix"] = "true"
 	annotations["descheduler.alpha.kubernetes.io/request-evict-only"] = ""
-	grace := graceOf(vmi)
-	command := []any{"/usr/bin/virt-launcher-monitor", "--name", name, "--uid", uid, "--namespace", space,
-		"--grace-period-seconds", fmt.Sprint(grace + 15)}
-	compute := object{"name": "compute", "image": "none", "command": command}
-	if requests := objectOf(vmi, "spec", "domain", "resources", "requests"); requests != nil {
-		compute["resources"] = object{"requests": copied(requests)}
-	}
 	return object{"apiVersion": "v1", "kind": "Pod",
 		"metadata": object{"generateName": "virt-launcher-" + name + "-", "namespace": space,
 			"labels": labels, "annotations": annotations,
 			"ownerReferences": []any{object{"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
 				"name": name, "uid": uid, "controller": true, "blockOwnerDeletion": true}}},
-		"spec": object{"restartPolicy": "Never", "automountServiceAccountToken": false,
-			"terminationGracePeriodSeconds": grace + 30,
-			"containers":                    []any{compute}}}
+		"spec": launcherSpec(vmi)}
 }
 
 // annotate tells the descheduler which pods are on their way already.
@@ -148,23 +144,24 @@ func (v *vmiController) annotate(ctx context.Context, vmi object, all []object) 
 // tell brings a VMI's status to what its pods are.
 func (v *vmiController) tell(vmi object, all []object) bool {
 	changed := false
-	active := object{}
+	active, present := object{}, false
 	ready, reason := "False", "PodNotExists"
 	for _, pod := range all {
 		node := textOf(pod, "spec", "nodeName")
-		if node == "" || isFinal(textOf(pod, "status", "phase")) {
+		if node == "" {
 			continue
 		}
+		// KubeVirt lists finished pods too, so the end of a failed target changes nothing in the VMI.
 		active[textOf(pod, "metadata", "uid")] = node
-		if node == textOf(vmi, "status", "nodeName") {
-			ready, reason = "True", ""
-			if isDeleting(pod) {
-				ready, reason = "False", "PodTerminating"
-			}
+		if node != textOf(vmi, "status", "nodeName") {
+			continue
 		}
-	}
-	if len(all) > 0 && len(active) == 0 {
-		reason = "PodTerminating"
+		present = true
+		if !isDeleting(pod) && !isFinal(textOf(pod, "status", "phase")) {
+			ready, reason = "True", ""
+		} else if ready != "True" {
+			reason = "PodTerminating"
+		}
 	}
 	if had := objectOf(vmi, "status", "activePods"); !sameTexts(had, active) || had == nil {
 		set(vmi, active, "status", "activePods")
@@ -190,8 +187,8 @@ func (v *vmiController) tell(vmi object, all []object) bool {
 			changed = true
 		}
 	}
-	// Its pods are gone, and were there: not one that is about to be made.
-	if textOf(vmi, "status", "phase") == "Running" && len(all) == 0 {
+	// Its pod is gone, and was there: not one that is about to be made.
+	if textOf(vmi, "status", "phase") == "Running" && !present {
 		setPhase(vmi, "Failed")
 		changed = true
 	}
