@@ -13,6 +13,7 @@ readonly build_packages=(
 # Libraries of the programs where they are not built (daemonset/Containerfile); libvirt's is loaded when it is needed.
 # shellcheck disable=SC2034
 readonly runtime_packages=(
+    libboost-container1.81.0
     libboost-json1.81.0 libfmt9 libgrpc++1.51 libprometheus-cpp-core1.0 libprotobuf32 libpugixml1v5 libsimdjson14
     libspdlog1.10 libssl3 libsystemd0 libvirt0 libyaml-cpp0.7 zlib1g
 )
@@ -29,6 +30,9 @@ run_packages() {
 
 # Two hosts on one machine, and the guests there (tests/lab).
 readonly lab_packages=(libvirt-daemon libvirt-clients iproute2 python3)
+
+# Root file systems, images and namespaces of two real Kubernetes nodes (tests/nodes).
+readonly nodes_packages=(mmdebstrap buildah e2fsprogs iproute2 util-linux procps binutils python3)
 
 readonly test_packages=(
     libgtest-dev libgmock-dev openssl dbus-daemon iperf3 iputils-ping "${lab_packages[@]}"
