@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What is slow to make and is shared by all clusters of a user: Kubernetes, base images and a node's disk."""
+
+import contextlib
+import fcntl
+import hashlib
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "virt-scout/nodes"
+PROGRAMS = CACHE / "programs/bin"
+CONDA_PACKAGES = ("kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd", "coredns")
+NODE_PACKAGES = "containerd,runc,containernetworking-plugins,nftables,iptables,conntrack,iproute2,procps,tini"
+FREE_BYTES_NEEDED = 10 << 30
+
+
+def run(*words, **options):
+    """Returns the standard output. A failure raises an error with the end of all output."""
+    done = subprocess.run([str(word) for word in words], capture_output=True, text=True, check=False, **options)
+    if done.returncode != 0:
+        raise RuntimeError(f"{' '.join(map(str, words))} failed:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+    return done.stdout
+
+
+def say(text):
+    print(f"    {text}", file=sys.stderr, flush=True)
+
+
+def digest(*texts):
+    return hashlib.sha256("\0".join(texts).encode()).hexdigest()[:12]
+
+
+@contextlib.contextmanager
+def locked(name):
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with (CACHE / f"{name}.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def cached(name, make):
+    """The file or folder of that name. `make` writes it to another path first, so a broken run leaves nothing."""
+    path = CACHE / name
+    with locked(name):
+        if not path.exists():
+            say(f"making {path}; this takes minutes, once")
+            with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
+                make(Path(scratch) / name)
+                (Path(scratch) / name).rename(path)
+    return path
+
+
+def kubernetes():
+    with locked("programs"):
+        if all((PROGRAMS / name).exists() for name in ("kubelet", "kube-apiserver", "kubectl", "etcd", "coredns")):
+            return
+        if not shutil.which("micromamba"):
+            sys.exit("micromamba is not installed: it gets Kubernetes, etcd and CoreDNS from conda-forge. Unpack "
+                     "bin/micromamba of conda-forge's package 'micromamba' into a folder of your PATH.")
+        say("getting Kubernetes, etcd and CoreDNS from conda-forge")
+        run("micromamba", "create", "-y", "-q", "-p", PROGRAMS.parent, "-c", "conda-forge", *CONDA_PACKAGES)
+
+
+def root_file_system(name, packages=""):
+    """A minimal Debian 12 as a tar file, from this machine's own package sources."""
+    sources = [path for path in (Path("/etc/apt/sources.list.d/debian.sources"), Path("/etc/apt/sources.list"))
+               if path.exists()][:1]
+    include = [f"--include={packages}"] if packages else []
+    return cached(f"{name}-{digest(packages)}.tar", lambda path: run(
+        "mmdebstrap", "--variant=minbase", "--mode=root", "--dpkgopt=force-unsafe-io", *include, "bookworm", path, *sources))
+
+
+def product_recipe():
+    """daemonset/Containerfile with a first stage that compiles nothing. images.py adds the programs as a layer."""
+    text = (ROOT / "daemonset/Containerfile").read_text()
+    return ("FROM debian:12 AS build\nCOPY tools/lib /virt-scout/tools/lib\n"
+            "RUN mkdir -p /virt-scout/installed/bin && touch /virt-scout/installed/bin/scoutctl\n" +
+            text[text.rindex("\nFROM "):])
+
+
+def build_base_images(folder):
+    store = folder.parent
+    buildah = ("buildah", "--root", store / "store", "--runroot", store / "run", "--storage-driver", "overlay")
+    (store / "Containerfile").write_text(product_recipe())
+    folder.mkdir()
+    try:
+        container = run(*buildah, "from", "scratch").strip()
+        run(*buildah, "add", container, root_file_system("debian"), "/")
+        run(*buildah, "config", "--env", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", container)
+        run(*buildah, "commit", "--rm", container, "debian:12")
+        run(*buildah, "build", "--isolation", "chroot", "--pull-never", "-t", "product", "-f", store / "Containerfile", ROOT)
+        for image, name in (("debian:12", "debian"), ("product", "product")):
+            run(*buildah, "push", "--disable-compression", image, f"oci:{folder / name}:base-{name}")
+    finally:
+        subprocess.run(["umount", store / "store/overlay"], capture_output=True, check=False)
+
+
+def base_images():
+    """A folder with two OCI layouts: `debian`, and `product` without the programs."""
+    packages = run("bash", "-c", ". tools/lib/common.sh && . tools/lib/packages.sh && declare -p runtime_packages && "
+                   "declare -f run_packages need_driver_user", cwd=ROOT)
+    return cached(f"images-{digest(product_recipe(), packages)}", build_base_images)
+
+
+def node_disk():
+    """A sparse ext4 file with a node's programs, whose containerd has the base images unpacked."""
+    images, script = base_images(), HERE / "make_disk.sh"
+    return cached(f"disk-{digest(images.name, NODE_PACKAGES, script.read_text())}", lambda path: run(
+        "unshare", "--mount", "--pid", "--net", "--kill-child", "bash", script, path,
+        root_file_system("node", NODE_PACKAGES), images))
+
+
+def prepare():
+    CACHE.mkdir(parents=True, exist_ok=True)
+    if shutil.disk_usage(CACHE).free < FREE_BYTES_NEEDED:
+        sys.exit(f"the disk under {CACHE} needs {FREE_BYTES_NEEDED >> 30} GiB of free space")
+    kubernetes()
+    node_disk()

@@ -1,0 +1,248 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Real kubelets stop launchers, and virt-scout runs as its manifests say. Other arguments go to unittest."""
+
+import json
+import re
+import sys
+import time
+import unittest
+
+import options
+import sandbox
+from cache import run, say
+from node import MIB
+from real_cluster import SPACE, RealCluster, is_ready
+from sandbox import until
+from scene import NOTE, Scene, now, seconds_since
+
+QUICK = ("--source-exit-time=2s", "--guest-stop-time=1s")
+MOVABLE = tuple(f"vm-{number}" for number in range(5))
+
+
+class NodesTest(unittest.TestCase):
+    """All cases share one cluster. Each has a namespace of its own."""
+
+    cluster = None
+    mechanism = ""
+    installed = False
+    scenes = 0
+
+    def setUp(self):
+        self.install()
+        self.cluster.await_pods()
+        self.open_scene()
+
+    def install(self):
+        if not NodesTest.installed:
+            self.cluster.install()
+            self.cluster.await_product()
+            self.cluster.set_mode("act")
+            NodesTest.installed = True
+
+    def open_scene(self):
+        NodesTest.scenes += 1
+        self.scene = Scene(self.cluster, f"case-{self.scenes}")
+        self.addCleanup(self.close_scene, time.monotonic())
+
+    def close_scene(self, begun):
+        for pod in filter(is_ready, self.cluster.pods(SPACE)):
+            (self.cluster.state / f"{pod['metadata']['name']}.log").write_text(self.cluster.log_of(pod))
+        self.scene.clear()
+        say(f"[{self.scene.space}, {time.monotonic() - begun:.0f} s]")
+
+    def story(self, name):
+        return "\n".join(json.dumps(one) for one in self.scene.told(name) if one["event"] != "hook")
+
+    def expect_moved(self, name):
+        self.assertEqual(self.scene.await_ends()[name], "moved", self.story(name))
+        self.assertEqual(self.scene.told(name, "acpi", "guest-stopped", "guest-killed"), [])
+        self.assertEqual(len(self.scene.told(name, "moved")), 1, self.story(name))
+        status = self.scene.api.get(f"{self.scene.vmis}/{name}")["status"]
+        self.assertEqual((status["phase"], status["nodeName"]), ("Running", self.scene.other.name))
+
+    def expect_clean_shutdown(self, name):
+        self.assertEqual(self.scene.await_ends()[name], "guest-stopped", self.story(name))
+
+    def await_sigterm(self, name):
+        """Returns the event of the first launcher's `compute`."""
+        return until(f"SIGTERM for {name}", lambda: next(
+            (one for one in self.scene.told(name, "sigterm")
+             if one["by"] == "compute" and one["object"] == self.scene.launchers[name]["name"]), None))
+
+
+class BeforeInstallTest(NodesTest):
+    """Runs first, by its name."""
+
+    def setUp(self):
+        self.assertFalse(self.installed, "this case must run before all others")
+        self.open_scene()
+
+    def test_install_on_a_full_node_costs_no_vm(self):
+        def is_placed_or_refused(pod):
+            return is_ready(pod) or any(each.get("reason") == "Unschedulable" for each in pod["status"].get("conditions", []))
+
+        half = (self.scene.room_for_vms() - 16 * MIB) // 2
+        for name in ("first", "second"):
+            self.scene.add_vm(name, resources={"requests": {"memory": str(half)}})
+        self.scene.await_launchers("launcher-started")
+        self.cluster.install()
+        until("the scheduler has decided", lambda: sum(map(is_placed_or_refused, self.cluster.pods(SPACE))) == 4)
+        self.assertEqual([pod["metadata"]["name"] for pod in self.cluster.pods(SPACE)
+                          if pod["status"].get("nominatedNodeName")], [])
+        for name in self.scene.launchers:
+            self.assertEqual(self.scene.pod_events(name, "Preempted"), [])
+            self.assertEqual(self.scene.told(name, "sigterm", "acpi"), [])
+
+
+class EvictionTest(NodesTest):
+    """Five VMs that are protected and two that are not, for each way of stopping a launcher."""
+
+    def play(self, stop, reason, message, meanwhile=lambda: None):
+        scene = self.scene
+        for name in MOVABLE:
+            scene.add_vm(name)
+        scene.add_vm("no-strategy", strategy="None")
+        scene.add_vm("fixed", strategy="LiveMigrateIfPossible", migratable=False)
+        rows = scene.await_protection(*MOVABLE)
+        self.assertEqual({name for name, row in rows.items() if row["verdict"] == "protected"}, set(MOVABLE))
+        stop()
+        scene.await_ends(meanwhile)
+        for name in scene.launchers:
+            with self.subTest(name):
+                (self.expect_moved if name in MOVABLE else self.expect_clean_shutdown)(name)
+                found = until(f"the Event {reason} of {name}", lambda name=name: scene.pod_events(name, reason), 30)
+                self.assertRegex(found[0]["message"], message)
+        if self.mechanism:
+            self.assertEqual({rows[name].get("mechanism") for name in MOVABLE}, {self.mechanism})
+
+    def test_delete_pod(self):
+        self.play(self.scene.delete_pods, "Killing", "Stopping container")
+
+    def test_preemption(self):
+        self.play(self.scene.preempt, "Preempted", "Preempted by")
+
+    def test_soft_disk(self):
+        self.play(self.scene.pass_soft_disk, "Evicted", "low on resource: ephemeral-storage")
+
+    def test_soft_memory(self):
+        # What the node uses besides its pods changes, so the filler follows.
+        self.play(self.scene.pass_soft_memory, "Evicted", "low on resource: memory", self.scene.pass_soft_memory)
+
+    def test_taint(self):
+        self.play(self.scene.taint, "TaintManagerEviction", "Marking for deletion")
+
+
+class DeadAgentTest(NodesTest):
+    """A stop goes on without the agent. The delay is printed; it should be 5 s at most."""
+
+    def expect_stop_goes_on(self, name, since, what):
+        self.expect_clean_shutdown(name)
+        sigterm, button = self.await_sigterm(name), self.scene.told(name, "acpi")[0]
+        order = self.scene.told(name, "sigterm", "acpi", "guest-stopped")
+        self.assertLess(order.index(sigterm), order.index(button))
+        self.assertEqual(self.scene.pod_events(name, "FailedPreStopHook"), [])
+        say(f"{name}: SIGTERM {seconds_since(since, sigterm):.1f} s and power button "
+            f"{seconds_since(since, button):.1f} s after {what}")
+
+    def test_killed_before_the_stop(self):
+        self.scene.add_vm("vm")
+        self.scene.await_protection("vm")
+        self.scene.kill_agent()
+        self.scene.delete_pods()
+        self.expect_stop_goes_on("vm", now(), "the pod's deletion")
+
+    def test_killed_during_a_hold(self):
+        self.scene.add_vm("waiting", grace=60, fail_move="prepare")
+        self.scene.add_vm("copying", grace=60, move_seconds=3600)
+        self.scene.await_protection("waiting", "copying")
+        self.scene.delete_pods()
+        self.scene.await_event("waiting", "migration-phase")
+        self.scene.await_event("copying", "move-started")
+        killed = self.scene.kill_agent()
+        for name in self.scene.launchers:
+            with self.subTest(name):
+                self.expect_stop_goes_on(name, killed, "the agent's end")
+
+
+class FaultTest(NodesTest):
+    """Ways in which a VM was lost, or a user was told too little."""
+
+    def test_hard_threshold_during_a_soft_eviction(self):
+        self.scene.add_vm("vm", move_seconds=12)
+        self.scene.await_protection("vm")
+        until("the kubelet evicts", lambda: self.scene.pass_soft_memory() or self.scene.pod_events("vm", "Evicted"))
+        self.scene.await_ends(self.scene.pass_hard_memory)
+        self.expect_moved("vm")
+
+    def test_ephemeral_storage_limit(self):
+        """The kubelet gives 2 s. The guest needs them for its shutdown."""
+        self.scene.add_vm("vm", resources={"limits": {"ephemeral-storage": "100M"}}, guest_stop_seconds=0.3)
+        row = self.scene.await_protection()["vm"]
+        volumes = f"var/lib/kubelet/pods/{self.scene.launchers['vm']['uid']}/volumes/kubernetes.io~empty-dir"
+        run("fallocate", "--length", "200M", self.scene.node.root / volumes / "ephemeral-disks/disk")
+        with self.subTest("the guest shuts down"):
+            self.expect_clean_shutdown("vm")
+            self.assertTrue(self.scene.pod_events("vm", "Evicted"))
+        with self.subTest("protection names the limit"):
+            self.assertRegex(f"{row['why']} {row['advice']}", "ephemeral.storage")
+
+    def test_a_failed_migration_is_tried_again(self):
+        self.scene.add_vm("vm", grace=45, fail_move="run", move_seconds=3)
+        self.scene.await_protection("vm")
+        self.scene.delete_pods()
+        self.scene.await_event("vm", "move-started")
+        self.scene.api.merge(f"{self.scene.vmis}/vm", {"metadata": {"annotations": {f"{NOTE}fail-move": None}}})
+        self.expect_moved("vm")
+        self.assertEqual(len(self.scene.told("vm", "move-failed")), 1)
+
+    def test_observe_mode_reports_what_it_would_have_done(self):
+        self.addCleanup(self.cluster.set_mode, "act")
+        self.cluster.set_mode("observe")
+        agent = self.cluster.agent_on(self.scene.node)
+        until("the agent observes", lambda: re.findall(r"evacuation rules mode=(\w+)", self.cluster.log_of(agent))[-1] == "observe")
+        self.scene.add_vm("vm", guest_stop_seconds=3)
+        self.scene.await_launchers()
+        self.scene.delete_pods()
+        self.expect_clean_shutdown("vm")
+        self.assertEqual(self.scene.told("vm", "evacuation-marked", "migration-phase"), [])
+        until("the agent's log says that it would have moved the VM", lambda: any(
+            f"{self.scene.space}/vm" in line and re.search("would (?!not).*mov", line)
+            for line in self.cluster.log_of(agent).splitlines()), 15)
+
+    def test_the_embedded_driver_gives_a_profile(self):
+        self.assertEqual(list(self.scene.node.root.glob("var/lib/kubevirt-node-labeller/*")), [])
+        until("both nodes have a profile of the embedded driver", lambda: [
+            one["source"] for one in (self.cluster.ask("nodes") or {}).get("nodes", []) if one["digest"]] == ["embedded"] * 2, 45)
+
+    def test_a_vm_with_virtiofs_moves(self):
+        self.scene.add_vm("vm", share="data", move_seconds=5)
+        self.scene.await_protection("vm")
+        self.scene.delete_pods()
+        self.expect_moved("vm")
+
+    def test_an_owners_stop_is_not_delayed(self):
+        self.scene.add_vm("vm")
+        self.scene.await_protection("vm")
+        asked = now()
+        self.scene.api.call("DELETE", f"{self.scene.vmis}/vm")
+        self.expect_clean_shutdown("vm")
+        until("the VMI is gone", lambda: self.scene.api.get(f"{self.scene.vmis}/vm") is None)
+        self.assertEqual(self.scene.told("vm", "evacuation-marked", "migration-phase"), [])
+        self.assertNotIn("veto", [one["answer"] for one in self.scene.told("vm", "hook")])
+        say(f"power button {seconds_since(asked, self.scene.told('vm', 'acpi')[0]):.1f} s after the VMI's deletion")
+
+
+def main():
+    given, rest = options.parser(__doc__).parse_known_args()
+    data = options.data_folder()
+    cluster = RealCluster(sandbox.enter(given.state))
+    cluster.play_kubevirt(given.standin, data, given.gate, (*QUICK, *given.standin_option))
+    cluster.load_product(given.bin, given.manifests)
+    NodesTest.cluster = cluster
+    NodesTest.mechanism = "" if "Plugins" in given.gate else "prestop"
+    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A cluster of two real nodes, with KubeVirt as tests/launcher/standin plays it, and virt-scout from its manifests."""
+
+import json
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import images
+from cache import ROOT, run, say
+from control_plane import ControlPlane
+from node import Node
+from sandbox import spawn, until, write_script
+
+SPACE = "virt-scout"
+KUBEVIRT = "/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts"
+SCOUT_CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
+SCHEDULABLE = "kubevirt.io/schedulable"
+
+
+def in_parallel(work, items):
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(work, items))
+
+
+def is_ready(item):
+    return any(each["type"] == "Ready" and each["status"] == "True" for each in item["status"].get("conditions", []))
+
+
+class RealCluster:
+    """Must be made inside sandbox.enter(), and ends with that process."""
+
+    def __init__(self, state):
+        self.state = state
+        say("starting the control plane")
+        plane = ControlPlane(state)
+        self.api = plane.api
+        say("starting two nodes")
+        self.nodes = in_parallel(lambda number: Node(plane, number), (1, 2))
+        self.import_image(images.write_pause(state / "pause.tar"))
+        write_script(state / "import-image", "set -e\n" + "\n".join(
+            f"'{node.folder}/run' ctr -n k8s.io images import - <\"$1\"" for node in self.nodes))
+        for node in self.nodes:
+            node.join(self.nodes)
+        until("both nodes are Ready", lambda: sum(map(is_ready, self.api.get("/api/v1/nodes")["items"])) == 2)
+        for node in self.nodes:
+            self.label(node, "true")
+
+    def import_image(self, archive):
+        in_parallel(lambda node: node.import_image(archive), self.nodes)
+
+    def full_name(self, name):
+        """An OCI archive must carry the name under which containerd looks the image up."""
+        node = self.nodes[0]
+        node.import_image(images.write_placeholder(self.state / "placeholder.tar", name), "--no-unpack", "--all-platforms")
+        listed = node.run("ctr", "-n", "k8s.io", "images", "list", "--quiet").split()
+        return next(each for each in listed if each == name or each.endswith(f"/{name}"))
+
+    def label(self, node, schedulable):
+        self.api.merge(f"/api/v1/nodes/{node.name}", {"metadata": {"labels": {SCHEDULABLE: schedulable}}})
+
+    def make_namespace(self, name):
+        self.api.make("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+        until("its account is there", lambda: self.api.get(f"/api/v1/namespaces/{name}/serviceaccounts/default"))
+
+    def pods(self, space, selector=""):
+        return self.api.get(f"/api/v1/namespaces/{space}/pods?labelSelector={selector}")["items"]
+
+    def play_kubevirt(self, standin, data, gates=(), options=()):
+        say("starting the stand-in for KubeVirt")
+        self.import_image(images.write_launcher(self.state / "launcher.tar", self.full_name(images.LAUNCHER), standin))
+        definitions = Path(data) / "kubevirt/crds"
+        run("kubectl", "create", "-f", definitions)
+        run("kubectl", "wait", "--for=condition=Established", "--timeout=120s", "-f", definitions)
+        self.make_namespace("kubevirt")
+        self.api.make(KUBEVIRT, {"apiVersion": "kubevirt.io/v1", "kind": "KubeVirt", "metadata": {"name": "kubevirt"}, "spec": {
+            "configuration": {"developerConfiguration": {"featureGates": list(gates)}}}})
+        for node in self.nodes:
+            folder = self.state / "disks" / node.name
+            folder.mkdir(parents=True)
+            (folder / "pods").symlink_to(node.root / "var/lib/kubelet/pods")
+            (folder / "plugins").symlink_to(node.root / "run/kubevirt/plugins")
+        self.standin = spawn(self.state / "standin.log", standin, "kubevirt", "--kubeconfig", self.state / "kubeconfig",
+                             "--disks", self.state / "disks", "--scheduler", "--real-kubelets", "--kubevirt-version=v1.9.0",
+                             *options, stdin=subprocess.PIPE)
+        until("the stand-in is ready", lambda: any(one["event"] == "ready" for one in self.happenings()))
+
+    def happenings(self):
+        """What the stand-in has told so far."""
+        lines = (self.state / "standin.log").read_text().split("\n")[:-1]
+        assert self.standin.poll() is None, f"the stand-in has ended: {lines[-10:]}"
+        return [json.loads(line) for line in lines if line.startswith("{")]
+
+    def load_product(self, bin_folder, manifests):
+        self.bin, self.manifests = Path(bin_folder), Path(manifests)
+        name = self.full_name(images.product_name(manifests))
+        self.import_image(images.write_product(self.state / "product.tar", name, bin_folder))
+
+    def install(self):
+        say(f"kubectl apply -k {self.manifests}")
+        run("kubectl", "apply", "-k", self.manifests)
+
+    def await_product(self):
+        """Waits for the pods, and then goes on as the manual says."""
+        self.await_pods()
+        run("kubectl", "apply", "-k", ROOT / "daemonset/query-api")
+        run("kubectl", "apply", "-f", ROOT / "daemonset/scoutconfig.yaml")
+        until("scoutctl gets an answer", lambda: self.ask("nodes"))
+
+    def await_pods(self):
+        until("two agents and two aggregators are Ready", lambda: sum(
+            is_ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in self.pods(SPACE)) == 4)
+
+    def set_mode(self, mode):
+        changed = self.api.merge(SCOUT_CONFIG, {"spec": {"evacuation": {"mode": mode}}})
+        until(f"the leader is in mode {mode}", lambda: self.api.get(SCOUT_CONFIG).get("status", {}).get(
+            "observedGeneration") == changed["metadata"]["generation"])
+
+    def scoutctl(self, *words):
+        return subprocess.run([self.bin / "scoutctl", "--aggregator", "kube:", *words], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=60, check=False)
+
+    def ask(self, *words):
+        """scoutctl's document, or None after an error."""
+        done = self.scoutctl(*words, "-o", "json")
+        return json.loads(done.stdout) if done.returncode != 2 else None
+
+    def agent_on(self, node):
+        found = self.pods(SPACE, "app.kubernetes.io/name=virt-scout-agent")
+        return next((pod for pod in found if pod["spec"].get("nodeName") == node.name), None)
+
+    def log_of(self, pod):
+        return self.api.text(f"/api/v1/namespaces/{SPACE}/pods/{pod['metadata']['name']}/log")
