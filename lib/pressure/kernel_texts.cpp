@@ -107,6 +107,7 @@ Result<MemInfo> parse_meminfo(std::string_view text) {
         auto* const field = key == "MemTotal:"    ? &info.total
                             : key == "SwapTotal:" ? &info.swap_total
                             : key == "SwapFree:"  ? &info.swap_free
+                            : key == "Hugetlb:"   ? &info.huge_pages
                                                   : nullptr;
         if (field == nullptr) {
             continue;

@@ -38,6 +38,7 @@ struct MemInfo {
     std::uint64_t total = 0;
     std::uint64_t swap_total = 0;
     std::uint64_t swap_free = 0;
+    std::uint64_t huge_pages = 0;  ///< the pools of all page sizes, used or not
 
     friend bool operator==(const MemInfo&, const MemInfo&) = default;
 };

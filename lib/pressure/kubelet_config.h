@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,9 +12,9 @@
 #include "migration/pressure/eviction_thresholds.h"
 #include "migration/pressure/node_shutdown.h"
 
-/// What a kubelet was told about evictions and shutdowns, by its own files: the one of `--config`
-/// and those of the folder `--config-dir` (Kubernetes 1.28 and later). Flags of its command line
-/// win over both and are not seen; a file that changed is in force once the kubelet was restarted.
+/// A kubelet's settings for evictions and shutdowns. Its `/configz` endpoint serves the effective
+/// ones. Its files (`--config` and `--config-dir`) lack what its flags override, and may have
+/// changed since it started.
 namespace scout::pressure {
 
 /// Largest file: 256 KiB. Real ones are under 4 KiB.
@@ -25,6 +27,9 @@ struct KubeletConfig {
     migration::KubeletEviction eviction;
     migration::NodeShutdown shutdown;
     std::string cgroup_root;  ///< cgroupRoot; empty or "/": the hierarchy's root
+    /// The feature gate HugepageAwareEviction, if the configuration sets it.
+    std::optional<bool> hugepage_gate = {};
+    std::uint64_t reserved_pids = 0;  ///< systemReserved plus kubeReserved, if enforced on pods
 
     friend bool operator==(const KubeletConfig&, const KubeletConfig&) = default;
 };
@@ -39,20 +44,24 @@ struct KubeletFile {
 struct KubeletFiles {
     std::vector<KubeletFile> main;      ///< none or one
     std::vector<KubeletFile> drop_ins;  ///< in the order in which they are merged
+    bool has_folder = false;            ///< the kubelet has --config-dir, even an empty one
 
     friend bool operator==(const KubeletFiles&, const KubeletFiles&) = default;
 };
 
 /// As the kubelet reads them. A drop-in is merged into what is before it by RFC 7396: maps key by
-/// key, all else as a whole, null takes a key away; the default hard thresholds are set before
-/// that. Pure. Errors: invalid, with the file and the field: not YAML or JSON, not a
-/// KubeletConfiguration, a value that the kubelet would not start with.
+/// key, all else as a whole, null takes a key away; only the main file brings the default
+/// hard thresholds, before that. Pure. Errors: invalid, with the file and the field: not YAML or
+/// JSON, not a KubeletConfiguration, a value that the kubelet would not start with.
 [[nodiscard]] Result<KubeletConfig> parse_kubelet_config(const KubeletFiles& files);
+
+/// Parses a response of `/configz`. It is complete, so no default applies. Errors: invalid.
+[[nodiscard]] Result<KubeletConfig> parse_configz(const std::string& response);
 
 struct KubeletConfigPlaces {
     std::filesystem::path file;    ///< empty: none
     bool file_must_be = true;      ///< else it may be absent
-    std::filesystem::path folder;  ///< of drop-ins; empty: none
+    std::filesystem::path folder;  ///< of drop-ins, with its subfolders; empty: none
 };
 
 /// Blocking. Errors: not_found, invalid (no file or folder, too large, too many), unavailable.

@@ -109,13 +109,40 @@ public:
         into = *value;
     }
 
-    void read(const char* key, bool& into) {
-        std::string text = into ? "true" : "false";
-        read(key, text);
-        if (!text.empty() && text != "true" && text != "false") {
-            fault(key, "expected true or false, found '" + log_value(text.substr(0, 60)) + "'");
+    /// The kubelet reads YAML 1.1, where "True", "yes" and "on" are booleans too.
+    void read(const char* key, std::optional<bool>& into) {
+        const auto* node = value_of(key, into);
+        if (node == nullptr) {
+            return;
         }
-        into = text == "true";
+        bool value = false;
+        if (!YAML::convert<bool>::decode(*node, value)) {
+            fault(key, "expected true or false, " + shown_yaml(*node));
+            return;
+        }
+        into = value;
+    }
+
+    void read(const char* key, bool& into) {
+        std::optional<bool> value = into;
+        read(key, value);
+        into = value.value_or(false);
+    }
+
+    void read_gate(const char* gate, std::optional<bool>& into) {
+        const auto* node = value_of("featureGates", into);
+        if (node == nullptr) {
+            return;
+        }
+        if (!node->IsMap()) {
+            fault("featureGates", "expected a mapping, " + shown_yaml(*node));
+            return;
+        }
+        FieldReader gates(*node);
+        gates.read(gate, into);
+        if (const auto status = std::move(gates).outcome(); !status) {
+            fault("featureGates", status.error().message);
+        }
     }
 
     void read(const char* key, std::vector<migration::ShutdownPriority>& into) {
@@ -202,10 +229,7 @@ private:
     std::optional<Error> error_;
 };
 
-Status read_fields(const YAML::Node& root, KubeletFields& fields) {
-    FieldReader reader(root);
-    reader.expect("kind", "KubeletConfiguration");
-    reader.expect("apiVersion", "kubelet.config.k8s.io/v1beta1");
+Status read_fields(FieldReader reader, KubeletFields& fields) {
     auto& eviction = fields.eviction;
     reader.read("evictionHard", eviction.hard);
     reader.read("evictionSoft", eviction.soft);
@@ -218,12 +242,30 @@ Status read_fields(const YAML::Node& root, KubeletFields& fields) {
     reader.read("shutdownGracePeriodCriticalPods", fields.shutdown_critical);
     reader.read("shutdownGracePeriodByPodPriority", fields.shutdown_by_priority);
     reader.read("cgroupRoot", fields.cgroup_root);
+    reader.read("systemReserved", fields.system_reserved);
+    reader.read("kubeReserved", fields.kube_reserved);
+    reader.read_gate("HugepageAwareEviction", fields.hugepage_gate);
     return std::move(reader).outcome();
 }
 
-}  // namespace
+Status read_file_root(const YAML::Node& root, KubeletFields& fields) {
+    FieldReader reader(root);
+    reader.expect("kind", "KubeletConfiguration");
+    reader.expect("apiVersion", "kubelet.config.k8s.io/v1beta1");
+    return read_fields(std::move(reader), fields);
+}
 
-Status apply_kubelet_file(const KubeletFile& file, KubeletFields& fields) {
+/// Older kubelets serve neither kind nor apiVersion.
+Status read_configz_root(const YAML::Node& root, KubeletFields& fields) {
+    const auto config = root["kubeletconfig"];
+    if (!config.IsDefined() || !config.IsMap() || config.size() == 0) {
+        return fail(Errc::invalid, "expected settings in 'kubeletconfig', found none");
+    }
+    return read_fields(FieldReader{config}, fields);
+}
+
+Status apply_document(const KubeletFile& file, KubeletFields& fields,
+                      Status (*read_root)(const YAML::Node&, KubeletFields&)) {
     if (file.text.size() > kubelet_file_limit) {
         return fail(Errc::invalid, file.name + ": expected at most " +
                                        std::to_string(kubelet_file_limit) + " bytes, found " +
@@ -235,12 +277,22 @@ Status apply_kubelet_file(const KubeletFile& file, KubeletFields& fields) {
             return fail(Errc::invalid,
                         file.name + ": expected a KubeletConfiguration, " + shown_yaml(root));
         }
-        auto read = read_fields(root, fields);
+        auto read = read_root(root, fields);
         return read ? read : fail(std::move(read.error()).within(file.name));
     } catch (const YAML::Exception& error) {
         return fail(Errc::invalid, file.name + ": not YAML, line " +
                                        std::to_string(error.mark.line + 1) + ": " + error.msg);
     }
+}
+
+}  // namespace
+
+Status apply_kubelet_file(const KubeletFile& file, KubeletFields& fields) {
+    return apply_document(file, fields, read_file_root);
+}
+
+Status apply_configz(const std::string& response, KubeletFields& fields) {
+    return apply_document({.name = "/configz", .text = response}, fields, read_configz_root);
 }
 
 }  // namespace scout::pressure

@@ -19,9 +19,15 @@ struct KubeletFields {
     std::string shutdown_critical;
     std::vector<migration::ShutdownPriority> shutdown_by_priority;
     std::string cgroup_root;
+    std::optional<bool> hugepage_gate;
+    migration::KubeletEvictionFields::Texts system_reserved;
+    migration::KubeletEvictionFields::Texts kube_reserved;
 };
 
 /// Takes over what a file says. Errors: invalid, with the file and the field.
 [[nodiscard]] Status apply_kubelet_file(const KubeletFile& file, KubeletFields& fields);
+
+/// The same for a response of `/configz`.
+[[nodiscard]] Status apply_configz(const std::string& response, KubeletFields& fields);
 
 }  // namespace scout::pressure

@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 
 #include "base/os/system_text.h"
+#include "base/text/number.h"
 #include "pressure/pod_cgroups.h"
 
 namespace scout::pressure {
@@ -40,6 +41,7 @@ Status read_memory(const NodeRoots& roots, NodeSample& sample) {
     if (!info) {
         return fail(info.error());
     }
+    sample.huge_pages = info->huge_pages;
     sample.swap =
         Swap{.total = info->swap_total, .free = std::min(info->swap_free, info->swap_total)};
     const auto version = cgroup_version(roots.cgroups);
@@ -103,8 +105,27 @@ Status read_pods(const NodeRoots& roots, std::string_view pods_root, NodeSample&
                     "': does the kubelet run with the configuration that the agent reads?");
 }
 
-Status read_tasks(const NodeRoots& roots, NodeSample& sample) {
-    std::optional<std::uint64_t> most;
+/// The node's PID limit as the kubelet saw it at its start, if our own pid_max may hide it.
+std::optional<std::uint64_t> hidden_pid_limit(const NodeRoots& roots, const PodsPidLimit& view) {
+    constexpr std::uint64_t of_new_namespace = 4'194'304;  // PID_MAX_LIMIT
+    const auto own = read_kernel_file(roots.proc / "sys/kernel/pid_max", parse_number);
+    const auto version = cgroup_version(roots.cgroups);
+    if (!own || *own != of_new_namespace || !version) {
+        return std::nullopt;
+    }
+    const auto base = *version == CgroupVersion::v2 ? roots.cgroups : roots.cgroups / "pids";
+    for (const auto driver : {CgroupDriver::systemd, CgroupDriver::cgroupfs}) {
+        const auto file = base / pods_cgroup(view.cgroup_root, driver) / "pids.max";
+        if (const auto limit = read_kernel_file(file, parse_limit).value_or(std::nullopt)) {
+            return saturated_sum(*limit, view.reserved);
+        }
+    }
+    return std::nullopt;
+}
+
+Status read_tasks(const NodeRoots& roots, const std::optional<PodsPidLimit>& view,
+                  NodeSample& sample) {
+    auto most = view ? hidden_pid_limit(roots, *view) : std::nullopt;
     for (const auto* name : {"sys/kernel/pid_max", "sys/kernel/threads-max"}) {
         if (const auto limit = read_kernel_file(roots.proc / name, parse_number)) {
             most = std::min(most.value_or(*limit), *limit);
@@ -184,7 +205,16 @@ Result<std::uint64_t> working_set(const std::filesystem::path& folder, CgroupVer
     return *used - std::min(*used, *inactive);
 }
 
-NodeSample read_node(const NodeRoots& roots, const std::optional<std::string>& pods_root) {
+void subtract_huge_pages(NodeSample& sample) {
+    const auto memory = sample.room.find(PressureSignal::memory_available);
+    if (memory != sample.room.end()) {
+        memory->second.available -= std::min(memory->second.available, sample.huge_pages);
+        memory->second.capacity -= std::min(memory->second.capacity, sample.huge_pages);
+    }
+}
+
+NodeSample read_node(const NodeRoots& roots, const std::optional<std::string>& pods_root,
+                     const std::optional<PodsPidLimit>& pid_view) {
     NodeSample sample;
     const auto note = [&sample](const char* subject, const Status& read) {
         if (!read) {
@@ -195,7 +225,7 @@ NodeSample read_node(const NodeRoots& roots, const std::optional<std::string>& p
     if (pods_root) {
         note("pods", read_pods(roots, *pods_root, sample));
     }
-    note("pid", read_tasks(roots, sample));
+    note("pid", read_tasks(roots, pid_view, sample));
     note("nodefs", read_filesystem(roots.kubelet, PressureSignal::nodefs_available,
                                    PressureSignal::nodefs_inodes_free, sample));
     note("imagefs", read_filesystem(roots.images.empty() ? roots.kubelet : roots.images,

@@ -50,9 +50,16 @@ struct NodeSample {
     std::optional<Stall> memory_stall;  ///< none: the kernel does not tell it (CONFIG_PSI, psi=1)
     std::optional<Stall> io_stall;
     std::optional<Swap> swap;
-    bool own_imagefs = false;  ///< images are on another filesystem than the nodefs
+    std::uint64_t huge_pages = 0;  ///< bytes; still counted as available in `room`
+    bool own_imagefs = false;      ///< images are on another filesystem than the nodefs
     /// What could not be read, by "memory", "pods", "pid", "nodefs", "imagefs", and why.
     std::map<std::string, std::string, std::less<>> faults;
+};
+
+/// How the kubelet derives the PID limit of the cgroup of all pods.
+struct PodsPidLimit {
+    std::string cgroup_root;     ///< the kubelet's cgroupRoot
+    std::uint64_t reserved = 0;  ///< what it subtracts from the node's limit
 };
 
 /// One look. Blocking, on a dead mount for long; a few files of less than 5 KiB otherwise.
@@ -64,11 +71,16 @@ struct NodeSample {
 ///   what it reserves (enforceNodeAllocatable), the working set of that cgroup is taken away. Not
 ///   looked for without `pods_root`: the kubelet's cgroupRoot, as for pods_cgroup().
 /// - pid: the lesser of `kernel.pid_max` and `kernel.threads-max`, less all tasks of the machine.
-///   From Linux 6.14 on `pid_max` is that of the reader's PID namespace: a container without the
-///   host's sees the host's limit only where it is the lower one of threads-max.
+///   From Linux 6.14 on a container has its own `pid_max`. The host's then follows from the limit
+///   that the kubelet sets on the cgroup of all pods; that needs `pid_view`.
 /// - filesystems: what statvfs() says is available to those without privilege, and free inodes.
 ///   One without inodes of its own, as btrfs, has no such signal.
 [[nodiscard]] NodeSample read_node(const NodeRoots& roots,
-                                   const std::optional<std::string>& pods_root = {});
+                                   const std::optional<std::string>& pods_root = {},
+                                   const std::optional<PodsPidLimit>& pid_view = {});
+
+/// Counts huge pages as used memory, as a kubelet with HugepageAwareEviction does
+/// (adjustForHugePages in Kubernetes' pkg/kubelet/server/stats/summary.go).
+void subtract_huge_pages(NodeSample& sample);
 
 }  // namespace scout::pressure

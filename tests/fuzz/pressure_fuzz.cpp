@@ -72,6 +72,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (!second.empty()) {
         files.drop_ins.push_back({.name = "10.conf", .text = std::string{second}});
     }
+    expect_reason(parse_configz(std::string{first}));
     const auto config = parse_kubelet_config(files);
     expect_reason(config);
     if (config) {

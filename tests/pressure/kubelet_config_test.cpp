@@ -13,6 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 using migration::PressureSignal;
 using testing::AllOf;
+using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
@@ -97,6 +98,90 @@ TEST(KubeletConfigTest, DropInsAreMergedKeyByKey) {
     ASSERT_THAT(merged.eviction.thresholds, SizeIs(1));
     EXPECT_EQ(merged.eviction.thresholds[0].value.of(0), std::uint64_t{2} << 30U);
     EXPECT_EQ(merged.eviction.max_pod_grace, 90s);
+}
+
+std::vector<std::string> signals_of(const KubeletConfig& config) {
+    std::vector<std::string> signals;
+    for (const auto& threshold : config.eviction.thresholds) {
+        signals.emplace_back(to_string(threshold.signal));
+    }
+    return signals;
+}
+
+/// k3s and RKE2 start the kubelet with --config-dir alone.
+TEST(KubeletConfigTest, DropInsWithoutAMainFileGetNoDefaults) {
+    auto k3s = files("", {"evictionHard: {imagefs.available: 5%, nodefs.available: 5%}"});
+    k3s.main.clear();
+    EXPECT_THAT(signals_of(read(k3s)), ElementsAre("nodefs.available", "imagefs.available"));
+    k3s.drop_ins[0].text = head + "mergeDefaultEvictionSettings: true";
+    EXPECT_THAT(signals_of(read(k3s)), IsEmpty());
+}
+
+TEST(KubeletConfigTest, DefaultsAreMergedIntoTheMainFileAlone) {
+    const std::string hard = "evictionHard: {memory.available: 200Mi}\n";
+    EXPECT_THAT(signals_of(read(files(hard, {"mergeDefaultEvictionSettings: true"}))),
+                ElementsAre("memory.available", "allocatableMemory.available"));
+    const auto merging = hard + "mergeDefaultEvictionSettings: True\n";
+    EXPECT_THAT(signals_of(read(files(merging, {"mergeDefaultEvictionSettings: false"}))),
+                SizeIs(6));
+    EXPECT_THAT(signals_of(read(files(merging, {"evictionHard: {imagefs.available: null}"}))),
+                SizeIs(5));
+    EXPECT_THAT(signals_of(read(files(merging, {"evictionHard: null"}))), IsEmpty());
+}
+
+TEST(KubeletConfigTest, AnEmptyEnforcementListIsLostWhenDropInsAreMerged) {
+    auto main = files("enforceNodeAllocatable: []");
+    EXPECT_THAT(signals_of(read(main)), SizeIs(5));
+    main.has_folder = true;
+    EXPECT_THAT(signals_of(read(main)), SizeIs(6));
+    EXPECT_THAT(signals_of(read(files("", {"enforceNodeAllocatable: []"}))), SizeIs(5));
+}
+
+TEST(KubeletConfigTest, TheHugePageGateAndReservedPidsAreRead) {
+    const std::string off = "featureGates: {A: true, HugepageAwareEviction: false}\n";
+    EXPECT_EQ(read(files("featureGates: {A: true}")).hugepage_gate, std::nullopt);
+    EXPECT_EQ(read(files(off, {"featureGates: {B: true}"})).hugepage_gate, false);
+    EXPECT_EQ(read(files(off, {"featureGates: null"})).hugepage_gate, std::nullopt);
+    EXPECT_THAT(refusal("featureGates: {HugepageAwareEviction: 7}"), HasSubstr("'7'"));
+    const std::string reserved = "systemReserved: {pid: '100', cpu: 1}\nkubeReserved: {pid: 1k}\n";
+    EXPECT_EQ(read(files(reserved)).reserved_pids, 1100U);
+    EXPECT_EQ(read(files(reserved + "enforceNodeAllocatable: [none]")).reserved_pids, 0U);
+}
+
+TEST(KubeletConfigTest, ConfigzIsTakenAsItIs) {
+    const auto config =
+        parse_configz(R"({"kubeletconfig":{"evictionHard":{"memory.available":"200Mi"},)"
+                      R"("mergeDefaultEvictionSettings":true,"enforceNodeAllocatable":["pods"],)"
+                      R"("shutdownGracePeriod":"1m0s","shutdownGracePeriodCriticalPods":"10s"}})");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_THAT(signals_of(*config),
+                ElementsAre("memory.available", "allocatableMemory.available"));
+    EXPECT_EQ(migration::shutdown_grace(config->shutdown), 50s);
+    EXPECT_THAT(signals_of(parse_configz(R"({"kubeletconfig":{"port":10250}})").value()),
+                IsEmpty());
+    const auto* unenforced = R"({"kubeletconfig":{"evictionHard":{"memory.available":"1Gi"}}})";
+    EXPECT_THAT(signals_of(parse_configz(unenforced).value()), ElementsAre("memory.available"));
+    for (const auto* other : {"", "{}", "[]", "Forbidden", R"({"kubeletconfig":{}})",
+                              R"({"kubeletconfig":null})", R"({"kubeletconfig":{"a")"}) {
+        EXPECT_FALSE(parse_configz(other)) << other;
+    }
+}
+
+TEST(KubeletFilesTest, SubfoldersAreWalkedInTheKubeletsOrder) {
+    const test::TemporaryFolder folder;
+    const std::vector<std::string> names{".hidden.conf",   "00-defaults.conf",
+                                         "20-cli/10.conf", "20-cli/z.conf/a.conf",
+                                         "20-cli.conf",    "30.conf"};
+    for (const auto& name : names) {
+        folder.write(name, name);
+    }
+    folder.write("20-cli/10.conf.bak", "skipped");
+    const auto found = read_kubelet_files({.file = {}, .folder = folder.path()}).value();
+    std::vector<std::string> texts;
+    for (const auto& file : found.drop_ins) {
+        texts.push_back(file.text);
+    }
+    EXPECT_EQ(texts, names);
 }
 
 TEST(KubeletConfigTest, PrioritiesOfAShutdown) {

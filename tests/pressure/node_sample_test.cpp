@@ -92,6 +92,23 @@ TEST(NodeSampleTest, WithoutTheirCgroupOrALimitOfItPodsHaveNoSignal) {
     EXPECT_THAT(read_node(tree.roots(), "").faults.at("pods"), HasSubstr("memory.max"));
 }
 
+TEST(NodeSampleTest, TheHostsPidLimitFollowsFromTheCgroupOfAllPods) {
+    const test::NodeTree tree;
+    const auto capacity = [&tree] {
+        const PodsPidLimit view{.cgroup_root = {}, .reserved = 1000};
+        return read_node(tree.roots(), {}, view).room.at(PressureSignal::pid_available).capacity;
+    };
+    tree.folder().write("proc/sys/kernel/threads-max", "192714\n");
+    tree.folder().write("cgroup/kubepods.slice/pids.max", "31768\n");
+    tree.folder().write("proc/sys/kernel/pid_max", "4194304\n");
+    EXPECT_EQ(capacity(), 32768U);
+    tree.folder().write("proc/sys/kernel/pid_max", "65536\n");
+    EXPECT_EQ(capacity(), 65536U) << "this is the host's own value";
+    tree.folder().write("proc/sys/kernel/pid_max", "4194304\n");
+    tree.folder().write("cgroup/kubepods.slice/pids.max", "max\n");
+    EXPECT_EQ(capacity(), 192714U);
+}
+
 TEST(NodeSampleTest, FilesystemsAreWhatStatvfsSays) {
     const test::NodeTree tree;
     struct statvfs info{};
