@@ -281,6 +281,22 @@ TEST_F(PreflightObjectsTest, QueuesSocketsEnlightenmentsAndKindsOfVolumesAreComp
     EXPECT_EQ(with(west, vmi, "spec: {domain: {features: {smm: {enabled: false}}}}"), "");
 }
 
+TEST_F(PreflightObjectsTest, UnderHcoTheGateIsSetOnTheHyperConvergedObject) {
+    const auto advice = [this] {
+        std::string text;
+        const auto found = report();
+        for (const auto& check : found.vms.at(0).pre_flight_check_result.checks) {
+            text += check.message;
+        }
+        return text;
+    };
+    east.set(kubevirt, "spec: {configuration: {developerConfiguration: null}}");
+    EXPECT_THAT(advice(), HasSubstr("featureGates of its KubeVirt object"));
+    east.set(kubevirt, "metadata: {labels: {app.kubernetes.io/managed-by: hco-operator}}");
+    EXPECT_THAT(advice(), HasSubstr("featureGates of its HyperConverged object"));
+    EXPECT_THAT(advice(), Not(HasSubstr("its KubeVirt object")));
+}
+
 TEST_F(PreflightObjectsTest, AfterKubeVirt19TheGateNeedNotBeListed) {
     west.set(kubevirt, "spec: {configuration: null}, status: {observedKubeVirtVersion: v1.10.0}");
     EXPECT_EQ(codes(), "VersionAndConfig?version");

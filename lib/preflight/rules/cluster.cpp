@@ -135,6 +135,16 @@ bool has_gate(Json kubevirt) {
             !said["disabledFeatureGates"].contains(gate));
 }
 
+/// The HyperConverged operator reverts every direct change of the KubeVirt object.
+const char* gate_advice(Json kubevirt) {
+    if (kubevirt.label("app.kubernetes.io/managed-by") == "hco-operator" ||
+        kubevirt["metadata.ownerReferences"].find("kind", "HyperConverged")) {
+        return "enable decentralizedLiveMigration in featureGates of its HyperConverged object, or "
+               "add the gate with that object's annotation kubevirt.kubevirt.io/jsonpatch";
+    }
+    return "add it to featureGates of its KubeVirt object";
+}
+
 std::string id_of(Json move) {
     return move["spec.sendTo"].or_else(move["spec.receive"])["migrationID"].text();
 }
@@ -161,9 +171,8 @@ void judge_cluster(const Snapshot& cluster, std::string_view side,
         return;
     }
     if (!has_gate(kubevirt)) {
-        say.fail("gate", fmt::format("the feature gate {} is off in the {}: add it to featureGates "
-                                     "of its KubeVirt object",
-                                     gate, side));
+        say.fail("gate", fmt::format("the feature gate {} is off in the {}: {}", gate, side,
+                                     gate_advice(kubevirt)));
         return;
     }
     judge_network(cluster, side, far, {out, category::network});
