@@ -7,8 +7,9 @@ scout_library(agent GRPC
         evacuation/evacuations_hook.cpp evacuation/evacuations_leader.cpp evacuation/evacuator.cpp
         evacuation/followed_launcher.cpp evacuation/hook_payload.cpp evacuation/hook_server.cpp
         evacuation/hook_service.cpp evacuation/mark_times.cpp evacuation/protection.cpp
-        host/host_history.cpp host/host_identity.cpp host/node_reading.cpp host/prober.cpp
+        host/confinement.cpp host/host_history.cpp host/host_identity.cpp host/node_reading.cpp host/prober.cpp
         preflight/probe_service.cpp
+        pressure/kubelet_client.cpp pressure/kubelet_settings.cpp
         pressure/launcher_pods.cpp pressure/launcher_ranks.cpp pressure/login_manager.cpp
         pressure/pressure_metrics.cpp pressure/pressure_watch.cpp pressure/pressure_watch_tell.cpp
         pressure/shutdown_watch.cpp
@@ -17,5 +18,5 @@ scout_library(agent GRPC
         state/metrics.cpp state/pacer.cpp state/snapshot.cpp
     PUBLIC scout::base scout::migration scout::documents scout::wire scout::hypervisor
         scout::daemon_grpc scout::launcher scout::pressure scout::probe
-    PRIVATE scout::cluster scout::kube PkgConfig::SYSTEMD simdjson::simdjson)
+    PRIVATE Boost::json scout::cluster scout::kube PkgConfig::SYSTEMD simdjson::simdjson)
 scout_program(virt-scout-agent GRPC SOURCES main.cpp LINK scout::agent scout::launcher scout::libvirt_glue)

@@ -177,6 +177,7 @@ void Agent::spawn_all(std::string host_identity) {
     scope_.spawn("pool watch", [this] { return watch_pool(); });
     if (pressure_) {
         scope_.spawn("pressure", [this] { return pressure_->run(); });
+        scope_.spawn("kubelet", [this] { return pressure_->poll_kubelet(); });
         scope_.spawn("shutdown", [this] { return shutdown_->run(); });
     }
     scope_.spawn("loop lag", [this] {

@@ -77,6 +77,35 @@ void check_kubelet(const AgentConfig& config, Faults& faults) {
     }
 }
 
+void check_kubelet_endpoint(const AgentConfig& config, Faults& faults) {
+    if (!config.kubelet_version.empty() && !kubelet_minor_version(config.kubelet_version)) {
+        faults.push_back({"kubelet-version", "expected a version such as 1.37, found " +
+                                                 log_value(config.kubelet_version)});
+    }
+    if (config.kubelet_address.empty()) {
+        return;
+    }
+    if (const auto server = parse_kubelet_address(config.kubelet_address); !server) {
+        faults.push_back({"kubelet-address", server.error().message});
+    }
+    if (config.kubelet_root.empty() || config.kubelet_token_file.empty()) {
+        faults.push_back({"kubelet-address", "expected also kubelet-root and kubelet-token-file"});
+    }
+    if (config.kubelet_ca.empty() && !config.kubelet_insecure_tls) {
+        faults.push_back({"kubelet-address", "expected also kubelet-ca or kubelet-insecure-tls"});
+    }
+}
+
+std::optional<KubeletEndpoint> kubelet_endpoint_of(const AgentConfig& config) {
+    auto server = parse_kubelet_address(config.kubelet_address);
+    if (config.kubelet_address.empty() || !server) {
+        return std::nullopt;
+    }
+    return KubeletEndpoint{.server = *std::move(server),
+                           .token_file = config.kubelet_token_file,
+                           .ca = config.kubelet_ca};
+}
+
 /// Why the token does not go that way. It tells who the agent is, and whoever has it can say the
 /// same: it goes to a server that has proven itself, and to nobody on the way.
 std::string token_fault(const AgentConfig& config, const wire::Endpoint& endpoint) {
@@ -187,6 +216,24 @@ void add_kubelet(SettingList& list, AgentConfig& config) {
         });
 }
 
+void add_kubelet_endpoint(SettingList& list, AgentConfig& config) {
+    list.insert(
+        list.end(),
+        {text_setting("kubelet-address",
+                      "HOST[:PORT] of this node's kubelet, whose /configz is preferred to its "
+                      "files; empty: none",
+                      config.kubelet_address),
+         path_setting("kubelet-token-file", "token that may get nodes/configz and nodes/statusz",
+                      config.kubelet_token_file),
+         path_setting("kubelet-ca", "CA that signed the kubelet's certificate (PEM)",
+                      config.kubelet_ca),
+         bool_setting("kubelet-insecure-tls",
+                      "accept any certificate of the kubelet unless kubelet-ca is set",
+                      config.kubelet_insecure_tls),
+         text_setting("kubelet-version", "the kubelet's version, if its /statusz cannot be read",
+                      config.kubelet_version)});
+}
+
 void add_aggregator(SettingList& list, AgentConfig& config) {
     list.insert(
         list.end(),
@@ -220,6 +267,10 @@ void add_own(SettingList& list, AgentConfig& config) {
                 config.listen_https),
             duration_setting("probe-interval", "how often the hypervisor is asked again",
                              config.probe_interval, {1s, 24h}),
+            bool_setting("confine",
+                         "in a container: unmount the volumes below pods-dir, then run as nobody "
+                         "with CAP_DAC_OVERRIDE alone",
+                         config.confine),
         });
 }
 
@@ -255,6 +306,7 @@ SettingList settings_of(AgentConfig& config) {
     SettingList list;
     add_node(list, config);
     add_kubelet(list, config);
+    add_kubelet_endpoint(list, config);
     add_aggregator(list, config);
     add_own(list, config);
     add_probes(list, config);
@@ -282,6 +334,7 @@ daemon::Faults validate(const AgentConfig& config) {
     }
     check_protection(config, faults);
     check_kubelet(config, faults);
+    check_kubelet_endpoint(config, faults);
     check_aggregator(config, faults);
     check_listen("listen-http", config.listen_http, faults);
     check_certified("listen-https", config.listen_https, config, faults);
@@ -297,15 +350,19 @@ std::optional<PressureConfig> pressure_of(const AgentConfig& config) {
         return std::nullopt;
     }
     const bool named = !config.kubelet_config.empty();
-    return PressureConfig{
-        .roots = {.proc = config.host_root / "proc",
-                  .cgroups = config.cgroup_root,
-                  .kubelet = config.kubelet_root,
-                  .images = config.images_dir},
-        .pods = config.pods_dir,
-        .kubelet = {.file = named ? config.kubelet_config : config.kubelet_root / "config.yaml",
-                    .file_must_be = named,
-                    .folder = config.kubelet_config_dir}};
+    // The DaemonSet does not mount the kubelet's root folder, which holds the node's key.
+    const auto usual = config.kubelet_root == config.pods_dir ? std::filesystem::path{}
+                                                              : config.kubelet_root / "config.yaml";
+    return PressureConfig{.roots = {.proc = config.host_root / "proc",
+                                    .cgroups = config.cgroup_root,
+                                    .kubelet = config.kubelet_root,
+                                    .images = config.images_dir},
+                          .pods = config.pods_dir,
+                          .kubelet = {.file = named ? config.kubelet_config : usual,
+                                      .file_must_be = named,
+                                      .folder = config.kubelet_config_dir},
+                          .endpoint = kubelet_endpoint_of(config),
+                          .kubelet_minor = kubelet_minor_version(config.kubelet_version)};
 }
 
 std::filesystem::path system_bus_of(const AgentConfig& config) {

@@ -30,6 +30,12 @@ struct AgentConfig {
     std::filesystem::path kubelet_root;        ///< empty: no kubelet whose evictions are expected
     std::filesystem::path kubelet_config;      ///< empty: config.yaml there, if it is
     std::filesystem::path kubelet_config_dir;  ///< of drop-ins; empty: none
+    std::string kubelet_address;               ///< empty: its /configz is not requested
+    std::filesystem::path kubelet_token_file;
+    std::filesystem::path kubelet_ca;
+    bool kubelet_insecure_tls = false;  ///< allows an empty kubelet_ca
+    std::string kubelet_version;        ///< empty: from its /statusz
+    bool confine = false;
     std::filesystem::path images_dir;  ///< of the container runtime; empty: on the kubelet's disk
     std::filesystem::path cgroup_root = "/sys/fs/cgroup";
     std::filesystem::path system_bus;  ///< its socket; empty: the usual one below host_root

@@ -9,6 +9,7 @@
 
 #include "agent/agent.h"
 #include "agent/config.h"
+#include "agent/host/confinement.h"
 #include "agent/options.h"
 #include "agent/report/report_stream.h"
 #include "base/async/offload.h"
@@ -116,6 +117,13 @@ int run(int argc, const char* const* argv) {
     if (const auto logging = set_up_logging(config.log); !logging) {
         std::cerr << program.name << ": " << logging.error().message << '\n';
         return daemon::exit_bad_config;
+    }
+    if (config.confine) {
+        const auto embed_root = libvirt_config(config, config.libvirt_uri).embed_root;
+        if (const auto confined = agent::confine(config.pods_dir, embed_root); !confined) {
+            std::cerr << program.name << ": confine: " << confined.error().message << '\n';
+            return daemon::exit_bad_config;
+        }
     }
     if (const auto made = daemon::make_state_folder(config.state_dir); !made) {
         std::cerr << program.name << ": state-dir: " << made.error().message << '\n';

@@ -14,6 +14,9 @@
 # kubelet-root: /var/lib/kubelet   # an example, of a node with a kubelet: its evictions are seen coming
 # kubelet-config: /var/lib/kubelet/config.yaml
 # kubelet-config-dir: /etc/kubernetes/kubelet.conf.d  # an example: the kubelet's --config-dir
+# kubelet-address: 127.0.0.1       # an example: its /configz is preferred to the files; needs the next two
+# kubelet-token-file: /etc/virt-scout/kubelet.token  # an example
+# kubelet-ca: /etc/kubernetes/pki/ca.crt  # an example
 # images-dir: /var/lib/containerd  # an example: the container runtime's, where images have a disk of their own
 # cgroup-root: /sys/fs/cgroup
 # probe-interval: 10m

@@ -56,6 +56,8 @@ PressureMetrics::PressureMetrics(prometheus::Registry& registry)
     : looks(counter(registry, "virt_scout_pressure_looks_total", "Looks at the node's pressure.")),
       failed_looks(counter(registry, "virt_scout_pressure_failed_looks_total",
                            "Looks of which something could not be read.")),
+      config_source(registry, "virt_scout_kubelet_config_source",
+                    "1 for the source of the kubelet's thresholds: configz, files or assumed."),
       available_(registry, "virt_scout_pressure_available",
                  "What is left, as the kubelet counts it: bytes, inodes, process numbers."),
       capacity_(registry, "virt_scout_pressure_capacity", "What there is in all."),

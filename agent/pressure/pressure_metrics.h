@@ -49,6 +49,7 @@ public:
 
     prometheus::Counter& looks;
     prometheus::Counter& failed_looks;  ///< of which something could not be read
+    GaugeSet config_source;
 
 private:
     void take_stalls(const pressure::NodeSample& sample);

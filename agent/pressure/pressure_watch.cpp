@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <boost/asio/steady_timer.hpp>
 #include <prometheus/counter.h>
 #include <spdlog/spdlog.h>
 
@@ -49,16 +48,13 @@ bool has_newcomer(const std::vector<LauncherPod>& before, const std::vector<Laun
     return std::any_of(now.begin(), now.end(), is_new);
 }
 
-pressure::KubeletConfig default_config() {
-    return pressure::parse_kubelet_config({}).value();
-}
-
 }  // namespace
 
 PressureWatch::Reading PressureWatch::Order::carry_out() const {
     const auto pods_root = with_pods_memory ? std::optional{cgroup_root} : std::nullopt;
-    Reading reading{
-        .node = pressure::read_node(config.roots, pods_root), .usages = {}, .kubelet = {}};
+    Reading reading{.node = pressure::read_node(config.roots, pods_root, pid_view),
+                    .usages = {},
+                    .kubelet = {}};
     if (with_kubelet) {
         reading.kubelet = pressure::read_kubelet_files(config.kubelet);
     }
@@ -82,17 +78,35 @@ void PressureWatch::Order::read_usages(Reading& reading) const {
 PressureWatch::PressureWatch(PressureConfig config, Parts parts)
     : config_(std::move(config)),
       parts_(std::move(parts)),
+      pause_(parts_.loop),
       metrics_(parts_.registry),
-      kubelet_(default_config()),
+      settings_({.files = config_.kubelet,
+                 .has_configz = config_.endpoint.has_value(),
+                 .minor_version = config_.kubelet_minor}),
+      kubelet_(settings_.config()),
       pressure_(kubelet_.eviction) {}
 
 Task<> PressureWatch::run() {
-    asio::steady_timer timer(parts_.loop);
     for (;;) {
         co_await look();
-        timer.expires_after(next_look());
-        co_await timer.async_wait(as_result);
+        pause_.expires_after(next_look());
+        co_await pause_.async_wait(as_result);
     }
+}
+
+Task<> PressureWatch::poll_kubelet() {
+    if (!config_.endpoint) {
+        co_return;
+    }
+    KubeletClient client(parts_.loop, *config_.endpoint, parts_.clock);
+    std::function<void(Result<EffectiveKubelet>)> use = [this](Result<EffectiveKubelet> response) {
+        settings_.take(std::move(response));
+        if (settings_.config() != kubelet_ || settings_.source() != source_) {
+            pause_.cancel();  // evaluate the new thresholds at once
+        }
+        use_settings();
+    };
+    co_await client.run(std::move(use));
 }
 
 Task<> PressureWatch::look() {
@@ -159,7 +173,11 @@ void PressureWatch::take_storages() {
 }
 
 PressureWatch::Order PressureWatch::next_order(SteadyTime now) {
-    Order order{.config = config_, .cgroup_root = kubelet_.cgroup_root, .pods = {}};
+    Order order{.config = config_, .cgroup_root = kubelet_.cgroup_root, .pid_view = {}, .pods = {}};
+    if (settings_.is_known()) {
+        order.pid_view = pressure::PodsPidLimit{.cgroup_root = kubelet_.cgroup_root,
+                                                .reserved = kubelet_.reserved_pids};
+    }
     order.with_kubelet = now >= kubelet_due_;
     if (order.with_kubelet) {
         kubelet_due_ = now + kubelet_look;
@@ -218,8 +236,10 @@ bool PressureWatch::is_filesystem_near() const {
 
 void PressureWatch::take(Reading reading, SteadyTime now) {
     if (reading.kubelet) {
-        take_kubelet(*reading.kubelet);
+        settings_.take(*reading.kubelet);
+        use_settings();
     }
+    count_huge_pages(reading.node);
     if (reading.usages) {
         launchers_.usages = *std::move(reading.usages);
     }
@@ -242,36 +262,61 @@ void PressureWatch::take(Reading reading, SteadyTime now) {
     hand_over(now);
 }
 
-void PressureWatch::take_kubelet(const Result<pressure::KubeletFiles>& files) {
-    std::string fault;
-    bool news = !has_looked_at_kubelet();
-    if (!files) {
-        fault = files.error().message;
-    } else if (files->main.empty() && files->drop_ins.empty()) {
-        fault = "expected the kubelet's configuration at " + config_.kubelet.file.string() +
-                ", found no file: set kubelet-config to what the kubelet has as --config, or "
-                "kubelet-config-dir to what it has as --config-dir";
-    } else if (files_ != *files) {
-        if (auto config = pressure::parse_kubelet_config(*files)) {
-            kubelet_ = *std::move(config);
-            files_ = *files;
-            news = true;
-            pressure_.use(kubelet_.eviction);
-            spdlog::info("kubelet's thresholds read thresholds={} max_pod_grace={}s files={}",
-                         kubelet_.eviction.thresholds.size(),
-                         kubelet_.eviction.max_pod_grace.count(),
-                         files->main.size() + files->drop_ins.size());
-        } else {
-            fault = config.error().message;
-        }
+void PressureWatch::use_settings() {
+    if (!settings_.is_settled()) {
+        return;
     }
+    const bool changed = settings_.config() != kubelet_;
+    const bool news = std::exchange(source_, settings_.source()) != settings_.source() || changed;
+    if (changed) {
+        kubelet_ = settings_.config();
+        pressure_.use(kubelet_.eviction);
+    }
+    if (news && settings_.is_known()) {
+        spdlog::info("kubelet's thresholds read thresholds={} max_pod_grace={}s source={}",
+                     kubelet_.eviction.thresholds.size(), kubelet_.eviction.max_pod_grace.count(),
+                     source_);
+    }
+    auto fault = settings_.error();
     if (!fault.empty() && fault != kubelet_fault_) {
         spdlog::warn("kubelet's configuration is of no use, {} in force here error={}",
-                     files_ ? "the one before is" : "kubelet's defaults are", log_value(fault));
+                     settings_.is_known() ? "the one before is" : "kubelet's defaults are",
+                     log_value(fault));
     }
     kubelet_fault_ = std::move(fault);
+    const auto warning = memory_warning();
+    if (news && !warning.empty()) {
+        spdlog::warn("{}", warning);
+    }
+    parts_.health.note("kubelet", warning);
+    parts_.health.note("the kubelet's files are used, which lack its flags",
+                       source_ == "files" ? settings_.configz_error() : std::string{});
+    metrics_.config_source.take({{{{"source", std::string{source_}}}, 1}});
     if (news && parts_.kubelet_looked_at) {
         parts_.kubelet_looked_at();
+    }
+}
+
+std::string PressureWatch::memory_warning() const {
+    const auto is_of_memory = [](const migration::EvictionThreshold& threshold) {
+        return threshold.signal == PressureSignal::memory_available ||
+               threshold.signal == PressureSignal::allocatable_memory_available;
+    };
+    if (std::ranges::any_of(kubelet_.eviction.thresholds, is_of_memory)) {
+        return {};
+    }
+    return "the kubelet has no memory threshold, so the kernel kills VMs without warning when "
+           "memory runs out: set evictionSoft and evictionHard for memory.available";
+}
+
+void PressureWatch::count_huge_pages(pressure::NodeSample& node) const {
+    const auto subtracts = settings_.subtracts_huge_pages();
+    if (subtracts.value_or(false)) {
+        pressure::subtract_huge_pages(node);
+    } else if (!subtracts && node.huge_pages > 0 && settings_.is_known()) {
+        node.faults["huge pages"] =
+            "they count as available, but a kubelet of 1.37 or later subtracts them and evicts "
+            "earlier: set kubelet-version";
     }
 }
 

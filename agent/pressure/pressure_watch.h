@@ -9,12 +9,16 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <prometheus/registry.h>
 
+#include "agent/pressure/kubelet_client.h"
+#include "agent/pressure/kubelet_settings.h"
 #include "agent/pressure/launcher_ranks.h"
 #include "agent/pressure/pressure_metrics.h"
 #include "agent/pressure/pressure_teller.h"
@@ -37,6 +41,8 @@ struct PressureConfig {
     /// The kubelet's folder of pods; empty: what their volumes take is not measured.
     std::filesystem::path pods = {};
     pressure::KubeletConfigPlaces kubelet;
+    std::optional<KubeletEndpoint> endpoint = {};  ///< none: only the files are read
+    std::optional<unsigned> kubelet_minor = {};    ///< of its version, if configured
 };
 
 /// Looks at the node's pressure again and again, tells the log and the metrics what is coming, and
@@ -67,6 +73,8 @@ public:
 
     /// Looks until cancelled.
     [[nodiscard]] Task<> run();
+    /// Polls the kubelet's effective configuration until cancelled; returns without an endpoint.
+    [[nodiscard]] Task<> poll_kubelet();
     /// One look.
     [[nodiscard]] Task<> look();
     /// How long to wait until the next one.
@@ -76,12 +84,10 @@ public:
 
     [[nodiscard]] const migration::NodePressure& pressure() const noexcept { return pressure_; }
     /// Whether it is known by now if the kubelet's configuration can be known.
-    [[nodiscard]] bool has_looked_at_kubelet() const noexcept {
-        return files_ || !kubelet_fault_.empty();
-    }
+    [[nodiscard]] bool has_looked_at_kubelet() const noexcept { return settings_.is_settled(); }
     /// What the kubelet's configuration says of shutdowns; none: it is not known.
     [[nodiscard]] std::optional<migration::NodeShutdown> shutdown() const {
-        return files_ ? std::optional{kubelet_.shutdown} : std::nullopt;
+        return settings_.is_known() ? std::optional{kubelet_.shutdown} : std::nullopt;
     }
     /// What the leader knows of the launchers here; whole, in the place of what it told before.
     void take(migration::PodStandings standings) { launchers_.standings = std::move(standings); }
@@ -104,6 +110,7 @@ private:
     struct Order {
         PressureConfig config;
         std::string cgroup_root;
+        std::optional<pressure::PodsPidLimit> pid_view;
         std::vector<LauncherPod> pods;
         bool with_pods = false;
         bool with_storage = false;
@@ -129,7 +136,9 @@ private:
     [[nodiscard]] Task<> measure(Order order);
     void take_storages();
     void take(Reading reading, SteadyTime now);
-    void take_kubelet(const Result<pressure::KubeletFiles>& files);
+    void use_settings();
+    void count_huge_pages(pressure::NodeSample& node) const;
+    [[nodiscard]] std::string memory_warning() const;
     void take_fault(std::string fault);
     [[nodiscard]] std::string trouble() const;
     void tell(const migration::PressureChange& change) const;
@@ -148,10 +157,11 @@ private:
 
     PressureConfig config_;
     Parts parts_;
+    asio::steady_timer pause_;  ///< between two looks
     PressureMetrics metrics_;
-    pressure::KubeletConfig kubelet_;
-    /// That kubelet_ was made of; none: it is not known, and that one has its defaults.
-    std::optional<pressure::KubeletFiles> files_;
+    KubeletSettings settings_;
+    pressure::KubeletConfig kubelet_;  ///< in use
+    std::string_view source_;          ///< of kubelet_; empty until the settings are settled
     std::string kubelet_fault_;
     std::string fault_;  ///< of the last look
     migration::NodePressure pressure_;

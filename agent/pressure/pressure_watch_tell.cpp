@@ -36,10 +36,18 @@ bool has_soft_threshold(const migration::KubeletEviction& kubelet) {
 migration::PressureReport PressureWatch::report(SteadyTime now) const {
     migration::PressureReport report;
     for (const auto& outlook : pressure_.outlooks()) {
-        report.lines.push_back(migration::line_of(outlook, now));
+        auto line = migration::line_of(outlook, now);
+        if (!settings_.is_known()) {
+            // Forecasts start migrations, so an assumed threshold gets none.
+            line.reached.reset();
+            line.passed_for.reset();
+            line.evicts_in.reset();
+            line.warned = false;
+        }
+        report.lines.push_back(line);
     }
     report.order = launchers_.lines(pressure_.near());
-    if (files_) {
+    if (settings_.is_known()) {
         report.graces = graces();
         report.graces->hard_alone = migration::hard_alone(report.lines);
     }
@@ -47,6 +55,9 @@ migration::PressureReport PressureWatch::report(SteadyTime now) const {
     report.short_guests = count;
     report.longest_wanted = longest;
     report.trouble = trouble();
+    if (const auto warning = memory_warning(); !warning.empty()) {
+        report.trouble += (report.trouble.empty() ? "" : "; ") + warning;
+    }
     return report;
 }
 
@@ -92,13 +103,13 @@ void PressureWatch::tell(const migration::PressureChange& change) const {
     spdlog::warn(
         "node pressure is coming signal={} kind={} available={} threshold={} in={} "
         "confidence={:.2f} "
-        "evicts_in={} pods_get_at_most={}s first={}",
+        "evicts_in={} pods_get_at_most={}s first={} source={}",
         to_string(threshold.signal), kind_of(threshold), outlook.room ? outlook.room->available : 0,
         outlook.at, whole_seconds(outlook.reached ? outlook.reached->in : seconds{0}),
         outlook.reached ? outlook.reached->confidence : 0,
         whole_seconds(outlook.evicts_in.value_or(seconds{0})),
         eviction_grace(threshold, kubelet, std::max(kubelet.max_pod_grace, seconds{0})).count(),
-        log_value(first_evicted(threshold.signal)));
+        log_value(first_evicted(threshold.signal)), settings_.source());
 }
 
 std::optional<seconds> PressureWatch::given_at_shutdown() const {
@@ -108,7 +119,7 @@ std::optional<seconds> PressureWatch::given_at_shutdown() const {
 
 PressureWatch::ShortGuests PressureWatch::short_guests() const {
     ShortGuests found;
-    if (!files_) {
+    if (!settings_.is_known()) {
         return found;
     }
     const auto given = given_at_shutdown().value_or(seconds{0});
@@ -152,7 +163,8 @@ void PressureWatch::note_warnings() {
                         (outlook.passed_since ? " is below"
                          : outlook.reached    ? " reaches in " + whole_seconds(outlook.reached->in)
                                               : " was near") +
-                        " the kubelet's " + kind_of(outlook.threshold) + " threshold";
+                        (settings_.is_known() ? " the kubelet's " : " the assumed ") +
+                        kind_of(outlook.threshold) + " threshold";
         }
     }
     parts_.health.note("node pressure", std::move(warnings));

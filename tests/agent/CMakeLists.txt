@@ -5,10 +5,10 @@ scout_test(agent GRPC
         ../support/fake_hypervisor.cpp
         evacuation/evacuation_time_test.cpp evacuation/evacuations_abort_test.cpp evacuation/evacuations_test.cpp
         evacuation/evacuations_twins_test.cpp evacuation/hook_test.cpp evacuation/mark_times_test.cpp
-        host/host_test.cpp
+        host/confinement_test.cpp host/host_test.cpp
         preflight/probe_service_test.cpp
         pressure/fake_login_manager.cpp pressure/kubelet_times_test.cpp pressure/launcher_ranks_test.cpp
-        pressure/pressure_watch_test.cpp pressure/shutdown_watch_test.cpp
+        pressure/kubelet_settings_test.cpp pressure/pressure_watch_test.cpp pressure/shutdown_watch_test.cpp
         report/evacuation_messages_test.cpp report/move_watch_test.cpp report/node_certificate_test.cpp
         report/report_messages_test.cpp report/report_state_test.cpp report/report_stream_test.cpp
         report/reporter_test.cpp

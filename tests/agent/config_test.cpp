@@ -52,6 +52,21 @@ TEST(AgentConfigTest, AKubeletIsLookedAtWhereItsRootIsNamed) {
     EXPECT_THAT(all_of(validate(config)), HasSubstr("kubelet-config: expected an absolute path"));
 }
 
+TEST(AgentConfigTest, AnUnverifiedKubeletGetsTheTokenOnlyOnRequest) {
+    const test::TemporaryFolder folder;
+    AgentConfig config;
+    config.state_dir = folder.path();
+    config.kubelet_address = "192.0.2.1";
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("kubelet-root and kubelet-token-file"));
+    config.kubelet_root = "/kubelet";
+    config.kubelet_token_file = "/token";
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("kubelet-ca or kubelet-insecure-tls"));
+    config.kubelet_insecure_tls = true;
+    EXPECT_THAT(validate(config), IsEmpty());
+    config.kubelet_version = "new";
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("kubelet-version: expected a version"));
+}
+
 TEST(AgentConfigTest, EmptyNodeNameIsNotTheHostsName) {
     AgentConfig config;
     std::ostringstream out;
