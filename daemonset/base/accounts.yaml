@@ -5,7 +5,7 @@ metadata:
   name: virt-scout-aggregator
   namespace: virt-scout
 ---
-# Has no right at the API server at all: its token proves to the aggregator which node it speaks for.
+# One token proves to the aggregator which node the agent speaks for. Another reads the kubelet's settings (roles.yaml).
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -22,7 +22,7 @@ spec:
     spec:
       serviceAccountName: virt-scout-agent
       automountServiceAccountToken: false
-      priorityClassName: system-node-critical
+      priorityClassName: virt-scout
       terminationGracePeriodSeconds: 10
       tolerations:
         - operator: Exists
@@ -38,7 +38,8 @@ spec:
         - name: agent
           image: virt-scout:0.6.0
           imagePullPolicy: IfNotPresent
-          command: [virt-scout-agent]
+          # --confine unmounts other pods' volumes and drops root before the agent does anything else.
+          command: [virt-scout-agent, --confine]
           args:
             - --node-name=$(NODE_NAME)
             - --listen-http=[::]:9291
@@ -48,7 +49,11 @@ spec:
             - --token-file=/var/run/secrets/virt-scout/token
             - --pods-dir=/pods
             - --hook-socket=/var/run/kubevirt/plugins/virt-scout.sock
-            - --kubelet-root=/kubelet
+            - --kubelet-root=/pods
+            - --kubelet-address=$(NODE_IP)
+            - --kubelet-token-file=/var/run/secrets/kubelet/token
+            # Many kubelets sign their own certificate. Where the cluster's CA signs it, overlays add --kubelet-ca.
+            - --kubelet-insecure-tls
             - --images-dir=/images
             - --cgroup-root=/host-cgroup
             - --system-bus=/host-dbus/system_bus_socket
@@ -57,6 +62,17 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: spec.nodeName
+            - name: NODE_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            # libvirt's embedded driver writes below these, and the root file system is read-only.
+            - name: XDG_RUNTIME_DIR
+              value: /tmp
+            - name: XDG_CACHE_HOME
+              value: /tmp
+            - name: XDG_CONFIG_HOME
+              value: /tmp
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -78,17 +94,27 @@ spec:
               path: /readyz
               port: http
             periodSeconds: 10
-          # Equal: the kubelet takes such pods last. QEMU is probed in a child that takes most of it.
+          # The kubelet first evicts pods that exceed their requests, so these cover the agent's memory and its logs.
+          # QEMU is probed in a child that takes most of the memory.
           resources:
             requests:
               cpu: 20m
+              ephemeral-storage: 128Mi
               memory: 256Mi
             limits:
               memory: 256Mi
           securityContext:
-            # For /dev/kvm: what cannot be opened would be judged as emulation. And for the sockets of launchers, which
-            # only root may write to, past the SELinux levels of their pods.
-            privileged: true
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+              # DAC_OVERRIDE opens the launchers' sockets and FIFOs. --confine uses the others once and drops them.
+              add: [DAC_OVERRIDE, SETGID, SETUID, SYS_ADMIN]
+            # Each launcher has an SELinux level of its own.
+            seLinuxOptions:
+              type: spc_t
+            seccompProfile:
+              type: RuntimeDefault
             readOnlyRootFilesystem: true
           volumeMounts:
             # Which host this is; /proc and /sys of a container tell the host's own.
@@ -105,11 +131,7 @@ spec:
             # Where virt-handler looks for the socket at which it asks before it stops a VM.
             - name: plugins
               mountPath: /var/run/kubevirt/plugins
-            # Its configuration, and how full its disk is.
-            - name: kubelet
-              mountPath: /kubelet
-              readOnly: true
-            # How full the disk with images is; nothing in it is read.
+            # An empty folder, which shows how full the disk with images is.
             - name: images
               mountPath: /images
               readOnly: true
@@ -117,6 +139,7 @@ spec:
             - name: cgroup
               mountPath: /host-cgroup
               readOnly: true
+              recursiveReadOnly: IfPossible
             # Of the host's D-Bus, where logind tells of shutdowns.
             - name: dbus
               mountPath: /host-dbus
@@ -130,6 +153,9 @@ spec:
               readOnly: true
             - name: token
               mountPath: /var/run/secrets/virt-scout
+              readOnly: true
+            - name: kubelet-token
+              mountPath: /var/run/secrets/kubelet
               readOnly: true
       volumes:
         - name: machine-id
@@ -149,15 +175,10 @@ spec:
           hostPath:
             path: /var/run/kubevirt/plugins
             type: DirectoryOrCreate
-        # The kubelet's --root-dir; daemonset/overlays/kubelet-root has it elsewhere.
-        - name: kubelet
-          hostPath:
-            path: /var/lib/kubelet
-            type: Directory
-        # containerd's; where images are elsewhere, as CRI-O's in /var/lib/containers, put that folder here.
+        # Inside the container runtime's folder; the overlays of other distributions move it.
         - name: images
           hostPath:
-            path: /var/lib/containerd
+            path: /var/lib/containerd/virt-scout
             type: DirectoryOrCreate
         - name: cgroup
           hostPath:
@@ -185,3 +206,11 @@ spec:
                   audience: virt-scout
                   expirationSeconds: 3600
                   path: token
+        - name: kubelet-token
+          projected:
+            sources:
+              - serviceAccountToken:
+                  expirationSeconds: 600
+                  path: token
+              - configMap:
+                  name: kube-root-ca.crt

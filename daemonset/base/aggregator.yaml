@@ -8,6 +8,10 @@ metadata:
     app.kubernetes.io/name: virt-scout-aggregator
 spec:
   replicas: 2
+  # In a full cluster a new replica needs the room of an old one.
+  strategy:
+    rollingUpdate:
+      maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: virt-scout-aggregator
@@ -17,7 +21,7 @@ spec:
         app.kubernetes.io/name: virt-scout-aggregator
     spec:
       serviceAccountName: virt-scout-aggregator
-      priorityClassName: system-cluster-critical
+      priorityClassName: virt-scout
       terminationGracePeriodSeconds: 10
       securityContext:
         runAsNonRoot: true
@@ -73,6 +77,7 @@ spec:
           resources:
             requests:
               cpu: 50m
+              ephemeral-storage: 128Mi
               memory: 256Mi
             # 5,000 agents that all report at once take 520 MiB (docs/decisions/0006).
             limits:

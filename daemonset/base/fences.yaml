@@ -171,7 +171,7 @@ spec:
   validationActions: [Deny]
 ---
 # With `patch` on VMIs he could change any annotation that others act on. This leaves the mark by which KubeVirt moves a
-# VM away from the node that it runs on, and the annotation that lets a stop go on.
+# VM away from the node that it runs on, and the annotations that make KubeVirt look at a VMI again.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -188,8 +188,8 @@ spec:
     - name: by-the-aggregator
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:virt-scout-aggregator$')
   variables:
-    - name: released
-      expression: "'virt-scout.io/released'"
+    - name: ours
+      expression: "['virt-scout.io/released', 'virt-scout.io/wake']"
     - name: notesBefore
       expression: oldObject.?metadata.annotations.orValue({})
     - name: notesAfter
@@ -204,10 +204,10 @@ spec:
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
-        (variables.notesAfter.all(k, k == variables.released ||
+        (variables.notesAfter.all(k, k in variables.ours ||
         (k in variables.notesBefore && variables.notesBefore[k] == variables.notesAfter[k]))
-        && variables.notesBefore.all(k, k == variables.released || k in variables.notesAfter))
-      messageExpression: "'of the annotations of a VMI virt-scout changes only ' + variables.released"
+        && variables.notesBefore.all(k, k in variables.ours || k in variables.notesAfter))
+      messageExpression: "'of the annotations of a VMI virt-scout changes only ' + variables.ours.join(' and ')"
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -346,6 +346,14 @@ spec:
         (oldObject.?metadata.labels['kubevirt.io'].orValue('') == 'virt-launcher'
         && oldObject.?metadata.labels['kubevirt.io/migrationJobUID'].orValue('') != '')
       message: virt-scout removes no pods but targets of migrations
+      reason: Forbidden
+    # A target keeps that label for life. KubeVirt annotates it when the guest starts to run there, and then copies the
+    # VMI's label kubevirt.io/nodeName, which named the source node until then.
+    - expression: >-
+        request.operation != 'DELETE' ||
+        (!('kubevirt.io/migration-target-ready-timestamp' in oldObject.metadata.?annotations.orValue({}))
+        && oldObject.?metadata.labels['kubevirt.io/nodeName'].orValue('-') != oldObject.spec.?nodeName.orValue(''))
+      message: virt-scout removes no pod in which a VM runs
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -6,6 +6,7 @@ resources:
   - namespace.yaml
   - crds/scoutconfigs.yaml
   - crds/cpuprofiles.yaml
+  - priority.yaml
   - accounts.yaml
   - roles.yaml
   - fences.yaml

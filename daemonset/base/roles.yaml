@@ -172,3 +172,27 @@ subjects:
   - kind: ServiceAccount
     name: virt-scout-aggregator
     namespace: virt-scout
+---
+# agent/pressure/kubelet_client.cpp: the kubelet's effective configuration and its version. Never add nodes/proxy, which
+# allows running commands in every pod.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: virt-scout-agent
+rules:
+  - apiGroups: [""]
+    resources: [nodes/configz, nodes/statusz]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: virt-scout-agent
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: virt-scout-agent
+subjects:
+  - kind: ServiceAccount
+    name: virt-scout-agent
+    namespace: virt-scout

@@ -35,6 +35,7 @@ kube::Resource served_as(const std::string& kind, const std::string& api_version
         {"Deployment", {"deployments", true}},
         {"DaemonSet", {"daemonsets", true}},
         {"PodDisruptionBudget", {"poddisruptionbudgets", true}},
+        {"PriorityClass", {"priorityclasses", false}},
         {"Role", {"roles", true}},
         {"RoleBinding", {"rolebindings", true}},
         {"ClusterRole", {"clusterroles", false}},

@@ -14,6 +14,17 @@ add_test(NAME e2e_standalone
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_standalone PROPERTIES LABELS "e2e" TIMEOUT 180)
 
+add_test(NAME e2e_distributions
+    COMMAND Python3::Interpreter -B distributions_test.py "$<TARGET_FILE_DIR:scoutctl>"
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(e2e_distributions PROPERTIES LABELS "e2e" TIMEOUT 600
+    SKIP_REGULAR_EXPRESSION "no kubectl: ;no lab: ")
+
+add_test(NAME e2e_admission
+    COMMAND Python3::Interpreter -B admission_test.py "${CMAKE_SOURCE_DIR}/build/bed/bed"
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(e2e_admission PROPERTIES LABELS "bed" TIMEOUT 600 SKIP_REGULAR_EXPRESSION "no cluster: ")
+
 add_test(NAME e2e_launchers
     COMMAND Python3::Interpreter -B launchers_test.py
         "$<TARGET_FILE_DIR:scoutctl>" "${CMAKE_SOURCE_DIR}/build/launchers/launchers"

@@ -385,6 +385,7 @@ class ClusterTest(DaemonsTest):
                   "=/var/run/kubevirt/plugins": f"={cls.disks}/{node}/plugins"}
         given = []
         for each in cls.arguments_of("daemonsets", "virt-scout-agent"):
+            each = each.replace("$(NODE_IP)", "")  # there is no kubelet to ask
             for old, new in places.items():
                 each = each.replace(old, new)
             if each.startswith("--aggregator-address="):

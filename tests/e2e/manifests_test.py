@@ -60,28 +60,31 @@ class ManifestsTest(unittest.TestCase):
     def test_the_base_sees_the_kubelet_the_images_and_the_cgroups_of_the_host(self):
         pod = agent_of("base")
         agent = pod["containers"][0]
-        for name, path, flag in (("kubelet", "/var/lib/kubelet", "kubelet-root"),
-                                 ("images", "/var/lib/containerd", "images-dir"),
+        for name, path, flag in (("pods", "/var/lib/kubelet/pods", "kubelet-root"),
+                                 ("images", "/var/lib/containerd/virt-scout", "images-dir"),
                                  ("cgroup", "/sys/fs/cgroup", "cgroup-root")):
             mount = next(each for each in agent["volumeMounts"] if each["name"] == name)
             self.assertEqual(path_of(pod, name), path)
             self.assertTrue(mount["readOnly"])
             self.assertIn(f"--{flag}={mount['mountPath']}", agent["args"])
 
-    def test_an_agent_is_wherever_vms_are_and_neither_program_makes_way_for_others(self):
+    def test_an_agent_is_wherever_vms_are_and_neither_program_preempts_one(self):
         agent = agent_of("base")
         aggregator = objects_of("base", "Deployment")[0]["spec"]["template"]["spec"]
-        self.assertEqual(agent["priorityClassName"], "system-node-critical")
+        priority, = objects_of("base", "PriorityClass")
+        self.assertEqual((priority["value"], priority["preemptionPolicy"]), (1_000_000_000, "Never"))
+        for pod in (agent, aggregator):
+            self.assertEqual(pod["priorityClassName"], priority["metadata"]["name"])
+            # Under disk pressure the kubelet first evicts pods whose logs exceed this request.
+            self.assertEqual(pod["containers"][0]["resources"]["requests"]["ephemeral-storage"], "128Mi")
         self.assertEqual(agent["tolerations"], [{"operator": "Exists"}])
-        self.assertEqual(aggregator["priorityClassName"], "system-cluster-critical")
         self.assertNotIn("tolerations", aggregator)
 
     def test_the_overlay_moves_the_kubelets_folders_and_nothing_else(self):
         base, moved = agent_of("base"), agent_of("overlays/kubelet-root")
         self.assertEqual(path_of(moved, "pods"), "/var/lib/k0s/kubelet/pods")
-        self.assertEqual(path_of(moved, "kubelet"), "/var/lib/k0s/kubelet")
         self.assertEqual(moved["containers"], base["containers"])
-        others = [[each for each in pod["volumes"] if each["name"] not in ("pods", "kubelet")]
+        others = [[each for each in pod["volumes"] if each["name"] != "pods"]
                   for pod in (base, moved)]
         self.assertEqual(*others)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# virt-scout where the kubelet has its configuration outside its root folder: put the file that its --config names into
+# virt-scout with the kubelet's file as the fallback for its /configz: put the file that its --config names into
 # `path`. Here it is OpenShift's. Of a kubelet with --config-dir mount that folder the same way, and name it with
 # --kubelet-config-dir. kubectl apply -k daemonset/overlays/kubelet-config
 apiVersion: kustomize.config.k8s.io/v1beta1

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# virt-scout where the kubelet does not keep its pods in /var/lib/kubelet: put the folder that its --root-dir names into
-# one `path`, and the same with `/pods` into the other. Here it is k0s's. kubectl apply -k daemonset/overlays/kubelet-root
+# virt-scout where the kubelet does not keep its pods in /var/lib/kubelet: put the folder `pods` below its --root-dir
+# into `path`. Here it is k0s's. kubectl apply -k daemonset/overlays/kubelet-root
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -19,8 +19,4 @@ patches:
               - name: pods
                 hostPath:
                   path: /var/lib/k0s/kubelet/pods
-                  type: Directory
-              - name: kubelet
-                hostPath:
-                  path: /var/lib/k0s/kubelet
                   type: Directory
