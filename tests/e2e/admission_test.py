@@ -126,16 +126,14 @@ class AdmissionTest(ClusterTest):
         self.api.merge("/api/v1/nodes/full", {"spec": {"taints": None}})
         self.launcher("virt-launcher-big", "full", "4000Mi")
         pods = f"/api/v1/namespaces/{SPACE}/pods"
-        for kind in KINDS:
-            made = self.api.make(pods, pod_of("base", kind, kind.lower()))
-            # From this value on, the kubelet itself preempts for a pod.
-            self.assertLess(made["spec"]["priority"], 2_000_000_000)
-            self.until(lambda name=kind.lower(): "preemptionPolicy=Never" in json.dumps(self.api.get(f"{pods}/{name}")))
+        made = [self.api.make(pods, pod_of("base", kind, kind.lower())) for kind in KINDS]
+        # From this value on, the kubelet itself preempts for a pod.
+        self.assertLess(max(each["spec"]["priority"] for each in made), 2_000_000_000)
+        self.until(lambda: all("preemptionPolicy=Never" in json.dumps(each) for each in self.api.get(pods)["items"]))
         self.assertNotIn("deletionTimestamp",
                          self.api.get("/api/v1/namespaces/shop/pods/virt-launcher-big")["metadata"])
         self.kubectl("delete", "pod", "-n", "shop", "virt-launcher-big", "--force")
-        for kind in KINDS:
-            self.until(lambda name=kind.lower(): self.api.get(f"{pods}/{name}")["spec"].get("nodeName") == "full")
+        self.until(lambda: [each["spec"].get("nodeName") for each in self.api.get(pods)["items"]] == ["full"] * 2)
 
     def test_the_agent_may_read_the_kubelets_settings_and_nothing_else_of_it(self):
         for part in ("configz", "statusz", "proxy", "pods", "stats", "log", "metrics"):
