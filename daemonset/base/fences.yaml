@@ -341,6 +341,13 @@ spec:
     - expression: request.operation != 'CREATE' || request.name.startsWith('virt-launcher')
       message: virt-scout evicts launchers alone
       reason: Forbidden
+    # No pod has this version. KubeVirt's webhook still turns the eviction into a migration, but one that the webhook
+    # lets pass fails with a conflict instead of deleting the pod.
+    - expression: >-
+        request.operation != 'CREATE' || request.?dryRun.orValue(false)
+        || object.?deleteOptions.?preconditions.?resourceVersion.orValue('') == '1'
+      message: virt-scout's evictions must not be able to delete a pod
+      reason: Forbidden
     - expression: >-
         request.operation != 'DELETE' ||
         (oldObject.?metadata.labels['kubevirt.io'].orValue('') == 'virt-launcher'

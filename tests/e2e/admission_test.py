@@ -155,6 +155,25 @@ class AdmissionTest(ClusterTest):
         self.assertIn("no pod in which a VM runs", delete("virt-launcher-settled"))
         self.assertIn("deleted", delete("virt-launcher-waiting"))
 
+    def test_the_aggregators_eviction_cannot_delete_a_pod(self):
+        def evict(name, options):
+            body = self.state / "eviction.json"
+            body.write_text(json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name},
+                                        "deleteOptions": options}))
+            return self.as_account("aggregator", "create", "-f", body,
+                                   "--raw", f"/api/v1/namespaces/shop/pods/{name}/eviction")
+
+        self.until(lambda: "must not be able to delete" in evict("virt-launcher-absent", {}))
+        for phase in ("Pending", "Running"):  # the API server handles these differently
+            name = f"virt-launcher-{phase.lower()}"
+            path = f"/api/v1/namespaces/shop/pods/{name}"
+            self.launcher(name, "n1")
+            before = self.api.merge(f"{path}/status", {"status": {"phase": phase}})
+            current = {"preconditions": {"resourceVersion": before["metadata"]["resourceVersion"]}}
+            self.assertIn("must not be able to delete", evict(name, current))
+            self.assertIn("Conflict", evict(name, {"preconditions": {"resourceVersion": "1"}}))
+            self.assertEqual(self.api.get(path), before)
+
 
 if __name__ == "__main__":
     if len(sys.argv) < 2:

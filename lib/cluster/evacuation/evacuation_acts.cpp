@@ -176,7 +176,9 @@ Task<StepOutcome> EvacuationActs::stamp(EvacuationSubject subject) {
 /// Every refusal of the webhook is a 429; only its text tells them apart (dossier §4.1).
 Task<StepOutcome> EvacuationActs::evict(EvacuationSubject subject, bool dry_run) {
     kube::ObjectName pod{.space = subject.space, .name = subject.pod};
-    kube::Preconditions same{.uid = subject.pod_uid};
+    // KubeVirt's webhook marks the VMI before preconditions are checked. No pod has this version,
+    // so an eviction that the webhook lets pass deletes nothing. fences.yaml requires it.
+    kube::Preconditions same{.uid = subject.pod_uid, .resource_version = dry_run ? "" : "1"};
     auto options = urgent(act_limit);
     options.dry_run = dry_run;
     const auto answer = co_await client_.evict(std::move(pod), std::move(same), options);

@@ -128,8 +128,12 @@ TEST_F(BedEvacuationActsTest, ABudgetIsARefusalAndNoMark) {
 
 TEST_F(BedEvacuationActsTest, APodOfTheSameNameIsAnotherOne) {
     subject.pod_uid = "00000000-0000-0000-0000-000000000000";
-    // The API server takes it for a conflict that may pass, for longer than is waited.
-    EXPECT_EQ(carry_out(EvacuationStep::evict), StepOutcome::unavailable);
+    EXPECT_EQ(carry_out(EvacuationStep::evict), StepOutcome::refused);
+    EXPECT_FALSE(pod_is_going());
+}
+
+TEST_F(BedEvacuationActsTest, AnEvictionThatNoWebhookStopsDeletesNothing) {
+    EXPECT_EQ(carry_out(EvacuationStep::evict), StepOutcome::refused);
     EXPECT_FALSE(pod_is_going());
 }
 

@@ -197,6 +197,9 @@ TEST_P(EvictionAnswerTest, IsToldByItsText) {
         EXPECT_EQ(request(first).target.find("dryRun=All") != std::string::npos,
                   step == EvacuationStep::dry_run);
         EXPECT_EQ(body(first).at("deleteOptions").at("preconditions").at("uid"), "pu");
+        EXPECT_EQ(
+            json::serialize(body(first)).find(R"("resourceVersion":"1")") != std::string::npos,
+            step == EvacuationStep::evict);
         EXPECT_EQ(transport.requests().size(), first + 1) << "an eviction is sent once";
     }
 }
