@@ -7,6 +7,7 @@
 
 #include "agent/pressure/pressure_watch.h"
 #include "base/logging.h"
+#include "migration/pressure/forecast_text.h"
 
 /// What the watch tells others: the aggregator, the log, metrics and health.
 namespace scout::agent {
@@ -92,13 +93,16 @@ void PressureWatch::tell(const migration::PressureChange& change) const {
     spdlog::warn(
         "node pressure is coming signal={} kind={} available={} threshold={} in={} "
         "confidence={:.2f} "
-        "evicts_in={} pods_get_at_most={}s first={}",
+        "evicts_in={} pods_get_at_most={}s first={}{}",
         to_string(threshold.signal), kind_of(threshold), outlook.room ? outlook.room->available : 0,
         outlook.at, whole_seconds(outlook.reached ? outlook.reached->in : seconds{0}),
-        outlook.reached ? outlook.reached->confidence : 0,
+        outlook.reached ? migration::confidence_percent(outlook.reached->confidence) / 100 : 0,
         whole_seconds(outlook.evicts_in.value_or(seconds{0})),
         eviction_grace(threshold, kubelet, std::max(kubelet.max_pod_grace, seconds{0})).count(),
-        log_value(first_evicted(threshold.signal)));
+        log_value(first_evicted(threshold.signal)),
+        is_of_filesystem(threshold.signal)
+            ? " caveat=\"" + std::string{migration::filesystem_order_caveat} + "\""
+            : "");
 }
 
 std::optional<seconds> PressureWatch::given_at_shutdown() const {

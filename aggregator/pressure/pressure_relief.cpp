@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -16,6 +15,7 @@
 #include "kube/client/decode_text.h"
 #include "kube/client/resource.h"
 #include "migration/placement/named_target.h"
+#include "migration/pressure/forecast_text.h"
 
 namespace scout::aggregator {
 namespace {
@@ -67,7 +67,9 @@ std::string reason_text(const ReliefMove& move, WallTime now) {
            (expected ? " is expected to fall" : " has fallen") + " below the kubelet's " +
            (move.soft ? "soft" : "hard") + " threshold of " + std::to_string(move.at) +
            (expected ? " at " + rfc3339(now + *expected) : std::string{}) +
-           ", and this VM would be among the first to be evicted";
+           ", and this VM would be among the first to be evicted" +
+           (is_of_filesystem(move.signal) ? "; " + std::string{migration::filesystem_order_caveat}
+                                          : "");
 }
 
 /// KubeVirt says of a quota alone why it waits.
@@ -101,6 +103,7 @@ PressureRelief::PressureRelief(const asio::any_io_executor& loop, Sources source
         }
     });
     sources_.registry.observe_pressure([this](const Node& node, const auto* before) {
+        view_.observe(node);
         if (!migration::begun_warnings(before, *node.pressure.report).empty()) {
             alarm_.ring();
         }
@@ -160,11 +163,11 @@ Task<> PressureRelief::look() {
 }
 
 migration::ReliefWorld PressureRelief::world() const {
-    std::set<std::string, std::less<>> counted;
+    ReliefView::Ownership ours{.made = {}, .inherited_until = led_since_ + before_first};
     for (const auto& [uid, tried] : tries_) {
-        counted.insert(tried.move_uid);
+        ours.made.insert(tried.move_uid);
     }
-    auto world = view_.world(counted);
+    auto world = view_.world(ours);
     add_tries(world);
     return world;
 }
@@ -184,7 +187,7 @@ void PressureRelief::add_tries(migration::ReliefWorld& world) const {
         if (!tried.move_uid.empty()) {
             const auto since = between(tried.at, now);
             vm.moved = std::min(vm.moved.value_or(since), since);
-        } else if (!vm.hold && now < tried.not_before) {
+        } else if ((!vm.hold || vm.hold == ReliefHold::migration_waits) && now < tried.not_before) {
             vm.hold = ReliefHold::backing_off;
         }
     }

@@ -36,10 +36,11 @@ struct ReliefView::Moves {
         std::size_t begun = 0;
         std::optional<milliseconds> ended;
     };
-    std::size_t all = 0;  ///< that have not ended
+    std::size_t all = 0;  ///< that count against KubeVirt's limits
     std::map<std::string, OfNode, std::less<>> nodes;
     std::map<std::string, milliseconds, std::less<>> begun;  ///< ahead of pressure, by VMI
-    std::set<std::string, std::less<>> moving;               ///< VMIs
+    std::set<std::string, std::less<>> moving;   ///< VMIs whose migration has a scheduled target
+    std::set<std::string, std::less<>> waiting;  ///< VMIs with another unfinished migration
     std::vector<milliseconds> lately;
 };
 
@@ -82,6 +83,9 @@ bool ReliefView::look(const migration::ReliefPolicy& policy) {
     std::erase_if(warned_, [now, &policy](const auto& entry) {
         return between(entry.second, now) >= policy.calm;
     });
+    std::erase_if(cleanups_, [this](const auto& entry) {
+        return sources_.registry.find(entry.first) == nullptr;
+    });
     bool near = false;
     for (const auto& [name, node] : sources_.registry.nodes()) {
         const auto& report = node.pressure.report;
@@ -92,6 +96,10 @@ bool ReliefView::look(const migration::ReliefPolicy& policy) {
         }
     }
     return near;
+}
+
+void ReliefView::observe(const Node& node) {
+    cleanups_[node.name].observe(*node.pressure.report, clock_.steady());
 }
 
 void ReliefView::take_limits(migration::ReliefPolicy& policy) const {
@@ -166,44 +174,69 @@ std::vector<ReliefView::Idle> ReliefView::idle(const migration::ReliefPolicy& po
     return idle;
 }
 
-ReliefView::Moves ReliefView::moves(const std::set<std::string, std::less<>>& counted) const {
+/// Counts as virt-controller's findRunningMigrations() does: a migration that waits takes a slot
+/// only once it has a target pod. In phase Scheduling, only a cross-cluster source has none.
+ReliefView::Moves ReliefView::moves(const Ownership& ours) const {
+    std::set<std::string_view> with_pod;
+    sources_.launchers.each([&with_pod](const auto& pod) {
+        if (!pod->migration_uid.empty()) {
+            with_pod.insert(pod->migration_uid);
+        }
+    });
     Moves out;
-    sources_.migrations.each([this, &out](const Move& move) {
+    sources_.migrations.each([this, &ours, &with_pod, &out](const Move& move) {
         if (move->is_final()) {
             return;
         }
-        ++out.all;
-        out.moving.insert(key_of(*move));
+        const auto& uid = move->meta.uid;
+        const bool runs =
+            cluster::takes_place(move->phase.view()) && !cluster::is_scheduling(*move);
+        (runs ? out.moving : out.waiting).insert(key_of(*move));
         const auto vmi = sources_.vmis.find(move->meta.space.view(), move->vmi_name.view());
+        // Our own migrations are about to take a slot.
+        if (!runs && !ours.made.contains(uid) && !(vmi && with_pod.contains(uid))) {
+            return;
+        }
+        ++out.all;
         if (vmi) {
             ++out.nodes[vmi->node.str()].leaving;
+            if (vmi->migration && vmi->migration->source_node != vmi->node) {
+                ++out.nodes[vmi->migration->source_node.str()].leaving;
+            }
         }
     });
-    add_reliefs(out, counted);
+    add_reliefs(out, ours);
     return out;
 }
 
-/// One whose time nobody told was made now.
-void ReliefView::add_reliefs(Moves& moves,
-                             const std::set<std::string, std::less<>>& counted) const {
+/// Checks the VMI's status, which tenants cannot write.
+bool ReliefView::leaves_node(const kube::Migration& move, std::string_view node) const {
+    const auto vmi = sources_.vmis.find(move.meta.space.view(), move.vmi_name.view());
+    return vmi && (vmi->node == node || (vmi->migration && vmi->migration->uid == move.meta.uid &&
+                                         vmi->migration->source_node == node));
+}
+
+/// A migration that only looks like ours affects its own VM alone. One that an earlier leader may
+/// have made holds its node while it is younger than the policy's patience.
+void ReliefView::add_reliefs(Moves& moves, const Ownership& ours) const {
     const auto now = clock_.steady();
     for (const auto& [uid, relief] : reliefs_) {
         const auto& move = *relief.move;
-        const auto& creation = move.creation;
-        const auto age = creation ? since(*creation) : milliseconds{0};
+        const auto age = move.creation ? since(*move.creation) : between(relief.seen, now);
         const auto [of_vm, is_new] = moves.begun.try_emplace(key_of(move), age);
         of_vm->second = std::min(of_vm->second, age);
-        if (!counted.contains(uid)) {
-            moves.lately.push_back(age);
-        }
         const auto node = move.annotations.find(std::string{cluster::relieved_node_annotation});
-        if (!node) {
+        const bool made = ours.made.contains(uid);
+        if (!node || (!made && (relief.seen > ours.inherited_until || !leaves_node(move, *node)))) {
             continue;
+        }
+        if (!made) {
+            moves.lately.push_back(age);
         }
         auto& of_node = moves.nodes[std::string{*node}];
         if (move.is_final()) {
             take_least(of_node.ended, between(relief.ended, now));
-        } else {
+        } else if (made || age < migration::ReliefPolicy{}.patience) {
             ++of_node.begun;
         }
     }
@@ -222,6 +255,8 @@ migration::ReliefNode ReliefView::node_of(const kube::Node& object, Moves& moves
     if (const auto warned = warned_.find(node.name); warned != warned_.end()) {
         node.warned = between(warned->second, now);
     }
+    const auto cleanup = cleanups_.find(node.name);
+    node.may_free_images = cleanup == cleanups_.end() || cleanup->second.may_free_space(now);
     const auto& of_node = moves.nodes[node.name];
     node.leaving = of_node.leaving;
     node.begun = of_node.begun;
@@ -241,6 +276,9 @@ migration::ReliefVm ReliefView::vm_of(const kube::Vmi& vmi, const Moves& moves,
         vm.hold = migration::ReliefHold::stopping;
     }
     vm.moving = moves.moving.contains(vm.vmi) || (vmi.migration && vmi.migration->is_under_way());
+    if (!vm.hold && !vm.moving && moves.waiting.contains(vm.vmi)) {
+        vm.hold = migration::ReliefHold::migration_waits;
+    }
     if (const auto arrival = cluster::arrival_of(vmi)) {
         take_least(vm.moved, since(*arrival));
     }
@@ -268,8 +306,8 @@ void ReliefView::add_vms(const migration::ReliefNode& node, const Moves& moves,
     }
 }
 
-migration::ReliefWorld ReliefView::world(const std::set<std::string, std::less<>>& counted) const {
-    auto seen = moves(counted);
+migration::ReliefWorld ReliefView::world(const Ownership& ours) const {
+    auto seen = moves(ours);
     migration::ReliefWorld world;
     world.nodes.reserve(sources_.nodes.size());
     sources_.nodes.each([this, &seen, &world](const auto& object) {

@@ -18,6 +18,7 @@
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/node.h"
 #include "kube/watch/informer.h"
+#include "migration/pressure/image_cleanup.h"
 #include "migration/pressure/pressure_relief.h"
 
 namespace scout::aggregator {
@@ -51,10 +52,16 @@ public:
     /// Remembers which nodes are warned of. True: one is, so that world() is worth its work.
     [[nodiscard]] bool look(const migration::ReliefPolicy& policy);
 
-    /// As it is now; of `begun` those that the migrations tell, without those that are `counted`
-    /// already, by their uids.
-    [[nodiscard]] migration::ReliefWorld world(
-        const std::set<std::string, std::less<>>& counted) const;
+    /// Takes each pressure report of a node.
+    void observe(const Node& node);
+
+    /// What identifies our migrations. Tenants can forge names and annotations.
+    struct Ownership {
+        std::set<std::string, std::less<>> made;  ///< UIDs of those that this process made
+        SteadyTime inherited_until{};             ///< those seen by then may be an earlier leader's
+    };
+    /// As it is now. Its `begun` leaves out those that this process made.
+    [[nodiscard]] migration::ReliefWorld world(const Ownership& ours) const;
 
     /// KubeVirt's limits as they are now.
     void take_limits(migration::ReliefPolicy& policy) const;
@@ -87,8 +94,9 @@ private:
     struct Moves;
 
     void take(const kube::Informer<kube::Migration>::Change& change);
-    [[nodiscard]] Moves moves(const std::set<std::string, std::less<>>& counted) const;
-    void add_reliefs(Moves& moves, const std::set<std::string, std::less<>>& counted) const;
+    [[nodiscard]] Moves moves(const Ownership& ours) const;
+    void add_reliefs(Moves& moves, const Ownership& ours) const;
+    [[nodiscard]] bool leaves_node(const kube::Migration& move, std::string_view node) const;
     [[nodiscard]] migration::ReliefNode node_of(const kube::Node& object, Moves& moves) const;
     void add_vms(const migration::ReliefNode& node, const Moves& moves,
                  migration::ReliefWorld& world) const;
@@ -105,6 +113,7 @@ private:
     const Clock& clock_;
     std::map<std::string, Relief, std::less<>> reliefs_;     ///< by uid
     std::map<std::string, SteadyTime, std::less<>> warned_;  ///< nodes, when they last were
+    std::map<std::string, migration::ImageCleanup, std::less<>> cleanups_;  ///< by node
 };
 
 }  // namespace scout::aggregator

@@ -22,6 +22,7 @@
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "migration/pressure/eviction_order.h"
+#include "migration/pressure/forecast_text.h"
 
 /// `pressure`: how near nodes are to evicting pods.
 namespace scout::cli {
@@ -55,7 +56,7 @@ json::value json_since(std::int64_t unix_ms) {
 /// In hundredths: more would be a show of precision.
 double rounded(double confidence) {
     constexpr double parts = 100;
-    return std::round(confidence * parts) / parts;
+    return migration::confidence_percent(confidence) / parts;
 }
 
 json::object json_line(const PressureLine& line) {
@@ -92,6 +93,9 @@ json::object json_order(const EvictionLine& order) {
     object["signal"] = json_text(to_string(order.signal));
     object["first"] = std::move(launchers);
     object["others"] = order.others;
+    object["caveat"] = is_of_filesystem(order.signal)
+                           ? json_text(migration::filesystem_order_caveat)
+                           : json::value(nullptr);
     return object;
 }
 
@@ -160,9 +164,9 @@ std::string reached_text(const PressureLine& line) {
     if (!line.reached) {
         return {};
     }
-    constexpr double percent = 100;
     return age_text(line.reached->in) + " (" +
-           std::to_string(std::lround(line.reached->confidence * percent)) + " %)";
+           std::to_string(std::lround(migration::confidence_percent(line.reached->confidence))) +
+           " %)";
 }
 
 /// "shop/a, shop/b (+3)"
@@ -235,6 +239,13 @@ bool is_guessed(const PressureReport& report) {
     });
 }
 
+bool has_filesystem_order(const PressureNode& node) {
+    return node.told &&
+           std::ranges::any_of(node.told->report->order, [](const EvictionLine& order) {
+               return is_of_filesystem(order.signal);
+           });
+}
+
 /// What the table has no column for.
 std::string node_lines(const PressureNode& node, const TableStyle& style) {
     std::vector<std::string> lines;
@@ -295,7 +306,11 @@ std::string to_table(const PressureListing& answer, const TableStyle& style) {
         below += node_lines(node, style);
     }
     auto out = table.text(style.colour) + (below.empty() ? "" : "\n") + below;
-    return out + note_lines(answer.notes);
+    auto notes = answer.notes;
+    if (std::ranges::any_of(answer.nodes, has_filesystem_order)) {
+        notes.emplace_back(migration::filesystem_order_caveat);
+    }
+    return out + note_lines(notes);
 }
 
 }  // namespace scout::cli

@@ -18,6 +18,7 @@ scout_library(migration
         policy/convergence.cpp policy/copy_speed.cpp policy/escalation.cpp policy/migration_policy.cpp
         policy/migration_settings.cpp policy/move_job.cpp
         pressure/eviction_order.cpp pressure/eviction_thresholds.cpp pressure/node_pressure.cpp
+        pressure/image_cleanup.cpp
         pressure/node_shutdown.cpp pressure/pressure_relief.cpp pressure/pressure_report.cpp
         pressure/pressure_trend.cpp
         scheduler/filters.cpp scheduler/label_selector.cpp scheduler/node_filters.cpp scheduler/node_use.cpp

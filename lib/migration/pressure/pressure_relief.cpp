@@ -17,12 +17,29 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::array<std::string_view, relief_holds> hold_names{
-    "agent-silent", "no-target",     "moving",         "settling",        "evicting",
-    "nobody",       "rate",          "node-limit",     "cluster-limit",   "not-seen",
-    "stopping",     "marked",        "not-migratable", "owner",           "moved-lately",
-    "backing-off",  "usage-unknown", "frees-nothing",  "frees-too-little"};
-static_assert(static_cast<std::size_t>(ReliefHold::frees_too_little) + 1 == relief_holds);
+constexpr std::array<std::string_view, relief_holds> hold_names{"agent-silent",
+                                                                "no-target",
+                                                                "moving",
+                                                                "settling",
+                                                                "evicting",
+                                                                "nobody",
+                                                                "rate",
+                                                                "node-limit",
+                                                                "cluster-limit",
+                                                                "not-seen",
+                                                                "stopping",
+                                                                "marked",
+                                                                "not-migratable",
+                                                                "owner",
+                                                                "moved-lately",
+                                                                "backing-off",
+                                                                "usage-unknown",
+                                                                "frees-nothing",
+                                                                "frees-too-little",
+                                                                "migration-waits",
+                                                                "low-confidence",
+                                                                "image-cleanup"};
+static_assert(static_cast<std::size_t>(ReliefHold::image_cleanup) + 1 == relief_holds);
 
 /// The kubelet evicts for it, or does so within its next look.
 bool is_evicting(const PressureLine& line) noexcept {
@@ -118,6 +135,8 @@ public:
                 hold(signal, {}, ReliefHold::evicting);
             } else if (order == nullptr || order->first.empty()) {
                 hold(signal, {}, ReliefHold::nobody);
+            } else if (is_of_filesystem(signal) && node_.may_free_images) {
+                hold(signal, {}, ReliefHold::image_cleanup);
             } else if (!choose(*order, need)) {
                 return;
             }
@@ -193,6 +212,10 @@ private:
 
     /// False: there is no room for more moves.
     [[nodiscard]] bool choose(const EvictionLine& order, const Need& need) {
+        if (chosen_.empty() && freed(order) >= need.amount) {
+            hold(need.line->signal, {}, ReliefHold::moving);
+            return true;
+        }
         const auto frees = free_to_move(order, need);
         if (frees > 0 && is_less(saturated_sum(frees, freed(order)), policy_.use, need.amount)) {
             hold(need.line->signal, {}, ReliefHold::frees_too_little);
@@ -290,6 +313,22 @@ std::vector<Candidate> candidates_of(const ReliefWorld& world, const ReliefPolic
     return all;
 }
 
+/// Gives a reason for each signal that is warned of and needs no migration yet.
+void hold_uncertain(const ReliefNode& node, const ReliefPolicy& policy, ReliefPlan& plan) {
+    if (node.report == nullptr || node.silent >= policy.silence) {
+        return;
+    }
+    auto explained = needs_of(*node.report, policy);
+    for (const auto& line : node.report->lines) {
+        if (line.warned && explained.try_emplace(line.signal).second) {
+            plan.held.push_back({.node = node.name,
+                                 .signal = line.signal,
+                                 .vmi = {},
+                                 .hold = ReliefHold::low_confidence});
+        }
+    }
+}
+
 }  // namespace
 
 std::string_view to_string(ReliefHold hold) noexcept {
@@ -338,6 +377,7 @@ ReliefPlan plan_relief(const ReliefWorld& world, const ReliefPolicy& policy) {
     ReliefPlan plan;
     std::size_t targets = 0;
     for (const auto& node : world.nodes) {
+        hold_uncertain(node, policy, plan);
         if (is_pressed(node, policy)) {
             plan.pressed.push_back(node.name);
         } else if (node.takes_vms) {

@@ -69,8 +69,12 @@ enum class ReliefHold : std::uint8_t {
     usage_unknown,   ///< nobody knows what it would free
     frees_nothing,
     frees_too_little,  ///< less than `worth`; of a signal: all together less than `use`
+    migration_waits,   ///< it has a migration that has not started; KubeVirt admits no second one
+    // Of a signal:
+    low_confidence,  ///< warned of, but not expected within `ahead` with `confidence`
+    image_cleanup,   ///< the kubelet may free the disk by deleting images, without an eviction
 };
-inline constexpr std::size_t relief_holds = 19;
+inline constexpr std::size_t relief_holds = 22;
 [[nodiscard]] std::string_view to_string(ReliefHold hold) noexcept;  // "agent-silent", …
 
 struct ReliefVm {
@@ -78,7 +82,7 @@ struct ReliefVm {
     std::string uid;
     std::string node;                ///< on which it runs
     std::optional<ReliefHold> hold;  ///< why it cannot or must not be moved at all
-    bool moving = false;             ///< by whomever
+    bool moving = false;             ///< its migration is handed off, whoever made it
     /// Since it came by a migration, or since we began one of it, the shorter time.
     std::optional<std::chrono::milliseconds> moved;
 };
@@ -92,15 +96,16 @@ struct ReliefNode {
     std::optional<std::chrono::milliseconds> warned;
     bool strained = false;    ///< its Node object has a …Pressure condition
     bool takes_vms = false;   ///< Ready and schedulable, for KubeVirt too
-    std::size_t leaving = 0;  ///< migrations from it that have not ended, by whomever
-    std::size_t begun = 0;    ///< of them, those that were begun for its relief
+    std::size_t leaving = 0;  ///< migrations from it that count against KubeVirt's limit
+    std::size_t begun = 0;    ///< unfinished migrations that we made for its relief
     std::optional<std::chrono::milliseconds> ended;  ///< since the last of those ended
+    bool may_free_images = false;                    ///< see ImageCleanup
 };
 
 struct ReliefWorld {
     std::vector<ReliefNode> nodes;
     std::map<std::string, ReliefVm, std::less<>> vms;  ///< by the UIDs of their launchers' pods
-    std::size_t moving = 0;  ///< migrations of the cluster that have not ended
+    std::size_t moving = 0;  ///< migrations that count against KubeVirt's cluster limit
     std::vector<std::chrono::milliseconds> begun;  ///< since each move that was begun lately
 };
 

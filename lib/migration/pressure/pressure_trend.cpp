@@ -15,7 +15,11 @@ constexpr double turn_share = 0.25;
 constexpr double near_share = 0.1;
 // So much longer or faster a fall is still like another.
 constexpr double likeness = 1.5;
-constexpr double after_turns = 0.8;
+// A fall that repeats an earlier swing gets this share of its confidence, for two minutes at most.
+constexpr double like_a_swing = 0.7;
+constexpr std::size_t swing_blocks = 24;
+// A fall this many times slower than a swing does not repeat it.
+constexpr double slower_than_a_swing = 3;
 // Of each block, for what is seen over minutes: between looks further apart a swing may pass.
 constexpr std::size_t close_samples = 3;
 // Of the greatest drop between two looks: no more than one comes of how they fall into a swing.
@@ -219,6 +223,16 @@ std::optional<TrendForecast> PressureTrend::until(std::uint64_t threshold) const
     using Blocks = std::chrono::duration<double, std::ratio<5>>;
     const auto at = static_cast<double>(threshold);
     const auto past = this->past();
+    const auto repeats_a_swing = [&past](const Fall& fall) {
+        return fall.scale == 1 && past.falling < swing_blocks &&
+               std::ranges::any_of(
+                   past.turns,
+                   [&past, &fall](const Turn& turn) {
+                       const auto blocks = static_cast<double>(turn.blocks);
+                       return static_cast<double>(past.falling) <= blocks * likeness &&
+                              -fall.slope * slower_than_a_swing >= turn.depth / blocks;
+                   });
+    };
     std::optional<TrendForecast> soonest;
     for (const auto scale : scales) {
         const auto fall = fall_over(scale);
@@ -229,7 +243,7 @@ std::optional<TrendForecast> PressureTrend::until(std::uint64_t threshold) const
         const Blocks blocks{std::max(0.0, fall->from - at) / -fall->slope};
         const TrendForecast forecast{
             .in = std::chrono::floor<std::chrono::milliseconds>(std::min(blocks, longest)),
-            .confidence = fall->fit * (scale == 1 && !past.turns.empty() ? after_turns : 1.0),
+            .confidence = fall->fit * (repeats_a_swing(*fall) ? like_a_swing : 1.0),
             .pace = -fall->slope / static_cast<double>(block_time.count())};
         if (!soonest || forecast.in < soonest->in) {
             soonest = forecast;

@@ -162,7 +162,8 @@ TEST_F(PressureWatchTest, LaunchersAreRankedAsFarAsTheNodeKnows) {
     EXPECT_EQ(ranked[0].pod_uid, "aa-3");
     EXPECT_EQ(ranked[1].vmi, "shop/web");
     EXPECT_EQ(ranked[2].usage, 9000U);
-    EXPECT_THAT(log.str(), HasSubstr("first=aa-3,shop/web,shop/db"));
+    EXPECT_THAT(log.str(),
+                AllOf(HasSubstr("first=aa-3,shop/web,shop/db"), Not(HasSubstr("caveat="))));
     EXPECT_THAT(watch->launchers().ranked(PressureSignal::pid_available), SizeIs(3));
 
     // A launcher requests its guest's memory, and some are worth more than others.
@@ -217,6 +218,8 @@ TEST_F(PressureWatchTest, NearAFilesystemsThresholdVolumesAreMeasuredMoreOften) 
     clock.advance(30s);
     look();
     ASSERT_TRUE(watch->pressure().outlooks().at(0).passed_since);
+    EXPECT_THAT(log.str(),
+                HasSubstr("caveat=\"the eviction order for a filesystem is an estimate"));
     EXPECT_LT(watch->launchers().ranked(PressureSignal::nodefs_available).at(0).usage, 40'000U);
 }
 

@@ -232,5 +232,95 @@ TEST_F(PressureReliefTest, ASilentAgentIsNotBelieved) {
     EXPECT_EQ(relief.counters().pressed, 0U) << "nobody is near who is heard";
 }
 
+class TenantMigrationTest : public ReliefFixture {
+protected:
+    /// A migration that is named and annotated like ours.
+    void forge(const std::string& name, const std::string& vmi, const std::string& phase,
+               std::chrono::seconds age = 0s) {
+        api.put(migrations_kind, {{"metadata",
+                                   {{"name", "virt-scout-forecast-" + name},
+                                    {"namespace", "shop"},
+                                    {"uid", name},
+                                    {"creationTimestamp", rfc3339(clock.wall() - age)},
+                                    {"annotations", {{"virt-scout.io/relieves-node", "n1"}}}}},
+                                  {"spec", {{"vmiName", vmi}}},
+                                  {"status", {{"phase", phase}}}});
+    }
+};
+
+TEST_F(TenantMigrationTest, MigrationsWithoutATargetPodTakeNoSlot) {
+    for (const std::string phase : {"Pending", "WaitingForSync", "Synchronizing", "Scheduling"}) {
+        put_vmi(phase, "n1");
+        for (int i = 0; i < 5; ++i) {
+            put_move(phase + std::to_string(i), phase, phase);
+        }
+    }
+    lead();
+    press();
+    EXPECT_THAT(moved(), ElementsAre("web", "db"));
+}
+
+TEST_F(TenantMigrationTest, APendingMigrationWithATargetPodTakesASlot) {
+    put_vmi("other", "n1");
+    put_move("m", "other", "Pending");
+    put_pod("virt-launcher-other-b", "other", "n2", "move m");
+    lead();
+    press();
+    EXPECT_THAT(moved(), ElementsAre("web"));
+    EXPECT_EQ(held(ReliefHold::node_limit), 1U);
+}
+
+TEST_F(TenantMigrationTest, ForgeriesFromBeforeTheLeaderHoldNothing) {
+    put_vmi("elsewhere", "n2");
+    put_vmi("here", "n1");
+    forge("a", "elsewhere", "Pending");
+    forge("b", "nothing", "Failed");
+    forge("c", "here", "Pending", 2h);
+    lead();
+    press();
+    EXPECT_THAT(moved(), ElementsAre("web", "db"));
+}
+
+TEST_F(TenantMigrationTest, ForgeriesForAVmOfTheNodeHoldOnlyThatVm) {
+    lead();
+    forge("a", "web", "Pending");
+    forge("b", "web", "Failed");
+    forge("c", "web", "Failed");
+    settle();
+    tell("n1", false);
+    press({"web", "db"});
+    EXPECT_THAT(moved(), ElementsAre("db"));
+    EXPECT_EQ(held(ReliefHold::migration_waits), 1U);
+}
+
+TEST_F(TenantMigrationTest, AWaitingMigrationFreesNothing) {
+    for (const std::string name : {"a", "b"}) {
+        put_vmi(name, "n1");
+        put_pod("virt-launcher-" + name, name, "n1");
+        put_move(name, name, "Pending");
+    }
+    lead();
+    press({"a", "b", "web", "db"});
+    EXPECT_THAT(moved(), ElementsAre("web", "db"));
+}
+
+TEST_F(PressureReliefTest, ADiskIsRelievedOnlyAfterTheKubeletsImageCollection) {
+    migration::PressureReport report;
+    report.lines = {{.signal = migration::PressureSignal::nodefs_available,
+                     .room = migration::SignalRoom{.available = 2000, .capacity = 100'000},
+                     .at = 1000,
+                     .reached = migration::TrendForecast{.in = 5min, .confidence = 0.9},
+                     .warned = true}};
+    report.order = {{.signal = migration::PressureSignal::nodefs_available,
+                     .first = {{.vmi = "shop/web", .pod_uid = "pod of web", .usage = 2000}}}};
+    lead();
+    ASSERT_TRUE(registry.report_pressure("n1", report, clock.steady()));
+    pass(5min);
+    EXPECT_THAT(moved(), IsEmpty());
+    EXPECT_EQ(held(ReliefHold::image_cleanup), 1U);
+    pass(30s);
+    EXPECT_THAT(moved(), ElementsAre("web"));
+}
+
 }  // namespace
 }  // namespace scout::aggregator::pressure_relief_test

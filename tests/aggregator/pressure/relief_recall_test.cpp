@@ -33,13 +33,13 @@ TEST_F(ReliefRecallTest, AMoveThatGetsNoPodIsTakenBackAndItsPlaceIsFree) {
     EXPECT_THAT(deletes[0], AllOf(HasSubstr(uid_of(0)), HasSubstr("resourceVersion")))
         << "as it was seen";
     EXPECT_EQ(count(ReliefResult::taken_back), 1U);
+    EXPECT_EQ(held(ReliefHold::backing_off), 1U);
     ASSERT_TRUE(run_until([this] { return recorded.records.size() >= 2; }));
     EXPECT_EQ(recorded.records[1].note.reason, "MoveAheadOfPressureTakenBack");
     EXPECT_THAT(recorded.records[1].note.note, HasSubstr("ResourceQuota"));
 
     press({"web", "db"});
     EXPECT_THAT(moved(), ElementsAre("web", "db")) << "the other one has its place at once";
-    EXPECT_EQ(held(ReliefHold::backing_off), 1U);
 }
 
 TEST_F(ReliefRecallTest, AMoveThatIsNotNeededAnyMoreIsTakenBackUnlessItIsHandedOff) {

@@ -496,5 +496,31 @@ TEST_F(FleetCommandsTest, WhyTellsWhatTheAggregatorHasKept) {
     EXPECT_THAT(err, HasSubstr("no VMI shop/db is there"));
 }
 
+TEST_F(FleetCommandsTest, PressureRoundsConfidenceDownAndCallsADiskOrderAnEstimate) {
+    migration::PressureReport report;
+    report.lines = {{.reached = migration::TrendForecast{.confidence = 0.7999}},
+                    {.reached = migration::TrendForecast{.confidence = 0.29}}};
+    report.order = {{.first = {{.vmi = "shop/a"}}}};
+    const auto run_pressure = [this, &report](const char* format) {
+        fleet.pressure_answer.nodes = {
+            {.name = "n1",
+             .told = {{.report = std::make_shared<const migration::PressureReport>(report),
+                       .freshness = "fresh"}}}};
+        run_with({"pressure", "-o", format});
+    };
+    run_pressure("table");
+    EXPECT_THAT(out, testing::AllOf(HasSubstr("(79 %)"), HasSubstr("(29 %)"),
+                                    testing::Not(HasSubstr("estimate"))));
+    report.order.push_back(
+        {.signal = migration::PressureSignal::nodefs_available, .first = {{.vmi = "shop/a"}}});
+    run_pressure("table");
+    EXPECT_THAT(out, HasSubstr("writable layers and logs"));
+    run_pressure("json");
+    const auto told = answer().at("nodes").at(0);
+    EXPECT_DOUBLE_EQ(told.at("thresholds").at(0).at("confidence").as_double(), 0.79);
+    EXPECT_TRUE(told.at("evictionOrder").at(0).at("caveat").is_null());
+    EXPECT_TRUE(told.at("evictionOrder").at(1).at("caveat").is_string());
+}
+
 }  // namespace
 }  // namespace scout::cli::fleet_commands_test

@@ -392,5 +392,35 @@ TEST(ReliefHoldTest, EachHasAWordOfItsOwn) {
     EXPECT_EQ(to_string(ReliefHold::frees_nothing), "frees-nothing");
 }
 
+TEST_F(ReliefTest, AWarningBelowTheConfidenceHasAReason) {
+    report.lines = {falling(2000, 5min), falling(2000, 5min)};
+    report.lines[1].soft_grace = 1min;
+    report.lines[0].reached->confidence = 0.7999;
+    report.lines[1].reached.reset();
+    EXPECT_THAT(moved(), IsEmpty());
+    EXPECT_THAT(holds(), ElementsAre(ReliefHold::low_confidence));
+    report.lines[0].reached->confidence = 0.8;
+    EXPECT_THAT(moved(), ElementsAre("shop/a", "shop/b"));
+    EXPECT_THAT(holds(), IsEmpty());
+}
+
+TEST_F(ReliefTest, WaitingForOtherMigrationsHasAReason) {
+    report.lines = {falling(2000, 5min)};
+    world.vms["pod c"].moving = true;
+    EXPECT_THAT(moved(), IsEmpty());
+    EXPECT_THAT(holds(), ElementsAre(ReliefHold::moving));
+}
+
+TEST_F(ReliefTest, ADiskThatTheKubeletMayCleanUpMigratesNothing) {
+    n1().may_free_images = true;
+    report.lines = {falling(2000, 5min)};
+    EXPECT_THAT(moved(), ElementsAre("shop/a", "shop/b")) << "memory is not affected";
+    report.lines[0].signal = report.order[0].signal = PressureSignal::nodefs_available;
+    EXPECT_THAT(moved(), IsEmpty());
+    EXPECT_THAT(holds(), ElementsAre(ReliefHold::image_cleanup));
+    n1().may_free_images = false;
+    EXPECT_THAT(moved(), ElementsAre("shop/a", "shop/b"));
+}
+
 }  // namespace
 }  // namespace scout::migration::pressure_relief_test

@@ -265,5 +265,30 @@ TEST(PressureTrendTest, NumbersWithoutMeaningDoNoHarm) {
     }
 }
 
+class EvenFallAfterASwingTest : public testing::TestWithParam<double> {};
+
+/// An eviction ends a first fall of the given duration. A minute later a leak of 2 MiB/s begins.
+TEST_P(EvenFallAfterASwingTest, ReachesTheConfidenceForMigrations) {
+    const double first = GetParam();
+    const double top = 820 * mebibyte;
+    const double leak = first + 120;
+    const auto curve = [=](double at) {
+        return at < 60           ? top
+               : at < 60 + first ? top - (at - 60) / first * 730 * mebibyte
+                                 : top - std::max(0.0, at - leak) * 2 * mebibyte;
+    };
+    const double sure_after = first < 100 ? 40 : 170;  // a fall at a similar pace may be a swing
+    int checked = 0;
+    for (const auto& warning : warnings(curve, leak + 300, 0.2 * mebibyte)) {
+        if (warning.at >= leak + sure_after) {
+            EXPECT_GT(warning.confidence, 0.9) << "after " << warning.at - leak << " s";
+            ++checked;
+        }
+    }
+    EXPECT_GT(checked, 120);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seconds, EvenFallAfterASwingTest, testing::Values(10, 30, 60, 240));
+
 }  // namespace
 }  // namespace scout::migration::pressure_trend_test
