@@ -129,8 +129,33 @@ Result<std::string> tell_nodes(fleet::DumpFleet& fleet, const ClusterQuestion& a
 
 constexpr const char* no_vmis = "VMIs are not told, for you may not list those of all namespaces";
 
-Result<std::string> tell_node(fleet::DumpFleet& fleet, const Question& question) {
+/// Adds what only agents know of a guest: its live CPU, UUID and memory.
+void add_reported(const ClusterQuestion& asked, std::vector<fleet::GuestLine>& lines) {
+    for (auto& line : lines) {
+        if (!asked.guests || !asked.guests->contains(line.name)) {
+            line.cpu_error = asked.guests ? "no agent reports this VM"
+                                          : "agents report to another replica of the aggregator";
+            continue;
+        }
+        const auto& guest = asked.guests->at(line.name);
+        line.uuid = guest.uuid;
+        line.memory_kib = guest.memory_kib;
+        if (guest.cpu != nullptr) {
+            line.cpu = *guest.cpu;
+            line.cpu_error.clear();
+        } else {
+            line.cpu_error =
+                guest.cpu_error.empty() ? "its agent has not read it yet" : guest.cpu_error;
+        }
+    }
+}
+
+Result<std::string> tell_node(fleet::DumpFleet& fleet, const ClusterQuestion& asked) {
+    const auto& question = asked.question;
     auto answer = fleet.node(question.name);
+    if (answer) {
+        add_reported(asked, answer->guests);
+    }
     if (answer && !question.may_see_vmis) {
         answer->line.notices.emplace_back(no_vmis);
     }
@@ -248,7 +273,11 @@ Status check_vmi(const ClusterQuestion& asked) {
 }
 
 Result<std::string> tell_vmis(fleet::DumpFleet& fleet, const ClusterQuestion& asked) {
-    return told(fleet.guests(option_of(asked.question, "node")));
+    auto answer = fleet.guests(option_of(asked.question, "node"));
+    if (answer) {
+        add_reported(asked, answer->guests);
+    }
+    return told(std::move(answer));
 }
 
 Result<std::string> tell(fleet::DumpFleet& fleet, const ClusterQuestion& asked, std::size_t nodes) {
@@ -257,7 +286,7 @@ Result<std::string> tell(fleet::DumpFleet& fleet, const ClusterQuestion& asked, 
         case Kind::nodes:
             return tell_nodes(fleet, asked);
         case Kind::node:
-            return tell_node(fleet, question);
+            return tell_node(fleet, asked);
         case Kind::upgrade_impact:
             return tell_upgrade(fleet, question);
         case Kind::vmis:

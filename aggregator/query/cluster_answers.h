@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "aggregator/query/questions.h"
+#include "aggregator/registry/node.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "cluster/diagnosis/cause_story.h"
@@ -48,6 +50,8 @@ struct ClusterQuestion {
     /// Of the VMI whose places are asked for; null: not read.
     std::shared_ptr<const cluster::SchedulingObjects> scheduling;
     std::optional<fleet::ToldPressures> pressures;  ///< none: agents report to another replica
+    /// What agents report of the VMIs that are listed, by NAMESPACE/NAME; none: as above.
+    std::optional<std::map<std::string, Guest>> guests;
 };
 
 /// Errors: invalid and refused, for parameters that cannot be.

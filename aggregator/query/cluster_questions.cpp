@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <string_view>
 #include <utility>
 
@@ -35,6 +36,27 @@ void gather_all(const kube::Informer<T>& informer, std::vector<std::shared_ptr<c
             out.push_back(object);
         }
     });
+}
+
+/// Only the agent of a VMI's own node is believed, and only while its reports are fresh.
+std::map<std::string, Guest> reported_guests(const Registry& registry,
+                                             const ClusterQuestion& asked) {
+    std::map<std::string, Guest> out;
+    for (const auto& vmi : asked.vmis) {
+        const bool listed = asked.question.kind == Kind::vmis ||
+                            (asked.question.kind == Kind::node && vmi->node == asked.question.name);
+        const auto* node = listed ? registry.find(vmi->node.view()) : nullptr;
+        if (node == nullptr || node->freshness != Freshness::fresh) {
+            continue;
+        }
+        const auto name = cluster::full_name(vmi->meta);
+        for (const auto& [uuid, guest] : node->guests) {
+            if (guest.name == name) {
+                out.emplace(name, guest);
+            }
+        }
+    }
+    return out;
 }
 
 constexpr auto every = [](const auto& /*object*/) { return true; };
@@ -130,6 +152,7 @@ ClusterQuestion ClusterQuestions::gather(Question question) const {
     gather_guests(asked);
     if (const auto* registry = heard()) {
         asked.pressures = told_pressures(*registry, clock_.steady());
+        asked.guests = reported_guests(*registry, asked);
     }
     return asked;
 }

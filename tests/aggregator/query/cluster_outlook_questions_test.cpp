@@ -328,5 +328,33 @@ TEST_F(ClusterOutlookQuestionsTest,
     EXPECT_THAT(reader_of(api, clock)->why("web").error().message, HasSubstr("NAMESPACE/NAME"));
 }
 
+TEST_F(ClusterOutlookQuestionsTest, GuestsHaveTheLiveCpuThatTheirNodesAgentReports) {
+    Registry registry({}, clock);
+    questions.hear(registry);
+    read_all();
+    const auto report = [this, &registry](const std::string& node) {
+        migration::GuestCpu cpu;
+        cpu.model = "Live-on-" + node;
+        ASSERT_TRUE(registry.introduce({.node = node, .host_identity = node, .agent_version = ""},
+                                       clock.steady()));
+        ASSERT_TRUE(registry.change_guests(
+            node, {{.uuid = "u", .name = "shop/web", .cpu = registry.share(cpu)}}, {}));
+    };
+    const Question guests{.kind = Question::Kind::vmis, .space = "shop", .may_see_nodes = true};
+    report("west");
+    EXPECT_THAT(*ask(guests),
+                AllOf(HasSubstr("no agent reports this VM"), Not(HasSubstr("Live-on"))));
+    report("east");
+    EXPECT_THAT(*ask(guests),
+                AllOf(HasSubstr("Live-on-east"), Not(HasSubstr("cluster's objects"))));
+    EXPECT_THAT(*ask({.kind = Question::Kind::node,
+                      .name = "east",
+                      .may_see_nodes = true,
+                      .may_see_vmis = true}),
+                HasSubstr("Live-on-east"));
+    leads = false;
+    EXPECT_THAT(*ask(guests), HasSubstr("another replica"));
+}
+
 }  // namespace
 }  // namespace scout::aggregator::cluster_outlook_questions_test
