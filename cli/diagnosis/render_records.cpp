@@ -31,7 +31,8 @@ json::value json_time(const std::optional<WallTime>& time) {
 /// Names as Kubernetes makes them need no quotes in a shell; others are not put into commands.
 bool is_plain(std::string_view name) {
     constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789-.";
-    return !name.empty() && name.find_first_not_of(allowed) == std::string_view::npos;
+    return !name.empty() && !name.starts_with('-') &&
+           name.find_first_not_of(allowed) == std::string_view::npos;
 }
 
 /// What cancels the mark; empty: it cannot be cancelled. virtctl names the node that the VMI is
@@ -88,6 +89,7 @@ Tone tone_of(migration::StuckState state) {
         case migration::StuckState::pending:
         case migration::StuckState::blocked:
         case migration::StuckState::unschedulable:
+        case migration::StuckState::stopping:
             return Tone::doubtful;
         case migration::StuckState::stale_mark:
         case migration::StuckState::unwanted:

@@ -9,6 +9,7 @@
 
 #include "base/text/byte_text.h"
 #include "base/text/duration.h"
+#include "base/text/shell_word.h"
 #include "cli/migrate/make_move.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/render_json.h"
@@ -191,7 +192,7 @@ json::value to_json(const MadeMove& move) {
 
 std::string to_table(const MadeMove& move, const TableStyle& style) {
     const auto& vmi = move.forecast.vmi;
-    const auto cancel = "; to cancel it: scoutctl migrate " + shown(vmi) + " --cancel\n";
+    const auto cancel = "; to cancel it: scoutctl migrate " + shell_word(vmi) + " --cancel\n";
     if (!move.end) {
         return "made " + shown(move.name) + cancel;
     }
@@ -205,8 +206,8 @@ std::string to_table(const MadeMove& move, const TableStyle& style) {
     const auto after = " after " + age_text(took);
     if (!progress.moved) {
         return paint("not moved", Tone::bad, style.colour) + after + ": " +
-               (progress.trouble.empty() ? "KubeVirt gives no reason; 'scoutctl why " + shown(vmi) +
-                                               " --live' may know one"
+               (progress.trouble.empty() ? "KubeVirt gives no reason; for one, try: scoutctl why " +
+                                               shell_word(vmi) + " --live"
                                          : shown(progress.trouble)) +
                (progress.node.empty() ? "" : "; it runs on " + shown(progress.node)) + "\n";
     }

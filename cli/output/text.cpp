@@ -55,7 +55,8 @@ std::string printable(std::string_view text) {
             ++at;
             continue;
         }
-        if (is_control(decoded.point)) {
+        // XML forbids the noncharacters U+FFFE and U+FFFF.
+        if (is_control(decoded.point) || decoded.point == 0xfffe || decoded.point == 0xffff) {
             append_escape(out, decoded.point);
         } else {
             out += text.substr(at, decoded.length);

@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 
 #include "base/text/duration.h"
+#include "base/text/shell_word.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/number_text.h"
 #include "cli/output/table_parts.h"
@@ -180,7 +181,8 @@ std::string to_table(const TuneAnswer& answer, const TableStyle& style) {
     const auto name = shown(answer.plan.wish.name);
     if (answer.made) {
         return paint("made", Tone::good, style.colour) + " " + name +
-               "; to end it sooner: scoutctl policy tune --end " + name + "\n";
+               "; to end it sooner: scoutctl policy tune --end " +
+               shell_word(answer.plan.wish.name) + "\n";
     }
     if (answer.rehearsed) {
         return "the API server would take it; nothing is made\n";

@@ -122,6 +122,8 @@ private:
     [[nodiscard]] StuckMoveFacts facts_of(const kube::MoveRecord& move,
                                           const kube::VmiRecord* vmi) const;
     [[nodiscard]] StuckSurroundings around(const kube::VmiRecord* vmi) const;
+    [[nodiscard]] std::string launcher_stop(const kube::VmiRecord& vmi) const;
+    [[nodiscard]] std::string stop_evidence(const kube::PodRecord& pod) const;
     [[nodiscard]] std::string handler_trouble(std::string_view node) const;
     [[nodiscard]] std::string drain_taint_of(const kube::NodeRecord& node) const;
 
@@ -236,6 +238,42 @@ StuckVmFacts Index::facts_of(const std::string& name, const kube::VmiRecord* vmi
     return facts;
 }
 
+/// While a preStop hook runs, the pod's status does not change. A kubelet's eviction then shows
+/// only in Events.
+std::string Index::stop_evidence(const kube::PodRecord& pod) const {
+    if (pod.deletion) {
+        return "pod " + pod.meta.name + " is being deleted";
+    }
+    for (const auto& event : records_.events) {
+        const bool of_pod = event.kind == "Pod" && event.space == pod.meta.space &&
+                            event.name == pod.meta.name &&
+                            (event.uid.empty() || event.uid == pod.meta.uid);
+        if (of_pod &&
+            (event.reason == "Evicted" ||
+             (event.reason == "Killing" && event.message.view().ends_with("container compute")))) {
+            return "pod " + pod.meta.name + " has the Event " + event.reason.str();
+        }
+    }
+    const auto* disrupted = kube::find_condition(pod.conditions, "DisruptionTarget");
+    return is_true(disrupted) && disrupted->reason == "TerminationByKubelet"
+               ? "the kubelet terminates pod " + pod.meta.name
+               : std::string{};
+}
+
+/// A stopping pod beside a healthy one on the same node is left over from an earlier migration.
+std::string Index::launcher_stop(const kube::VmiRecord& vmi) const {
+    std::string evidence;
+    for (const auto& pod : records_.launchers) {
+        if (pod.vmi_uid == vmi.meta.uid && pod.node == vmi.node && !pod.is_final()) {
+            evidence = stop_evidence(pod);
+            if (evidence.empty()) {
+                break;
+            }
+        }
+    }
+    return evidence;
+}
+
 std::string Index::drain_taint_of(const kube::NodeRecord& node) const {
     const auto key = kubevirt_ == nullptr || kubevirt_->migrations.node_drain_taint.empty()
                          ? default_drain_taint
@@ -310,6 +348,9 @@ std::vector<migration::StuckAnswer> Index::answers() const {
         const auto found = vmis_.find(name);
         const auto* vmi = found == vmis_.end() ? nullptr : found->second;
         auto facts = facts_of(name, vmi);
+        if (vmi != nullptr && !facts.mark.empty()) {
+            facts.launcher_stop = launcher_stop(*vmi);
+        }
         if (const auto vm = vms_.find(name); vm != vms_.end()) {
             facts.kept_running = vm->second->kept_running;
             facts.made = vm->second->creation.value_or(WallTime{});

@@ -8,6 +8,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 
+#include "base/text/shell_word.h"
 #include "cluster/model/query_api.h"
 #include "cluster/policy/policy_body.h"
 #include "cluster/policy/tuned_policy.h"
@@ -94,7 +95,7 @@ Task<kube::ApiResult<void>> TuneCalls::end(std::string name) {
     if (!policy || !is_tuned(*policy)) {
         co_return refused("policy " + name + " is none that policy tune made: it has no label " +
                           std::string{tune_label} + "=true; kubectl delete migrationpolicy " +
-                          name + " removes any");
+                          shell_word(name) + " removes any");
     }
     kube::Preconditions same{.uid = policy->meta.uid, .resource_version = {}};
     co_return co_await client_.remove(std::move(target), std::move(same));

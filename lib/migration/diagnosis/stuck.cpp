@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/text/shell_word.h"
 #include "migration/diagnosis/stuck_judge.h"
 
 namespace scout::migration {
@@ -199,8 +200,8 @@ bool StuckJudge::judge_pod() {
                "a node for its target pod" +
                    (move_->scheduler.empty() ? std::string{} : ": " + move_->scheduler),
                "KubeVirt gives the pod up after 300 s (or as the VMIM's annotation says); see "
-               "'scoutctl where " +
-                   vm_.vmi + "'");
+               "scoutctl where " +
+                   shell_word(vm_.vmi));
 }
 
 bool StuckJudge::judge_handed_off() {
@@ -255,6 +256,13 @@ std::optional<StuckAnswer> StuckJudge::judge() {
         answer_.state == StuckState::stale_mark || answer_.state == StuckState::backing_off;
     if (!tries_again) {
         answer_.next_try = std::nullopt;
+    }
+    if (answer_.state == StuckState::stale_mark && is_stopping()) {
+        static_cast<void>(
+            set(StuckState::stopping,
+                answer_.waiting_for + "; its launcher is being stopped: " + vm_.launcher_stop,
+                "keep the mark: the VM shuts down unless it migrates in time; see scoutctl where " +
+                    shell_word(vm_.vmi)));
     }
     if (!vm_.mark.empty() && vm_.mark_since != WallTime{}) {
         answer_.since = vm_.mark_since;

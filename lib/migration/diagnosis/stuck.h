@@ -35,6 +35,7 @@ enum class StuckState : std::uint8_t {
     pending,        ///< not begun, and nothing that is known explains it
     deleting,       ///< the VMIM is being deleted, and that does not end
     may_run_twice,  ///< in this cluster and in another one: an alarm (case 35 d, f)
+    stopping,       ///< marked, its launcher is being stopped, and no migration runs yet
 };
 [[nodiscard]] std::string_view to_string(StuckState state) noexcept;  // "stale-mark", …
 
@@ -82,6 +83,8 @@ struct StuckVmFacts {
     /// none does.
     std::string moving_to;
     std::vector<StuckMoveFacts> moves;  ///< of this VMI, in any order
+    /// Evidence that its launcher is being stopped; empty: there is none.
+    std::string launcher_stop = {};
 };
 
 /// What the VM's surroundings say.

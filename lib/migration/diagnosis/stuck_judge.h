@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text/shell_word.h"
 #include "migration/diagnosis/stuck.h"
 
 /// Of stuck.cpp, stuck_marks.cpp and stuck_twice.cpp alone.
@@ -42,6 +43,9 @@ public:
 
 private:
     [[nodiscard]] CancelOutlook cancel() const;
+    [[nodiscard]] bool is_stopping() const {
+        return !vm_.launcher_stop.empty() && vm_.mark == vm_.node;
+    }
     [[nodiscard]] bool judge_sender();
     [[nodiscard]] bool judge_receiver();
     [[nodiscard]] bool judge_deletion();
@@ -79,7 +83,8 @@ private:
         return answer_.cancel.possible ? "if it shall stay: cancel the mark" : otherwise;
     }
     [[nodiscard]] std::string advice_for_tries() const {
-        return "see why they fail: scoutctl where " + vm_.vmi + ", scoutctl why " + vm_.vmi +
+        return "see why they fail: scoutctl where " + shell_word(vm_.vmi) + ", scoutctl why " +
+               shell_word(vm_.vmi) +
                (answer_.cancel.possible ? "; " + advice_to_cancel({}) : std::string{});
     }
     [[nodiscard]] std::string advice_for_left() const {

@@ -11,6 +11,11 @@ CancelOutlook StuckJudge::cancel() const {
     if (vm_.mark.empty()) {
         return {.possible = false, .reason = "there is no mark: nothing to cancel"};
     }
+    if (is_stopping()) {
+        return {
+            .possible = false,
+            .reason = "its launcher is being stopped, and only a migration keeps the VM running"};
+    }
     if (!around_.cancel_served) {
         return {.possible = false, .reason = "KubeVirt serves evacuate/cancel since 1.7 only"};
     }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text/shell_word.h"
 #include "migration/diagnosis/stuck_judge.h"
 
 namespace scout::migration {
@@ -23,7 +24,8 @@ bool StuckJudge::judge_sender() {
     answer_.phase = last->phase;
     answer_.since = known(last->since);
     const auto slash = vm_.vmi.find('/');
-    const auto object = "-n " + vm_.vmi.substr(0, slash) + " " + vm_.vmi.substr(slash + 1);
+    const auto object =
+        "-n " + shell_word(vm_.vmi.substr(0, slash)) + " " + shell_word(vm_.vmi.substr(slash + 1));
     return set(
         StuckState::may_run_twice,
         "you: VMIM " + last->name +
@@ -49,8 +51,8 @@ bool StuckJudge::judge_receiver() {
                "you: VMIM " + move_->name +
                    " receives into a VM that runs, and KubeVirt starts a second launcher beside "
                    "it, so it may run twice",
-               "kubectl delete vmim -n " + vm_.vmi.substr(0, vm_.vmi.find('/')) + " " +
-                   move_->name + ", and the one that sends in the other cluster");
+               "kubectl delete vmim -n " + shell_word(vm_.vmi.substr(0, vm_.vmi.find('/'))) + " " +
+                   shell_word(move_->name) + ", and the one that sends in the other cluster");
 }
 
 }  // namespace scout::migration

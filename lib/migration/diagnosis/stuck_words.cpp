@@ -41,6 +41,8 @@ std::string_view to_string(StuckState state) noexcept {
             return "deleting";
         case StuckState::may_run_twice:
             return "may-run-twice";
+        case StuckState::stopping:
+            return "stopping";
     }
     return "pending";
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text/number.h"
+#include "base/text/shell_word.h"
 #include "migration/cpu/cpu_truth.h"
 
 namespace scout::migration {
@@ -56,16 +57,16 @@ void check_vendor(Checked& node, const CpuMap* map) {
     }
     const auto right = right_vendor(stock, map);
     const auto wrong = right ? subtract(stock.vendors, {*right}) : stock.vendors;
-    const auto example = std::string{label::vendor} + wrong.front();
+    const auto command = "kubectl label node " + shell_word(node.node.name) + " " +
+                         shell_word(std::string{label::vendor} + wrong.front() + "-");
     node.find(Severity::error, FindingCode::inconsistent,
               "CPU vendors " + join(stock.vendors) +
                   "; expected one, for KubeVirt asks any one of them of the targets of VMs that "
                   "leave the node; "
                   "the labeller never takes one away: remove " +
                   (right ? "the stale one (" + stock.host_models.front() + " is of " + *right +
-                               "): kubectl label node " + node.node.name + " " + example + "-"
-                         : "what is not the CPU's, for example: kubectl label node " +
-                               node.node.name + " " + example + "-"),
+                               "): " + command
+                         : "what is not the CPU's, for example: " + command),
               keyed(label::vendor, stock.vendors));
 }
 

@@ -32,6 +32,7 @@ TEST(TextTest, ReplacesEachInvalidByte) {
 
 TEST(TextTest, EscapesWhatWouldSteerATerminal) {
     EXPECT_EQ(printable("a\x1b[2Jb"), "a\\x1b[2Jb");
+    EXPECT_EQ(printable("\xef\xbf\xbe\xef\xbf\xbf"), "\\ufffe\\uffff") << "XML forbids them";
     EXPECT_EQ(printable("a\nb\tc\r"), "a\\nb\\tc\\r");
     EXPECT_EQ(printable("\xc2\x9b"
                         "31m"),

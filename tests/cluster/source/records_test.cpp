@@ -420,5 +420,29 @@ TEST_F(RecordsTest, WhatCannotBeReadIsToldAndTheRestGoesOn) {
     EXPECT_EQ(dump.files, 3U);
 }
 
+TEST_F(RecordsTest, TheMarkOfAStoppingLauncherIsNotOfferedForCancelling) {
+    add_node("n1");
+    const std::string alive = R"({"phase":"Running"})";
+    const std::string deleted = R"(,"deletionTimestamp":"2026-03-02T10:01:00Z")";
+    for (const std::string name : {"deleted", "evicted", "killed", "idle"}) {
+        add_vmi(name, R"({"nodeName":"n1","evacuationNodeName":"n1",)" + running + "}");
+        add_pod("virt-launcher-" + name, name, alive, name == "deleted" ? deleted : "");
+    }
+    add_event("Pod", "virt-launcher-evicted", "Evicted", "The node was low on resource: memory.");
+    add_event("Pod", "virt-launcher-killed", "Killing", "Stopping container compute");
+    add_event("Pod", "virt-launcher-idle", "Killing", "Stopping container guest-console-log");
+    add_pod("virt-launcher-idle-old", "idle", alive, deleted);
+
+    const auto found = stuck();
+
+    for (const auto* name : {"ns/deleted", "ns/evicted", "ns/killed"}) {
+        EXPECT_EQ(of(found, name).state, StuckState::stopping) << name;
+        EXPECT_FALSE(of(found, name).cancel.possible) << name;
+        EXPECT_THAT(of(found, name).advice, HasSubstr("keep the mark"));
+    }
+    EXPECT_EQ(of(found, "ns/idle").state, StuckState::stale_mark);
+    EXPECT_TRUE(of(found, "ns/idle").cancel.possible);
+}
+
 }  // namespace
 }  // namespace scout::cluster::records_test

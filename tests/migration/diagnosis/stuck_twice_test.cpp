@@ -76,6 +76,21 @@ TEST_F(RunTwiceTest, Case35bABrokenPipeIsDistrust) {
                 HasSubstr("the target does not trust us"));
 }
 
+TEST_F(RunTwiceTest, NamesInCommandsAreQuoted) {
+    const auto advice = [this] {
+        return find_stuck(vm, {.now = now}).value_or(StuckAnswer{}).advice;
+    };
+    vm.vmi = "shop/db;id";
+    EXPECT_THAT(advice(), HasSubstr("kubectl patch vm -n shop 'db;id' --type"));
+    vm.moves[0] = {.name = "m$(id)", .phase = "Pending", .crosses = true, .receives = true};
+    vm.phase = "Running";
+    EXPECT_THAT(advice(), HasSubstr("kubectl delete vmim -n shop 'm$(id)',"));
+    for (const auto* name : {"--all", "a'b", "a\\", "a\nb", ""}) {
+        vm.moves[0].name = name;
+        EXPECT_THAT(advice(), HasSubstr("kubectl delete vmim -n shop INVALID_NAME,")) << name;
+    }
+}
+
 }  // namespace
 
 }  // namespace scout::migration::stuck_twice_test
