@@ -35,7 +35,8 @@ migration::MigrationOverrides overrides(const kube::MigrationSettings& said) {
         .bandwidth = {},
         .completion_per_gib = duration_of<std::chrono::seconds>(said.completion_seconds_per_gib),
         .progress = duration_of<std::chrono::seconds>(said.progress_seconds),
-        .max_downtime = duration_of<std::chrono::milliseconds>(said.max_downtime_ms)};
+        .max_downtime = duration_of<std::chrono::milliseconds>(said.max_downtime_ms),
+        .downtime_tuning = said.downtime_tuning};
     if (const auto bandwidth = migration::Quantity::parse(said.bandwidth.view())) {
         out.bandwidth = *bandwidth;
     }
@@ -151,21 +152,28 @@ migration::MigrationOverrides overrides_of(const kube::KubeVirt* kubevirt) {
     return kubevirt == nullptr ? migration::MigrationOverrides{} : overrides(kubevirt->migrations);
 }
 
+bool obeys_max_downtime(const kube::KubeVirt* kubevirt, bool downtime_tuning) {
+    return lists_gate(kubevirt, stall_gate) ||
+           (downtime_tuning && lists_gate(kubevirt, "MigrationDowntimeTuning"));
+}
+
 MigrationNumbers migration_numbers(const kube::Vmi& vmi, const kube::Labels& space,
                                    const std::vector<migration::MigrationPolicy>& policies,
                                    const kube::KubeVirt* kubevirt) {
     MigrationNumbers numbers;
-    numbers.downtime_obeyed = lists_gate(kubevirt, stall_gate);
     numbers.disks = copied_disks(vmi);
     if (const auto* const moving = under_way(vmi); moving != nullptr && moving->settings) {
         // Of KubeVirt's own defaults, its object, and the policy.
         numbers.settings = migration::settings_in_force(overrides(*moving->settings), nullptr);
+        numbers.downtime_obeyed = obeys_max_downtime(kubevirt, moving->settings->downtime_tuning);
         numbers.escalated = moving->policy == move_policy_name(vmi.meta.uid);
         return numbers;
     }
     const auto* const policy = policy_for(vmi, space, policies);
     const auto* const said = policy == nullptr ? nullptr : &policy->overrides;
     numbers.settings = migration::settings_in_force(overrides_of(kubevirt), said);
+    numbers.downtime_obeyed =
+        obeys_max_downtime(kubevirt, said != nullptr && said->downtime_tuning);
     numbers.escalated = policy != nullptr && policy->name == move_policy_name(vmi.meta.uid);
     return numbers;
 }

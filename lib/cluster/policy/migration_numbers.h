@@ -42,9 +42,13 @@ namespace scout::cluster {
 /// What the KubeVirt object says; it may be null.
 [[nodiscard]] migration::MigrationOverrides overrides_of(const kube::KubeVirt* kubevirt);
 
+/// Whether KubeVirt obeys maxDowntimeMs: with the gate MigrationStallDetection, or with the gate
+/// MigrationDowntimeTuning if the policy has experimental.downtimeTuning. `kubevirt` may be null.
+[[nodiscard]] bool obeys_max_downtime(const kube::KubeVirt* kubevirt, bool downtime_tuning);
+
 struct MigrationNumbers {
     migration::MigrationSettings settings;
-    bool downtime_obeyed = false;  ///< by the gate MigrationStallDetection
+    bool downtime_obeyed = false;  ///< obeys_max_downtime()
     bool escalated = false;        ///< by a policy for one move of this VMI (move_policy.h)
     migration::CopiedDisks disks;  ///< copied_disks()
 

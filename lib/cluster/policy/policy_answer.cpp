@@ -114,6 +114,22 @@ std::vector<NumberInForce> numbers_of(const migration::MigrationOverrides* polic
     return out;
 }
 
+void note_downtime(const Objects& objects, const kube::KubeVirt* kubevirt, PolicyAnswer& answer) {
+    const bool tuning = std::ranges::any_of(objects.policies, [&answer](const auto& policy) {
+        return policy.meta.name == answer.stock && policy.settings.downtime_tuning;
+    });
+    if (obeys_max_downtime(kubevirt, tuning)) {
+        return;
+    }
+    std::string why = "the feature gate MigrationStallDetection is off";
+    if (tuning) {
+        why += ", and so is MigrationDowntimeTuning";
+    } else if (lists_gate(kubevirt, "MigrationDowntimeTuning")) {
+        why += ", and no policy of the VM has experimental.downtimeTuning";
+    }
+    answer.notes.push_back("maxDowntimeMs is not obeyed: " + why);
+}
+
 void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVirt* kubevirt,
                std::uint64_t memory, PolicyAnswer& answer) {
     auto& notes = answer.notes;
@@ -141,11 +157,7 @@ void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVir
             "post-copy, "
             "for the time that it takes");
     }
-    if (!lists_gate(kubevirt, "MigrationStallDetection")) {
-        notes.push_back(
-            "maxDowntimeMs is not obeyed: the feature gate MigrationStallDetection is "
-            "off");
-    }
+    note_downtime(objects, kubevirt, answer);
     if (vmi.migration && !answer.recorded.empty() &&
         answer.recorded != answer.stock.value_or(std::string{})) {
         const bool gone = std::none_of(

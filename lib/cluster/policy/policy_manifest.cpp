@@ -15,6 +15,7 @@
 #include "cluster/manifest/manifest_values.h"
 #include "cluster/manifest/manifests.h"
 #include "cluster/model/evacuation_rules.h"
+#include "cluster/policy/migration_numbers.h"
 #include "migration/core/label_syntax.h"
 #include "migration/core/quantity.h"
 #include "migration/policy/migration_settings.h"
@@ -57,6 +58,7 @@ private:
                      std::optional<std::int64_t>& target);
     void judge_bandwidth(const json::value& value);
     void judge_experimental(const json::value& value);
+    void judge_downtime_tuning(const std::string& path, const json::value& value);
 
     PolicyPlace place_;
     PolicyManifests& out_;
@@ -261,6 +263,9 @@ void Judge::judge_experimental(const json::value& value) {
         refuse("type", "spec.experimental: expected a map, found " + found(value));
         return;
     }
+    if (options->contains("stallDetector") && options->contains("downtimeTuning")) {
+        refuse("type", "spec.experimental: expected stallDetector or downtimeTuning, found both");
+    }
     for (const auto& each : *options) {
         const std::string_view name = each.key();
         const auto path = "spec.experimental." + std::string{name};
@@ -273,10 +278,51 @@ void Judge::judge_experimental(const json::value& value) {
             warn("gated", path +
                               " is refused where the feature gate MigrationStallDetection of "
                               "the KubeVirt object is off");
+        } else if (name == "downtimeTuning") {
+            judge_downtime_tuning(path, each.value());
         } else {
             pruned(path);
         }
     }
+}
+
+void Judge::judge_downtime_tuning(const std::string& path, const json::value& value) {
+    constexpr std::array<std::string_view, 4> fields{"initialMs", "steps", "startAfterIteration",
+                                                     "cooldownSeconds"};
+    const auto* tuning = value.if_object();
+    if (tuning == nullptr) {
+        refuse("type", path + ": expected a map, found " + found(value));
+        return;
+    }
+    settings_.downtime_tuning = true;
+    for (const auto& each : *tuning) {
+        const std::string_view name = each.key();
+        if (std::ranges::count(fields, name) == 0) {
+            pruned(path + "." + std::string{name});
+            continue;
+        }
+        std::optional<std::int64_t> number;
+        judge_whole("experimental.downtimeTuning." + std::string{name}, each.value(), number);
+        if (number.value_or(1) < 1) {
+            refuse("range", path + "." + std::string{name} + ": expected at least 1, found " +
+                                shown(each.value()));
+        }
+    }
+}
+
+/// Empty if the settings need no feature gate that may be off.
+std::string downtime_gate_warning(const kube::MigrationSettings& settings,
+                                  const kube::KubeVirt* kubevirt) {
+    if (settings.downtime_tuning && !lists_gate(kubevirt, "MigrationDowntimeTuning")) {
+        return "spec.experimental.downtimeTuning needs a KubeVirt after 1.9 with the feature gate "
+               "MigrationDowntimeTuning";
+    }
+    if (!settings.max_downtime_ms || obeys_max_downtime(kubevirt, settings.downtime_tuning)) {
+        return {};
+    }
+    return "maxDowntimeMs is obeyed only with the feature gate MigrationStallDetection of the "
+           "KubeVirt object, or with MigrationDowntimeTuning and spec.experimental.downtimeTuning" +
+           std::string{kubevirt == nullptr ? "; without a gate newer versions refuse it" : ""};
 }
 
 void judge_document(const std::string& file, std::size_t line, const json::value& value,
@@ -345,12 +391,8 @@ std::vector<PolicyFinding> judge_numbers(const PolicyPlace& place,
                                 " becomes 1 MiB/s: KubeVirt sets whole MiB per second");
         }
     }
-    if (settings.max_downtime_ms && !lists_gate(kubevirt, "MigrationStallDetection")) {
-        warn("gated",
-             "maxDowntimeMs is obeyed only with the feature gate MigrationStallDetection of the "
-             "KubeVirt object" +
-                 std::string{kubevirt == nullptr ? "; without it newer versions refuse it"
-                                                 : ", which is off"});
+    if (auto gated = downtime_gate_warning(settings, kubevirt); !gated.empty()) {
+        warn("gated", std::move(gated));
     }
     return findings;
 }

@@ -27,6 +27,7 @@ struct MigrationSettings {
     std::optional<bool> allow_post_copy;
     std::optional<bool> allow_workload_disruption;
     std::optional<bool> disable_tls;
+    bool downtime_tuning = false;  ///< experimental.downtimeTuning is set
 
     bool operator==(const MigrationSettings&) const = default;
 };

@@ -20,6 +20,7 @@ struct MigrationOverrides {
     std::optional<std::chrono::seconds> completion_per_gib;
     std::optional<std::chrono::seconds> progress;  ///< the KubeVirt object only
     std::optional<std::chrono::milliseconds> max_downtime;
+    bool downtime_tuning = false;  ///< a policy only
 
     friend bool operator==(const MigrationOverrides&, const MigrationOverrides&) = default;
 };
@@ -33,7 +34,7 @@ struct MigrationSettings {
     Quantity bandwidth;  ///< bytes per second; see bandwidth_limit()
     std::chrono::seconds completion_per_gib{150};
     std::chrono::seconds progress{150};  ///< without any data moved: given up
-    /// Obeyed only with the gate MigrationStallDetection; without it QEMU's own limit counts.
+    /// Obeyed only with stall detection or downtime tuning; otherwise QEMU's own limit counts.
     std::chrono::milliseconds max_downtime{900};
 
     friend bool operator==(const MigrationSettings&, const MigrationSettings&) = default;

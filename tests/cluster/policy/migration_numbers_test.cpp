@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/policy/move_policy.h"
+#include "kube/client/decode_text.h"
 
 namespace scout::cluster::migration_numbers_test {
 namespace {
@@ -171,6 +172,21 @@ TEST(MigrationNumbersTest, PlacesAreTakenFromTheTargetPodOn) {
          {"", "Pending", "WaitingForSync", "Synchronizing", "Succeeded", "Failed"}) {
         EXPECT_FALSE(takes_place(phase)) << phase;
     }
+}
+
+TEST(MigrationNumbersTest, DowntimeTuningNeedsItsGateAndAPolicyThatAsksForIt) {
+    std::string json =
+        R"({"metadata":{"name":"p"},"spec":{"selectors":{"virtualMachineInstanceSelector":
+        {"app":"db"}},"experimental":{"downtimeTuning":{}}}})";
+    const std::vector policies{
+        plain_policy(kube::decode_text(json, &kube::decode_migration_policy).value())};
+    kube::Vmi vmi;
+    vmi.labels = {{"app", "db"}};
+    kube::KubeVirt kubevirt;
+    EXPECT_FALSE(migration_numbers(vmi, {}, policies, &kubevirt).downtime_obeyed);
+    kubevirt.feature_gates = {SharedText{"MigrationDowntimeTuning"}};
+    EXPECT_TRUE(migration_numbers(vmi, {}, policies, &kubevirt).downtime_obeyed);
+    EXPECT_FALSE(migration_numbers(vmi, {}, {}, &kubevirt).downtime_obeyed);
 }
 
 }  // namespace
