@@ -23,7 +23,7 @@ scout_library(cluster
         policy/tune_plan.cpp policy/tuned_policy.cpp
         pressure/launcher_standing.cpp pressure/relief_facts.cpp pressure/relief_rules.cpp
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
-        scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
+        scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp
         source/live_placing.cpp source/live_records.cpp source/records.cpp source/twofold.cpp
     PUBLIC scout::base scout::migration scout::kube

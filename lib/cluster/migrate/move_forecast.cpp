@@ -7,11 +7,12 @@
 #include <set>
 #include <utility>
 
-#include "cluster/model/evacuation_rules.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_placement.h"
+#include "cluster/scheduler/target_quota.h"
 #include "migration/core/label_syntax.h"
 
 namespace scout::cluster {
@@ -40,6 +41,16 @@ Result<const kube::Vmi*> vmi_of(const Objects& objects, const MoveRequest& reque
     return nullptr;
 }
 
+/// The gate is beta after 1.9, and so on unless it is disabled. Listing it as on wins.
+bool has_decentralized_gate(const kube::KubeVirt& kubevirt) {
+    const auto lists = [](const std::vector<kube::SharedText>& gates) {
+        return std::ranges::any_of(
+            gates, [](const auto& gate) { return gate == "DecentralizedLiveMigration"; });
+    };
+    return lists(kubevirt.feature_gates) || (minor_version(kubevirt.observed_version.view()) > 9U &&
+                                             !lists(kubevirt.disabled_feature_gates));
+}
+
 AskedVm subject_of(const Objects& objects, const kube::Vmi& vmi, const kube::Node* node,
                    const MoveRequest& request) {
     AskedVm subject;
@@ -64,7 +75,7 @@ AskedVm subject_of(const Objects& objects, const kube::Vmi& vmi, const kube::Nod
             subject.name_taken || (!request.name.empty() && other.meta.name == request.name);
     }
     if (const auto* kubevirt = kubevirt_in_force(objects.kubevirts)) {
-        subject.crossing_gate = lists_gate(kubevirt, "DecentralizedLiveMigration");
+        subject.crossing_gate = has_decentralized_gate(*kubevirt);
     }
     subject.own = own_selectors(objects, vmi);
     return subject;
@@ -206,17 +217,21 @@ private:
                                       "is gone, the migration waits without an end");
         } else if (auto none = why_none_begins(objects_); !none.empty()) {
             tell("limit-zero", std::move(none));
+        } else if (auto full = exceeded_quota(objects_, vmi_, launcher_of(objects_, vmi_))) {
+            tell("quota", std::move(full->text));
         }
         return !out_.reasons.empty();
     }
 
     /// What else may keep a migration that is made from its end (dossier §6.5).
     void note_unseen() {
-        out_.notes.push_back(
-            "ResourceQuotas of namespace " + vmi_.meta.space.str() +
-            " are not looked at: source and target count together, and where they are exceeded "
-            "KubeVirt makes no target pod, and the migration waits without a time-out "
-            "(migrationRejectedByResourceQuota)");
+        if (!knows_quotas(objects_, vmi_) || launcher_of(objects_, vmi_) == nullptr) {
+            out_.notes.push_back(
+                "ResourceQuotas of namespace " + vmi_.meta.space.str() +
+                " are not known: source and target count together, and where they are exceeded "
+                "KubeVirt makes no target pod, and the migration waits without a time-out "
+                "(migrationRejectedByResourceQuota)");
+        }
         out_.notes.emplace_back(
             "not looked at: a backup of the VM that runs, for whose end the migration waits, and "
             "utility volumes of the VM, which let it fail after 150 s unless the KubeVirt object "

@@ -9,6 +9,7 @@
 #include "cluster/scheduler/read_scheduling.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/objects/read_meta.h"
+#include "migration/scheduler/node_use.h"
 #include "migration/scheduler/requests.h"
 
 namespace scout::cluster {
@@ -23,10 +24,12 @@ namespace {
 
 struct AskOf {
     scheduling::Ask ask;
+    scheduling::Resources limits;
 };
 Status read_json(JsonValue value, AskOf& target) {
     Amounts requests{target.ask.requests};
-    return read_members(value, Field{"requests", requests});
+    Amounts limits{target.limits};
+    return read_members(value, Field{"requests", requests}, Field{"limits", limits});
 }
 
 struct Port {
@@ -193,6 +196,23 @@ scheduling::PodAsk pod_ask(const Amounted& found) {
     return pod;
 }
 
+/// Limits add up as requests do, but the overhead is added only to those that are set.
+scheduling::Resources pod_limits(Amounted found) {
+    for (auto* containers : {&found.containers, &found.init_containers}) {
+        for (auto& container : *containers) {
+            container.resources.ask.requests = container.resources.limits;
+        }
+    }
+    if (found.whole) {
+        found.whole->ask.requests = found.whole->limits;
+    }
+    auto overhead = std::exchange(found.overhead, {});
+    auto limits = scheduling::requests_when_new(pod_ask(found));
+    std::erase_if(overhead, [&limits](const auto& each) { return !limits.contains(each.first); });
+    scheduling::add(limits, overhead);
+    return limits;
+}
+
 void take_ports(const std::vector<Container>& containers, bool init, scheduling::Pod& pod) {
     for (const auto& container : containers) {
         for (const auto& each : container.ports) {
@@ -231,6 +251,17 @@ void take_spec(const Spec& spec, scheduling::Pod& pod) {
     }
 }
 
+void take_amounts(Amounted amounted, ScheduledPod& out) {
+    take_ports(amounted.containers, false, out.pod);
+    take_ports(amounted.init_containers, true, out.pod);
+    auto asked = pod_ask(amounted);
+    out.pod.requests = scheduling::requests_of(asked);
+    out.when_new = scheduling::requests_when_new(std::move(asked));
+    if (out.launcher) {
+        out.limits = pod_limits(std::move(amounted));
+    }
+}
+
 }  // namespace
 
 Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
@@ -249,14 +280,14 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     Amounts allocated{amounted.whole_allocated};
     auto status = object.read(
         metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion}),
-        Nested{"spec", Field{"nodeName", pod.node}, Field{"nodeSelector", node_selector},
-               Field{"affinity", affinity}, Field{"tolerations", tolerations},
-               Field{"topologySpreadConstraints", spread}, Field{"volumes", spec.volumes},
-               Field{"schedulerName", spec.scheduler},
-               Field{"resourceClaims", spec.resource_claims},
-               Field{"containers", amounted.containers},
-               Field{"initContainers", amounted.init_containers},
-               Field{"resources", amounted.whole}, Field{"overhead", overhead}},
+        Nested{
+            "spec", Field{"nodeName", pod.node}, Field{"nodeSelector", node_selector},
+            Field{"affinity", affinity}, Field{"tolerations", tolerations},
+            Field{"topologySpreadConstraints", spread}, Field{"volumes", spec.volumes},
+            Field{"schedulerName", spec.scheduler}, Field{"priorityClassName", out.priority_class},
+            Field{"resourceClaims", spec.resource_claims}, Field{"containers", amounted.containers},
+            Field{"initContainers", amounted.init_containers}, Field{"resources", amounted.whole},
+            Field{"overhead", overhead}},
         Nested{"status", Field{"phase", phase}, Field{"conditions", amounted.conditions},
                Field{"containerStatuses", amounted.states},
                Field{"initContainerStatuses", amounted.init_states},
@@ -264,14 +295,10 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     name_pod(out.meta, pod);
     pod.deleting = deletion.has_value();
     take_spec(spec, pod);
-    take_ports(amounted.containers, false, pod);
-    take_ports(amounted.init_containers, true, pod);
-    auto asked = pod_ask(amounted);
-    pod.requests = scheduling::requests_of(asked);
-    out.when_new = scheduling::requests_when_new(std::move(asked));
     out.final = kube::is_final_phase(phase);
     const auto role = pod.labels.find("kubevirt.io");
     out.launcher = role != pod.labels.end() && role->second == "virt-launcher";
+    take_amounts(std::move(amounted), out);
     return kube::decoded(std::move(out), std::move(status));
 }
 

@@ -3,13 +3,16 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 
 #include "cluster/model/node_state.h"
 #include "cluster/scheduler/read_scheduling.h"
+#include "kube/kubevirt/read_migration_settings.h"
 #include "kube/objects/read_meta.h"
+#include "migration/core/quantity.h"
 
 namespace scout::cluster {
 
@@ -50,6 +53,38 @@ Status read_json(JsonValue value, VolumeSpec& target) {
         }
         return {};
     });
+}
+
+/// A quota's amounts, under names such as "requests.cpu" and "count/pods".
+struct QuotaAmounts {
+    scheduling::Resources& target;
+};
+Status read_json(JsonValue value, QuotaAmounts& amounts) {
+    return read_map(value, [&amounts](std::string_view name, JsonValue item) -> Status {
+        kube::SharedText text;
+        kube::QuantityText quantity{text};
+        if (auto done = read_json(item, quantity); !done) {
+            return done;
+        }
+        const auto amount = migration::Quantity::parse(text.view());
+        if (!amount) {
+            return fail(amount.error());
+        }
+        const bool cpu = name == "cpu" || name == "requests.cpu" || name == "limits.cpu";
+        amounts.target[std::string{name}] = static_cast<std::int64_t>(
+            std::min<std::uint64_t>(cpu ? amount->thousandths_rounded_up() : amount->rounded_up(),
+                                    std::numeric_limits<std::int64_t>::max()));
+        return {};
+    });
+}
+
+struct QuotaScope {
+    migration::NodeRequirement scope;
+};
+Status read_json(JsonValue value, QuotaScope& target) {
+    auto& [name, op, values] = target.scope;
+    return read_members(value, Field{"scopeName", name}, Field{"operator", op},
+                        Field{"values", values});
 }
 
 /// Kinds of volumes that CSI migration translates.
@@ -125,6 +160,25 @@ Result<VolumeAttachment> decode_volume_attachment(JsonObject& object) {
     auto status = object.read(metadata(out.meta),
                               Nested{"spec", Field{"nodeName", out.node},
                                      Nested{"source", Field{"persistentVolumeName", out.volume}}});
+    return kube::decoded(std::move(out), std::move(status));
+}
+
+Result<ResourceQuota> decode_resource_quota(JsonObject& object) {
+    ResourceQuota out;
+    QuotaAmounts hard{out.hard};
+    QuotaAmounts used{out.used};
+    std::vector<std::string> names;
+    std::vector<QuotaScope> selected;
+    auto status = object.read(metadata(out.meta),
+                              Nested{"spec", Field{"scopes", names},
+                                     Nested{"scopeSelector", Field{"matchExpressions", selected}}},
+                              Nested{"status", Field{"hard", hard}, Field{"used", used}});
+    for (auto& name : names) {
+        out.scopes.push_back({.key = std::move(name), .op = "Exists", .values = {}});
+    }
+    for (auto& each : selected) {
+        out.scopes.push_back(std::move(each.scope));
+    }
     return kube::decoded(std::move(out), std::move(status));
 }
 

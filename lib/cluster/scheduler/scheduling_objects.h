@@ -28,8 +28,10 @@ struct ScheduledPod {
     migration::scheduling::Pod pod;
     /// What a new pod that is made like it would ask for.
     migration::scheduling::Resources when_new;
-    bool final = false;     ///< it has ended, and takes nothing any more
-    bool launcher = false;  ///< of a VMI
+    bool final = false;                            ///< it has ended, and takes nothing any more
+    bool launcher = false;                         ///< of a VMI
+    migration::scheduling::Resources limits = {};  ///< of launchers only
+    std::string priority_class = {};
 };
 [[nodiscard]] Result<ScheduledPod> decode_scheduled_pod(kube::JsonObject& object);
 
@@ -84,6 +86,15 @@ struct VolumeAttachment {
 };
 [[nodiscard]] Result<VolumeAttachment> decode_volume_attachment(kube::JsonObject& object);
 
+/// A v1 ResourceQuota. Admission goes by its status, so one without a status has no amounts.
+struct ResourceQuota {
+    kube::ObjectMeta meta;
+    migration::scheduling::Resources hard;  ///< CPUs in millicores
+    migration::scheduling::Resources used;
+    std::vector<migration::NodeRequirement> scopes;  ///< keyed by scope name; all must match
+};
+[[nodiscard]] Result<ResourceQuota> decode_resource_quota(kube::JsonObject& object);
+
 /// All of it, wherever it came from. An empty list: nothing of it was told.
 struct SchedulingObjects {
     std::vector<ScheduledPod> pods;
@@ -98,6 +109,7 @@ struct SchedulingObjects {
     std::vector<VolumeAttachment> attachments;
     /// Nodes with a pod that could not be read, and so is not among `pods`.
     std::set<std::string, std::less<>> with_unread_pods = {};
+    std::vector<ResourceQuota> quotas = {};
 };
 
 /// The same as the scheduler's view. Its nodes are in the order of `nodes`.

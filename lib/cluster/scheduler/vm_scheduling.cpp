@@ -6,6 +6,7 @@
 
 #include "cluster/model/name_list.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "cluster/scheduler/target_quota.h"
 #include "migration/scheduler/node_filters.h"
 
 namespace scout::cluster {
@@ -80,10 +81,11 @@ VmScheduling::VmScheduling(const SchedulingView& view, const kube::Vmi& vmi,
       target_(render_target(view.objects(), vmi, launcher, target, view.cluster())),
       ready_(view.filters(), target_.pod),
       gate_judges_(!target.stock.impossible),
-      knows_resources_(target_.amounts_known &&
-                       std::ranges::any_of(view.cluster().nodes, [](const auto& node) {
-                           return node.allocatable.has_value();
-                       })) {}
+      knows_resources_(
+          target_.amounts_known &&
+          std::ranges::any_of(view.cluster().nodes,
+                              [](const auto& node) { return node.allocatable.has_value(); })),
+      quota_(exceeded_quota(view.objects(), vmi, launcher)) {}
 
 bool VmScheduling::tolerates_cordons() const {
     return scheduling::tolerates_cordon(target_.pod);
@@ -130,6 +132,9 @@ void VmScheduling::judge(std::size_t at, bool carries, migration::Comparison& an
         } else {
             migration::leave_open(answer, std::move(reason));
         }
+    }
+    if (quota_) {
+        migration::refuse(answer, *quota_);
     }
     if (answer.gate != Verdict::cannot) {
         add_doubts(node, answer);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -93,6 +94,7 @@ private:
     migration::scheduling::PodFilters ready_;
     bool gate_judges_;  ///< it looks at no label where those of the source are inconsistent
     bool knows_resources_;
+    std::optional<migration::Reason> quota_;  ///< holds for every node
 };
 
 }  // namespace scout::cluster

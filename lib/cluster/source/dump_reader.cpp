@@ -45,6 +45,7 @@ Dump DumpReader::take() {
     scheduling->volumes = volumes_.take();
     scheduling->classes = classes_.take();
     scheduling->attachments = attachments_.take();
+    scheduling->quotas = quotas_.take();
     Objects objects{.nodes = {},
                     .kubevirts = std::move(kubevirts),
                     .vmis = {},
@@ -123,6 +124,9 @@ Result<bool> DumpReader::decode_protecting(kube::JsonObject& object, std::string
     }
     if (is(kube::resources::scout_configs())) {
         return configs_.put(walk_, kube::decode_scout_config(object));
+    }
+    if (kind == "ResourceQuota" && group.empty()) {
+        return quotas_.put(walk_, decode_resource_quota(object));
     }
     // Others have plugins too.
     return is(kube::resources::plugins()) ? plugins_.put(walk_, kube::decode_plugin(object))

@@ -59,6 +59,7 @@ private:
     KnownObjects<PersistentVolume> volumes_;
     KnownObjects<StorageClass> classes_;
     KnownObjects<VolumeAttachment> attachments_;
+    KnownObjects<ResourceQuota> quotas_;
 };
 
 }  // namespace scout::cluster

@@ -40,7 +40,14 @@ struct PlacingKinds {
                   &decode_storage_class),
           attachments(transport, clock,
                       of_storage("storage.k8s.io", "volumeattachments", "VolumeAttachment", false),
-                      &decode_volume_attachment) {}
+                      &decode_volume_attachment),
+          quotas(transport, clock,
+                 {.group = "",
+                  .version = "v1",
+                  .plural = "resourcequotas",
+                  .kind = "ResourceQuota",
+                  .namespaced = true},
+                 &decode_resource_quota) {}
 
     template <class Visit>
     void each(Visit visit) {
@@ -58,6 +65,7 @@ struct PlacingKinds {
         visit(csi_nodes);
         visit(classes);
         visit(attachments);
+        visit(quotas);
     }
 
     [[nodiscard]] Objects take(std::vector<LeftOut>& left_out) const {
@@ -80,6 +88,7 @@ struct PlacingKinds {
         scheduling->csi_nodes = csi_nodes.take(left_out);
         scheduling->classes = classes.take(left_out);
         scheduling->attachments = attachments.take(left_out);
+        scheduling->quotas = quotas.take(left_out);
         objects.scheduling = std::move(scheduling);
         return objects;
     }
@@ -98,6 +107,7 @@ struct PlacingKinds {
     Kind<CsiNode> csi_nodes;
     Kind<StorageClass> classes;
     Kind<VolumeAttachment> attachments;
+    Kind<ResourceQuota> quotas;
 };
 
 }  // namespace

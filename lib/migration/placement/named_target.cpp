@@ -6,6 +6,7 @@
 
 #include "migration/core/feature_set.h"
 #include "migration/core/label_syntax.h"
+#include "migration/placement/connect_url.h"
 #include "migration/placement/target_pod.h"
 
 namespace scout::migration {
@@ -77,7 +78,7 @@ void check_peers(const MoveRequest& request, MoveReasons& out) {
         out.add("decentralized", "spec.sendTo and spec.receive: expected one migrationID, found " +
                                      in_quotes(to->id) + " and " + in_quotes(request.receive->id));
     }
-    if (to && request.crosses() && to->url.find("://") != std::string::npos) {
+    if (to && request.crosses() && grpc_endpoint(to->url).find('/') != std::string_view::npos) {
         out.add("decentralized", "spec.sendTo.connectURL: expected HOST:PORT, found " +
                                      in_quotes(to->url) + ": KubeVirt takes it and cannot dial it");
     }
@@ -213,8 +214,8 @@ std::vector<MoveReason> admission_faults(const MoveRequest& request, const Asked
     const bool crosses = request.send_to || request.receive;
     if (crosses && !subject.crossing_gate.value_or(true)) {
         out.push_back({.code = "decentralized",
-                       .text = "spec.sendTo and spec.receive: the KubeVirt object does not list "
-                               "the feature gate DecentralizedLiveMigration"});
+                       .text = "spec.sendTo and spec.receive: the feature gate "
+                               "DecentralizedLiveMigration is off in the KubeVirt object"});
     }
     if (subject.phase == "Succeeded" || subject.phase == "Failed") {
         out.push_back(

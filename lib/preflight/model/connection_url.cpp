@@ -9,6 +9,7 @@
 #include "base/logging.h"
 #include "base/text/number.h"
 #include "kube/config/url.h"
+#include "migration/placement/connect_url.h"
 #include "probe/address.h"
 
 namespace scout::preflight {
@@ -55,9 +56,7 @@ std::string HostPort::text() const {
 Result<HostPort> parse_connection_url(std::string_view text) {
     constexpr std::size_t longest = 270;  // a name has 253 bytes at most
     constexpr std::uint16_t unstated = 443;
-    if (constexpr std::string_view of_grpc = "dns:///"; text.starts_with(of_grpc)) {
-        text.remove_prefix(of_grpc.size());
-    }
+    text = migration::grpc_endpoint(text);
     const auto url = kube::parse_url(
         std::string{text.find("://") == std::string_view::npos ? "https://" : ""}.append(text));
     if (text.size() > longest || !url || url->scheme != "https" || url->user_info ||

@@ -13,6 +13,7 @@
 #include "cluster/placement/vm_placement.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/evacuation/evacuation_outlook.h"
+#include "migration/placement/connect_url.h"
 #include "preflight/model/connection_url.h"
 #include "preflight/rules/path.h"
 
@@ -144,7 +145,7 @@ void judge_departure(const Departure& vm, const Snapshot& source, Findings& out)
         judge_node(vm, source, {out, category::vm_state});
     }
     const auto url = vm.send["spec.sendTo.connectURL"].text();
-    if (vm.send && (url.find('/', url.starts_with("dns:///") ? 7 : 0) != std::string::npos ||
+    if (vm.send && (migration::grpc_endpoint(url).find('/') != std::string_view::npos ||
                     !parse_connection_url(url))) {
         Say(out, category::network)
             .fail("url-form", fmt::format("expected sendTo.connectURL in the form host:port, found "

@@ -268,6 +268,7 @@ std::vector<std::string> judge_nodes(std::vector<Arrival>& vms, const Snapshot& 
                                      const Snapshot& target, const TargetTerms& terms) {
     auto objects = target.dump.objects;
     const auto told = std::make_shared<cluster::SchedulingObjects>(*objects.scheduling);
+    told->quotas.clear();  // Quotas checks them, with what the VMs before have taken.
     objects.scheduling = told;
     const auto visitors = visitors_of(vms, target, *told);
     const cluster::SchedulingView view(objects);

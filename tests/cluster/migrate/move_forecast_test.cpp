@@ -430,5 +430,16 @@ TEST_F(LiveForecastTest, AnswersAsTheDumpDoes) {
               MoveVerdict::refused);
 }
 
+TEST_F(MoveForecastTest, TheDecentralizedGateIsOnByDefaultAfter19) {
+    request.send_to = {.id = "x", .url = "10.0.0.1:9185"};
+    auto& kubevirt = objects.kubevirts[0];
+    kubevirt.observed_version = text("v1.9.3");
+    EXPECT_THAT(codes(forecast()), ElementsAre("decentralized"));
+    kubevirt.observed_version = text("v1.10.0");
+    EXPECT_THAT(codes(forecast()), ElementsAre("other-cluster"));
+    kubevirt.disabled_feature_gates = {text("DecentralizedLiveMigration")};
+    EXPECT_THAT(codes(forecast()), ElementsAre("decentralized"));
+}
+
 }  // namespace
 }  // namespace scout::cluster::move_forecast_test

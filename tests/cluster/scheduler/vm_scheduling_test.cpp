@@ -12,6 +12,7 @@
 #include "cluster/placement/vm_placement.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/source/twofold.h"
+#include "kube/client/decode_text.h"
 #include "tests/cluster/node_objects.h"
 #include "tests/cluster/vm_scheduling_fixture.h"
 
@@ -404,6 +405,55 @@ TEST_F(VmSchedulingTest, AVmThatCannotBeMovedIsNotPlaced) {
 
     EXPECT_THAT(answers(), ElementsAre("b: not-running", "c: not-running"));
     EXPECT_THAT(place().notes, IsEmpty());
+}
+
+ResourceQuota quota_of(const std::string& spec, const std::string& status) {
+    auto json = R"({"metadata":{"name":"q","namespace":"shop"},"spec":{)" + spec +
+                R"(},"status":{)" + status + "}}";
+    return kube::decode_text(json, &decode_resource_quota).value();
+}
+
+const std::string no_more_pods = R"("hard":{"pods":"1"},"used":{"pods":"1"})";
+
+TEST_F(VmSchedulingTest, TheTargetPodMustFitTheQuotaBesideTheSource) {
+    told.quotas = {quota_of("", R"("hard":{"requests.cpu":"4"},"used":{"requests.cpu":"2"})")};
+    EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
+    told.quotas[0].used["requests.cpu"] = 2001;
+    EXPECT_THAT(answers(), ElementsAre("b: resources", "c: resources"));
+    EXPECT_THAT(
+        place().nodes[0].comparison.reasons.at(0).text,
+        HasSubstr("ResourceQuota q has no room for the target pod: requests.cpu: needs 2000m"));
+    told.quotas[0].meta.space = text("other");
+    EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
+}
+
+TEST_F(VmSchedulingTest, AQuotaOnLimitsCountsTheLaunchersLimits) {
+    std::string json = R"({"metadata":{"name":"l","labels":{"kubevirt.io":"virt-launcher"}},"spec":{
+        "overhead":{"cpu":"1","memory":"1Gi"},
+        "containers":[{"resources":{"limits":{"memory":"2Gi"}}},{"resources":{"limits":{"memory":"1Gi"}}}]}})";
+    told.quotas = {
+        quota_of("", R"("hard":{"limits.memory":"7Gi"},"used":{"limits.memory":"4Gi"})")};
+    EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
+    told.pods.front().limits = kube::decode_text(json, &decode_scheduled_pod).value().limits;
+    EXPECT_EQ(told.pods.front().limits, (scheduling::Resources{{"memory", 4 * gibi}}));
+    EXPECT_THAT(answers(), ElementsAre("b: resources", "c: resources"));
+}
+
+TEST_F(VmSchedulingTest, AQuotaCountsOnlyInItsScopes) {
+    told.quotas = {quota_of(R"("scopes":["BestEffort"])", no_more_pods),
+                   quota_of(R"("scopeSelector":{"matchExpressions":[
+                       {"scopeName":"PriorityClass","operator":"In","values":["high"]}]})",
+                            no_more_pods)};
+    EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
+    told.pods.front().priority_class = "high";
+    EXPECT_THAT(answers(), ElementsAre("b: resources", "c: resources"));
+}
+
+TEST_F(VmSchedulingTest, ATargetPodThatExistsIsInTheQuotaAlready) {
+    told.quotas = {quota_of("", no_more_pods)};
+    add("target", "b").pod.labels = {{"kubevirt.io/created-by", "u"}};
+    vmi().migration.emplace().target_node = text("b");
+    EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
 }
 
 }  // namespace

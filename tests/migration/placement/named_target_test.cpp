@@ -138,6 +138,15 @@ TEST(RequestFaultsTest, PeersAreHeldAgainstEachOther) {
     asked.send_to = {.id = "a", .url = "10.0.0.1:9185"};
     EXPECT_TRUE(asked.crosses());
     EXPECT_THAT(request_faults(asked), IsEmpty());
+    for (const auto* url :
+         {"dns:///west:9185", "dns://10.0.0.2/west:9185", "passthrough:///west:9185"}) {
+        asked.send_to->url = url;
+        EXPECT_THAT(request_faults(asked), IsEmpty()) << url;
+    }
+    for (const auto* url : {"dns://west:9185", "dns:///", "west:9185/path"}) {
+        asked.send_to->url = url;
+        EXPECT_THAT(codes(request_faults(asked)), ElementsAre("decentralized")) << url;
+    }
     asked.send_to->url = "https://10.0.0.1:9185";
     EXPECT_THAT(codes(request_faults(asked)), ElementsAre("decentralized"));
     asked.receive = {.id = "a", .url = {}};
