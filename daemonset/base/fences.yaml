@@ -189,7 +189,7 @@ spec:
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:virt-scout-aggregator$')
   variables:
     - name: ours
-      expression: "['virt-scout.io/released', 'virt-scout.io/wake']"
+      expression: "['virt-scout.io/released']"
     - name: notesBefore
       expression: oldObject.?metadata.annotations.orValue({})
     - name: notesAfter

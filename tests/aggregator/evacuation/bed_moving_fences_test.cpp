@@ -127,7 +127,6 @@ TEST_F(BedMovingFencesTest, OfPluginsTheHookThatAsksOurAgentsIsLeft) {
 
 TEST_F(BedMovingFencesTest, OfAVmiTheMarkAndOurAnnotationAreLeft) {
     EXPECT_EQ(patch(R"({"metadata":{"annotations":{"virt-scout.io/released":"now"}}})"), "");
-    EXPECT_EQ(patch(R"({"metadata":{"annotations":{"virt-scout.io/wake":"now"}}})"), "");
     EXPECT_EQ(patch(R"({"status":{"evacuationNodeName":"n1"}})"), "");
 
     EXPECT_THAT(patch(R"({"status":{"evacuationNodeName":"n2"}})"), HasSubstr("but the one"));
