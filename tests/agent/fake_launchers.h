@@ -83,13 +83,20 @@ public:
     }
     [[nodiscard]] Task<Result<std::uint64_t>> dirty_rate(std::string /*pod_uid*/) override {
         ++rated;
-        co_return rate ? Result<std::uint64_t>{*rate} : fail(Errc::unavailable, "no rate");
+        const auto previous = std::exchange(measured_rate, rate);
+        co_return previous ? Result<std::uint64_t>{*previous} : fail(Errc::unavailable, "no rate");
+    }
+    [[nodiscard]] Task<Status> cancel_migration(std::string pod_uid) override {
+        cancelled.push_back(std::move(pod_uid));
+        co_return Status{};
     }
 
     std::optional<launcher::DomainStats> numbers;  ///< of all; none: they tell none
     unsigned stats_asked = 0;                      ///< how often for them
     std::optional<std::uint64_t> rate;             ///< likewise
     unsigned rated = 0;                            ///< how often one was measured
+    std::optional<std::uint64_t> measured_rate;    ///< what the next dirty_rate() returns
+    std::vector<std::string> cancelled;            ///< pods whose migration was cancelled
 
 private:
     void publish() {

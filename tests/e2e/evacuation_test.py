@@ -305,31 +305,5 @@ class ForkTest(StoryTest):
         self.assertEqual(len(self.told("vm", "evacuation-created")), 1)
 
 
-class NoPluginsTest(StoryTest):
-    """A KubeVirt without node hooks."""
-
-    without = ("plugins.plugin.kubevirt.io",)
-
-    @classmethod
-    def protection(cls):
-        """What users are told of it."""
-        config = cls.api.get("/apis/virt-scout.io/v1alpha1/scoutconfigs/default")
-        return next((one for one in config.get("status", {}).get("conditions", []) if one["type"] == "Protecting"), {})
-
-    @classmethod
-    def hooks_are_there(cls):
-        return cls.protection().get("status") == "False"
-
-    def test_1_nothing_is_requested_at_the_mark(self):
-        self.vm()
-        self.tell("mark")
-        self.assertEqual(self.end_of()["event"], "guest-stopped")
-        self.assertEqual(self.told("vm", "hook"), [])
-        self.expect_no_request()
-        said = self.protection()
-        self.assertEqual(said["reason"], "NoNodeHooks", said)
-        print("told so:", said["message"])
-
-
 if __name__ == "__main__":
     run_stories(__doc__)

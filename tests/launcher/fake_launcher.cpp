@@ -21,6 +21,7 @@ struct FakeLauncher::Words {
     std::string stats;
     std::string refusal;
     std::string authority;
+    std::string cancelled;
     grpc::Status status;
     std::vector<std::uint32_t> versions{1};
     std::int64_t dirty_rate = 0;
@@ -84,6 +85,12 @@ public:
                                          cmd::DirtyRateStatsResponse* response) override {
         response->set_dirtyratembs(words_.get(words_.dirty_rate));
         return begin(*context, *response->mutable_response());
+    }
+    grpc::Status CancelVirtualMachineMigration(grpc::ServerContext* context,
+                                               const cmd::VMIRequest* request,
+                                               cmd::Response* response) override {
+        words_.set(words_.cancelled, request->vmi().vmijson());
+        return begin(*context, *response);
     }
 
 private:
@@ -162,6 +169,10 @@ void FakeLauncher::hang(bool hangs) {
 void FakeLauncher::set_dirty_rate(std::int64_t rate) {
     words_->set(words_->dirty_rate, rate);
 }
+std::string FakeLauncher::cancelled() const {
+    return words_->get(words_->cancelled);
+}
+
 std::string FakeLauncher::authority() const {
     return words_->get(words_->authority);
 }

@@ -41,6 +41,7 @@ public:
     [[nodiscard]] unsigned handshakes() const noexcept { return handshakes_; }
     [[nodiscard]] unsigned asked() const noexcept { return asked_; }  ///< Cmd calls
     [[nodiscard]] std::string authority() const;                      ///< of the last call
+    [[nodiscard]] std::string cancelled() const;  ///< the VMI JSON of the last cancellation
     [[nodiscard]] const std::filesystem::path& folder() const noexcept { return folder_; }
 
 private:

@@ -203,5 +203,18 @@ TEST_F(LauncherClientTest, AnAnswerOfFourMegabytesIsTaken) {
     EXPECT_EQ(run(client->domain()).error().code, Errc::invalid);
 }
 
+TEST_F(LauncherClientTest, CancelsTheMigrationOfTheDomainsVmi) {
+    test::FakeLauncher launcher(pods.path(), "p1");
+    const auto client = open();
+    const Domain domain{.name = "we\"b", .space = "shop", .vmi_uid = "u"};
+
+    EXPECT_TRUE(run(client->cancel_migration(domain)));
+    EXPECT_EQ(launcher.cancelled(),
+              R"({"metadata":{"namespace":"shop","name":"we\"b","uid":"u"}})");
+
+    launcher.refuse("vmi is not migrating");
+    EXPECT_THAT(run(client->cancel_migration(domain)).error().message, HasSubstr("not migrating"));
+}
+
 }  // namespace
 }  // namespace scout::launcher::launcher_client_test

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "launcher/launcher_sockets.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include "tests/launcher/fake_launcher.h"
 #include "tests/launcher/raw_listener.h"
@@ -139,6 +141,33 @@ TEST_F(LauncherSocketsTest, WithoutDescriptorsNobodyIsTakenForGone) {
     }
     EXPECT_GE(told, 3U);
     EXPECT_LT(told, 8U);
+}
+
+TEST_F(LauncherSocketsTest, AStopHookIsAFifoWithAReader) {
+    const auto path = made("p1") / "virt-scout-stop";
+    EXPECT_EQ(open_stop_hook(pods.path(), "p1").error().code, Errc::not_found);
+    ASSERT_EQ(::mkfifo(path.c_str(), 0600), 0);
+    EXPECT_EQ(open_stop_hook(pods.path(), "p1").error().code, Errc::unavailable) << "a killed hook";
+
+    const UniqueFd reader{::open(path.c_str(), O_RDWR | O_CLOEXEC)};
+    const auto pipe = open_stop_hook(pods.path(), "p1");
+    ASSERT_TRUE(pipe) << pipe.error().message;
+    ASSERT_EQ(::write(pipe->writer.get(), "x", 1), 1);
+    char got = 0;
+    ASSERT_EQ(::read(reader.get(), &got, 1), 1);
+    EXPECT_EQ(got, 'x');
+}
+
+TEST_F(LauncherSocketsTest, APodCannotRedirectItsStopHook) {
+    const auto victim = made("p1") / "virt-scout-stop";
+    ASSERT_EQ(::mkfifo(victim.c_str(), 0600), 0);
+    const UniqueFd reader{::open(victim.c_str(), O_RDWR | O_CLOEXEC)};
+    std::filesystem::create_symlink(victim, made("link") / "virt-scout-stop");
+    const UniqueFd file{
+        ::open((made("file") / "virt-scout-stop").c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600)};
+
+    EXPECT_EQ(open_stop_hook(pods.path(), "link").error().code, Errc::not_found);
+    EXPECT_EQ(open_stop_hook(pods.path(), "file").error().code, Errc::not_found);
 }
 
 }  // namespace

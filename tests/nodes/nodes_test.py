@@ -206,9 +206,9 @@ class FaultTest(NodesTest):
         self.scene.delete_pods()
         self.expect_clean_shutdown("vm")
         self.assertEqual(self.scene.told("vm", "evacuation-marked", "migration-phase"), [])
-        until("the agent's log says that it would have moved the VM", lambda: any(
-            f"{self.scene.space}/vm" in line and re.search("would (?!not).*mov", line)
-            for line in self.cluster.log_of(agent).splitlines()), 15)
+        events = f"/api/v1/namespaces/{self.scene.space}/events?fieldSelector=reason=EvacuationObserved"
+        found = until("the Event EvacuationObserved", lambda: self.scene.api.get(events)["items"], 45)
+        self.assertIn("would have migrated this VM", found[0]["message"])
 
     def test_the_embedded_driver_gives_a_profile(self):
         self.assertEqual(list(self.scene.node.root.glob("var/lib/kubevirt-node-labeller/*")), [])

@@ -239,7 +239,13 @@ TEST_F(EvacuationTimeTest, GuestThatWritesTooFastIsMovedByAPolicyOfItsOwnWhereTh
         turn();
         numbers = {};
         numbers.rss_kib = std::uint64_t{1} << 20U;
+        evacuations->measured("p1", numbers);
+        if (wanted) {
+            live(3s);
+            EXPECT_THAT(steps, ElementsAre("read-vmi", "list-moves")) << "the rate comes first";
+        }
         numbers.dirty_mib_s = 100'000;
+        numbers.dirty_rate_start = 7;
         evacuations->measured("p1", numbers);
         settle();
         EXPECT_EQ(allowed("a"), !wanted);
@@ -254,25 +260,25 @@ TEST_F(EvacuationTimeTest, GuestThatWritesTooFastIsMovedByAPolicyOfItsOwnWhereTh
 }
 
 /// Nobody else has it measured in stock KubeVirt.
-TEST_F(EvacuationTimeTest, HowFastAGuestWritesIsMeasuredAndStaysKnownForAWhile) {
+TEST_F(EvacuationTimeTest, OnlyADirtyRateMeasuredSinceTheStopCounts) {
     hear_rules();
     vm("a");
     say("p1", marked("a"));
-    EXPECT_FALSE(evacuations->wants_dirty_rate("p1"));
-    turn();
+    EXPECT_FALSE(evacuations->take_dirty_rate_turn("p1"));
     numbers.rss_kib = std::uint64_t{1} << 20U;
-    evacuations->measured("p1", numbers);
-    EXPECT_TRUE(evacuations->wants_dirty_rate("p1"));
-    evacuations->measured_dirty_rate("p1", 100'000);
-    EXPECT_FALSE(evacuations->wants_dirty_rate("p1"));
-    evacuations->measured("p1", numbers);
-    EXPECT_FALSE(evacuations->wants_dirty_rate("p1"));
-    pass(10s);
-    EXPECT_TRUE(evacuations->wants_dirty_rate("p1"));
+    numbers.dirty_mib_s = 100'000;
+    numbers.dirty_rate_start = 1;
     settle();
+    EXPECT_TRUE(evacuations->take_dirty_rate_turn("p1"));
+    EXPECT_FALSE(evacuations->take_dirty_rate_turn("p1"));
+    live(10s);
+    EXPECT_EQ(allowed("a"), false) << "that burst was long ago";
+    EXPECT_TRUE(evacuations->take_dirty_rate_turn("p1"));
+    numbers.dirty_rate_start = 900;
+    live(10s);
     EXPECT_EQ(allowed("a"), true);
     EXPECT_THAT(reason_of("p1"), HasSubstr("does not end"));
-    EXPECT_FALSE(evacuations->wants_dirty_rate("p1")) << "it is over";
+    EXPECT_FALSE(evacuations->take_dirty_rate_turn("p1")) << "it is over";
 }
 
 TEST_F(EvacuationTimeTest, OddNumbersOfALauncherOverflowNothing) {

@@ -24,6 +24,7 @@ struct FakeVm {
     ToldVmi vmi;
     std::vector<migration::MoveFacts> moves;
     bool ill = false;  ///< its liveness probe had it killed
+    migration::KubeletStop kubelet_stop = migration::KubeletStop::unknown;
 };
 
 /// A node whose launchers the test sets, and a leader that reads and writes a small cluster.
@@ -146,6 +147,7 @@ protected:
             case EvacuationStep::read_vmi:
                 result.vmi = one.there ? std::optional{one.vmi} : std::nullopt;
                 result.liveness_kill = one.ill;
+                result.kubelet_stop = one.kubelet_stop;
                 break;
             case EvacuationStep::list_moves:
                 result.moves = one.moves;

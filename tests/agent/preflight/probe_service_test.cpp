@@ -43,6 +43,13 @@ TEST_F(HeedMigrationsTest, LaunchersAreLeftAloneWhileNothingFillsThePath) {
     EXPECT_EQ(launchers.rounds, 1U);
 }
 
+TEST_F(HeedMigrationsTest, TheDirtyRateIsNeitherMissingNorAnOldOne) {
+    launchers.rate = 20;
+    EXPECT_EQ(test::run_to_end(loop, measure_dirty_rate(&launchers, "p1")), 20U);
+    launchers.measured_rate = 1500;
+    EXPECT_EQ(test::run_to_end(loop, measure_dirty_rate(&launchers, "p1")), 20U);
+}
+
 }  // namespace
 
 }  // namespace scout::agent::probe_service_test

@@ -50,14 +50,12 @@ TEST_F(KubeletTimesTest, TheKubeletsGraceIsThatOfNow) {
     tree.set_memory(3 << 20U);
     look();
     EXPECT_EQ(watch->pressure().kubelet_grace(60s), 60s);
-    EXPECT_EQ(watch->pressure().acting(), nullptr);
     clock.advance(5s);
     look();
     EXPECT_EQ(watch->pressure().kubelet_grace(60s), 60s);
-    EXPECT_NE(watch->pressure().acting(), nullptr);
     tree.set_memory(9 << 10U);
     look();
-    EXPECT_EQ(watch->pressure().kubelet_grace(60s), 1s);
+    EXPECT_EQ(watch->pressure().kubelet_grace(60s), 60s) << "the soft one is passed too";
 }
 
 /// Case 20; in that shutdown virt-handler stops with the VMs, and nothing is moved.

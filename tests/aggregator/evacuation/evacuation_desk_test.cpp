@@ -306,19 +306,37 @@ TEST_F(EvacuationDeskTest, PeopleAreToldWhenAVmIsMovedAndWhenItIsGivenUp) {
     EXPECT_EQ(reasons().back(), "EvacuationBegan");
     EXPECT_EQ(recorded.records.back().note.regarding.uid, "vmi web");
     name(1, "given-up");
+    settle();
+    EXPECT_THAT(reasons(), SizeIs(1)) << "the migration may still succeed";
+    name(1, "released", {"web"}, "aborting took long");
     ASSERT_TRUE(run_until([this] { return reasons().size() == 2; }));
     EXPECT_EQ(reasons().back(), "EvacuationGivenUp");
     EXPECT_TRUE(recorded.records.back().note.warning);
-    EXPECT_THAT(recorded.records.back().note.note, HasSubstr("because of a test"));
-    name(1, "given-up");
-    settle();
-    EXPECT_THAT(reasons(), SizeIs(2));
-    name(1, "given-up", {"web"}, "its migration is still being aborted");
-    ASSERT_TRUE(run_until([this] { return reasons().size() == 3; }));
-    EXPECT_THAT(recorded.records.back().note.note, HasSubstr("still being aborted"));
+    EXPECT_THAT(recorded.records.back().note.note,
+                AllOf(HasSubstr("because of a test"), HasSubstr("aborting took long")));
     name(1, "released");
     settle();
-    EXPECT_THAT(reasons(), SizeIs(3));
+    EXPECT_THAT(reasons(), SizeIs(2));
+}
+
+TEST_F(EvacuationDeskTest, AVmThatMovedDespiteTheCancellationIsNotCalledGivenUp) {
+    start();
+    open(1, "n1");
+    name(1, "held");
+    name(1, "given-up");
+    name(1, "moved");
+    settle();
+    EXPECT_THAT(reasons(), IsEmpty());
+}
+
+TEST_F(EvacuationDeskTest, AgentsAreToldThatKubeVirt16CannotCancelAMark) {
+    api.put("kubevirts",
+            {{"metadata", {{"name", "kubevirt"}, {"namespace", "kubevirt"}}},
+             {"status", {{"phase", "Deployed"}, {"observedKubeVirtVersion", "v1.6.3"}}}});
+    start();
+    open(1, "n1");
+    ASSERT_TRUE(run_until([this] { return !rules(1).empty(); }));
+    EXPECT_TRUE(rules(1).back().no_cancel());
 }
 
 TEST_F(EvacuationDeskTest, OfWhatItsOwnerStoppedNobodyIsTold) {

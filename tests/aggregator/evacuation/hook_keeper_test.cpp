@@ -377,8 +377,9 @@ TEST_F(HookKeeperTest, WithoutNodeHooksTheStatusSaysSo) {
     api.leave_out("plugins");
     lead();
     open(1, "n1");
-    EXPECT_TRUE(run_until([this] { return told() == "NoNodeHooks"; })) << told();
+    EXPECT_TRUE(run_until([this] { return told() == "PreStopHook"; })) << told();
     EXPECT_EQ(applied, 0);
+    EXPECT_THAT(api.calls().back().body, HasSubstr(R"("nodesWithoutAgent":["n2"])"));
 }
 
 /// KubeVirt is upgraded while we lead.
@@ -387,7 +388,7 @@ TEST_F(HookKeeperTest, NodeHooksThatComeLaterAreUsed) {
     lead();
     open(1, "n1");
     open(2, "n2");
-    ASSERT_TRUE(run_until([this] { return told() == "NoNodeHooks"; })) << told();
+    ASSERT_TRUE(run_until([this] { return told() == "PreStopHook"; })) << told();
     pass(60s, {1, 2});
 
     api.bring_back("plugins");
@@ -408,7 +409,7 @@ TEST_F(HookKeeperTest, AGateThatIsTakenOffAndListedAgainIsTold) {
     ASSERT_TRUE(run_until([this] { return told() == "NodeHook"; })) << told();
 
     list_gates({"Snapshot"});
-    EXPECT_TRUE(run_until([this] { return told() == "GateNotListed"; })) << told();
+    EXPECT_TRUE(run_until([this] { return told() == "PreStopHook"; })) << told();
     EXPECT_EQ(condition(), running);
     list_gates({"Snapshot", "Plugins"});
     EXPECT_TRUE(run_until([this] { return told() == "NodeHook"; })) << told();

@@ -80,6 +80,7 @@ protected:
 };
 
 TEST_F(EvacuationActsTest, ReadsTheVmiAndSaysWhenThereIsNone) {
+    subject.pod_deleting = true;  // no Events are read
     answer(200, vmi_json(R"({"phase":"Running","nodeName":"n1","conditions":[
         {"type":"LiveMigratable","status":"False","reason":"DisksNotLiveMigratable"}]})"));
     answer(404, scout::test::status_json(404, "NotFound"));
@@ -102,6 +103,7 @@ TEST_F(EvacuationActsTest, ReadsTheVmiAndSaysWhenThereIsNone) {
 }
 
 TEST_F(EvacuationActsTest, AShareEndsWithItsContainerWhateverKubeVirtSays) {
+    subject.pod_deleting = true;  // no Events are read
     const auto with_share = [](const std::string& status) {
         auto vmi = json::parse(vmi_json(status)).as_object();
         auto& spec = vmi.at("spec").as_object();
@@ -121,8 +123,11 @@ TEST_F(EvacuationActsTest, AShareEndsWithItsContainerWhateverKubeVirtSays) {
         const auto found = run(acts.read_vmi(subject));
         ASSERT_TRUE(found.facts);
         EXPECT_FALSE(found.facts->migratable);
-        EXPECT_EQ(found.facts->not_migratable, why);
+        EXPECT_THAT(found.facts->not_migratable, testing::StartsWith(why));
     }
+    subject.holds_shares = true;
+    answer(200, with_share(R"({"conditions":[{"type":"LiveMigratable","status":"True"}]})"));
+    EXPECT_TRUE(run(acts.read_vmi(subject)).facts->migratable);
 }
 
 /// An Event about the launcher, so long ago.
@@ -173,6 +178,34 @@ TEST_F(EvacuationActsTest, SaysOfAVmWithALivenessProbeWhetherItIsKilledForThat) 
     subject.pod_deleting = true;
     answer(200, probed());
     EXPECT_FALSE(run(acts.read_vmi(subject)).liveness_kill);
+}
+
+TEST_F(EvacuationActsTest, EventsSayWhyTheKubeletStopsAPod) {
+    using migration::KubeletStop;
+    const auto now = clock.wall();
+    const auto probe = pod_event("Unhealthy", "Liveness probe failed: no answer", now - 2s);
+    const auto killing = pod_event("Killing", "Stopping container compute", now);
+    const auto low = pod_event("Evicted", "The node was low on resource: memory.", now);
+    const auto* const limit =
+        "Pod ephemeral local storage usage exceeds the total limit of containers";
+    const std::vector<std::pair<json::array, KubeletStop>> cases{
+        {{low, killing}, KubeletStop::evicted},
+        {{probe, low, killing}, KubeletStop::evicted},
+        {{probe, killing}, KubeletStop::failed_probe},
+        {{probe, pod_event("Preempting", "for a critical pod", now), killing},
+         KubeletStop::unknown},
+        {{pod_event("Evicted", limit, now), killing}, KubeletStop::immediate},
+        {{pod_event("Evicted", limit, now - 5min), killing}, KubeletStop::unknown},
+        {{pod_event("Evicted", "The node had condition: [DiskPressure].", now), killing},
+         KubeletStop::immediate},
+        {{pod_event("NodeAffinity", "Predicate failed", now), killing}, KubeletStop::immediate}};
+    for (const auto& [events, expected] : cases) {
+        answer(200, vmi_json(R"({"phase":"Running","nodeName":"n1"})"));
+        answer(200, json::serialize(json::object{{"kind", "EventList"},
+                                                 {"metadata", {{"resourceVersion", "1"}}},
+                                                 {"items", events}}));
+        EXPECT_EQ(run(acts.read_vmi(subject)).kubelet_stop, expected) << json::serialize(events);
+    }
 }
 
 TEST_F(EvacuationActsTest, AnAnswerThatIsNoVmiIsNone) {

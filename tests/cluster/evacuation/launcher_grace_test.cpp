@@ -124,5 +124,14 @@ TEST(LauncherGraceTest, OtherPodsAreNotTouched) {
     EXPECT_THAT(raise(pod, "100").patch, IsEmpty());
 }
 
+TEST(LauncherGraceTest, TheFlagMayBeInArgsAsAfterKubeVirt19) {
+    auto pod = wanting("300", launcher({"/usr/bin/virt-launcher-monitor"}));
+    pod.at_pointer("/spec/containers/1").as_object()["args"] =
+        json::array{"--grace-period-seconds", "45"};
+    const auto after = test::patched(pod, raise(pod).patch);
+    EXPECT_EQ(after.at_pointer("/spec/containers/1/args/1"), "300");
+    EXPECT_EQ(whole_of(after), 315);
+}
+
 }  // namespace
 }  // namespace scout::cluster::launcher_grace_test

@@ -92,6 +92,7 @@ VmProtection only(const Objects& objects, const KubeletWords& kubelets = {}) {
 void escalate(Objects& all, const char* escalation) {
     auto& vmi = all.vmis.front();
     vmi.memory = SharedText{"16Gi"};
+    vmi.grace = 90s;
     vmi.labels = {{"app", "web"}, {"kubevirt.io/nodeName", "n1"}};
     all.kubevirts.front().migrations.completion_seconds_per_gib = 1;
     all.kubevirts.front().migrations.bandwidth = SharedText{"640M"};
@@ -99,6 +100,15 @@ void escalate(Objects& all, const char* escalation) {
     all.namespaces.resize(1);
     all.namespaces.front().meta.name = "shop";
     all.namespaces.front().labels = {{"kubernetes.io/metadata.name", "shop"}};
+}
+
+/// No gate and no Plugin, and a launcher with our preStop hook.
+void use_prestop(Objects& all) {
+    all.kubevirts.front().feature_gates.clear();
+    all.plugins.clear();
+    all.launchers = {launcher_of(all.vmis.front(), "n1", 45s)};
+    all.launchers.front().stop_hook = kube::StopHook::ours;
+    all.launchers.front().holds_shares = true;
 }
 
 struct Row {
@@ -111,11 +121,49 @@ struct Row {
 
 const std::vector<Row> obstacles{
     {"nothing", [](auto&) {}, ProtectionVerdict::guarded, "45 s", ""},
-    {"KubeVirt lists no gate", [](auto& all) { all.kubevirts.front().feature_gates.clear(); },
-     ProtectionVerdict::no_hook, "no feature gate Plugins", "featureGates"},
+    {"no gate, and its launcher was not read",
+     [](auto& all) { all.kubevirts.front().feature_gates.clear(); }, ProtectionVerdict::unknown,
+     "its launcher pod was not read", "kubectl get pods"},
     {"the gate is listed as off",
-     [](auto& all) { all.kubevirts.front().disabled_feature_gates = {SharedText{"Plugins"}}; },
-     ProtectionVerdict::no_hook, "no feature gate Plugins", "featureGates"},
+     [](auto& all) {
+         all.kubevirts.front().disabled_feature_gates = {SharedText{"Plugins"}};
+         all.launchers = {launcher_of(all.vmis.front(), "n1", 45s)};
+     },
+     ProtectionVerdict::no_hook, "its launcher has no preStop hook", "migrate it once"},
+    {"a preStop hook needs no gate", use_prestop, ProtectionVerdict::guarded,
+     "its pod is killed after 60 s", ""},
+    {"a preStop hook, and no agent on its node",
+     [](auto& all) {
+         use_prestop(all);
+         all.configs.front().nodes_without_agent = {"n1"};
+     },
+     ProtectionVerdict::no_hook, "no agent that is alive", "agent on its node"},
+    {"a preStop hook, and no agent anywhere",
+     [](auto& all) {
+         use_prestop(all);
+         auto& condition = all.configs.front().conditions.emplace_back();
+         condition.type = SharedText{"Protecting"};
+         condition.reason = SharedText{"NoAgent"};
+     },
+     ProtectionVerdict::no_hook, "no agent holds stops", "DaemonSet"},
+    {"a preStop hook in mode observe",
+     [](auto& all) {
+         use_prestop(all);
+         all.configs = {config("observe")};
+     },
+     ProtectionVerdict::no_hook, "evacuation.mode is observe", "kubectl patch"},
+    {"preStop hooks hold its shares",
+     [](auto& all) {
+         use_prestop(all);
+         all.vmis.front().shares_files = true;
+     },
+     ProtectionVerdict::guarded, "60 s", ""},
+    {"somebody else's HTTP hook",
+     [](auto& all) {
+         use_prestop(all);
+         all.launchers.front().stop_hook = kube::StopHook::other;
+     },
+     ProtectionVerdict::no_hook, "cannot be combined", "exec hook"},
     {"mode observe", [](auto& all) { all.configs = {config("observe")}; },
      ProtectionVerdict::no_hook, "evacuation.mode is observe", "kubectl patch scoutconfig"},
     {"nobody says a mode, and nothing is there",
@@ -129,10 +177,18 @@ const std::vector<Row> obstacles{
      ProtectionVerdict::guarded, "45 s", ""},
     {"a ScoutConfig of another name", [](auto& all) { all.configs.front().meta.name = "other"; },
      ProtectionVerdict::guarded, "45 s", ""},
-    {"no Plugin", [](auto& all) { all.plugins.clear(); }, ProtectionVerdict::no_hook,
-     "no Plugin object virt-scout", "Protecting"},
-    {"the Plugin of somebody else", [](auto& all) { all.plugins.front().meta.name = "other"; },
-     ProtectionVerdict::no_hook, "no Plugin object virt-scout", "Protecting"},
+    {"no Plugin",
+     [](auto& all) {
+         all.plugins.clear();
+         all.launchers = {launcher_of(all.vmis.front(), "n1", 45s)};
+     },
+     ProtectionVerdict::no_hook, "no preStop hook", "migrate it once"},
+    {"the Plugin of somebody else",
+     [](auto& all) {
+         all.plugins.front().meta.name = "other";
+         all.launchers = {launcher_of(all.vmis.front(), "n1", 45s)};
+     },
+     ProtectionVerdict::no_hook, "no preStop hook", "migrate it once"},
     {"its node's agent is silent", [](auto& all) { all.plugins = {our_plugin({"n1"})}; },
      ProtectionVerdict::no_hook, "no agent that is alive", "agent on its node"},
     {"the same, behind somebody else's hook",
@@ -176,7 +232,7 @@ const std::vector<Row> obstacles{
      ProtectionVerdict::not_migratable, "virtiofs shares end", ""},
     {"too big", [](auto& all) { all.vmis.front().memory = SharedText{"64Gi"}; },
      ProtectionVerdict::too_big, "at best",
-     R"(terminationGracePeriodSeconds: 110 in the VM's template, from its next start on; or, from its next launcher on, a move's target too, virt-scout.io/launcher-grace-seconds: "125" as an annotation)"},
+     R"(terminationGracePeriodSeconds: 116 in the VM's template, from its next start on; or, from its next launcher on, a move's target too, virt-scout.io/launcher-grace-seconds: "131" as an annotation)"},
     {"too big, and its next launcher will have the time",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
@@ -194,16 +250,16 @@ const std::vector<Row> obstacles{
      },
      ProtectionVerdict::too_big, "at best",
      "is set to 60, in force from its next launcher: migrate it once; that is not enough: "
-     "terminationGracePeriodSeconds: 110"},
+     "terminationGracePeriodSeconds: 116"},
     {"what was wanted and is no number counts for nothing",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
          all.vmis.front().wanted_grace = SharedText{"long"};
      },
-     ProtectionVerdict::too_big, "at best", "terminationGracePeriodSeconds: 110"},
+     ProtectionVerdict::too_big, "at best", "terminationGracePeriodSeconds: 116"},
     {"too big for any annotation", [](auto& all) { all.vmis.front().memory = SharedText{"3Ti"}; },
      ProtectionVerdict::too_big, "at best",
-     "terminationGracePeriodSeconds: 5305 in the VM's template, from its next start on"},
+     "terminationGracePeriodSeconds: 5311 in the VM's template, from its next start on"},
     {"too slow", [](auto& all) { all.kubevirts.front().migrations.bandwidth = SharedText{"1Mi"}; },
      ProtectionVerdict::too_big, "given up", "raise the bandwidth"},
     {"its memory is no quantity", [](auto& all) { all.vmis.front().memory = SharedText{"much"}; },
@@ -293,7 +349,7 @@ const std::vector<Row> obstacles{
          all.vmis.front().copied_disks = {
              {.name = SharedText{"data"}, .size = SharedText{"100Gi"}}};
      },
-     ProtectionVerdict::guarded, "in use of disk data (100Gi): nothing at best",
+     ProtectionVerdict::too_big, "in use of disk data (100Gi): nothing at best",
      "terminationGracePeriodSeconds: "},
 };
 
@@ -328,6 +384,7 @@ TEST(VmProtectionTest, WherePluginsWereNotReadNothingSaysThatNobodyIsAsked) {
     EXPECT_THAT(all[0].answer.why, HasSubstr("no Plugin object was read"));
     EXPECT_THAT(all[0].advice, HasSubstr("scoutconfigs,plugins.plugin.kubevirt.io"));
     objects.kubevirts.front().feature_gates.clear();
+    objects.launchers = {launcher_of(objects.vmis.front(), "n1", 45s)};
     EXPECT_EQ(vm_protections(objects, {}, false)[0].answer.verdict, ProtectionVerdict::no_hook)
         << "KubeVirt asks nobody";
 }
@@ -411,6 +468,16 @@ TEST(VmProtectionTest, TellsOfTheRealDump) {
         EXPECT_TRUE(each.answer.forecast->pessimistic.moved())
             << each.vmi << ": pay-prod is applied, not gold-fast with its 217 KiB a second";
     }
+}
+
+TEST(VmProtectionTest, NamesTheMechanismAndWhoStillNeedsTheHook) {
+    auto objects = guarded_shop();
+    objects.launchers = {launcher_of(objects.vmis.front(), "n1", 45s)};
+    EXPECT_EQ(only(objects).mechanism, Mechanism::plugin);
+    EXPECT_TRUE(only(objects).needs_hook);
+    objects.launchers.front().stop_hook = kube::StopHook::ours;
+    EXPECT_EQ(only(objects).mechanism, Mechanism::prestop);
+    EXPECT_FALSE(only(objects).needs_hook);
 }
 
 }  // namespace

@@ -36,6 +36,7 @@ type guest struct {
 	stops []*time.Timer
 	begun time.Time // of the migration that runs
 	takes time.Duration
+	abort func() // of the last migration; may be nil
 }
 
 // obey does what only virt-handler may ask for. False: a launcher knows no such method, or this one none
@@ -47,6 +48,13 @@ func (g *guest) obey(one *launcher, method string) bool {
 	switch strings.TrimPrefix(method, "/kubevirt.cmd.v1.Cmd/") {
 	case "ShutdownVirtualMachine":
 		g.shutDown(one)
+	case "CancelVirtualMachineMigration": // succeeds when nothing migrates, as in KubeVirt 1.9
+		g.lock.Lock()
+		abort := g.abort
+		g.lock.Unlock()
+		if abort != nil {
+			abort()
+		}
 	case "KillVirtualMachine":
 		g.kill(one, "virt-handler")
 	case "DeleteVirtualMachine":
@@ -60,6 +68,12 @@ func (g *guest) obey(one *launcher, method string) bool {
 		return false
 	}
 	return true
+}
+
+func (g *guest) onAbort(abort func()) {
+	g.lock.Lock()
+	defer g.lock.Unlock()
+	g.abort = abort
 }
 
 func (g *guest) later(after time.Duration, what func()) {

@@ -114,6 +114,7 @@ func (h *handler) begin(ctx context.Context, vmi object) error {
 		mine.cancel(nil)
 		return nil
 	}
+	launcher.one.guest.onAbort(func() { mine.cancel(errAborted) })
 	takes := secondsOf(vmi, moveTimeKey, h.times.run)
 	err := launcher.one.change(func(domain object) {
 		kubevirtOf(domain)["Migration"] = object{"UID": uid, "StartTimestamp": now(), "EndTimestamp": nil,

@@ -261,5 +261,17 @@ TEST(EvacuationOutlookTest, WhatIsBegunStays) {
     EXPECT_THAT(queued_in_time({begun, shorter}, 1), ElementsAre(true, false));
 }
 
+TEST(EvacuationOutlookTest, TimeThatHasPassedCountsTowardsThePause) {
+    auto subject = busy_guest();
+    subject.settings = escalated(subject.settings, Escalation::pause, 10s);
+    subject.remaining = 2 * gib;
+    subject.running = 1s;
+    const auto early = outlook_of(subject, gigabyte_a_second).duration.value();
+    subject.running = 15s;
+    EXPECT_EQ(outlook_of(subject, gigabyte_a_second).duration, early - 14s);
+    subject.running = 21s;
+    EXPECT_EQ(outlook_of(subject, gigabyte_a_second).duration, 2148ms) << "paused after 20 s";
+}
+
 }  // namespace
 }  // namespace scout::migration::evacuation_outlook_test

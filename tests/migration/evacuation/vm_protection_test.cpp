@@ -94,7 +94,15 @@ const std::vector<Row> what_decides{
      ProtectionVerdict::guarded, "a move takes 690 s at worst"},
     {"begun, though it is not expected to end",
      [](auto& one) { one.subject.memory = *(one.subject.resident = 20 * gib); },
-     ProtectionVerdict::guarded, "but it is expected that it takes 45 s"},
+     ProtectionVerdict::too_big, "but the expected one takes 45 s"},
+    {"no time for a realistic start",
+     [](auto& one) { one.kubelet = {.soft = 25s, .shutdown = {}}; }, ProtectionVerdict::too_big,
+     "its start can take 6 s more"},
+    {"a preStop hook delays the launcher's own limit",
+     [](auto& one) { one.subject.times.prestop = true; }, ProtectionVerdict::guarded,
+     "its pod is killed after 60 s"},
+    {"a storage limit", [](auto& one) { one.storage_limit = "100M"; }, ProtectionVerdict::guarded,
+     "above its ephemeral-storage limit of 100M the kubelet kills it after 2 s"},
     {"given up by KubeVirt before it ends",
      [](auto& one) { one.subject.settings.bandwidth = Quantity{1'000'000}; },
      ProtectionVerdict::too_big, "is given up by KubeVirt after"},
@@ -159,7 +167,9 @@ TEST(VmProtectionTest, IsBegunWhereTheAgentWouldBeginIt) {
         const auto outlook = outlook_of(facts.subject, gigabyte_a_second);
 
         EXPECT_EQ(answer.budget, outlook.budget);
-        EXPECT_EQ(answer.verdict == ProtectionVerdict::guarded,
+        const bool tried = answer.verdict == ProtectionVerdict::guarded ||
+                           answer.why.starts_with("a migration is tried");
+        EXPECT_EQ(tried,
                   outlook.duration &&
                       *outlook.duration <= outlook.budget.ends - facts.reserve - outlook.abort_time)
             << memory;
@@ -172,7 +182,7 @@ TEST(VmProtectionTest, MoreIsNeededForMoreMemoryAndWorseLinks) {
     ASSERT_TRUE(little.forecast && little.needed);
     EXPECT_LT(little.forecast->optimistic.duration, little.forecast->expected.duration);
     EXPECT_LT(little.forecast->expected.duration, little.forecast->pessimistic.duration);
-    EXPECT_EQ(*little.needed, 24s) << "2 s, 8.6 s at half the bandwidth, and 3 s and 10 s";
+    EXPECT_EQ(*little.needed, 30s) << "2 s and 6 s, 8.6 s at half the bandwidth, and 3 s and 10 s";
 
     facts.subject.memory = 64 * gib;
     facts.subject.resident = facts.subject.memory;
@@ -194,10 +204,12 @@ ProtectionFacts given_up_early(Escalation escalation) {
     facts.subject.memory = 16 * gib;
     facts.subject.resident = facts.subject.memory;
     facts.subject.settings.completion_per_gib = 1s;
+    facts.subject.settings.bandwidth = Quantity{640'000'000};
     facts.subject.escalation = escalation;
+    facts.subject.times.vmi_grace = 90s;
     return facts;
 }
-constexpr MoveAssumptions slow_link{.bandwidth = 640'000'000, .setup = 2s};
+constexpr MoveAssumptions slow_link{.bandwidth = 1'280'000'000, .setup = 2s};
 
 TEST(VmProtectionTest, WhatEscalationSavesIsGuardedAndSaysSo) {
     const auto without = judge_protection(given_up_early(Escalation::none), slow_link);
@@ -245,6 +257,14 @@ TEST(VmProtectionTest, VerdictsHaveWords) {
         EXPECT_EQ(protection_verdict_named(to_string(verdict)), verdict);
     }
     EXPECT_EQ(protection_verdict_named("safe"), ProtectionVerdict::unknown);
+}
+
+TEST(VmProtectionTest, EscalationThatFitsOnlyAtBestIsNoProtection) {
+    const auto answer =
+        judge_protection(given_up_early(Escalation::pause), {.bandwidth = 640'000'000});
+    EXPECT_TRUE(answer.escalated);
+    EXPECT_EQ(answer.verdict, ProtectionVerdict::too_big);
+    EXPECT_THAT(answer.why, HasSubstr("is not expected to end in time"));
 }
 
 }  // namespace

@@ -99,5 +99,14 @@ TEST(WriteRateTest, IsTheLeastOfThreeLooks) {
     EXPECT_EQ(rate.least(), 500U) << "the 70 are too long ago";
 }
 
+TEST_F(CopySpeedTest, AnEarlyBurstIsForgotten) {
+    saw(0s, 128 * megabyte, megabyte / 4);
+    saw(3s, 100 * megabyte, megabyte / 4);
+    for (std::uint64_t i = 1; i <= 4; ++i) {
+        saw(3s + std::chrono::seconds{3 * i}, 100 * megabyte - i * 750'000, megabyte / 4);
+    }
+    EXPECT_EQ(speed.fastest(), megabyte / 4);
+}
+
 }  // namespace
 }  // namespace scout::migration::copy_speed_test

@@ -246,5 +246,20 @@ TEST(EscalationTest, WhatAPolicySaysExplicitlyHolds) {
     }
 }
 
+/// 128 MiB at 8 MiB/s take 16 s. KubeVirt aborts at twice the timeout.
+TEST(EscalationTest, APausedMigrationGetsTheSlackThatThereIs) {
+    constexpr std::uint64_t bytes = 128U << 20U;
+    auto load = busy_guest();
+    load.memory = {bytes, bytes, bytes};
+    const MigrationSettings slow{.bandwidth = Quantity{8U << 20U}};
+
+    const auto move = escalated_move(load, slow, {}, Escalation::pause, 92s);
+
+    ASSERT_TRUE(move);
+    EXPECT_EQ(move->completion_per_gib, 45s) << "the abort comes at our own deadline";
+    EXPECT_EQ(move->duration, 2s + 45s + 16s);
+    EXPECT_EQ(escalated_move(load, slow, {}, Escalation::pause, 1h)->completion_per_gib, 58s);
+}
+
 }  // namespace
 }  // namespace scout::migration::escalation_test

@@ -154,16 +154,16 @@ TEST(NodePressureTest, TheKubeletsGraceIsThatOfWhatItActsOn) {
     // sooner.
     pressure.add(start + 1s, memory(3400 * mebibyte));
     EXPECT_EQ(pressure.outlooks()[1].evicts_in, 5000ms);
-    EXPECT_EQ(pressure.acting(), nullptr);
     EXPECT_EQ(pressure.kubelet_grace(330s), 300s);
     pressure.add(start + 6s, memory(3400 * mebibyte));
     EXPECT_EQ(pressure.kubelet_grace(60s), 60s);
     EXPECT_EQ(pressure.kubelet_grace(330s), 300s);
-    EXPECT_EQ(pressure.acting()->threshold.soft_grace, 5000ms);
     pressure.add(start + 7s, memory(90 * mebibyte));
-    EXPECT_EQ(pressure.kubelet_grace(330s), 1s);
+    EXPECT_EQ(pressure.kubelet_grace(330s), 300s) << "a hard threshold does not cut the soft grace";
     pressure.add(start + 8s, memory(4000 * mebibyte));
     EXPECT_FALSE(pressure.kubelet_grace(60s));
+    EXPECT_EQ(pressure.soft_grace(330s), 300s);
+    EXPECT_FALSE(NodePressure(hard_memory()).soft_grace(330s));
 }
 
 TEST(NodePressureTest, MemoryIsWhatTheKubeletActsOnFirst) {
@@ -186,7 +186,7 @@ TEST(NodePressureTest, MemoryIsWhatTheKubeletActsOnFirst) {
     EXPECT_FALSE(pressure.kubelet_grace(60s));
 }
 
-TEST(NodePressureTest, OfTheTwoLimitsOfMemoryTheHardOneGivesTheTime) {
+TEST(NodePressureTest, OfTheTwoLimitsOfMemoryTheSoftOneGivesTheTime) {
     NodePressure pressure(
         kubelet_eviction({.hard = KubeletEvictionFields::Texts{{"memory.available", "100Mi"}},
                           .soft = {{"memory.available", "1Gi"}},
@@ -200,8 +200,7 @@ TEST(NodePressureTest, OfTheTwoLimitsOfMemoryTheHardOneGivesTheTime) {
     room[PressureSignal::allocatable_memory_available] = {.available = 1,
                                                           .capacity = 1'000'000'000};
     pressure.add(start + 2s, room);
-    EXPECT_EQ(pressure.acting()->threshold.signal, PressureSignal::allocatable_memory_available);
-    EXPECT_EQ(pressure.kubelet_grace(60s), 1s);
+    EXPECT_EQ(pressure.kubelet_grace(60s), 40s);
 }
 
 TEST(NodePressureTest, OverIsWhatTheMinimumReclaimSays) {
@@ -210,15 +209,15 @@ TEST(NodePressureTest, OverIsWhatTheMinimumReclaimSays) {
                           .minimum_reclaim = {{"memory.available", "1Gi"}}})
             .value());
     pressure.add(start, memory(500 * mebibyte));
-    EXPECT_EQ(pressure.acting(), nullptr);
+    EXPECT_FALSE(pressure.kubelet_grace(60s));
     pressure.add(start + 1s, memory(99 * mebibyte));
-    EXPECT_NE(pressure.acting(), nullptr);
+    EXPECT_TRUE(pressure.kubelet_grace(60s));
     pressure.add(start + 2s, memory(500 * mebibyte));
-    EXPECT_NE(pressure.acting(), nullptr);
+    EXPECT_TRUE(pressure.kubelet_grace(60s));
     pressure.add(start + 3s, memory(1124 * mebibyte));
-    EXPECT_EQ(pressure.acting(), nullptr);
+    EXPECT_FALSE(pressure.kubelet_grace(60s));
     pressure.add(start + 4s, memory(500 * mebibyte));
-    EXPECT_EQ(pressure.acting(), nullptr);
+    EXPECT_FALSE(pressure.kubelet_grace(60s));
 }
 
 TEST(NodePressureTest, ASoftThresholdWhoseTimeWasNotUpNeedsNoMinimumReclaim) {
@@ -265,7 +264,7 @@ TEST(NodePressureTest, WhatCannotBeReadIsNotKnown) {
     pressure.add(start + 1s, {});
     EXPECT_FALSE(pressure.outlooks()[0].room);
     EXPECT_FALSE(pressure.outlooks()[0].evicts_in);
-    EXPECT_EQ(pressure.acting(), nullptr);
+    EXPECT_FALSE(pressure.kubelet_grace(60s));
     EXPECT_TRUE(pressure.outlooks()[0].warned);
 }
 

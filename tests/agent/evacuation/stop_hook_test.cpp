@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+// Evacuations that a preStop hook starts, and the deadline that the kubelet sets.
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "agent/evacuation/evacuations.h"
+#include "agent/evacuation/stop_hook_times.h"
+#include "agent/state/messages.h"
+#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/eviction.h"
+#include "tests/agent/evacuation/evacuations_fixture.h"
+
+namespace scout::agent::stop_hook_test {
+namespace {
+
+using namespace std::chrono_literals;
+using migration::KubeletStop;
+using std::chrono::seconds;
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+
+class StopHookTest : public EvacuationsFixture {
+protected:
+    StopHookTest() {
+        evacuations = std::make_unique<Evacuations>(
+            Evacuations::Options{.node = "n1",
+                                 .kubelet_grace = [this](auto) { return passed; },
+                                 .soft_grace = [this](auto) { return soft; }},
+            clock, *metrics, [] {});
+        hear_rules();
+        vm("a");
+        say("p1", domain_of("a"));
+    }
+    void start_hook() {
+        evacuations->saw_stop_hooks({{"p1", {.started = clock.steady(), .found = clock.steady()}}});
+    }
+    void begin_migration() {
+        start_hook();
+        settle();
+        tell("a");
+        settle();
+        ASSERT_EQ(state_of("p1"), "moving");
+    }
+    [[nodiscard]] bool holds() { return evacuations->holds_stop_hook("p1", table()); }
+    /// Until the guest's reserve of ten seconds begins.
+    [[nodiscard]] seconds left() const {
+        return std::chrono::floor<seconds>(evacuations->followed().at("p1").machine().stop_by() -
+                                           clock.steady());
+    }
+    FakeVm& a() { return cluster.at("uid-a"); }
+
+    std::optional<seconds> passed;  ///< the grace by the thresholds that are passed now
+    std::optional<seconds> soft;
+};
+
+TEST_F(StopHookTest, HoldsPastTheLaunchersOwnLimitAndKeepsTheReserve) {
+    begin_migration();
+    EXPECT_EQ(left(), 50s);
+    live(40s);
+    EXPECT_TRUE(holds());
+    live(10s);
+    EXPECT_FALSE(holds());
+    EXPECT_THAT(steps, Contains("cancel-mark"));
+    EXPECT_THAT(steps, Not(Contains("touch"))) << "virt-handler was never refused";
+}
+
+TEST_F(StopHookTest, ReleasesWhenTheVmHasMoved) {
+    begin_migration();
+    a().vmi.facts.node = "n2";
+    tell("a");
+    EXPECT_EQ(state_of("p1"), "moved");
+    EXPECT_FALSE(holds());
+}
+
+TEST_F(StopHookTest, ThePluginDoesNotHoldWhatTheHookReleased) {
+    begin_migration();
+    live(50s);
+    ASSERT_FALSE(holds());
+    evacuations->saw_stop_hooks({});
+    live(1s);
+    say("p1", marked("a"));
+    EXPECT_EQ(allowed("a"), true);
+    live(8s);
+    EXPECT_THAT(steps, Contains("evict").Times(1));
+}
+
+TEST_F(StopHookTest, ThePluginContinuesAHoldWhoseHookTimedOut) {
+    begin_migration();
+    live(5s);
+    evacuations->saw_stop_hooks({});
+    say("p1", marked("a"));
+    settle();
+    EXPECT_EQ(allowed("a"), false);
+    EXPECT_EQ(left(), 35s) << "the launcher's 45 s count from SIGTERM";
+    EXPECT_THAT(steps, Contains("evict").Times(1));
+}
+
+TEST_F(StopHookTest, AnOwnersStopIsReleasedAtOnce) {
+    a().vmi.facts.deleting = true;
+    start_hook();
+    lead();
+    EXPECT_FALSE(holds());
+    EXPECT_THAT(steps, ElementsAre("read-vmi"));
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+}
+
+TEST_F(StopHookTest, AnOwnersStopAbortsTheRunningMigration) {
+    begin_migration();
+    auto migrating = domain_of("a");
+    migrating.migration.emplace().start = clock.wall();
+    say("p1", migrating);
+    settle();
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+    a().vmi.facts.deleting = true;
+    tell("a");
+    EXPECT_THAT(evacuations->to_cancel(), ElementsAre("p1"));
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+    migrating.migration->mode = "PostCopy";
+    say("p1", migrating);
+    live(5s);
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+}
+
+TEST_F(StopHookTest, ALivenessKillIsReleasedAtOnce) {
+    a().kubelet_stop = KubeletStop::failed_probe;
+    start_hook();
+    lead();
+    EXPECT_FALSE(holds());
+    EXPECT_THAT(reason_of("p1"), HasSubstr("liveness"));
+}
+
+TEST_F(StopHookTest, AFailedProbeUnderPressureIsNoLivenessKill) {
+    passed = 60s;
+    a().kubelet_stop = KubeletStop::failed_probe;
+    begin_migration();
+}
+
+TEST_F(StopHookTest, OtherModesAndLaunchersWithoutAGuestAreReleasedAtOnce) {
+    say("p1", std::nullopt);
+    start_hook();
+    turn();
+    EXPECT_FALSE(holds());
+    hear_rules(EvacuationMode::observe);
+    say("p1", domain_of("a"));
+    turn();
+    EXPECT_FALSE(holds());
+}
+
+TEST_F(StopHookTest, ATargetIsHeldUntilItsGuestArrivesAndThenEvacuated) {
+    auto arriving = domain_of("a");
+    arriving.status = "Paused";
+    arriving.reason = "Migration";
+    say("p1", arriving);
+    start_hook();
+    live(10s);
+    EXPECT_TRUE(holds());
+    say("p1", domain_of("a"));
+    settle();
+    EXPECT_THAT(steps, Contains("evict"));
+    EXPECT_EQ(left(), 40s);
+}
+
+TEST_F(StopHookTest, AStopThatTheKubeletForgotDoesNotSpoilTheNextOne) {
+    begin_migration();
+    evacuations->saw_stop_hooks({});
+    live(100s);
+    EXPECT_EQ(state_of("p1"), "none");
+    start_hook();
+    settle();
+    EXPECT_TRUE(holds());
+    EXPECT_EQ(left(), 50s);
+}
+
+TEST_F(StopHookTest, AHardThresholdDoesNotCutASoftGrace) {
+    passed = 40s;
+    a().kubelet_stop = KubeletStop::evicted;
+    begin_migration();
+    passed = 1s;
+    live(5s);
+    EXPECT_EQ(left(), 25s);
+}
+
+TEST_F(StopHookTest, AHardThresholdAloneProvesNoEviction) {
+    passed = 1s;
+    begin_migration();
+    live(5s);
+    EXPECT_EQ(left(), 45s);
+}
+
+TEST_F(StopHookTest, AProvenHardEvictionIsReleased) {
+    passed = 1s;
+    a().kubelet_stop = KubeletStop::evicted;
+    start_hook();
+    settle();
+    EXPECT_FALSE(holds());
+    EXPECT_THAT(steps, ElementsAre("read-vmi"));
+}
+
+TEST_F(StopHookTest, AStorageLimitLeavesNoTime) {
+    a().kubelet_stop = KubeletStop::immediate;
+    start_hook();
+    settle();
+    EXPECT_FALSE(holds());
+    EXPECT_THAT(steps, ElementsAre("read-vmi"));
+}
+
+TEST_F(StopHookTest, AnEvictionThatTheAgentDidNotForeseeHasTheSoftGrace) {
+    soft = 40s;
+    a().kubelet_stop = KubeletStop::evicted;
+    begin_migration();
+    EXPECT_EQ(left(), 30s);
+}
+
+TEST_F(StopHookTest, ADeletionThatIsReportedLateOverridesAShortSoftGrace) {
+    passed = 5s;
+    begin_migration();
+    live(2s);
+    evacuations->take(EvacuationFacts{.vmi_uid = "uid-a", .pod = ToldPod{.deletion_grace = 90s}});
+    live(3s);
+    EXPECT_EQ(left(), 75s);
+}
+
+TEST_F(StopHookTest, ARaisedPodGraceCountsInASoftEviction) {
+    passed = 300s;
+    a().kubelet_stop = KubeletStop::evicted;
+    begin_migration();
+    evacuations->take(EvacuationFacts{.vmi_uid = "uid-a", .pod = ToldPod{.grace = 315s}});
+    EXPECT_EQ(left(), 290s);
+}
+
+TEST_F(StopHookTest, PodsThatImitateLaunchersTakeNothingFromARealOne) {
+    for (int i = 0; i < 50; ++i) {
+        say("fake" + std::to_string(i), marked("fake" + std::to_string(i)));
+    }
+    say("impostor", marked("a"));
+    turn();
+    for (const auto& [pod, each] : evacuations->followed()) {
+        evacuations->take(EvacuationFacts{.vmi_uid = each.vmi_uid(), .unproven = true});
+    }
+    pass(2s);
+    start_hook();
+    settle();
+    EXPECT_TRUE(holds());
+    EXPECT_THAT(steps, ElementsAre("read-vmi", "list-moves", "dry-run", "evict"));
+}
+
+TEST_F(StopHookTest, ObserveModeReportsAGuestThatIsAlreadyShuttingDown) {
+    hear_rules(EvacuationMode::observe);
+    auto stopping = marked("a");
+    stopping.first_shutdown_request = clock.wall();
+    say("p1", stopping);
+    settle();
+    tell("a");
+    settle();
+    EXPECT_THAT(reason_of("p1"), HasSubstr("it would be held and moved"));
+}
+
+TEST_F(StopHookTest, TheLeaderIsToldWhenToCancelWithoutTheAgent) {
+    begin_migration();
+    live(1s);
+    ASSERT_EQ(lines.size(), 1U);
+    EXPECT_EQ(lines[0].cancel_in, 46s);
+    EXPECT_EQ(lines[0].cancel_after_loss, 32s);
+}
+
+}  // namespace
+}  // namespace scout::agent::stop_hook_test

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Failed migrations, a KubeVirt without evacuate/cancel, and the end of a migration.
+#include <chrono>
+
+#include <gtest/gtest.h>
+
+#include "migration/evacuation/evacuation.h"
+#include "tests/migration/evacuation/evacuation_fixture.h"
+
+namespace scout::migration::evacuation_retry_test {
+namespace {
+
+using namespace std::chrono_literals;
+using State = EvacuationState;
+using Step = EvacuationStep;
+
+class EvacuationRetryTest : public EvacuationFixture {};
+
+TEST_F(EvacuationRetryTest, AFailedMigrationIsRetriedWhenKubeVirtStaysSilent) {
+    on_its_way(MovePhase::running);
+    moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
+    EXPECT_FALSE(next());
+    EXPECT_EQ(machine.wake(now), now + 2s);
+    pass(2s);
+    expect(Step::create_move, StepOutcome::done);
+    pass(3s);
+    EXPECT_FALSE(next()) << "one retry at a time";
+    moves({{.name = "k-1", .phase = MovePhase::failed}, {.name = "ours"}});
+    EXPECT_EQ(machine.state(), State::moving);
+}
+
+TEST_F(EvacuationRetryTest, WithoutEvacuateCancelNoMarkIsSetOrCancelled) {
+    auto old = settings();
+    old.cancellable = false;
+    old.stamp = true;
+    use(old);
+    mark();
+    expect_read(movable());
+    expect_list({});
+    expect(Step::create_move, StepOutcome::done);
+    moves({{.name = "ours", .phase = MovePhase::running}});
+    pass(32s);
+    expect(Step::delete_move, StepOutcome::done, "ours");
+}
+
+TEST_F(EvacuationRetryTest, AGuestThatVanishesDuringItsMigrationMayHaveMoved) {
+    on_its_way(MovePhase::running);
+    machine.saw_launcher({.alive = false, .marked = true}, now);
+    EXPECT_EQ(machine.state(), State::moving);
+    EXPECT_FALSE(vetoes());
+    EXPECT_FALSE(machine.holds_sigterm(now));
+    pass(2s);
+    moves({{.name = "k-1", .phase = MovePhase::succeeded}});
+    EXPECT_EQ(machine.state(), State::moved);
+}
+
+TEST_F(EvacuationRetryTest, TheWaitForThatResultEnds) {
+    on_its_way(MovePhase::running);
+    machine.saw_launcher({.alive = false, .marked = true}, now);
+    pass(10s);
+    EXPECT_FALSE(next());
+    EXPECT_EQ(machine.state(), State::released);
+}
+
+TEST_F(EvacuationRetryTest, TheVetoTextDoesNotChangeWithTime) {
+    on_its_way();
+    const auto first = machine.answer(now).why;
+    pass(3s);
+    EXPECT_EQ(machine.answer(now).why, first);
+}
+
+}  // namespace
+}  // namespace scout::migration::evacuation_retry_test
