@@ -100,7 +100,7 @@ void EvacuationDesk::close(SessionId session) {
     }
     for (const auto& [uid, entry] : found->second.entries) {
         const auto& named = entry.named;
-        if (entry.proven && named.cancel_in &&
+        if (entry.proven && named.cancel_in && sources_.elector.leads() &&
             (is_held(named.state) || named.state == EvacuationState::given_up)) {
             const auto cancel_at = std::min(entry.named_at + *named.cancel_in,
                                             clock_.steady() + named.cancel_after_loss);

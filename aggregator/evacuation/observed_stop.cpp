@@ -29,7 +29,8 @@ migration::ProtectionAnswer protection_in_mode_act(const ClusterObjects& objects
                                                    kube::ScoutConfig config, const kube::Vmi& vmi,
                                                    kube::LauncherPod launcher) {
     config.evacuation_mode = SharedText{"act"};
-    config.conditions.clear();
+    config.conditions.assign(1, {});
+    config.conditions.front().type = SharedText{"Protecting"};
     launcher.stop_hook = kube::StopHook::ours;
     launcher.holds_shares = true;
     std::vector<migration::MigrationPolicy> policies;

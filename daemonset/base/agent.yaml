@@ -113,6 +113,9 @@ spec:
             # Each launcher has an SELinux level of its own.
             seLinuxOptions:
               type: spc_t
+            # Under the runtime's default profile the host's D-Bus refuses the agent, which then misses node shutdowns.
+            appArmorProfile:
+              type: Unconfined
             seccompProfile:
               type: RuntimeDefault
             readOnlyRootFilesystem: true

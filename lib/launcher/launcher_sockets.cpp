@@ -159,15 +159,20 @@ Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
                                     const std::string& pod_uid) {
     const auto no_hook = [] { return fail(Errc::not_found, "no preStop hook runs"); };
     // One cheap call settles the usual case. It follows links, so it proves nothing.
-    if (::access((pods_dir / pod_uid / sockets_folder / stop_hook_name).c_str(), F_OK) != 0) {
-        return no_hook();
+    // access() would ignore the capability that lets a confined agent into the kubelet's folders.
+    struct stat info{};
+    if (::lstat((pods_dir / pod_uid / sockets_folder / stop_hook_name).c_str(), &info) != 0) {
+        const int error = errno;
+        return error == ENOENT || error == ENOTDIR
+                   ? no_hook()
+                   : fail(Errc::unavailable,
+                          "folders of pod " + pod_uid + ": " + system_text(error));
     }
     const auto folder = open_pods(pods_dir).and_then(
         [&pod_uid](const UniqueFd& pods) { return open_sockets(pods, pod_uid); });
     // The pod owns the folder. O_PATH lets us check the type before anything is really opened.
     const UniqueFd place{
         folder ? ::openat(folder->get(), stop_hook_name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1};
-    struct stat info{};
     if (!place || ::fstat(place.get(), &info) != 0 || !S_ISFIFO(info.st_mode)) {
         return no_hook();
     }

@@ -9,6 +9,7 @@ import http.server
 import json
 import os
 import re
+import select
 import shlex
 import shutil
 import socket
@@ -287,6 +288,18 @@ class DistributionsTest(DaemonsTest):
             with launcher.accept()[0] as connection:
                 self.assertEqual(connection.recv(3), b"PRI")  # HTTP/2
         self.until((self.host / "var/run/kubevirt/plugins/virt-scout.sock").is_socket)
+
+    def test_the_confined_agent_answers_a_prestop_hook_below_the_kubelets_closed_folders(self):
+        self.serve_kubelet(None)
+        self.make_host("base")
+        path = self.host / POD / "kubernetes.io~empty-dir/sockets/virt-scout-stop"
+        os.mkfifo(path, 0o660)
+        os.chown(path, 107, 107)
+        (self.host / POD).parent.chmod(0o750)
+        with open(path, "r+b", buffering=0) as hook:
+            self.start_agent("base")
+            self.assertTrue(select.select([hook], [], [], 60)[0], self.whole_log())
+            self.assertRegex(hook.read(64), b"^(hold|release)\n")
 
     @unittest.skipUnless(list(Path("/usr/bin").glob("qemu-system-*")), "no QEMU")
     def test_the_embedded_driver_works_on_a_read_only_root_after_an_upgrade(self):

@@ -7,6 +7,7 @@ usage: prestop_test.py BIN LAUNCHERS BED [unittest options]
 
 import signal
 import socket
+from typing import ClassVar
 
 from cluster import vmis
 from stories import FAILS, LONGER_THAN_ANY, RESERVE, TAKES, WRITES, StoryTest, run_stories
@@ -147,7 +148,7 @@ class OldKubeVirtTest(PreStopStory):
 class EscalationTest(PreStopStory):
     """The hand-off comes before the first dirty rate."""
 
-    config = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE, "escalation": "pause"}}
+    config: ClassVar[dict] = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE, "escalation": "pause"}}
 
     def test_1_a_busy_guest_is_paused_and_moved(self):
         self.vm(**{WRITES: "100000", TAKES: LONGER_THAN_ANY})

@@ -113,6 +113,8 @@ StopHolders::StopHolders(const EvacuationRules& rules, const kube::ScoutConfig* 
           mode_obstacle(rules, config != nullptr, own_hook(plugin) != nullptr, complete)),
       plugin_works_(rules.hooks && own_hook(plugin) != nullptr),
       plugin_unread_(rules.hooks && !plugin_works_ && !complete),
+      agents_known_(config != nullptr &&
+                    kube::find_condition(config->conditions, "Protecting") != nullptr),
       left_out_(left_out_by(plugin)) {
     if (config != nullptr && !cluster_obstacle_) {
         cluster_obstacle_ = agent_obstacle(*config);
@@ -126,10 +128,18 @@ StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* lau
         return *cluster_obstacle_;
     }
     const bool hooked = launcher != nullptr && launcher->stop_hook == kube::StopHook::ours;
-    if (without_agent_.contains(node) || (!hooked && plugin_works_ && left_out_.contains(node))) {
+    if (without_agent_.contains(node) || (plugin_works_ && left_out_.contains(node))) {
         return {.mechanism = Mechanism::none,
                 .why = "no agent that is alive answers for its node",
                 .advice = agent_advice};
+    }
+    if (hooked && !agents_known_ && !plugin_works_) {
+        return {.why =
+                    "no ScoutConfig status was read, so it is not known whether its node has an "
+                    "agent",
+                .advice =
+                    "kubectl get scoutconfig default || kubectl create -f "
+                    "daemonset/scoutconfig.yaml"};
     }
     if (hooked) {
         return {.mechanism = Mechanism::prestop};

@@ -46,6 +46,7 @@ private:
     std::optional<StopHolder> cluster_obstacle_;
     bool plugin_works_ = false;
     bool plugin_unread_ = false;  ///< the gate is on, and the Plugin may exist
+    bool agents_known_ = false;   ///< the leader has reported which nodes lack an agent
     NodeNames without_agent_;
     NodeNames left_out_;  ///< by the Plugin's condition
 };

@@ -22,7 +22,8 @@ constexpr std::string_view share_fifo_prefix =
     "/var/run/kubevirt/virtiofs-containers/virt-scout-stop-";
 
 /// "$@" is the hook that the container had before, if any. The first rm removes the FIFO of a hook
-/// that a kubelet restart killed. Opening a FIFO for reading and writing never blocks.
+/// that a kubelet restart killed. Opening a FIFO for reading and writing never blocks. The first
+/// timeout is shorter because the runtime takes up to a second to start the hook.
 std::string hook_script(const kube::GuestContainer& container) {
     const std::string prefix{share_fifo_prefix};
     const auto fifo =
@@ -33,7 +34,8 @@ std::string hook_script(const kube::GuestContainer& container) {
     return std::string{kube::stop_hook_marker} + "\"$@\" &\nf=" + fifo + R"(
 rm -f $f
 if mkfifo -m 660 $f && exec 3<>$f; then
-  while read -r -t 4 -u 3 word && [ "$word" = hold ]; do )" +
+  t=3
+  while read -r -t $t -u 3 word && [ "$word" = hold ]; do t=4; )" +
            relay + R"(; done
   rm -f $f
 fi

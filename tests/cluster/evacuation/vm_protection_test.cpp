@@ -109,6 +109,7 @@ void use_prestop(Objects& all) {
     all.launchers = {launcher_of(all.vmis.front(), "n1", 45s)};
     all.launchers.front().stop_hook = kube::StopHook::ours;
     all.launchers.front().holds_shares = true;
+    all.configs.front().conditions.emplace_back().type = SharedText{"Protecting"};
 }
 
 struct Row {
@@ -141,11 +142,15 @@ const std::vector<Row> obstacles{
     {"a preStop hook, and no agent anywhere",
      [](auto& all) {
          use_prestop(all);
-         auto& condition = all.configs.front().conditions.emplace_back();
-         condition.type = SharedText{"Protecting"};
-         condition.reason = SharedText{"NoAgent"};
+         all.configs.front().conditions.front().reason = SharedText{"NoAgent"};
      },
      ProtectionVerdict::no_hook, "no agent holds stops", "DaemonSet"},
+    {"a preStop hook, and no word on agents",
+     [](auto& all) {
+         use_prestop(all);
+         all.configs.front().conditions.clear();
+     },
+     ProtectionVerdict::unknown, "whether its node has an agent", "scoutconfig"},
     {"a preStop hook in mode observe",
      [](auto& all) {
          use_prestop(all);
