@@ -99,7 +99,8 @@ Task<bool> StopHooks::scan() {
     if (found && !found->opened.empty()) {
         const auto now = parts_.clock.steady();
         for (auto& [pod, pipe] : found->opened) {
-            const auto age = std::clamp(pipe.age, std::chrono::milliseconds{0}, hook_timeout);
+            const auto age = std::clamp(parts_.clock.wall() - pipe.changed,
+                                        std::chrono::milliseconds{0}, hook_timeout);
             pipes_[pod] = {.writer = std::move(pipe.writer),
                            .times = {.started = now - age, .found = now}};
         }

@@ -102,6 +102,9 @@ void LauncherEnds::take_change(const Change& change) {
     auto& ending = found->second;
     ending.pod = pod;
     ending.gone = !change.now;
+    if (!ending.deleted_at && pod->deletion && pod->deletion_grace) {
+        ending.deleted_at = *pod->deletion - *pod->deletion_grace;
+    }
     look_at_vmi(ending);
     if (!ending.ended && (ending.gone || pod->is_final())) {
         ending.ended = clock_.steady();
@@ -216,6 +219,7 @@ migration::CauseAnswer LauncherEnds::answer_of(const Ending& ending,
                                                const cluster::Records& records) const {
     auto facts = watched_facts({.nodes = sources_.nodes, .vmis = sources_.vmis}, records);
     facts.pod_deleting = facts.pod_deleting || (ending.gone && !ending.pod->is_final());
+    facts.pod_deleted_at = ending.deleted_at.value_or(facts.pod_deleted_at);
     return migration::find_cause(facts);
 }
 

@@ -73,6 +73,8 @@ private:
     struct Ending {
         std::shared_ptr<const kube::LauncherPod> pod;
         std::shared_ptr<const kube::Vmi> vmi;  ///< as it was seen last; null: never
+        /// The first deletion request. The kubelet's final one resets the pod's deletionTimestamp.
+        std::optional<WallTime> deleted_at;
         std::optional<SteadyTime> ended;
         SteadyTime due{};
         bool gone = false;    ///< its object is

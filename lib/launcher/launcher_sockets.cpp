@@ -184,10 +184,9 @@ Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
                     "preStop hook of pod " + pod_uid + ": " + system_text(error));
     }
     using namespace std::chrono;
-    const auto now = floor<milliseconds>(system_clock::now().time_since_epoch());
     const auto changed = seconds{std::clamp<std::int64_t>(info.st_mtim.tv_sec, 0, 1LL << 40)} +
                          floor<milliseconds>(nanoseconds{info.st_mtim.tv_nsec});
-    return StopHookPipe{.writer = std::move(writer), .age = now - changed};
+    return StopHookPipe{.writer = std::move(writer), .changed = WallTime{changed}};
 }
 
 }  // namespace scout::launcher

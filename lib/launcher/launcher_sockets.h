@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/os/unique_fd.h"
 #include "base/result.h"
 
@@ -52,8 +53,8 @@ inline constexpr std::size_t launchers_limit = 1'000;
 
 /// The FIFO on which a running preStop hook of virt-scout waits.
 struct StopHookPipe {
-    UniqueFd writer;                   ///< non-blocking
-    std::chrono::milliseconds age{0};  ///< since it was created or last written to
+    UniqueFd writer;   ///< non-blocking
+    WallTime changed;  ///< when it was created or last written to
 };
 
 /// Opens the FIFO for writing. Blocking. Errors: not_found (no hook runs), unavailable (the FIFO

@@ -123,6 +123,29 @@ TEST_F(LauncherEndsTest, WhatItsOwnerDeletedIsKeptAndNotTold) {
     EXPECT_THAT(told("LauncherEnded"), IsEmpty());
 }
 
+TEST_F(LauncherEndsTest, ADeletedPodIsNotAGuestShutdownAfterTheKubeletsFinalDelete) {
+    const auto deletion = [](WallTime at, int grace) {
+        return json::object{{"deletionTimestamp", rfc3339(at)},
+                            {"deletionGracePeriodSeconds", grace}};
+    };
+    run_launcher();
+    const auto asked = clock.wall() - 10s;
+    api.put("pods", launcher(pod, {{"phase", "Running"}}, deletion(asked + 60s, 60)));
+    put_vmi("web", "n1",
+            {{"phase", "Succeeded"},
+             {"phaseTransitionTimestamps",
+              json::array{json::object{{"phase", "Succeeded"},
+                                       {"phaseTransitionTimestamp", rfc3339(asked + 3s)}}}}});
+    settle();
+    // The API server does not move a deletionTimestamp into the past.
+    api.put("pods", launcher(pod, ended("Succeeded", 0, "Completed"), deletion(asked + 5s, 0)));
+    api.remove("pods", pod);
+
+    const auto* const end = judged();
+    ASSERT_NE(end, nullptr);
+    EXPECT_EQ(end->answer.cause, Cause::unknown);
+}
+
 TEST_F(LauncherEndsTest, WhatItsGuestEndedIsKeptAndNotTold) {
     run_launcher();
     put_event("VirtualMachineInstance/web", "Stopped", "The VirtualMachineInstance was shut down.");

@@ -269,8 +269,8 @@ TEST(EvacuationOutlookTest, TimeThatHasPassedCountsTowardsThePause) {
     const auto early = outlook_of(subject, gigabyte_a_second).duration.value();
     subject.running = 15s;
     EXPECT_EQ(outlook_of(subject, gigabyte_a_second).duration, early - 14s);
-    subject.running = 21s;
-    EXPECT_EQ(outlook_of(subject, gigabyte_a_second).duration, 2148ms) << "paused after 20 s";
+    subject.running = 31s;  // KubeVirt counts 2 GiB as 3 GB
+    EXPECT_EQ(outlook_of(subject, gigabyte_a_second).duration, 2148ms) << "paused after 30 s";
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ TEST_F(EvacuationTest, AMarkWithoutDeletionIsHeldAndMovedOnce) {
     EXPECT_THAT(machine.answer(now).why, HasSubstr("deciding"));
     expect_read(movable());
     EXPECT_EQ(machine.state(), State::held);
-    EXPECT_THAT(machine.answer(now).why, HasSubstr("may stop in 35.0 s at the latest"));
+    EXPECT_THAT(machine.answer(now).why, HasSubstr("the hold ends after 35.0 s at the latest"));
     expect_list({});
     expect(Step::dry_run, StepOutcome::done);
     expect(Step::evict, StepOutcome::done);
