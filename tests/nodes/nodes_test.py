@@ -212,8 +212,11 @@ class FaultTest(NodesTest):
 
     def test_the_embedded_driver_gives_a_profile(self):
         self.assertEqual(list(self.scene.node.root.glob("var/lib/kubevirt-node-labeller/*")), [])
-        until("both nodes have a profile of the embedded driver", lambda: [
-            one["source"] for one in (self.cluster.ask("nodes") or {}).get("nodes", []) if one["digest"]] == ["embedded"] * 2, 45)
+        # In a cluster, only a profile from the labeller's files is published, so the log is the evidence.
+        for node in self.cluster.nodes:
+            agent = self.cluster.agent_on(node)
+            until(f"the agent on {node.name} has a profile", lambda agent=agent: re.search(
+                r"this node can run source=embedded .* digest=[0-9a-f]{64}", self.cluster.log_of(agent)), 45)
 
     def test_a_vm_with_virtiofs_moves(self):
         self.scene.add_vm("vm", share="data", move_seconds=5)
