@@ -136,7 +136,7 @@ void FollowedLauncher::measured(const launcher::DomainStats& stats, SteadyTime n
 
 bool FollowedLauncher::take_dirty_rate_turn(SteadyTime now) {
     if (is_over() || gone_ || observed_ || is_unproven() || machine_.is_running() ||
-        now < next_rate_at_) {
+        machine_.state() == EvacuationState::given_up || now < next_rate_at_) {
         return false;
     }
     next_rate_at_ = now + rate_is_good_for;

@@ -53,7 +53,7 @@ TEST(ProtectionCommandTest, TellsOfTheRealDump) {
     EXPECT_EQ(web.at("node"), "node-c");
     EXPECT_EQ(web.at("budgetSeconds"), 45);
     EXPECT_EQ(web.at("memoryBytes"), 134217728);
-    EXPECT_THAT(std::string(web.at("why").as_string()), HasSubstr("no Plugin object was read"));
+    EXPECT_THAT(std::string(web.at("why").as_string()), HasSubstr("no ScoutConfig was read"));
     EXPECT_THAT(std::string(web.at("advice").as_string()), HasSubstr("kubectl get scoutconfigs"));
     const auto fixed = answer({"protection", "shop/nomig-1", "--from", live}).at("vms").at(0);
     EXPECT_THAT(std::string(fixed.at("why").as_string()), HasSubstr("DisksNotLiveMigratable"));
@@ -71,18 +71,19 @@ TEST(ProtectionCommandTest, TellsWhichWouldBeMovedAndWhatHelpsTheOthers) {
 
     const auto table = scoutctl({"protection", "--from", "pressed"});
     EXPECT_EQ(table.code, 0) << table.err;
-    EXPECT_THAT(table.out, HasSubstr("virt-scout.io/launcher-grace-seconds: \"181\""));
+    EXPECT_THAT(table.out, HasSubstr("virt-scout.io/launcher-grace-seconds: \"187\""));
     EXPECT_THAT(table.out, HasSubstr("LiveMigrate (cluster)"));
     EXPECT_THAT(table.out, HasSubstr("no agent that is alive"));
     EXPECT_THAT(table.out, HasSubstr("note: how much of its memory"));
 }
 
-TEST(ProtectionCommandTest, AClusterWithoutTheGateProtectsNobody) {
+TEST(ProtectionCommandTest, ADumpWithoutTheGateOrAScoutConfigIsUnknown) {
     const auto told = answer({"protection", "--from", "cluster"});
 
     ASSERT_EQ(told.at("vms").as_array().size(), 1U);
     const auto& vm = told.at("vms").at(0);
-    EXPECT_EQ(vm.at("verdict"), "no-hook");
+    EXPECT_EQ(vm.at("verdict"), "unknown");
+    EXPECT_THAT(std::string(vm.at("why").as_string()), HasSubstr("no ScoutConfig was read"));
     EXPECT_TRUE(vm.at("forecast").is_null()) << "its memory is not told";
     EXPECT_TRUE(vm.at("memoryBytes").is_null());
 }
