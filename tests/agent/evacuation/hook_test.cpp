@@ -142,7 +142,7 @@ TEST_F(HookTest, MarkedVmIsHeldWithWordsAndOthersAreNot) {
     const auto held = call(vmi_json("uid-a"));
     EXPECT_EQ(held.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
     EXPECT_THAT(held.error_message(), HasSubstr("virt-scout moves this VM first: deciding"));
-    EXPECT_THAT(held.error_message(), HasSubstr("the hold ends after 34."));
+    EXPECT_THAT(held.error_message(), HasSubstr("the hold ends after 35.0 s"));
     EXPECT_TRUE(call(vmi_json("uid-b")).ok());
     EXPECT_THAT(metrics(), HasSubstr(R"(virt_scout_agent_hook_calls_total{answer="vetoed"} 1)"));
     EXPECT_THAT(metrics(), HasSubstr(R"(virt_scout_agent_hook_calls_total{answer="allowed"} 1)"));
