@@ -37,7 +37,7 @@ std::unique_ptr<kube::Transport> kubelet_transport(const asio::any_io_executor& 
 }
 
 std::string configz_refusal(unsigned status) {
-    const auto text = "expected status 200, found " + std::to_string(status);
+    auto text = "expected status 200, found " + std::to_string(status);
     switch (status) {
         case 401:
             return text + ": the kubelet does not accept service-account tokens";

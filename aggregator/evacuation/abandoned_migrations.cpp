@@ -58,10 +58,12 @@ void AbandonedMigrations::add(const NamedEvacuation& named, const std::string& n
 /// Aborting a migration in post-copy would lose the guest.
 bool AbandonedMigrations::is_needed(const Entry& entry) const {
     const auto vmi = parts_.view.vmi(entry.named);
-    return vmi && vmi->node == entry.node && vmi->phase == "Running" &&
-           !(vmi->migration && vmi->migration->is_under_way() &&
-             vmi->migration->mode == "PostCopy") &&
-           !parts_.has_agent(entry.named.vmi_uid);
+    if (!vmi || vmi->node != entry.node || vmi->phase != "Running") {
+        return false;
+    }
+    const auto& state = vmi->migration;
+    const bool post_copy = state && state->is_under_way() && state->mode == "PostCopy";
+    return !post_copy && !parts_.has_agent(entry.named.vmi_uid);
 }
 
 void AbandonedMigrations::poll() {

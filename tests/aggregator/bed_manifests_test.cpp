@@ -121,17 +121,20 @@ protected:
                            json::serialize(pod), options));
     }
     /// The bed routes no Services: the webhooks of that object call us by URL.
-    void call_by_url(const kube::Target& webhook, const std::string& url) {
+    void call_by_url(const kube::Target& webhook, std::uint16_t port) {
         ASSERT_TRUE(run_until([&] {
             return test::at(done(client->get(webhook)), "/webhooks/0/clientConfig/caBundle")
                 .is_string();
         }));
         json::array patch;
-        const auto count = test::at(done(client->get(webhook)), "/webhooks").as_array().size();
+        const auto stored = done(client->get(webhook));
+        const auto count = test::at(stored, "/webhooks").as_array().size();
+        const auto origin = "https://127.0.0.1:" + std::to_string(port);
         for (std::size_t i = 0; i < count; ++i) {
             const auto config = "/webhooks/" + std::to_string(i) + "/clientConfig";
+            const std::string route{test::at(stored, config + "/service/path").as_string()};
             patch.push_back({{"op", "remove"}, {"path", config + "/service"}});
-            patch.push_back({{"op", "add"}, {"path", config + "/url"}, {"value", url}});
+            patch.push_back({{"op", "add"}, {"path", config + "/url"}, {"value", origin + route}});
         }
         done(client->json_patch(webhook, json::serialize(patch)));
     }
@@ -222,7 +225,7 @@ TEST_F(BedManifestsTest, ALauncherPodIsToldTheLevelThatTheScoutConfigRequires) {
                                .object = {.space = {}, .name = "virt-scout-first"}};
     done(client->merge_patch(
         config, R"({"spec":{"placement":{"requireHostModelMigratabilityLevel":40}}})"));
-    call_by_url(webhook, "https://127.0.0.1:" + std::to_string(side->https_port()) + "/first");
+    call_by_url(webhook, side->https_port());
     ASSERT_TRUE(run_until([this] { return level("placement-b") == "100"; }));
 
     // A webhook that was changed is asked a moment later.
@@ -246,7 +249,7 @@ TEST_F(BedManifestsTest, ALauncherGetsTheTimeThatItsVmOrItsNamespaceWants) {
                       {.listen = "127.0.0.1:0", .names = {"127.0.0.1"}, .files = {}});
     const kube::Target webhook{.resource = kube::resources::mutating_webhook_configurations(),
                                .object = {.space = {}, .name = "virt-scout-grace"}};
-    call_by_url(webhook, "https://127.0.0.1:" + std::to_string(side->https_port()) + "/grace");
+    call_by_url(webhook, side->https_port());
     const auto grace_of = [this](const json::object& annotations) {
         const auto pod = dry_run_with_grace(annotations);
         return json::serialize(test::at(pod, "/spec/containers/0/command/2")) + " of " +

@@ -54,7 +54,9 @@ class EvacuationTest(StoryTest):
         self.until(lambda: "virt-scout.io/migration-mode" in self.moves()[0]["metadata"].get("annotations", {}))
         self.event("vm", "launcher-ended")
         print("calls of ours:", self.our_calls())
-        self.assertLessEqual(len(self.our_calls()), MOST_CALLS)
+        # One read of the pod's Events rules out a failed liveness probe.
+        self.assertEqual(self.our_calls().count("list events"), 1)
+        self.assertLessEqual(len(self.our_calls()) - 1, MOST_CALLS)
         # The one patch is the stamp, tried once in a leader's life and undone here; a touch would lengthen the back-off.
         self.assertLessEqual(self.our_calls().count("patch virtualmachineinstances"), 1)
         self.assertNotIn("virt-scout.io/released", self.read()["metadata"].get("annotations", {}))

@@ -97,7 +97,7 @@ class PreStopTest(PreStopStory):
         self.expect_clean_shutdown()
 
     def test_05_the_leader_cancels_for_a_dead_agent(self):
-        self.vm(grace=1, **{TAKES: LONGER_THAN_ANY})
+        self.vm(grace=5, **{TAKES: LONGER_THAN_ANY})
         self.delete_pod()
         self.event("vm", "move-started")
         self.wait_for_state("vm", "moving")
