@@ -151,7 +151,8 @@ class EscalationTest(PreStopStory):
     config: ClassVar[dict] = {"evacuation": {"mode": "act", "reserveSeconds": RESERVE, "escalation": "pause"}}
 
     def test_1_a_busy_guest_is_paused_and_moved(self):
-        self.vm(**{WRITES: "100000", TAKES: LONGER_THAN_ANY})
+        # A much smaller guest is copied within the allowed downtime, however fast it writes.
+        self.vm(memory="2Gi", **{WRITES: "100000", TAKES: LONGER_THAN_ANY})
         self.delete_pod()
         self.expect_moved()
         self.assertEqual([each["text"] for each in self.told("vm", "move-switched")], ["Paused"])
