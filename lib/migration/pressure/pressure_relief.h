@@ -82,7 +82,7 @@ struct ReliefVm {
     std::string uid;
     std::string node;                ///< on which it runs
     std::optional<ReliefHold> hold;  ///< why it cannot or must not be moved at all
-    bool moving = false;             ///< its migration is handed off, whoever made it
+    bool moving = false;             ///< a migration of it is running
     /// Since it came by a migration, or since we began one of it, the shorter time.
     std::optional<std::chrono::milliseconds> moved;
 };
