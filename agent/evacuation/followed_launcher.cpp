@@ -43,6 +43,11 @@ migration::EvacuationSettings settings_for(const FollowedLauncher::Made& made,
     return settings;
 }
 
+std::optional<std::chrono::milliseconds> duration_with_escalation(
+    const migration::Outlook& outlook) {
+    return outlook.escalated ? std::optional{outlook.escalated->duration} : outlook.duration;
+}
+
 }  // namespace
 
 migration::LauncherFacts launcher_facts(const launcher::Domain& domain) noexcept {
@@ -261,8 +266,7 @@ std::optional<SteadyTime> FollowedLauncher::numbers_due() const {
     if (!stats_) {
         return followed_since_ + numbers_within;
     }
-    const auto duration =
-        outlook_.escalated ? std::optional{outlook_.escalated->duration} : outlook_.duration;
+    const auto duration = duration_with_escalation(outlook_);
     const auto due = followed_since_ + rate_within;
     const bool fits = duration && due + *duration + migration::start_margin <= machine_.cancel_at();
     const bool wanted = escalation_ != migration::Escalation::none && !dirty_mib_s_ && !observed_;
@@ -402,8 +406,7 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
 migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
     const auto& vmi = machine_.vmi();
     const bool wanted = vmi && vmi->is_to_be_moved();
-    const auto duration =
-        outlook_.escalated ? std::optional{outlook_.escalated->duration} : outlook_.duration;
+    const auto duration = duration_with_escalation(outlook_);
     return {.duration = duration.value_or(std::chrono::milliseconds{0}),
             .left = std::chrono::floor<std::chrono::milliseconds>(machine_.cancel_at() - now),
             .wanted = wanted && duration.has_value(),

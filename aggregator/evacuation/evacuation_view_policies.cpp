@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "aggregator/evacuation/evacuation_view.h"
+#include "aggregator/runtime/policies.h"
 #include "cluster/model/node_state.h"
 #include "cluster/policy/migration_numbers.h"
 
@@ -35,12 +36,7 @@ Result<cluster::MovePolicy> EvacuationView::move_policy(const NamedEvacuation& n
                     "a migration of it was handed off already: it keeps to the policies of then");
     }
     // One of an earlier move of it goes before the new one is made.
-    std::vector<migration::MigrationPolicy> policies;
-    sources_.policies.each([&policies](const auto& policy) {
-        if (!cluster::is_move_policy(*policy)) {
-            policies.push_back(cluster::plain_policy(*policy));
-        }
-    });
+    const auto policies = lasting_policies_of(sources_.policies);
     auto policy = migration::policy_of_one(policies, chosen(*seen, space->labels), escalation);
     if (!policy) {
         return fail(std::move(policy.error()));

@@ -2,23 +2,20 @@
 #include "aggregator/evacuation/observed_stop.h"
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "aggregator/runtime/cluster_objects.h"
 #include "aggregator/runtime/kubevirts.h"
+#include "aggregator/runtime/policies.h"
 #include "base/text/shared_text.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/evacuation_rules.h"
 #include "cluster/model/objects.h"
-#include "cluster/policy/migration_numbers.h"
-#include "cluster/policy/move_policy.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/scout_config.h"
 #include "kube/kubevirt/stop_hook.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/evacuation/vm_protection.h"
-#include "migration/policy/migration_policy.h"
 
 namespace scout::aggregator {
 namespace {
@@ -33,13 +30,8 @@ migration::ProtectionAnswer protection_in_mode_act(const ClusterObjects& objects
     config.conditions.front().type = SharedText{"Protecting"};
     launcher.stop_hook = kube::StopHook::ours;
     launcher.holds_shares = true;
-    std::vector<migration::MigrationPolicy> policies;
-    objects.policies.each([&policies](const auto& policy) {
-        if (!cluster::is_move_policy(*policy)) {
-            policies.push_back(cluster::plain_policy(*policy));
-        }
-    });
-    const cluster::ProtectionRules rules(kubevirt, &config, nullptr, std::move(policies));
+    const cluster::ProtectionRules rules(kubevirt, &config, nullptr,
+                                         lasting_policies_of(objects.policies));
     const auto space = objects.namespaces.find({}, vmi.meta.space.view());
     return rules.judge(vmi, {.launcher = &launcher, .space = space ? &space->labels : nullptr})
         .answer;

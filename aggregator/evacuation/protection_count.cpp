@@ -9,9 +9,8 @@
 #include <spdlog/spdlog.h>
 
 #include "aggregator/runtime/kubevirts.h"
+#include "aggregator/runtime/policies.h"
 #include "base/logging.h"
-#include "cluster/policy/migration_numbers.h"
-#include "cluster/policy/move_policy.h"
 
 namespace scout::aggregator {
 namespace {
@@ -36,11 +35,7 @@ struct Moment {
         take(objects.launchers, launchers);
         take(objects.namespaces, namespaces);
         take(objects.nodes, nodes);
-        objects.policies.each([this](const auto& policy) {
-            if (!cluster::is_move_policy(*policy)) {
-                policies.push_back(cluster::plain_policy(*policy));
-            }
-        });
+        policies = lasting_policies_of(objects.policies);
         if (registry != nullptr) {
             take_kubelets(*registry);
         }
