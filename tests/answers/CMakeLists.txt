@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: Apache-2.0
+# scoutctl's answers on dumps that are shaped like those of real clusters. Each *_test.py is one test.
+if(NOT TARGET scoutctl)
+    return()
+endif()
+add_dependencies(unit_tests_answers scoutctl)
+
+file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.py)
+foreach(script IN LISTS scripts)
+    string(REPLACE "_test.py" "" name ${script})
+    add_test(NAME answers_${name} COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}")
+    set_tests_properties(answers_${name} PROPERTIES LABELS unit TIMEOUT 300
+        ENVIRONMENT "SCOUTCTL=$<TARGET_FILE:scoutctl>")
+endforeach()
