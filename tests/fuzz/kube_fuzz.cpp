@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "kube/client/resource_version.h"
 #include "kube/json/json.h"
 #include "kube/json/list_document.h"
 #include "kube/kubevirt/kubevirt.h"
@@ -104,8 +105,13 @@ void take_event(ObjectStore& store, WatchEvent event) {
                                                           : ChangeKind::deleted;
     const bool deleted = kind == ChangeKind::deleted;
     const std::string uid{identity->uid};
+    // A deletion that is older than the stored object is out of order, and leaves the object.
+    const auto* before = store.find_uid(uid);
+    const bool stays =
+        before != nullptr &&
+        compare_versions(identity->version, before->meta->version) == VersionOrder::older;
     store.changed(kind, *identity, event.object);
-    expect(!deleted || store.find_uid(uid) == nullptr);
+    expect(!deleted || (store.find_uid(uid) != nullptr) == stays);
 }
 
 void take_lines(JsonReader& reader, ObjectStore& store, std::string_view text) {
