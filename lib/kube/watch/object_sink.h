@@ -36,6 +36,8 @@ public:
     virtual void list_began(bool doubted) = 0;
     /// An object of the list; a streaming list may also change and delete what it told before.
     virtual void listed(ChangeKind kind, const ObjectIdentity& identity, JsonObject& object) = 0;
+    /// The doubted list is as new as all that was seen, so equal versions mean equal objects.
+    virtual void list_trusted() = 0;
     /// What was not listed is gone.
     virtual void list_ended() = 0;
     /// The list broke off: as if it had not begun.

@@ -98,6 +98,17 @@ void ObjectStore::unstage(std::string_view uid) {
     }
 }
 
+void ObjectStore::list_trusted() {
+    doubted_ = false;
+    for (const auto& [uid, slot] : by_uid_) {
+        const auto staged = staged_by_uid_.find(uid);
+        if (staged != staged_by_uid_.end() &&
+            staged_[staged->second].meta->version == slot.stored.meta->version) {
+            unstage(uid);
+        }
+    }
+}
+
 void ObjectStore::list_ended() {
     sweep();
     if (doubted_) {

@@ -62,6 +62,7 @@ public:
 
     void list_began(bool doubted) override;
     void listed(ChangeKind kind, const ObjectIdentity& identity, JsonObject& object) override;
+    void list_trusted() override;
     void list_ended() override;
     void list_dropped() override;
     void changed(ChangeKind kind, const ObjectIdentity& identity, JsonObject& object) override;

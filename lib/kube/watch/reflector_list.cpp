@@ -182,6 +182,8 @@ void Reflector::accept_list(const std::string& version) {
             "server went back to an older state, taken for a restored backup kind={} "
             "from={} to={}",
             display_name(subject_.resource), log_value(seen_), log_value(version));
+    } else if (doubted_) {
+        sink_.list_trusted();
     }
     ++counters_.lists;
     doubted_ = false;

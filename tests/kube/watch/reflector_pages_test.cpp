@@ -69,6 +69,18 @@ TEST_F(ReflectorPagesTest, AnExpiredTokenStartsTheListAnewWithLargerPages) {
     EXPECT_THAT(changes(), ElementsAre("add a 25 by list", "add b 26 by list", "synced"));
 }
 
+TEST_F(ReflectorPagesTest, OneListThatLagsReportsNoUnchangedObjectAsUpdated) {
+    transport.then_body(200, list_json("70", {thing_json("same", "10")}));
+    transport.then_lines({watch_line("ERROR", status_json(410, "Expired"))});
+    transport.then_body(200, list_json("60", {thing_json("same", "10")}));
+    transport.then_body(200, list_json("80", {thing_json("same", "10"), thing_json("new", "75")}));
+    transport.then_last_lines({});
+
+    run();
+
+    EXPECT_THAT(changes(), ElementsAre("add same 10 by list", "synced", "add new 75 by list"));
+}
+
 TEST_F(ReflectorPagesTest, AListThatStaysOlderIsTakenForARestoredBackup) {
     transport.then_body(200, list_json("50", {thing_json("a", "3", "old")}));
     transport.then_lines({watch_line("ERROR", status_json(410, "Expired"))});
