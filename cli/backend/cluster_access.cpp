@@ -9,7 +9,11 @@ Result<kube::ClusterAccess> find_access(const AccessRequest& request) {
     auto places = kube::places_of_environment();
     places.kubeconfig.chosen = request.kubeconfig;
     places.options = {.context = request.context, .allow_insecure = request.insecure};
-    return kube::find_access(places);
+    auto access = kube::find_access(places);
+    if (access && access->exec) {
+        access->exec->attended = true;
+    }
+    return access;
 }
 
 }  // namespace scout::cli

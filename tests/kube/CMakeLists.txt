@@ -17,7 +17,7 @@ scout_test(kube
     SOURCES
         auth/admission_review_test.cpp auth/published_keys_cancel_test.cpp
         client/client_names_test.cpp client/error_texts_test.cpp
-        config/kubeconfig_shapes_test.cpp
+        config/environment_proxy_test.cpp config/kubeconfig_shapes_test.cpp
         events/events_test.cpp
         json/reading_test.cpp
         kubevirt/records_test.cpp kubevirt/vmi_devices_test.cpp

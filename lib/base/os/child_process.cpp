@@ -273,7 +273,9 @@ Result<ChildPtr> start(const asio::any_io_executor& loop, ChildCommand& command)
     }
     SpawnPlan plan;
     plan.give(out->write.get(), STDOUT_FILENO);
-    plan.give(err->write.get(), STDERR_FILENO);
+    if (!command.shares_stderr) {
+        plan.give(err->write.get(), STDERR_FILENO);
+    }
     pid_t pid = -1;
     if (const int error = plan.spawn(pid, command); error != 0) {
         return fail(Errc::unavailable, system_text(error));

@@ -16,6 +16,7 @@ struct ChildCommand {
     std::vector<std::string> environment = {};  ///< "NAME=value", beside and above ours
     std::size_t output_limit = std::size_t{16} << 20U;
     std::chrono::milliseconds time_limit{60'000};
+    bool shares_stderr = false;  ///< it writes to our stderr, so errors do not quote it
 };
 
 /// Runs a program and answers all that it wrote to stdout, once it has exited with 0.

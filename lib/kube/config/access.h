@@ -52,6 +52,7 @@ struct ExecPlugin {
     std::vector<std::string> environment;  ///< "NAME=value"
     std::string install_hint;
     bool gets_cluster = false;  ///< provideClusterInfo
+    bool attended = false;  ///< a user reads its prompts on our stderr and needs time to sign in
 };
 
 /// One API server and who we are to it; all that a Transport needs to know.

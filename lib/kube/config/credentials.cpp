@@ -18,6 +18,7 @@ using namespace std::chrono_literals;
 /// As client-go has it.
 constexpr auto token_file_age = 1min;
 constexpr auto plugin_limit = 60s;
+constexpr auto sign_in_limit = 300s;
 constexpr auto plugin_pause = 10s;
 
 /// Without the line end that files and programs put behind it.
@@ -150,7 +151,8 @@ Status Credentials::read_token_file() {
 Task<Status> Credentials::ask_plugin() {
     const Running running(*this, co_await asio::this_coro::executor);
     ClusterAccess access = access_;
-    auto credential = co_await run_exec_plugin(std::move(access), plugin_limit);
+    const auto limit = access.exec && access.exec->attended ? sign_in_limit : plugin_limit;
+    auto credential = co_await run_exec_plugin(std::move(access), limit);
     failed_at_.reset();
     if (!credential) {
         if (credential.error().code != Errc::cancelled) {

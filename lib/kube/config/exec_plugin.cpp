@@ -113,8 +113,10 @@ Task<Result<ExecCredential>> run_exec_plugin(ClusterAccess access,
     if (plugin.gets_cluster && !access.authority.file.empty()) {
         authority = read_file(access.authority.file).value_or("");
     }
-    ChildCommand command{
-        .environment = plugin.environment, .output_limit = longest_output, .time_limit = limit};
+    ChildCommand command{.environment = plugin.environment,
+                         .output_limit = longest_output,
+                         .time_limit = limit,
+                         .shares_stderr = plugin.attended};
     command.argv.push_back(plugin.command);
     command.argv.insert(command.argv.end(), plugin.arguments.begin(), plugin.arguments.end());
     command.environment.push_back("KUBERNETES_EXEC_INFO=" + exec_info(access, authority));

@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "kube/config/access.h"
+#include "kube/config/environment_proxy.h"
 #include "kube/config/kubeconfig.h"
 
 namespace scout::kube {
@@ -12,10 +13,11 @@ struct AccessPlaces {
     KubeconfigPlaces kubeconfig;
     PodPlace pod;
     AccessOptions options;
+    ProxyVariables proxy = {};  ///< for a kubeconfig without proxy-url
 };
 
-/// As this process' environment has them: KUBECONFIG, HOME, KUBERNETES_SERVICE_HOST and
-/// KUBERNETES_SERVICE_PORT. Before there are threads.
+/// As this process' environment has them: KUBECONFIG, HOME, HTTPS_PROXY, NO_PROXY,
+/// KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT. Before there are threads.
 [[nodiscard]] AccessPlaces places_of_environment();
 
 /// The chosen kubeconfig or context must be there; without either a pod's account is as good.

@@ -116,7 +116,7 @@ std::optional<KubeconfigEntry> find(const Places& places, const std::string& kin
 /// PEM text in one key or a file in another; both are a contradiction.
 PemSource read_pem(const KubeconfigEntry& entry, const std::string& key) {
     const auto data = key + "-data";
-    if (entry.has(key) && entry.has(data)) {
+    if (!entry.text(key).empty() && !entry.text(data).empty()) {
         entry.fault(key, "expected this or " + data + ", found both");
         return {};
     }
@@ -152,6 +152,19 @@ void read_cluster(const KubeconfigEntry& cluster, bool allow_insecure, ClusterAc
     }
 }
 
+/// Only kubectl renews an OIDC token, because a renewal rewrites the kubeconfig.
+void read_auth_provider(const KubeconfigEntry& user, ClusterAccess& access) {
+    const auto provider = user.part("auth-provider");
+    if (provider.text("name") != "oidc") {
+        user.fault("auth-provider", "all but oidc were replaced by exec plugins in 1.26; use exec");
+        return;
+    }
+    access.token = provider.part("config").text("id-token");
+    if (access.token.empty()) {
+        user.fault("auth-provider", "has no id-token; run any kubectl command to get one");
+    }
+}
+
 void read_user(const KubeconfigEntry& user, ClusterAccess& access) {
     access.client_certificate = read_pem(user, "client-certificate");
     access.client_key = read_pem(user, "client-key");
@@ -166,12 +179,12 @@ void read_user(const KubeconfigEntry& user, ClusterAccess& access) {
     }
     access.impersonation = read_impersonation(user);
     for (const auto* key : {"username", "password"}) {
-        if (user.has(key)) {
+        if (!user.text(key).empty()) {
             user.fault(key, "API servers take no passwords since 1.19; use token or exec");
         }
     }
     if (user.has("auth-provider")) {
-        user.fault("auth-provider", "was replaced by exec plugins in 1.26; use exec");
+        read_auth_provider(user, access);
     }
 }
 

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""scoutctl accepts the kubeconfigs that kubectl accepts. The API server is a mock on loopback."""
+
+import json
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from harness import AnswerTest
+
+
+class EmptyCluster(BaseHTTPRequestHandler):
+    """Lists no objects, and forbids listing VMIs."""
+
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        self.server.credentials.add(self.headers["Authorization"])
+        code = 403 if "/virtualmachineinstances?" in self.path else 422 if "watch=" in self.path else 200
+        status = {"kind": "Status", "code": code, "message": "refused"}
+        body = json.dumps({"metadata": {"resourceVersion": "1"}, "items": []} if code == 200 else status).encode()
+        self.send_response(code)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class KubeconfigTest(AnswerTest):
+    def stuck(self, user, exit_code=3):
+        self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), EmptyCluster))
+        self.server.credentials = set()
+        self.server.handle_error = lambda *_: None
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.addCleanup(self.server.shutdown)
+        config = {
+            "current-context": "c",
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server.server_port}"}}],
+            "users": [{"name": "u", "user": user}],
+        }
+        (self.folder / "config").write_text(json.dumps(config))
+        return self.scoutctl("stuck", "--live", "--kubeconfig", "config", exit_code=exit_code)
+
+    def test_a_forbidden_kind_gives_no_all_clear(self):
+        run = self.stuck({"token": "t"})
+        self.assertIn("incomplete: VirtualMachineInstance objects could not be read", run.stdout)
+        self.assertNotIn("nothing is stuck", run.stdout)
+
+    def test_the_id_token_of_oidc_is_sent(self):
+        self.stuck({"auth-provider": {"name": "oidc", "config": {"id-token": "a.b.c"}}})
+        self.assertEqual(self.server.credentials, {"Bearer a.b.c"})
+
+    def test_oidc_without_a_token_says_how_to_get_one(self):
+        run = self.stuck({"auth-provider": {"name": "oidc", "config": {}}}, exit_code=2)
+        self.assertIn("run any kubectl command", run.stderr)
+
+    def test_empty_keys_are_ignored(self):
+        self.stuck({"token": "t", "username": "", "password": "", "client-key": "", "client-key-data": ""})
+        self.assertEqual(self.server.credentials, {"Bearer t"})
+
+    def test_the_prompt_of_a_plugin_is_shown(self):
+        version = "client.authentication.k8s.io/v1"
+        credential = json.dumps({"apiVersion": version, "kind": "ExecCredential", "status": {"token": "t"}})
+        script = ["-c", 'echo "enter the code ABCD" >&2; echo "$0"', credential]
+        run = self.stuck({"exec": {"apiVersion": version, "interactiveMode": "Never", "command": "sh", "args": script}})
+        self.assertIn("enter the code ABCD", run.stderr)
+        self.assertEqual(self.server.credentials, {"Bearer t"})
+
+
+if __name__ == "__main__":
+    unittest.main()
