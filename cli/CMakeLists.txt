@@ -20,7 +20,7 @@ scout_library(cli
         policy/render_tune.cpp
         preflight/add_preflight_commands.cpp preflight/commands_preflight.cpp preflight/commands_trust.cpp
         preflight/render_preflight.cpp
-        session/add_commands.cpp session/session.cpp
+        session/add_commands.cpp output/render_gaps.cpp session/needs.cpp session/session.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
     PRIVATE scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC

@@ -362,6 +362,7 @@ int run(int argc, const char* const* argv, Surroundings surroundings) {
     if (!settled->first.aggregator && argc > 0 && is_plugin(argv[0])) {
         settled->first.aggregator = cluster_aggregator;
     }
+    request.dump.needs = needs_of(request);
     Session session(std::move(settled->first), settled->second, std::move(surroundings),
                     request.dump);
     return request.handler(session, request);

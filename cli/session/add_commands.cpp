@@ -12,7 +12,7 @@ const char* const exit_codes =
     "  0  yes (can migrate, can go somewhere), or the report is written\n"
     "  1  no (cannot migrate, can go nowhere); labels --check, policy lint: errors are found\n"
     "  2  error: bad arguments, a document that cannot be used, no aggregator\n"
-    "  3  cannot be compared: some fact is missing; the reason says which\n";
+    "  3  unknown: a fact or an object that the answer needs is missing; the answer says which\n";
 
 CLI::App& add_command(CLI::App& app, Request& request, const Command& command) {
     auto* sub = app.add_subcommand(command.name, command.text);

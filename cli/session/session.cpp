@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/logging.h"
+#include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
 #include "cli/output/text.h"
 #include "cli/output/write_levels.h"
@@ -73,9 +74,11 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> 
         return fail(Errc::invalid,
                     "--layer: expected stock or truth, found '" + shown(dump_.layer) + "'");
     }
-    const fleet::DumpWishes wishes{
-        .machine_type = dump_.machine_type, .layer = layer, .map = *judged};
-    auto objects = read_objects<cluster::Dump>(&cluster::read_dump, live);
+    const fleet::DumpWishes wishes{.machine_type = dump_.machine_type,
+                                   .layer = layer,
+                                   .map = *judged,
+                                   .needs_nodes = !dump_.needs.works_without_nodes};
+    auto objects = read_checked<cluster::Dump>(&cluster::read_dump, live);
     if (!objects) {
         return fail(std::move(objects.error()));
     }
@@ -108,9 +111,19 @@ Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
     if (!asks_dump()) {
         return fail(Errc::invalid, "expected --from with a dump of a cluster, or --live");
     }
-    auto dump = read_objects<Dump>(of_files, of_server);
+    auto dump = read_checked<Dump>(of_files, of_server);
     if (dump) {
         fleet::tell_left_out(dump->left_out, [this](std::string_view line) { tell(line); });
+    }
+    return dump;
+}
+
+template <class Dump>
+Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
+    auto dump = read_objects<Dump>(of_files, of_server);
+    // A command that reads twice answers from its first input.
+    if (dump && !gaps_) {
+        gaps_ = cluster::find_gaps(*dump, dump_.needs.objects);
     }
     return dump;
 }
@@ -160,7 +173,20 @@ int Session::show(const AnyMatrix& answer) {
 }
 
 int Session::show_text(std::string_view text, int code) {
-    return told_all(surroundings_.write(text), code);
+    const auto gaps = gaps_for(code);
+    const bool written =
+        surroundings_.write(text) &&
+        (gaps.empty() || !for_people() || surroundings_.write(gap_lines(gaps, style())));
+    return told_all(written, !gaps.empty() && dump_.needs.is_question ? exit_code::unknown : code);
+}
+
+Gaps Session::gaps_for(int code) const {
+    auto gaps = gaps_.value_or(Gaps{});
+    std::erase_if(gaps, [code](const cluster::Gap& gap) {
+        return (code == exit_code::can && gap.affects == cluster::Affects::no) ||
+               (code == exit_code::cannot && gap.affects == cluster::Affects::yes);
+    });
+    return gaps;
 }
 
 int Session::told_all(bool written, int code) const {
@@ -176,7 +202,20 @@ void Session::tell(std::string_view line) const {
 
 int Session::fail_with(const Error& error) const {
     surroundings_.tell("scoutctl: " + shown(error.message));
-    return exit_code::error;
+    // The subject of the question may be among the objects that could not be read.
+    auto gaps = error.code == Errc::not_found ? gaps_.value_or(Gaps{}) : Gaps{};
+    std::erase_if(gaps, [](const cluster::Gap& gap) {
+        return gap.kind != "VirtualMachineInstance" || gap.cause == cluster::Loss::missing;
+    });
+    if (gaps.empty() || !dump_.needs.is_question) {
+        return exit_code::error;
+    }
+    boost::json::value json = json_answer();
+    add_gaps(json, gaps, {});
+    const auto text = for_people()              ? gap_lines(gaps, style())
+                      : format_ == Format::json ? to_json_text(json)
+                                                : to_yaml_text(json);
+    return told_all(surroundings_.write(text), exit_code::unknown);
 }
 
 }  // namespace scout::cli

@@ -18,9 +18,11 @@
 #include "cli/backend/open_fleet.h"
 #include "cli/output/answers.h"
 #include "cli/output/json_text.h"
+#include "cli/output/render_gaps.h"
 #include "cli/output/render_json.h"
 #include "cli/output/render_table.h"
 #include "cli/output/settings.h"
+#include "cli/session/needs.h"
 #include "cluster/source/dump.h"
 #include "cluster/source/records.h"
 #include "migration/cpu/cpu_map.h"
@@ -57,6 +59,7 @@ struct DumpRequest {
     AccessRequest access;            ///< with --live, and for the cluster's own aggregator
     std::string machine_type;        ///< --machine-type
     std::string layer;               ///< --layer: stock or truth; empty: the cluster's
+    CommandNeeds needs = {};
 };
 
 /// One run of a command: settings, where answers go, and what is opened once when first needed.
@@ -117,10 +120,11 @@ public:
     /// Writes the answer in the chosen format; `code` unless it cannot be written.
     template <class Answer>
     [[nodiscard]] int show(const Answer& answer, int code = exit_code::can) {
-        return show_text(text_of(answer), code);
+        return show_text(text_of(answer, gaps_for(code)), code);
     }
     /// The same of one that may be too long to be held.
     [[nodiscard]] int show(const AnyMatrix& answer);
+    /// Also names the gaps of the input that could change an answer with this exit code.
     [[nodiscard]] int show_text(std::string_view text, int code = exit_code::can);
 
     /// One event, one line: compact JSON, a YAML document, or a line for people.
@@ -145,18 +149,20 @@ public:
 
 private:
     template <class Answer>
-    [[nodiscard]] std::string text_of(const Answer& answer) const {
-        switch (format_) {
-            case Format::json:
-                return to_json_text(to_json(answer));
-            case Format::yaml:
-                return to_yaml_text(to_json(answer));
-            case Format::table:
-            case Format::wide:
-                break;
+    [[nodiscard]] std::string text_of(const Answer& answer, const Gaps& gaps) const {
+        auto form = gaps.empty() ? IncompleteForm{} : incomplete_form(answer);
+        if (for_people()) {
+            return form.instead.empty() ? to_table(answer, style()) : form.instead + "\n";
         }
-        return to_table(answer, style());
+        boost::json::value json = to_json(answer);
+        if (!gaps.empty()) {
+            add_gaps(json, gaps, std::move(form));
+        }
+        return format_ == Format::json ? to_json_text(json) : to_yaml_text(json);
     }
+
+    /// The gaps that could change an answer with this exit code.
+    [[nodiscard]] Gaps gaps_for(int code) const;
 
     [[nodiscard]] int told_all(bool written, int code = exit_code::can) const;
 
@@ -170,6 +176,9 @@ private:
     /// From the files or the API server, as the command line has it.
     template <class Dump>
     [[nodiscard]] Result<Dump> read_objects(ReadFiles<Dump> files, ReadLive<Dump> live);
+    /// The same, and finds the gaps of the input.
+    template <class Dump>
+    [[nodiscard]] Result<Dump> read_checked(ReadFiles<Dump> files, ReadLive<Dump> live);
     /// The same, and what could not be used is told on stderr.
     template <class Dump>
     [[nodiscard]] Result<Dump> told(ReadFiles<Dump> files, ReadLive<Dump> live);
@@ -178,6 +187,7 @@ private:
     Format format_;
     Surroundings surroundings_;
     DumpRequest dump_;
+    std::optional<Gaps> gaps_;
     std::optional<migration::CpuMap> map_;
     bool map_looked_for_ = false;
 };

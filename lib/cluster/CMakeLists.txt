@@ -27,5 +27,6 @@ scout_library(cluster
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp
         source/live_placing.cpp source/live_records.cpp source/records.cpp source/twofold.cpp
+        source/distributions.cpp source/gaps.cpp
     PUBLIC scout::base scout::migration scout::kube
     PRIVATE Boost::json simdjson::simdjson yaml-cpp ZLIB::ZLIB)

@@ -343,7 +343,7 @@ void tell_left_out(const std::vector<cluster::LeftOut>& left_out,
 Result<std::unique_ptr<DumpFleet>> open_dump(cluster::Dump dump, const DumpWishes& wishes,
                                              const std::function<void(std::string_view)>& tell) {
     tell_left_out(dump.left_out, tell);
-    if (dump.objects.nodes.empty()) {
+    if (dump.objects.nodes.empty() && (wishes.needs_nodes || dump.objects.vmis.empty())) {
         return dump.files == 0
                    ? fail(Errc::invalid, "the cluster has no nodes, so there is nothing to tell")
                    : fail(Errc::invalid,

@@ -34,6 +34,7 @@ struct DumpWishes {
     std::string machine_type;
     std::optional<migration::Layer> layer;
     const migration::CpuMap* map = nullptr;  ///< as of DumpOptions
+    bool needs_nodes = true;                 ///< else VMIs alone will do
 };
 
 /// How the nodes of a dump are judged.

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,11 +15,23 @@
 
 namespace scout::cluster {
 
+/// Why objects are absent from the input of an answer.
+enum class Loss : std::uint8_t {
+    unreadable,     ///< malformed, or the caller may not list them
+    missing,        ///< not in the dump, or not served by the cluster
+    unknown_group,  ///< they look like KubeVirt's, but belong to another API group
+    none,           ///< a remark only: no object is lost, or the answers account for it
+};
+
 /// Something in a dump that could not be used.
 struct LeftOut {
     std::string place;  ///< "nodes.yaml: document 2, item 7"
     std::string reason;
+    std::string kind = {};  ///< empty if it could be of any kind
+    Loss loss = Loss::unreadable;
 };
+
+using KindNames = std::set<std::string, std::less<>>;
 
 /// What files say of a cluster, as `kubectl get -o yaml|json`, a must-gather or an export left
 /// them.
@@ -29,6 +43,7 @@ struct Dump {
     /// then or soon after.
     WallTime moment;
     std::size_t other_kinds = 0;  ///< objects of kinds that nothing here asks about
+    KindNames kinds = {};         ///< kinds of which the files hold an object or a typed list
 };
 
 struct DumpLimits {

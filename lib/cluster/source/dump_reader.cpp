@@ -62,14 +62,15 @@ Dump DumpReader::take() {
     apart.take(vmis_.take());
     apart.take(pods_.take());
     for (auto& each : left_out) {
-        walk_.leave_out(each.place, std::move(each.reason));
+        walk_.leave_out(std::move(each));
     }
     objects.scheduling = std::move(scheduling);
     return {.objects = std::move(objects),
             .left_out = walk_.take_left_out(),
             .files = walk_.files(),
             .moment = moment_,
-            .other_kinds = walk_.other_kinds()};
+            .other_kinds = walk_.other_kinds(),
+            .kinds = walk_.kinds()};
 }
 
 /// A cluster has one KubeVirt; which of several counts must not stay unsaid.
@@ -77,10 +78,11 @@ void DumpReader::tell_all_but_one(const std::vector<kube::KubeVirt>& kubevirts) 
     const auto* counts = kubevirt_in_force(kubevirts);
     for (const auto& kubevirt : kubevirts) {
         if (counts != nullptr && !kubevirt.phase.empty() && &kubevirt != counts) {
-            walk_.leave_out(full_name(kubevirt.meta),
-                            "a second KubeVirt object with a phase, and a "
-                            "cluster has one; " +
-                                full_name(counts->meta) + " counts");
+            walk_.leave_out(
+                {.place = full_name(kubevirt.meta),
+                 .reason = "a second KubeVirt object with a phase, and a cluster has one; " +
+                           full_name(counts->meta) + " counts",
+                 .loss = Loss::none});
         }
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/source/dump_walk.h"
 
+#include <fmt/format.h>
+
 #include "cluster/manifest/json_stream.h"
 #include "cluster/manifest/yaml_json.h"
 #include "cluster/source/dump_files.h"
@@ -45,6 +47,7 @@ Status DumpWalk::read(const std::vector<std::filesystem::path>& paths,
         }
         read_file(path);
     }
+    read_hyperconverged();
     return {};
 }
 
@@ -98,6 +101,10 @@ void DumpWalk::read_text(const std::string& place, std::string text) {
 }
 
 void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std::string_view kind) {
+    auto renamed = with_upstream_names(text.view());
+    if (renamed) {
+        text = kube::PaddedText::of(*renamed);
+    }
     auto object = reader_->parse(text);
     if (!object) {
         leave_out(place, std::move(object.error().message));
@@ -118,15 +125,58 @@ void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std:
     } else if (of_kind.ends_with(list_suffix) && name.empty()) {
         read_list(place, text, of_kind.substr(0, of_kind.size() - list_suffix.size()));
     } else {
-        // There is room for each text of a document once, and some of this one were read above.
-        auto again = reader_->parse(text);
-        const auto done = again ? decode_(*again, group_of(api_version), of_kind)
-                                : Result<bool>{fail(std::move(again.error()))};
-        if (!done) {
-            leave_out(place, std::string{of_kind} + ": " + done.error().message);
-        } else if (!*done) {
-            ++other_kinds_;
-        }
+        read_item(place, text, group_of(api_version), of_kind);
+    }
+}
+
+void DumpWalk::read_item(const std::string& place, kube::PaddedText text, std::string_view group,
+                         std::string_view kind) {
+    if (const auto upstream = kind_of_unknown_group(group, kind); !upstream.empty()) {
+        leave_out({.place = place,
+                   .reason = fmt::format("{} is of the unknown API group {}", kind, group),
+                   .kind = std::string{upstream},
+                   .loss = Loss::unknown_group});
+        return;
+    }
+    if (kind == "HyperConverged") {
+        keep_hyperconverged(place, text);
+        return;
+    }
+    // There is room for each text of a document once, and some of this one were read before.
+    auto object = reader_->parse(text);
+    const auto done =
+        object ? decode_(*object, group, kind) : Result<bool>{fail(std::move(object.error()))};
+    if (!done) {
+        leave_out({.place = place,
+                   .reason = std::string{kind} + ": " + done.error().message,
+                   .kind = std::string{kind}});
+    } else if (!*done) {
+        ++other_kinds_;
+    } else if (!kinds_.contains(kind)) {
+        kinds_.emplace(kind);
+    }
+}
+
+void DumpWalk::keep_hyperconverged(const std::string& place, kube::PaddedText text) {
+    auto kubevirt = kubevirt_of_hyperconverged(text.view());
+    if (kubevirt) {
+        hyperconverged_.emplace(place, *std::move(kubevirt));
+    } else {
+        leave_out({.place = place, .reason = kubevirt.error().message, .kind = "HyperConverged"});
+    }
+}
+
+void DumpWalk::read_hyperconverged() {
+    if (!hyperconverged_ || kinds_.contains("KubeVirt")) {
+        return;
+    }
+    auto& [place, kubevirt] = *hyperconverged_;
+    read_object(place, kube::PaddedText::of(kubevirt.json), {});
+    if (kubevirt.patched) {
+        leave_out({.place = place,
+                   .reason = "the HyperConverged object patches the KubeVirt object with the "
+                             "annotation kubevirt.kubevirt.io/jsonpatch; add the KubeVirt object",
+                   .kind = "KubeVirt"});
     }
 }
 
@@ -135,6 +185,9 @@ void DumpWalk::read_list(const std::string& place, kube::PaddedText text, std::s
     if (!list || lists_ == most_lists) {
         leave_out(place, list ? "lists within lists" : list.error().message);
         return;
+    }
+    if (list->items.empty()) {
+        kinds_.emplace(kind);
     }
     ++lists_;
     const std::string of_items{kind};
@@ -145,8 +198,12 @@ void DumpWalk::read_list(const std::string& place, kube::PaddedText text, std::s
 }
 
 void DumpWalk::leave_out(const std::string& place, std::string reason) {
+    leave_out({.place = place, .reason = std::move(reason)});
+}
+
+void DumpWalk::leave_out(LeftOut left_out) {
     if (left_out_.size() < limits_.left_out) {
-        left_out_.push_back({.place = place, .reason = std::move(reason)});
+        left_out_.push_back(std::move(left_out));
     } else {
         ++not_kept_;
     }

@@ -6,11 +6,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "cluster/source/distributions.h"
 #include "cluster/source/dump.h"
 #include "kube/client/resource_version.h"
 #include "kube/json/padded_text.h"
@@ -45,7 +47,9 @@ public:
     /// Values one behind the other; the text may be moved to a larger place.
     void read_json(const std::string& place, std::string& text);
     void leave_out(const std::string& place, std::string reason);
+    void leave_out(LeftOut left_out);
 
+    [[nodiscard]] const KindNames& kinds() const noexcept { return kinds_; }
     /// Files that were read so far, also in vain.
     [[nodiscard]] std::size_t files() const noexcept { return files_; }
     [[nodiscard]] std::size_t other_kinds() const noexcept { return other_kinds_; }
@@ -58,11 +62,19 @@ private:
     void read_object(const std::string& place, kube::PaddedText text, std::string_view kind);
     void read_list(const std::string& place, kube::PaddedText text, std::string_view kind);
 
+    void read_item(const std::string& place, kube::PaddedText text, std::string_view group,
+                   std::string_view kind);
+    void keep_hyperconverged(const std::string& place, kube::PaddedText text);
+    /// Reads the KubeVirt object that stands for a HyperConverged one, if the dump has no other.
+    void read_hyperconverged();
+
     DumpLimits limits_;
     Decode decode_;
     kube::TextPool texts_;
     std::unique_ptr<kube::JsonReader> reader_;
     std::vector<LeftOut> left_out_;
+    KindNames kinds_;
+    std::optional<std::pair<std::string, DerivedKubeVirt>> hyperconverged_;  ///< with its place
     std::size_t files_ = 0;
     std::size_t other_kinds_ = 0;
     std::size_t not_kept_ = 0;  ///< of what was left out
@@ -99,10 +111,13 @@ Result<bool> KnownObjects<Object>::put(DumpWalk& walk, Result<Object> object) {
     const auto& before = place->second.meta;
     if (object->meta.uid != before.uid && !object->meta.uid.empty() && !before.uid.empty()) {
         walk.leave_out(
-            object->meta.space.empty() ? object->meta.name
-                                       : object->meta.space.str() + "/" + object->meta.name,
-            "there twice with different UIDs, so of two clusters, or made anew; the one of the "
-            "higher resourceVersion counts: give the objects of one cluster and moment");
+            {.place = object->meta.space.empty()
+                          ? object->meta.name
+                          : object->meta.space.str() + "/" + object->meta.name,
+             .reason = "there twice with different UIDs, so of two clusters, or made anew; the one "
+                       "of the "
+                       "higher resourceVersion counts: give the objects of one cluster and moment",
+             .loss = Loss::none});
     }
     if (kube::compare_versions(object->meta.version, before.version) != kube::VersionOrder::older) {
         place->second = std::move(*object);

@@ -41,6 +41,7 @@ public:
     Kind(kube::Transport& transport, const Clock& clock, kube::Resource resource,
          typename kube::Informer<T>::Decoder decoder, std::string labels = {})
         : name_(kube::display_name(resource)),
+          kind_(resource.kind),
           informer_(transport, clock,
                     {.resource = std::move(resource), .selection = {.labels = std::move(labels)}},
                     decoder, reading()) {}
@@ -71,19 +72,24 @@ public:
             return std::tie(a.meta.space, a.meta.name) < std::tie(b.meta.space, b.meta.name);
         });
         if (informer_.reflector().state() == kube::ReflectorState::absent) {
-            left_out.push_back({.place = name_, .reason = "the cluster has no such kind"});
+            left_out.push_back({.place = name_,
+                                .reason = "the cluster has no such kind",
+                                .kind = kind_,
+                                .loss = Loss::missing});
         } else if (!informer_.synced() && !trouble().empty()) {
-            left_out.push_back({.place = name_, .reason = trouble()});
+            left_out.push_back({.place = name_, .reason = trouble(), .kind = kind_});
         }
         if (const auto unread = informer_.store_counters().undecodable; unread > 0) {
-            left_out.push_back(
-                {.place = name_, .reason = std::to_string(unread) + " objects cannot be read"});
+            left_out.push_back({.place = name_,
+                                .reason = std::to_string(unread) + " objects cannot be read",
+                                .kind = kind_});
         }
         return objects;
     }
 
 private:
     std::string name_;
+    std::string kind_;
     kube::Informer<T> informer_;
 };
 

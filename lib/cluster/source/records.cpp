@@ -154,6 +154,7 @@ RecordDump RecordReader::take() {
                     .events = events_.take()};
     dump.left_out = walk_.take_left_out();
     dump.files = walk_.files();
+    dump.kinds = walk_.kinds();
     Moment moment;
     see_times(moment, dump.records);
     dump.moment = moment.latest();

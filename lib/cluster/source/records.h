@@ -48,6 +48,7 @@ struct RecordDump {
     std::size_t files = 0;  ///< that were read
     /// Of a dump the latest moment that its objects speak of, else that of reading.
     WallTime moment;
+    KindNames kinds = {};  ///< as in Dump
 };
 
 /// As read_dump(), of the same files.

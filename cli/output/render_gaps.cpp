@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/output/render_gaps.h"
+
+#include <utility>
+
+#include <boost/json/array.hpp>
+
+#include "cli/output/json_parts.h"
+#include "cli/output/render_json.h"
+#include "cli/output/text.h"
+#include "cluster/evacuation/drain_plan.h"
+#include "cluster/policy/policy_lint.h"
+
+namespace scout::cli {
+namespace {
+
+constexpr const char* incomplete_input = "the input is incomplete";
+
+const char* cause_code(cluster::Loss cause) {
+    if (cause == cluster::Loss::unknown_group) {
+        return "unknown-group";
+    }
+    return cause == cluster::Loss::missing ? "missing" : "unreadable";
+}
+
+}  // namespace
+
+IncompleteForm incomplete_form(const StuckListing& answer) {
+    auto entry = to_json(StuckListing{.stuck = {{}}, .at = answer.at}).at(0).as_object();
+    entry["vmi"] = nullptr;
+    entry["state"] = "unknown";
+    entry["waitingFor"] = incomplete_input;
+    return {.instead = answer.stuck.empty() ? "unknown whether a VM or a migration is stuck" : "",
+            .entry = std::move(entry)};
+}
+
+IncompleteForm incomplete_form(const ProtectionListing& answer) {
+    return {.instead = answer.vms.empty() ? "unknown which VMs run" : "", .entry = {}};
+}
+
+IncompleteForm incomplete_form(const GuestsAnswer& answer) {
+    return {.instead = answer.guests.empty() ? "unknown which VMs run" : "", .entry = {}};
+}
+
+IncompleteForm incomplete_form(const cluster::DrainPlan& answer) {
+    return {.instead = answer.steps.empty() ? "unknown which VMs run on " + answer.node : "",
+            .entry = {}};
+}
+
+IncompleteForm incomplete_form(const cluster::PolicyLint& answer) {
+    const cluster::PolicyFinding finding{
+        .file = {}, .policy = {}, .code = "unreadable", .text = incomplete_input};
+    return {.instead = answer.findings.empty() ? "unknown whether a policy has an error" : "",
+            .entry = to_json(cluster::PolicyLint{.findings = {finding}}).at(0).as_object()};
+}
+
+void add_gaps(boost::json::value& answer, const Gaps& gaps, IncompleteForm form) {
+    boost::json::array missing;
+    for (const auto& gap : gaps) {
+        missing.push_back(boost::json::object{{"kind", json_text_or_null(gap.kind)},
+                                              {"cause", cause_code(gap.cause)},
+                                              {"text", json_text(shortened(gap.text))}});
+    }
+    if (auto* list = answer.if_array()) {
+        form.entry["missing"] = std::move(missing);
+        list->push_back(std::move(form.entry));
+        return;
+    }
+    auto& object = answer.as_object();
+    if (!form.instead.empty() && object.contains("summary")) {
+        object["summary"] = json_text(form.instead);
+    }
+    object["missing"] = std::move(missing);
+}
+
+std::string gap_lines(const Gaps& gaps, const TableStyle& style) {
+    std::string lines;
+    for (const auto& gap : gaps) {
+        lines += paint("incomplete: ", Tone::doubtful, style.colour) + shown(gap.text) + "\n";
+    }
+    return lines;
+}
+
+}  // namespace scout::cli

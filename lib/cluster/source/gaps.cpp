@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/source/gaps.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cluster/model/find_vmi.h"
+#include "cluster/model/name_list.h"
+#include "cluster/scheduler/scheduling_objects.h"
+#include "cluster/source/records.h"
+
+namespace scout::cluster {
+namespace {
+
+using NameSet = std::set<std::string, std::less<>>;
+
+template <class Object>
+NameSet full_names(const std::vector<Object>& objects) {
+    NameSet names;
+    for (const auto& object : objects) {
+        names.insert(full_name(object.meta));
+    }
+    return names;
+}
+
+class GapFinder {
+public:
+    explicit GapFinder(const Needs& needs) : needs_(needs) {}
+
+    /// Reports what the reader had to leave out, and required kinds that a dump does not hold.
+    template <class Input>
+    void check_kinds(const Input& input) {
+        std::map<std::pair<std::string_view, Loss>, std::vector<const LeftOut*>> losses;
+        for (const auto& each : input.left_out) {
+            losses[{each.kind, each.loss}].push_back(&each);
+        }
+        for (const auto& [key, lost] : losses) {
+            add_lost(*lost.front(), lost.size());
+        }
+        for (const auto& need : needs_.kinds) {
+            if (need.required && input.files > 0 && !input.kinds.contains(need.kind)) {
+                add_missing(need.kind, fmt::format("the dump has no {} objects", need.kind));
+            }
+        }
+    }
+
+    /// Reports the VMIs that running launchers belong to, and the nodes that VMIs run on.
+    template <class Vmi, class Pod, class Node>
+    void check_references(const std::vector<Vmi>& vmis, const std::vector<Pod>& launchers,
+                          const std::vector<Node>& nodes) {
+        const auto vmi_names = full_names(vmis);
+        const auto node_names = full_names(nodes);
+        NameSet absent_vmis;
+        NameSet absent_nodes;
+        for (const auto& pod : launchers) {
+            auto name = pod.meta.space.str() + "/" + pod.vmi_name;
+            if (is_asked(pod.node.view(), name) && pod.phase == "Running" && !pod.deletion &&
+                !pod.vmi_name.empty() && !vmi_names.contains(name)) {
+                absent_vmis.insert(std::move(name));
+            }
+        }
+        for (const auto& vmi : vmis) {
+            if (vmi.phase == "Running" && !vmi.node.empty() &&
+                !node_names.contains(vmi.node.view())) {
+                absent_nodes.insert(vmi.node.str());
+            }
+        }
+        add_referenced("VirtualMachineInstance", "running launcher pods", absent_vmis);
+        add_referenced("Node", "running VMIs", absent_nodes);
+    }
+
+    /// Reports the claims of the VMs in question, and the volumes that they are bound to.
+    void check_storage(const Objects& objects) {
+        NameSet asked;
+        for (const auto& vmi : objects.vmis) {
+            if (vmi.phase == "Running" && is_asked(vmi)) {
+                asked.insert(full_name(vmi.meta));
+            }
+        }
+        NameSet claims;
+        for (const auto& vmi : objects.scheduling->wishes) {
+            if (asked.contains(full_name(vmi.meta))) {
+                for (const auto& claim : vmi.pod.claims) {
+                    claims.insert(vmi.meta.space.str() + "/" + claim);
+                }
+            }
+        }
+        const auto volumes = full_names(objects.scheduling->volumes);
+        NameSet absent_volumes;
+        for (const auto& [meta, storage_class, claim] : objects.scheduling->claims) {
+            if (claims.erase(full_name(meta)) > 0 && !claim.volume.empty() && !claim.lost &&
+                !volumes.contains(claim.volume)) {
+                absent_volumes.insert(claim.volume);
+            }
+        }
+        add_referenced("PersistentVolumeClaim", "VMIs", claims);
+        add_referenced("PersistentVolume", "claims", absent_volumes);
+    }
+
+    /// Removes a kind that turns out not to matter.
+    void drop(std::string_view kind) {
+        std::erase_if(gaps_, [kind](const Gap& gap) { return gap.kind == kind; });
+    }
+
+    void add_referenced(std::string_view kind, std::string_view referrers, const NameSet& names) {
+        if (!names.empty()) {
+            add_missing(
+                kind, fmt::format("{} refer to {} objects that are not in the input: {}", referrers,
+                                  kind, first_names({names.begin(), names.end()}, 3)));
+        }
+    }
+
+    template <class Vmi>
+    [[nodiscard]] bool is_asked(const Vmi& vmi) const {
+        return is_asked(vmi.node.view(), full_name(vmi.meta)) ||
+               (!needs_.vm.empty() && vmi.meta.uid == needs_.vm);
+    }
+
+    [[nodiscard]] std::vector<Gap> take() { return std::move(gaps_); }
+
+private:
+    [[nodiscard]] bool is_asked(std::string_view node, const std::string& vmi) const {
+        const auto& vm = needs_.vm;
+        return (needs_.node.empty() || node == needs_.node) &&
+               (vm.empty() || vmi == vm || vmi.ends_with("/" + vm));
+    }
+
+    [[nodiscard]] const NeededKind* need_of(std::string_view kind) const {
+        const auto found = std::ranges::find(needs_.kinds, kind, &NeededKind::kind);
+        return found == needs_.kinds.end() ? nullptr : &*found;
+    }
+
+    void add_lost(const LeftOut& first, std::size_t count) {
+        const auto* need = need_of(first.kind);
+        const bool needed = first.kind.empty() ? !needs_.kinds.empty() : need != nullptr;
+        if (!needed || first.loss == Loss::none ||
+            (first.loss == Loss::missing && (need == nullptr || !need->required))) {
+            return;
+        }
+        const auto what = first.kind.empty() ? "part of the dump" : first.kind + " objects";
+        const auto place = first.reason.starts_with(first.place) ? "" : first.place + ": ";
+        gaps_.push_back(
+            {.kind = first.kind,
+             .cause = first.loss,
+             .affects = need == nullptr ? Affects::both : need->affects,
+             .text = fmt::format("{} could not be read ({}{}{})", what, place, first.reason,
+                                 count > 1 ? fmt::format("; {} more", count - 1) : "")});
+    }
+
+    /// An earlier gap of the same kind already explains why objects are absent.
+    void add_missing(std::string_view kind, std::string text) {
+        const auto* need = need_of(kind);
+        if (need != nullptr && std::ranges::find(gaps_, kind, &Gap::kind) == gaps_.end()) {
+            gaps_.push_back({.kind = std::string{kind},
+                             .cause = Loss::missing,
+                             .affects = need->affects,
+                             .text = std::move(text)});
+        }
+    }
+
+    const Needs& needs_;
+    std::vector<Gap> gaps_;
+};
+
+/// Whether a VM in question uses a PersistentVolumeClaim. If not, storage objects do not matter.
+bool uses_claims(const Objects& objects, const GapFinder& finder) {
+    NameSet with_claims;
+    for (const auto& vmi : objects.scheduling->wishes) {
+        if (!vmi.pod.claims.empty()) {
+            with_claims.insert(full_name(vmi.meta));
+        }
+    }
+    return std::ranges::any_of(objects.vmis, [&](const kube::Vmi& vmi) {
+        return finder.is_asked(vmi) && with_claims.contains(full_name(vmi.meta));
+    });
+}
+
+}  // namespace
+
+std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
+    const auto& objects = dump.objects;
+    GapFinder finder(needs);
+    finder.check_kinds(dump);
+    // An API server's lists are complete, and they are not of exactly the same moment.
+    if (dump.files > 0) {
+        finder.check_references(objects.vmis, objects.launchers, objects.nodes);
+    }
+    if (objects.scheduling && !uses_claims(objects, finder)) {
+        for (const auto* kind : {"PersistentVolumeClaim", "PersistentVolume", "CSINode"}) {
+            finder.drop(kind);
+        }
+    } else if (objects.scheduling && dump.files > 0) {
+        finder.check_storage(objects);
+    }
+    return finder.take();
+}
+
+std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
+    const auto& records = dump.records;
+    GapFinder finder(needs);
+    finder.check_kinds(dump);
+    if (dump.files == 0) {
+        return finder.take();
+    }
+    finder.check_references(records.vmis, records.launchers, records.nodes);
+    NameSet with_migration;
+    for (const auto& migration : records.moves) {
+        with_migration.insert(migration.meta.space.str() + "/" + migration.vmi_name.str());
+    }
+    NameSet absent;
+    for (const auto& vmi : records.vmis) {
+        if (vmi.phase == "Running" && vmi.move && vmi.move->is_under_way() && !vmi.move->failed &&
+            finder.is_asked(vmi) && !with_migration.contains(full_name(vmi.meta))) {
+            absent.insert("that of " + full_name(vmi.meta));
+        }
+    }
+    finder.add_referenced("VirtualMachineInstanceMigration", "migrating VMIs", absent);
+    return finder.take();
+}
+
+}  // namespace scout::cluster

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/source/dump.h"
+
+/// Finds the objects that a query needs and that its input does not provide.
+namespace scout::cluster {
+
+struct RecordDump;
+
+/// Which answers further objects of a kind could change.
+enum class Affects : std::uint8_t {
+    yes,  ///< they can only add obstacles or findings
+    no,   ///< they can only add places to go
+    both,
+};
+
+struct NeededKind {
+    std::string_view kind;
+    /// A cluster always has such objects, so an input without any is incomplete.
+    bool required = false;
+    Affects affects = Affects::yes;
+};
+
+/// The input of one query.
+struct Needs {
+    std::vector<NeededKind> kinds;
+    std::string vm;    ///< NAME or NAMESPACE/NAME; empty if the query is about several VMs
+    std::string node;  ///< the node whose VMs the query is about; empty for all nodes
+};
+
+struct Gap {
+    std::string kind;  ///< empty for a file that could hold any kind
+    Loss cause = Loss::missing;
+    Affects affects = Affects::yes;
+    std::string text;
+};
+
+/// One gap for each kind and cause. An object also counts as missing if another one refers to it.
+[[nodiscard]] std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs);
+[[nodiscard]] std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs);
+
+}  // namespace scout::cluster
