@@ -12,8 +12,8 @@ scout_test(cluster
         migrate/affinity_patch_test.cpp migrate/first_placement_test.cpp migrate/move_calls_test.cpp
         migrate/move_forecast_test.cpp migrate/move_manifest_test.cpp migrate/move_object_test.cpp
         migrate/target_term_test.cpp
-        model/cpu_profile_test.cpp model/evacuation_rules_test.cpp model/node_profile_test.cpp
-        model/node_state_test.cpp
+        model/cpu_profile_test.cpp model/evacuation_rules_test.cpp model/kubevirt_version_test.cpp
+        model/node_profile_test.cpp model/node_state_test.cpp
         placement/move_hindrances_test.cpp placement/upgrade_answer_test.cpp placement/vm_placement_test.cpp
         placement/vm_reach_test.cpp
         policy/migration_numbers_test.cpp policy/policy_lint_test.cpp policy/policy_review_test.cpp
