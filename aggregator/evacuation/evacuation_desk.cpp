@@ -7,7 +7,6 @@
 #include <iterator>
 #include <utility>
 
-#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/object_references.h"
 
 namespace scout::aggregator {
@@ -360,7 +359,7 @@ void EvacuationDesk::flush(SessionId id, Session& session) {
 void EvacuationDesk::send_rules(SessionId id, Session& session) {
     session.rules_due = false;
     auto rules = to_wire(sources_.settings.current().evacuation, stamp_works_, view_.strategy());
-    rules.set_no_cancel(!cluster::serves_evacuate_cancel(view_.kubevirt_version()));
+    rules.set_no_cancel(!view_.serves_evacuate_cancel());
     auto text = rules.SerializeAsString();
     if (text == session.rules_told) {
         return;

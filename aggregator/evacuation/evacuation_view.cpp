@@ -6,6 +6,7 @@
 
 #include "aggregator/runtime/kubevirts.h"
 #include "cluster/evacuation/evacuation_facts.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/objects.h"
 #include "cluster/policy/migration_numbers.h"
 
@@ -132,6 +133,10 @@ bool EvacuationView::is_gone(std::string_view node) const {
 std::string EvacuationView::strategy() const {
     const auto* const kubevirt = cluster::kubevirt_in_force(kubevirts_);
     return kubevirt == nullptr ? std::string{} : kubevirt->eviction_strategy.str();
+}
+
+bool EvacuationView::serves_evacuate_cancel() const {
+    return cluster::kubevirt_rules(cluster::kubevirt_in_force(kubevirts_)).evacuate_cancel;
 }
 
 std::string EvacuationView::kubevirt_version() const {

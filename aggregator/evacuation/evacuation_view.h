@@ -88,6 +88,7 @@ public:
     /// spec.configuration.evictionStrategy of the KubeVirt object that is in force.
     [[nodiscard]] std::string strategy() const;
     [[nodiscard]] std::string kubevirt_version() const;
+    [[nodiscard]] bool serves_evacuate_cancel() const;
 
 private:
     using Move = kube::Informer<kube::Migration>::Pointer;

@@ -123,6 +123,7 @@ Result<cluster::MoveForecast> judged(Session& session, const Request& request,
             return fail(std::move(named.error()));
         }
     }
+    asked.awaits_launchers = !request.move.dry_run;
     const Progress progress(session.waits_for(), session.progress());
     return cluster::forecast_move(dump.objects, asked, map);
 }

@@ -48,6 +48,12 @@ std::string meaning(const cluster::MoveForecast& answer) {
         case MoveVerdict::pending:
             break;
     }
+    if (answer.uncertain) {
+        return "it cannot be told whether the VM would move";
+    }
+    if (std::ranges::count(answer.reasons, "other-cluster", &migration::MoveReason::code) > 0) {
+        return "the outcome depends on the other cluster: 'scoutctl preflight' checks both";
+    }
     return answer.give_up_seconds ? "it would wait, and be given up after " +
                                         std::to_string(*answer.give_up_seconds) + " s"
                                   : "it would wait, and KubeVirt sets it no end";
@@ -100,6 +106,7 @@ json::value to_json(const cluster::MoveForecast& answer) {
     object["vmi"] = json_text_or_null(answer.vmi);
     object["source"] = json_text_or_null(answer.source);
     object["verdict"] = json_text(to_string(answer.verdict));
+    object["uncertain"] = answer.uncertain;
     object["candidates"] = json_list(answer.candidates);
     object["ignoredKeys"] = json_list(answer.ignored_keys);
     object["giveUpSeconds"] =
@@ -124,8 +131,9 @@ std::string to_table(const cluster::MoveForecast& answer, const TableStyle& styl
         field("Candidates",
               style.wide ? migration::join(answer.candidates) : short_list(answer.candidates, most),
               style) +
-        paint(to_string(answer.verdict), tone_of(answer.verdict), style.colour) + ": " +
-        meaning(answer) + "\n";
+        paint(answer.uncertain ? "unknown" : to_string(answer.verdict), tone_of(answer.verdict),
+              style.colour) +
+        ": " + meaning(answer) + "\n";
     for (const auto& reason : answer.reasons) {
         out += "  " + std::string{reason.code} + "  " + shown(reason.text) + "\n";
     }

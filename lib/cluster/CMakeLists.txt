@@ -18,7 +18,7 @@ scout_library(cluster
         model/name_list.cpp model/node_profile.cpp model/node_state.cpp model/object_references.cpp model/objects.cpp
         model/told_events.cpp model/vmi_calls.cpp
         placement/move_hindrances.cpp placement/upgrade_answer.cpp placement/vm_placement.cpp placement/vm_reach.cpp
-        placement/vm_search.cpp
+        placement/not_migratable.cpp placement/vm_obstacles.cpp placement/vm_search.cpp
         policy/migration_numbers.cpp policy/move_policy.cpp policy/policy_answer.cpp policy/policy_body.cpp
         policy/policy_lint.cpp policy/policy_manifest.cpp policy/policy_review.cpp policy/tune_calls.cpp
         policy/tune_plan.cpp policy/tuned_policy.cpp

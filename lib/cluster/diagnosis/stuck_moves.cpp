@@ -314,7 +314,7 @@ StuckSurroundings Index::around(const kube::VmiRecord* vmi) const {
     around.outbound_limit = limits.outbound;
     around.cluster_limit = limits.in_cluster;
     if (kubevirt_ != nullptr) {
-        around.cancel_served = minor_version(kubevirt_->observed_version.view()).value_or(7) >= 7;
+        around.cancel_served = kubevirt_rules(kubevirt_).evacuate_cancel;
     }
     if (vmi == nullptr) {
         return around;

@@ -57,6 +57,11 @@ std::string why_not(const Placement& placement) {
     const auto& reasons = chosen->comparison.reasons;
     std::string text = reasons.empty() ? std::string{"it can go nowhere"}
                                        : chosen->node + ": " + reasons.front().text;
+    for (std::size_t i = 1; i < reasons.size(); ++i) {
+        if (reasons[i].code == migration::ReasonCode::not_migratable) {
+            text += "; " + reasons[i].text;
+        }
+    }
     if (const auto change = migration::cheapest_change(placement)) {
         text += "; cheapest change: " + *change;
     }
@@ -106,7 +111,7 @@ public:
     ~Planner() = default;
 
     [[nodiscard]] Placement place(const kube::Vmi& vmi) const {
-        return place_vmi(objects_, vmi, map_, {}, view_.get());
+        return place_vmi(objects_, vmi, map_, {.evacuation = true}, view_.get());
     }
 
     /// Gives it a place, if there is one. One that moves has its own, and its launcher is there.

@@ -11,6 +11,7 @@
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
 #include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/vm_obstacles.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/scheduler/target_quota.h"
 #include "migration/core/label_syntax.h"
@@ -41,16 +42,6 @@ Result<const kube::Vmi*> vmi_of(const Objects& objects, const MoveRequest& reque
     return nullptr;
 }
 
-/// The gate is beta after 1.9, and so on unless it is disabled. Listing it as on wins.
-bool has_decentralized_gate(const kube::KubeVirt& kubevirt) {
-    const auto lists = [](const std::vector<kube::SharedText>& gates) {
-        return std::ranges::any_of(
-            gates, [](const auto& gate) { return gate == "DecentralizedLiveMigration"; });
-    };
-    return lists(kubevirt.feature_gates) || (minor_version(kubevirt.observed_version.view()) > 9U &&
-                                             !lists(kubevirt.disabled_feature_gates));
-}
-
 AskedVm subject_of(const Objects& objects, const kube::Vmi& vmi, const kube::Node* node,
                    const MoveRequest& request) {
     AskedVm subject;
@@ -74,8 +65,11 @@ AskedVm subject_of(const Objects& objects, const kube::Vmi& vmi, const kube::Nod
         subject.name_taken =
             subject.name_taken || (!request.name.empty() && other.meta.name == request.name);
     }
+    if (objects.migrations.empty() && vmi.migration && vmi.migration->is_under_way()) {
+        subject.under_way = vmi.migration->uid;  // A dump without VMIMs shows only its UID.
+    }
     if (const auto* kubevirt = kubevirt_in_force(objects.kubevirts)) {
-        subject.crossing_gate = has_decentralized_gate(*kubevirt);
+        subject.crossing_gate = gate_enabled(kubevirt, "DecentralizedLiveMigration");
     }
     subject.own = own_selectors(objects, vmi);
     return subject;
@@ -129,28 +123,52 @@ std::string why_of(const migration::Comparison& answer) {
     return out + (answer.reasons.size() > most ? "; …" : "");
 }
 
-/// Of lists that the wish names nodes in, by name or host name, those of which none is there.
-std::vector<std::string> absent_nodes(const Objects& objects, const MoveWish& wish) {
-    using Names = std::set<std::string_view>;
-    Names names;
-    Names hostnames;
+/// The entries of those lists that name nothing in `present`.
+std::vector<std::string> absent_names(const std::vector<std::vector<std::string>>& lists,
+                                      const std::set<std::string_view>& present) {
+    std::vector<std::string> out;
+    for (const auto& list : lists) {
+        if (std::ranges::none_of(list,
+                                 [&present](const auto& name) { return present.contains(name); })) {
+            out.insert(out.end(), list.begin(), list.end());
+        }
+    }
+    return out;
+}
+
+/// Says which node names and hostname labels of the request match no node. Empty if all match. A
+/// node's name and its label can differ, so a node that has the value as the other one is named.
+std::string absent_text(const Objects& objects, const MoveWish& wish) {
+    constexpr std::size_t most_hints = 5;
+    const auto hostname_of = [](const kube::Node& node) {
+        return node.labels.find(migration::hostname_label).value_or(std::string_view{});
+    };
+    std::set<std::string_view> names;
+    std::set<std::string_view> hostnames;
     for (const auto& node : objects.nodes) {
         names.insert(node.meta.name);
-        hostnames.insert(node.labels.find(migration::hostname_label).value_or(std::string_view{}));
+        hostnames.insert(hostname_of(node));
     }
-    std::vector<std::string> out;
-    const auto look = [&out](const auto& lists, const Names& there) {
-        for (const auto& list : lists) {
-            if (std::none_of(list.begin(), list.end(),
-                             [&there](const auto& name) { return there.contains(name); })) {
-                out.insert(out.end(), list.begin(), list.end());
-            }
-        }
-    };
     const auto named = migration::named_nodes(wish);
-    look(named.names, names);
-    look(named.hostnames, hostnames);
-    return out;
+    const auto no_names = absent_names(named.names, names);
+    const auto no_labels = absent_names(named.hostnames, hostnames);
+    const std::string label{migration::hostname_label};
+    std::string text = no_names.empty() ? "" : "there is no node " + first_names(no_names);
+    if (!no_labels.empty()) {
+        text += (text.empty() ? "" : "; ") + ("no node has the label " + label) + "=" +
+                first_names(no_labels);
+    }
+    std::size_t hints = 0;
+    for (const auto& node : objects.nodes) {
+        const std::string own{hostname_of(node)};
+        if ((std::ranges::count(no_labels, node.meta.name) > 0 ||
+             std::ranges::count(no_names, own) > 0) &&
+            ++hints <= most_hints) {
+            text += "; node " + node.meta.name + " has ";
+            text += own.empty() ? "no such label" : migration::pair_text(label, own);
+        }
+    }
+    return text;
 }
 
 /// Judges one request for one VMI.
@@ -174,16 +192,27 @@ public:
         out_.vmi = full_name(vmi_.meta);
         out_.source = vmi_.node.str();
         out_.ignored_keys = migration::ignored_keys(request_.wish.added, subject_.own);
+        const bool well_formed = out_.reasons.empty();
         auto refused = migration::admission_faults(request_, subject_);
         std::move(refused.begin(), refused.end(), std::back_inserter(out_.reasons));
+        auto obstacles = Obstacles(objects_).of(vmi_);
+        for (auto& each : obstacles) {
+            if (request_.awaits_launchers && each.code == "other-launcher") {
+                each.effect = Obstacle::Effect::note;
+            }
+        }
+        tell_not_migratable(obstacles);
         if (out_.reasons.empty()) {
             out_.verdict = MoveVerdict::pending;
-            if (!waits_for_ever()) {
-                place(map);
-            }
-            if (out_.verdict != MoveVerdict::refused) {
-                note_unseen();
-            }
+            tell_state();
+        }
+        // A migration in flight changes pods, quota and node before another one can start.
+        if (well_formed && subject_.under_way.empty() && !why_not_running(vmi_) &&
+            !request_.crosses()) {
+            judge_running(map, obstacles);
+        }
+        if (out_.verdict != MoveVerdict::refused) {
+            note_unseen();
         }
         const bool host_model = vmi_.cpu_model.empty() || vmi_.cpu_model == "host-model";
         auto remarks = migration::wish_remarks(request_.wish, subject_.own, host_model);
@@ -195,8 +224,25 @@ private:
         out_.reasons.push_back({.code = code, .text = std::move(text)});
     }
 
-    /// What no time-out of KubeVirt ends (dossier §16).
-    bool waits_for_ever() {
+    [[nodiscard]] bool has_reason(std::string_view code) const {
+        return std::ranges::count(out_.reasons, code, &MoveReason::code) > 0;
+    }
+
+    /// Adds the reasons after the first, which admission reports. Between clusters KubeVirt copies
+    /// the disks.
+    void tell_not_migratable(const std::vector<Obstacle>& obstacles) {
+        bool reported = !subject_.not_movable.empty();
+        const bool copies = request_.send_to || request_.receive;
+        for (const auto& each : obstacles) {
+            if (each.code == "not-migratable" && !std::exchange(reported, false) &&
+                !(copies && each.key == "DisksNotLiveMigratable")) {
+                tell(each.code, each.text);
+            }
+        }
+    }
+
+    /// States in which KubeVirt admits the migration and chooses no target here (dossier §16).
+    void tell_state() {
         if (vmi_.deletion) {
             tell("being-deleted",
                  "the VMI is being deleted: KubeVirt takes the migration and does "
@@ -211,16 +257,42 @@ private:
                  "the VMI does not run yet, its phase is " +
                      (subject_.phase.empty() ? std::string{"not set"} : subject_.phase) +
                      ": KubeVirt takes the migration, and begins it when the VMI runs");
-        } else if (source_ == nullptr) {
-            tell("source-absent", "node " + vmi_.node.str() +
-                                      ", on which the VMI runs, is not among the objects: if it "
-                                      "is gone, the migration waits without an end");
-        } else if (auto none = why_none_begins(objects_); !none.empty()) {
+        }
+    }
+
+    void judge_running(const migration::CpuMap* map, const std::vector<Obstacle>& obstacles) {
+        tell_waits(obstacles);
+        if (source_ == nullptr) {
+            out_.uncertain = out_.reasons.empty();
+            tell("source-absent",
+                 "node " + vmi_.node.str() + ", on which the VMI runs, is not among the objects");
+        } else if (out_.reasons.empty()) {
+            place(map, obstacles);
+        } else if (!has_reason("quota")) {  // Every node would repeat the quota.
+            tell_missing_targets(map);
+        }
+    }
+
+    /// Everything that keeps the migration of a running VM Pending.
+    void tell_waits(const std::vector<Obstacle>& obstacles) {
+        for (const auto& each : obstacles) {
+            if (each.effect == Obstacle::Effect::blocks && each.code != "not-migratable") {
+                tell(each.code, each.text);
+            }
+        }
+        if (auto none = why_none_begins(objects_); !none.empty()) {
             tell("limit-zero", std::move(none));
-        } else if (auto full = exceeded_quota(objects_, vmi_, launcher_of(objects_, vmi_))) {
+        }
+        if (auto full = exceeded_quota(objects_, vmi_, launcher_of(objects_, vmi_))) {
             tell("quota", std::move(full->text));
         }
-        return !out_.reasons.empty();
+        // virt-controller checks this timeout only when no backup runs.
+        if (out_.verdict == MoveVerdict::pending && has_reason("utility-volumes") &&
+            !has_reason("backup")) {
+            const auto of_cluster = utility_volumes_timeout(kubevirt_in_force(objects_.kubevirts));
+            out_.give_up_seconds =
+                std::max<std::int64_t>(request_.utility_volumes_seconds.value_or(of_cluster), 0);
+        }
     }
 
     /// What else may keep a migration that is made from its end (dossier §6.5).
@@ -232,15 +304,10 @@ private:
                 "KubeVirt makes no target pod, and the migration waits without a time-out "
                 "(migrationRejectedByResourceQuota)");
         }
-        out_.notes.emplace_back(
-            "not looked at: a backup of the VM that runs, for whose end the migration waits, and "
-            "utility volumes of the VM, which let it fail after 150 s unless the KubeVirt object "
-            "says otherwise");
     }
 
-    void place(const migration::CpuMap* map) {
-        auto placement = place_vmi(objects_, vmi_, map, wish_);
-        std::move(placement.notes.begin(), placement.notes.end(), std::back_inserter(out_.notes));
+    /// Sorts the nodes that meet the request by their results, and returns how many there are.
+    std::size_t sort_nodes(const migration::Placement& placement) {
         std::size_t met = 0;
         auto node = objects_.nodes.begin();  // the answers are in the same order
         for (const auto& answer : placement.nodes) {
@@ -252,34 +319,59 @@ private:
                 sort_in(answer);
             }
         }
+        return met;
+    }
+
+    void place(const migration::CpuMap* map, const std::vector<Obstacle>& obstacles) {
+        auto placement = place_without_obstacles(objects_, vmi_, map, wish_, nullptr);
+        apply_obstacles(obstacles, placement);
+        std::move(placement.notes.begin(), placement.notes.end(), std::back_inserter(out_.notes));
+        const auto met = sort_nodes(placement);
         if (!out_.candidates.empty()) {
             out_.verdict = MoveVerdict::ok;
             gaps_.tell(out_);
             unknown_.tell(out_);
             return;
         }
-        if (!gaps_.empty() && unknown_nodes_ == 0) {
+        if (unknown_nodes_ > 0) {
+            out_.uncertain = true;
+        } else if (!gaps_.empty()) {
             out_.verdict = MoveVerdict::refused;  // it would not wait, it would fail
         } else {
             out_.give_up_seconds = request_.give_up_seconds;
         }
+        tell_no_candidate(met);
+    }
+
+    /// For a VM with an obstacle: says whether it would also lack a target without that obstacle.
+    void tell_missing_targets(const migration::CpuMap* map) {
+        const auto met = sort_nodes(place_without_obstacles(objects_, vmi_, map, wish_, nullptr));
+        if (out_.candidates.empty() && unknown_nodes_ == 0 && !has_reason("already-there")) {
+            tell_no_candidate(met);
+        }
+        out_.candidates.clear();
+    }
+
+    /// `met`: how many nodes have all that the request asks for.
+    void tell_no_candidate(std::size_t met) {
         if (met == 0) {
             tell_unmet();
             return;
         }
-        out_.uncertain = unknown_nodes_ > 0;
-        tell("no-candidate", nobody(met));
+        const std::string which = wish_.empty() ? "" : " with all that is asked for";
+        const auto all = std::to_string(met) + " nodes" + which;
+        if (unknown_nodes_ > 0) {
+            tell("no-candidate", "it is not known whether " +
+                                     (met == 1 ? "the only node" + which : "any of " + all) +
+                                     " can take the VM now");
+        } else {
+            tell("no-candidate",
+                 (met == 1 ? "the only node" + which + " cannot" : "none of " + all + " can") +
+                     " take the VM now");
+        }
         gaps_.tell(out_);
         cannot_.tell(out_);
         unknown_.tell(out_);
-    }
-
-    /// Of so many nodes that have all that is asked for none can take it.
-    [[nodiscard]] std::string nobody(std::size_t met) const {
-        const std::string which = wish_.empty() ? "" : " with all that is asked for";
-        return (met == 1 ? "the only node" + which + " cannot"
-                         : "none of " + std::to_string(met) + " nodes" + which + " can") +
-               (unknown_nodes_ == 0 ? " take the VM now" : " certainly take the VM now");
     }
 
     void sort_in(const migration::NodeAnswer& answer) {
@@ -309,8 +401,8 @@ private:
                      "its own node");
             return;
         }
-        if (const auto absent = absent_nodes(objects_, wish_); !absent.empty()) {
-            tell("node-absent", "there is no node " + first_names(absent));
+        if (auto absent = absent_text(objects_, wish_); !absent.empty()) {
+            tell("node-absent", std::move(absent));
             return;
         }
         tell("no-node-matches", "no node has all that is asked for: " + to_text(wish_));

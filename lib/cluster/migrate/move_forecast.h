@@ -35,7 +35,8 @@ struct MoveForecast {
     /// Why not or, of `ok`, what to know of it: never empty unless it is `ok`.
     std::vector<migration::MoveReason> reasons;
     std::vector<std::string> notes;
-    bool uncertain = false;  ///< no node can certainly take it, and of some it cannot be told
+    bool uncertain =
+        false;  ///< the outcome is not known; `verdict` is pending and predicts nothing
 };
 
 /// Judges as place_vmi() does. Errors: invalid, if several VMIs are meant. Pure.

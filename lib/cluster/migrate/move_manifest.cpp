@@ -39,6 +39,8 @@ struct TimeOut {
 /// fits no node both run, and the first to pass ends the migration (dossier §6.5).
 constexpr TimeOut unschedulable{"kubevirt.io/migrationUnschedulablePodTimeoutSeconds", 300};
 constexpr TimeOut pending{"kubevirt.io/migrationPendingPodTimeoutSeconds", 900};
+constexpr std::string_view utility_timeout_annotation =
+    "kubevirt.io/migrationUtilityVolumesTimeoutSeconds";
 
 /// Reads one object.
 class MoveReader {
@@ -133,6 +135,10 @@ private:
         const auto annotations = texts(map(metadata, "annotations", path), "metadata.annotations");
         const auto of_unschedulable = patience(unschedulable, annotations);
         request_.give_up_seconds = std::min(of_unschedulable, patience(pending, annotations));
+        if (const auto given = annotations.find(utility_timeout_annotation);
+            given != annotations.end()) {
+            request_.utility_volumes_seconds = go_integer(given->second);
+        }
         if (const auto given = annotations.find(term_annotation); given != annotations.end()) {
             carriers_.annotation = given->second;
         }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/logging.h"
+#include "cluster/model/kubevirt_version.h"
 
 namespace scout::cluster {
 namespace {
@@ -54,9 +55,11 @@ migration::Escalation escalation_of(const kube::ScoutConfig& config,
     return escalation.value_or(migration::Escalation::none);
 }
 
-bool has(const std::vector<kube::SharedText>& gates, std::string_view gate) {
-    return std::any_of(gates.begin(), gates.end(),
-                       [gate](const auto& listed) { return listed == gate; });
+/// Protection does not rely on a gate that is listed as both enabled and disabled.
+bool is_certainly_on(const kube::KubeVirt* kubevirt, std::string_view gate) {
+    return kubevirt != nullptr && gate_enabled(kubevirt, gate) &&
+           std::ranges::none_of(kubevirt->disabled_feature_gates,
+                                [gate](const auto& listed) { return listed == gate; });
 }
 
 }  // namespace
@@ -85,19 +88,14 @@ std::string_view to_string(ModeSource source) noexcept {
     return "default";
 }
 
-bool lists_gate(const kube::KubeVirt* kubevirt, std::string_view gate) {
-    return kubevirt != nullptr && has(kubevirt->feature_gates, gate) &&
-           !has(kubevirt->disabled_feature_gates, gate);
-}
-
 EvacuationRules evacuation_rules(const kube::ScoutConfig* config, const kube::KubeVirt* kubevirt,
                                  std::vector<std::string>& faults) {
     EvacuationRules rules;
-    if (lists_gate(kubevirt, evacuation_gate)) {
+    if (is_certainly_on(kubevirt, evacuation_gate)) {
         rules.mode = EvacuationMode::act;
         rules.mode_by = ModeSource::gate;
     }
-    rules.hooks = lists_gate(kubevirt, hooks_gate);
+    rules.hooks = is_certainly_on(kubevirt, hooks_gate);
     if (config == nullptr) {
         return rules;
     }

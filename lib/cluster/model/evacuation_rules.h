@@ -42,9 +42,6 @@ struct EvacuationRules {
 inline constexpr std::string_view evacuation_gate = "NodePressureEvictionLiveMigration";
 inline constexpr std::string_view hooks_gate = "Plugins";
 
-/// Listed as on, and not as off. Null: no gate is.
-[[nodiscard]] bool lists_gate(const kube::KubeVirt* kubevirt, std::string_view gate);
-
 /// Both may be null. What is wrong in the ScoutConfig is added to `faults`; the default is in its
 /// place, but never a mode that does more than was asked for.
 [[nodiscard]] EvacuationRules evacuation_rules(const kube::ScoutConfig* config,

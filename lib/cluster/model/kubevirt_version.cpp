@@ -161,13 +161,4 @@ std::string kubevirt_version_note(const kube::KubeVirt* kubevirt) {
     return {};
 }
 
-std::optional<unsigned> minor_version(std::string_view version) {
-    unsigned minor = 0;
-    const bool read =
-        version.starts_with("v1.") &&
-        std::from_chars(version.data() + 3, version.data() + version.size(), minor).ec ==
-            std::errc{};
-    return read || version.starts_with("v0.") ? std::optional{minor} : std::nullopt;
-}
-
 }  // namespace scout::cluster

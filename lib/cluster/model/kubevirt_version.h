@@ -64,13 +64,4 @@ struct KubeVirtRules {
 /// One sentence if the installed version is outside the table or cannot be read. Otherwise empty.
 [[nodiscard]] std::string kubevirt_version_note(const kube::KubeVirt* kubevirt);
 
-/// 9 of KubeVirt's "v1.9.0", 0 of all before 1.0; none of what is neither. Pure.
-[[nodiscard]] std::optional<unsigned> minor_version(std::string_view version);
-
-/// KubeVirt serves the subresource evacuate/cancel from 1.7 on. An unknown version counts as newer.
-[[nodiscard]] inline bool serves_evacuate_cancel(std::string_view version) {
-    constexpr unsigned first = 7;
-    return minor_version(version).value_or(first) >= first;
-}
-
 }  // namespace scout::cluster

@@ -11,8 +11,11 @@
 #include <vector>
 
 #include "cluster/model/find_vmi.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/not_migratable.h"
+#include "cluster/placement/vm_obstacles.h"
 #include "cluster/placement/vm_search.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/labels/frozen_selectors.h"
@@ -133,6 +136,11 @@ migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
     vm.machine_type = vmi.machine.empty() ? vmi.machine_asked.str() : vmi.machine.str();
     vm.cpu_model = cpu_model_of(vmi, kubevirt);
     add_features(vmi, vm);
+    const auto& rules = kubevirt_rules(kubevirt);
+    vm.asks_vendor = rules.vendor_selector;
+    if (std::ranges::count(vmi.other_demands, "dedicatedCpuPlacement") > 0) {
+        vm.cpu_manager_label = rules.cpu_manager_label;
+    }
     if (vmi.tsc_hz && *vmi.tsc_hz > 0) {
         vm.tsc_hz = static_cast<std::uint64_t>(*vmi.tsc_hz);
     }
@@ -148,7 +156,7 @@ migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
     return vm;
 }
 
-std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
+std::optional<Reason> why_not_running(const kube::Vmi& vmi) {
     Reason reason{.code = ReasonCode::not_running, .layer = Layer::stock, .text = {}, .keys = {}};
     if (vmi.phase != "Running") {
         reason.text = "the VMI does not run: its phase is " +
@@ -159,20 +167,31 @@ std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
         reason.text = "the VMI is being deleted";
         return reason;
     }
+    return std::nullopt;
+}
+
+std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
     const auto* movable = kube::find_condition(vmi.conditions, "LiveMigratable");
-    if (movable == nullptr || movable->status != "False") {
-        return std::nullopt;
+    if (auto stopped = why_not_running(vmi);
+        stopped || movable == nullptr || movable->status != "False") {
+        return stopped;
     }
-    reason.code = ReasonCode::not_migratable;
-    reason.text = "KubeVirt says that the VMI is not migratable: " + movable->reason.str() +
-                  (movable->message.empty() ? "" : " (" + movable->message.str() + ")");
-    reason.keys = {movable->reason.str()};
-    return reason;
+    auto first = not_migratable_reasons(vmi, nullptr).front();
+    return Reason{ReasonCode::not_migratable, Layer::stock, std::move(first.text), {first.reason}};
 }
 
 migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                const migration::CpuMap* map, const migration::MoveWish& wish,
                                const SchedulingView* view) {
+    auto placement = place_without_obstacles(objects, vmi, map, wish, view);
+    apply_obstacles(Obstacles(objects).of(vmi, wish.evacuation), placement);
+    return placement;
+}
+
+migration::Placement place_without_obstacles(const Objects& objects, const kube::Vmi& vmi,
+                                             const migration::CpuMap* map,
+                                             const migration::MoveWish& wish,
+                                             const SchedulingView* view) {
     const auto own = find_node(objects, vmi.node.view());
     const auto* launcher = launcher_of(objects, vmi);
     auto vm = moving_vm(objects, vmi, launcher, own ? *own : nullptr);

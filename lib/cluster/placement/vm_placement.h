@@ -37,6 +37,16 @@ class SchedulingView;
                                              const migration::MoveWish& wish = {},
                                              const SchedulingView* view = nullptr);
 
+/// As place_vmi(), without the obstacles of a running VM that hold for every node (vm_obstacles.h).
+[[nodiscard]] migration::Placement place_without_obstacles(const Objects& objects,
+                                                           const kube::Vmi& vmi,
+                                                           const migration::CpuMap* map,
+                                                           const migration::MoveWish& wish,
+                                                           const SchedulingView* view);
+
+/// The reason if the VMI does not run or is being deleted.
+[[nodiscard]] std::optional<migration::Reason> why_not_running(const kube::Vmi& vmi);
+
 /// What keeps the VMI from being migrated at all (dossier §4.5); none: nothing does.
 [[nodiscard]] std::optional<migration::Reason> why_not_movable(const kube::Vmi& vmi);
 

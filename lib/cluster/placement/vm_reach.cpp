@@ -10,6 +10,7 @@
 
 #include "cluster/model/find_vmi.h"
 #include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/vm_obstacles.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
 
@@ -78,10 +79,29 @@ std::vector<std::string> commonest(const std::map<std::string, std::size_t>& not
     return out;
 }
 
+void apply_to_reach(const std::vector<Obstacle>& obstacles, VmReach& reach) {
+    if (has_effect(obstacles, Obstacle::Effect::blocks)) {
+        auto nodes = reach.can + reach.unknown;
+        for (const auto& [reason, count] : reach.cannot) {
+            nodes += count;
+        }
+        reach = {.vmi = reach.vmi, .node = reach.node};
+        if (nodes > 0) {
+            reach.cannot[migration::ReasonCode::not_migratable] = nodes;
+        }
+    } else if (has_effect(obstacles, Obstacle::Effect::doubt)) {
+        reach.unknown += std::exchange(reach.can, 0);
+        reach.gaps = 0;  // A gap needs a stock gate that certainly passes.
+    }
+}
+
 class Counter {
 public:
     Counter(const Objects& objects, const migration::CpuMap* map)
-        : objects_(objects), map_(map), classes_(objects, map, TscLabels::ignored) {
+        : objects_(objects),
+          map_(map),
+          classes_(objects, map, TscLabels::ignored),
+          obstacles_(objects) {
         if (objects.scheduling != nullptr) {
             view_.emplace(objects);
         }
@@ -125,6 +145,7 @@ private:
                 ++(verdict == Verdict::can ? reach.can : reach.unknown);
             }
         }
+        apply_to_reach(obstacles_.of(*guest.vmi), reach);
         vms_.push_back(std::move(reach));
         if (!search.blocked()) {
             for (auto& note : search.notes()) {
@@ -136,6 +157,7 @@ private:
     const Objects& objects_;
     const migration::CpuMap* map_;
     NodeClasses classes_;
+    Obstacles obstacles_;
     std::optional<NodeClasses> by_tsc_;
     std::optional<SchedulingView> view_;
     std::vector<VmReach> vms_;

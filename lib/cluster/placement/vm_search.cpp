@@ -66,7 +66,7 @@ VmSearch::VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::Lau
     : objects_(objects),
       demand_(demand),
       priority_(launcher == nullptr ? 0 : launcher->priority),
-      blocked_(why_not_movable(vmi)) {
+      blocked_(why_not_running(vmi)) {
     if (objects.scheduling != nullptr && !blocked_) {
         if (view == nullptr || view->has_target_of(vmi)) {
             view = &own_view_.emplace(objects, vmi);

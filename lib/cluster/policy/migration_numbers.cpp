@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "cluster/model/evacuation_rules.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
 #include "cluster/model/node_state.h"
 #include "cluster/policy/move_policy.h"
@@ -115,7 +115,9 @@ migration::CopiedDisks copied_disks(const kube::Vmi& vmi) {
         // More than any storage has; sums stay in range.
         const auto size = std::min(size_of(disk).value_or(0), most_disk);
         out.bytes.most += size;
-        out.counted += disk.claimed ? size : 0;
+        // GetDiskCapacity() takes the lesser of a claim's request and its capacity.
+        const auto capacity = migration::Quantity::parse(disk.capacity.view());
+        out.counted += disk.claimed ? std::min(size, capacity ? capacity->rounded_up() : size) : 0;
     }
     out.bytes.likely = out.bytes.most;
     return out;
@@ -153,8 +155,8 @@ migration::MigrationOverrides overrides_of(const kube::KubeVirt* kubevirt) {
 }
 
 bool obeys_max_downtime(const kube::KubeVirt* kubevirt, bool downtime_tuning) {
-    return lists_gate(kubevirt, stall_gate) ||
-           (downtime_tuning && lists_gate(kubevirt, "MigrationDowntimeTuning"));
+    return gate_enabled(kubevirt, stall_gate) ||
+           (downtime_tuning && gate_enabled(kubevirt, "MigrationDowntimeTuning"));
 }
 
 MigrationNumbers migration_numbers(const kube::Vmi& vmi, const kube::Labels& space,

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <iterator>
 
-#include "cluster/model/evacuation_rules.h"
+#include "base/text/number.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/model/kubevirt_version.h"
+#include "cluster/model/name_list.h"
 #include "cluster/model/node_state.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/policy/tuned_policy.h"
@@ -98,7 +100,7 @@ void add_cluster_numbers(const kube::KubeVirt* kubevirt, std::vector<NumberInFor
 }
 
 std::vector<NumberInForce> numbers_of(const migration::MigrationOverrides* policy,
-                                      std::uint64_t memory, const kube::KubeVirt* kubevirt) {
+                                      std::uint64_t bytes, const kube::KubeVirt* kubevirt) {
     const auto given = overrides_of(kubevirt);
     const auto in_force = migration::settings_in_force(given, policy);
     const auto from = migration::setting_origins(given, policy);
@@ -106,7 +108,7 @@ std::vector<NumberInForce> numbers_of(const migration::MigrationOverrides* polic
     out.insert(
         std::prev(out.end()),
         {"completionTimeoutSeconds",
-         memory == 0 ? Value{} : Value{std::int64_t{completion_limit(in_force, memory).count()}},
+         bytes == 0 ? Value{} : Value{std::int64_t{completion_limit(in_force, bytes).count()}},
          from.completion_per_gib});
     out.push_back(
         {"progressTimeoutSeconds", std::int64_t{in_force.progress.count()}, from.progress});
@@ -122,12 +124,30 @@ void note_downtime(const Objects& objects, const kube::KubeVirt* kubevirt, Polic
         return;
     }
     std::string why = "the feature gate MigrationStallDetection is off";
-    if (tuning) {
+    if (kubevirt_rules(kubevirt).stall_detection == GateDefault::absent) {
+        why = "this version of KubeVirt has no such setting";
+    } else if (tuning) {
         why += ", and so is MigrationDowntimeTuning";
-    } else if (lists_gate(kubevirt, "MigrationDowntimeTuning")) {
+    } else if (gate_enabled(kubevirt, "MigrationDowntimeTuning")) {
         why += ", and no policy of the VM has experimental.downtimeTuning";
     }
     answer.notes.push_back("maxDowntimeMs is not obeyed: " + why);
+}
+
+/// KubeVirt also counts the files of containerDisk and ephemeral volumes, whose size no object has.
+void note_uncounted_disks(const kube::Vmi& vmi, PolicyAnswer& answer) {
+    std::vector<std::string> names;
+    for (const auto& disk : vmi.copied_disks) {
+        if (disk.size.empty()) {
+            names.push_back(disk.name.str());
+        }
+    }
+    if (!names.empty() || vmi.copies_unnamed) {
+        answer.notes.push_back(
+            "completionTimeoutSeconds is a lower bound: KubeVirt adds the size of " +
+            (names.empty() ? "the disks that it copies" : "disk " + first_names(names)) +
+            ", which no object states");
+    }
 }
 
 void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVirt* kubevirt,
@@ -145,6 +165,8 @@ void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVir
     }
     if (memory == 0) {
         notes.push_back("its memory is not told, and so neither is its completion time-out");
+    } else {
+        note_uncounted_disks(vmi, answer);
     }
     const auto unlimited =
         std::find_if(answer.effective.begin(), answer.effective.end(), [](const auto& number) {
@@ -253,7 +275,8 @@ PolicyAnswer policy_answer(const Objects& objects, const kube::Vmi& vmi) {
     }
     answer.uncertain = space == nullptr && migration::go_by_namespaces(policies);
     answer.effective =
-        numbers_of(stock.empty() ? nullptr : &stock.front().policy->overrides, memory, kubevirt);
+        numbers_of(stock.empty() ? nullptr : &stock.front().policy->overrides,
+                   memory == 0 ? 0 : saturated_sum(memory, copied_disks(vmi).counted), kubevirt);
     note_applied(objects, answer);
     if (kubevirt != nullptr) {
         note_bandwidth(kubevirt->migrations, "the KubeVirt object", answer);

@@ -14,7 +14,7 @@
 
 #include "cluster/manifest/manifest_values.h"
 #include "cluster/manifest/manifests.h"
-#include "cluster/model/evacuation_rules.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/core/label_syntax.h"
 #include "migration/core/quantity.h"
@@ -313,7 +313,7 @@ void Judge::judge_downtime_tuning(const std::string& path, const json::value& va
 /// Empty if the settings need no feature gate that may be off.
 std::string downtime_gate_warning(const kube::MigrationSettings& settings,
                                   const kube::KubeVirt* kubevirt) {
-    if (settings.downtime_tuning && !lists_gate(kubevirt, "MigrationDowntimeTuning")) {
+    if (settings.downtime_tuning && !gate_enabled(kubevirt, "MigrationDowntimeTuning")) {
         return "spec.experimental.downtimeTuning needs a KubeVirt after 1.9 with the feature gate "
                "MigrationDowntimeTuning";
     }

@@ -59,6 +59,8 @@ Status read_json(JsonValue value, QuantityText& target) {
         Field{"progressTimeout", settings.progress_seconds}, Field{"network", settings.network},
         Field{"nodeDrainTaintKey", settings.node_drain_taint},
         Field{"disableTLS", settings.disable_tls},
+        Field{"utilityVolumesTimeout", target.kubevirt.utility_volumes_seconds},
+        Field{"matchSELinuxLevelOnMigration", target.kubevirt.match_selinux},
         Field{"requireHostModelMigratabilityLevel", levels.required},
         Field{"preferedHostModelMigratabilityLevel", levels.prefered},
         Field{"preferredHostModelMigratabilityLevel", levels.preferred});

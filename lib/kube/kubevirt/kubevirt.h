@@ -55,6 +55,8 @@ struct KubeVirt {
     std::vector<SharedText> disabled_feature_gates;
     Labels node_selectors;
     MigrationSettings migrations;
+    std::optional<std::int64_t> utility_volumes_seconds;  ///< migrations.utilityVolumesTimeout
+    bool match_selinux = true;  ///< migrations.matchSELinuxLevelOnMigration
 
     /// Of spec.configuration.migrations, where the served schema has these fields.
     LevelDemands levels;

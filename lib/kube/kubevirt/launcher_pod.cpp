@@ -17,6 +17,18 @@ bool ended_well(const PodRecord& record) {
                        [](const auto& container) { return container.exit_code.value_or(0) == 0; });
 }
 
+/// KubeVirt pins a target pod's containerDisks to the digests that the source pod reports.
+SharedText disk_without_digest(const std::vector<ContainerStatus>& states) {
+    for (const auto& state : states) {
+        const auto name = state.record.name.view();
+        if (name.starts_with("volume") && !state.image_id.empty() &&
+            state.image_id.view().find("sha256:") == std::string_view::npos) {
+            return state.record.name;
+        }
+    }
+    return {};
+}
+
 /// Takes over what tells of its end, if there is something.
 void take_ending(LauncherPod& pod, PodRecord record) {
     pod.ended = end_of_launcher(record);
@@ -70,9 +82,8 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
         pod.stop_hook = container.is_compute ? container.hook : pod.stop_hook;
         pod.holds_shares = pod.holds_shares && container.hook == StopHook::ours;
     }
-    if (grace) {
-        pod.launcher_grace = grace->time;
-    }
+    pod.launcher_grace = grace ? std::optional{grace->time} : std::nullopt;
+    pod.without_digest = disk_without_digest(states);
     record.phase = pod.phase;
     record.deletion = pod.deletion;
     record.deletion_grace = pod.deletion_grace;

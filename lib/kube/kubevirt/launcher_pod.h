@@ -50,6 +50,7 @@ struct LauncherPod {
     /// The migration whose target it was made for. It stays after the migration.
     std::string migration_uid;
     Labels node_selector;
+    SharedText without_digest;  ///< a containerDisk container whose imageID has no digest
     std::int64_t priority = 0;
     PodRequests requests;
     std::optional<WallTime> deletion;  ///< when the kubelet's patience ends

@@ -13,7 +13,7 @@ Status read_json(JsonValue value, ContainerSpec& target) {
 
 Status read_json(JsonValue value, ContainerStatus& target) {
     auto& record = target.record;
-    return read_members(value, Field{"name", record.name},
+    return read_members(value, Field{"name", record.name}, Field{"imageID", target.image_id},
                         Nested{"state", Nested{"terminated", Field{"exitCode", record.exit_code},
                                                Field{"reason", record.reason},
                                                Field{"finishedAt", record.finished}}});

@@ -20,6 +20,7 @@ struct ContainerSpec {
 /// One of status.containerStatuses.
 struct ContainerStatus {
     ContainerRecord record;
+    SharedText image_id;
 };
 [[nodiscard]] Status read_json(JsonValue value, ContainerStatus& target);
 

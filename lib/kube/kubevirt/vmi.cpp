@@ -83,21 +83,38 @@ struct Present {
 struct DiskEntry {
     SharedText name;
     bool is_cdrom = false;
+    bool reservation = false;
 };
 
 [[nodiscard]] static Status read_json(JsonValue value, DiskEntry& target) {
     Present cdrom{target.is_cdrom};
-    return read_members(value, Field{"name", target.name}, Field{"cdrom", cdrom});
+    return read_members(value, Field{"name", target.name}, Field{"cdrom", cdrom},
+                        Nested{"lun", Field{"reservation", target.reservation}});
 }
 
 /// One entry of spec.domain.devices.interfaces.
 struct InterfaceEntry {
+    SharedText name;
     bool is_sriov = false;
+    bool is_bridge = false;
 };
 
 [[nodiscard]] static Status read_json(JsonValue value, InterfaceEntry& target) {
     Present sriov{target.is_sriov};
-    return read_members(value, Field{"sriov", sriov});
+    Present bridge{target.is_bridge};
+    return read_members(value, Field{"name", target.name}, Field{"sriov", sriov},
+                        Field{"bridge", bridge});
+}
+
+/// One entry of spec.networks, of gpus or of hostDevices.
+struct NamedEntry {
+    SharedText name;
+    bool is_pod_network = false;
+};
+
+[[nodiscard]] static Status read_json(JsonValue value, NamedEntry& target) {
+    Present pod{target.is_pod_network};
+    return read_members(value, Field{"name", target.name}, Field{"pod", pod});
 }
 
 /// spec.domain.devices.
@@ -105,11 +122,13 @@ struct Devices {
     std::vector<DiskEntry> disks;
     std::vector<InterfaceEntry> interfaces;
     bool filesystems = false;
-    bool gpus = false;
-    bool host_devices = false;
+    std::vector<NamedEntry> gpus;
+    std::vector<NamedEntry> host_devices;
+    bool tpm_enabled = true;
+    bool tpm_persistent = false;
 
     [[nodiscard]] bool are_of_host() const {
-        return gpus || host_devices ||
+        return !gpus.empty() || !host_devices.empty() ||
                std::any_of(interfaces.begin(), interfaces.end(),
                            [](const auto& each) { return each.is_sriov; });
     }
@@ -117,11 +136,19 @@ struct Devices {
 
 [[nodiscard]] static Status read_json(JsonValue value, Devices& target) {
     Present filesystems{target.filesystems};
-    Present gpus{target.gpus};
-    Present host_devices{target.host_devices};
     return read_members(value, Field{"disks", target.disks}, Field{"interfaces", target.interfaces},
-                        Field{"filesystems", filesystems}, Field{"gpus", gpus},
-                        Field{"hostDevices", host_devices});
+                        Field{"filesystems", filesystems}, Field{"gpus", target.gpus},
+                        Field{"hostDevices", target.host_devices},
+                        Nested{"tpm", Field{"enabled", target.tpm_enabled},
+                               Field{"persistent", target.tpm_persistent}});
+}
+
+struct HostDiskSource {
+    bool shared = false;
+};
+
+[[nodiscard]] static Status read_json(JsonValue value, HostDiskSource& target) {
+    return read_members(value, Field{"shared", target.shared});
 }
 
 /// One entry of spec.volumes.
@@ -130,6 +157,7 @@ struct Volume {
     SharedText capacity;    ///< of an emptyDisk
     bool in_pod = false;    ///< emptyDisk, containerDisk or ephemeral
     bool is_claim = false;  ///< or lies on the host
+    std::optional<HostDiskSource> host_disk;
 };
 
 [[nodiscard]] static Status read_json(JsonValue value, Volume& target) {
@@ -140,7 +168,8 @@ struct Volume {
                                Nested{"emptyDisk", Field{"capacity", capacity}},
                                Field{"containerDisk", in_pod}, Field{"ephemeral", in_pod},
                                Field{"persistentVolumeClaim", claim}, Field{"dataVolume", claim},
-                               Field{"hostDisk", claim});
+                               Field{"hostDisk", target.host_disk});
+    target.is_claim = target.is_claim || target.host_disk.has_value();
     target.in_pod = target.in_pod || !target.capacity.empty();
     return status;
 }
@@ -149,12 +178,32 @@ struct Volume {
 struct MigratedVolume {
     SharedText name;
     SharedText asked;  ///< of its claim, which holds no less; KubeVirt counts the lesser of both
+    SharedText capacity;
 };
 
 [[nodiscard]] static Status read_json(JsonValue value, MigratedVolume& target) {
     QuantityText asked{target.asked};
+    QuantityText capacity{target.capacity};
     return read_members(value, Field{"volumeName", target.name},
-                        Nested{"sourcePVCInfo", Nested{"requests", Field{"storage", asked}}});
+                        Nested{"sourcePVCInfo", Nested{"requests", Field{"storage", asked}},
+                               Nested{"capacity", Field{"storage", capacity}}});
+}
+
+/// One entry of status.volumeStatus.
+struct VolumeStatusEntry {
+    SharedText name;
+    SharedText claim;
+    std::vector<SharedText> access_modes;
+};
+
+[[nodiscard]] static Status read_json(JsonValue value, VolumeStatusEntry& target) {
+    return read_members(value, Field{"name", target.name},
+                        Nested{"persistentVolumeClaimInfo", Field{"claimName", target.claim},
+                               Field{"accessModes", target.access_modes}});
+}
+
+[[nodiscard]] static Status read_json(JsonValue value, UtilityVolume& target) {
+    return read_members(value, Field{"name", target.name}, Field{"type", target.type});
 }
 
 namespace {
@@ -190,8 +239,8 @@ private:
             }
         };
         add(dedicated_cpus.value_or(false), "dedicatedCpuPlacement");
-        add(devices.gpus, "gpus");
-        add(devices.host_devices, "hostDevices");
+        add(!devices.gpus.empty(), "gpus");
+        add(!devices.host_devices.empty(), "hostDevices");
         add(!launch_security.empty(), "launchSecurity");
         add(has(node_affinity, required), "nodeAffinity");
         add(has(pod_affinity, required), "podAffinity");
@@ -236,8 +285,10 @@ struct DiskTexts {
             }
         }
         for (const auto& volume : migrated) {
-            vmi.copied_disks.push_back(
-                {.name = volume.name, .size = volume.asked, .claimed = true});
+            vmi.copied_disks.push_back({.name = volume.name,
+                                        .size = volume.asked,
+                                        .claimed = true,
+                                        .capacity = volume.capacity});
         }
         const auto* const migratable = find_condition(vmi.conditions, "LiveMigratable");
         const bool may_move = migratable == nullptr || migratable->status != "False";
@@ -245,9 +296,79 @@ struct DiskTexts {
     }
 };
 
+/// The fields from which MigrationTraits are derived, besides devices and volumes.
+struct TraitFields {
+    std::vector<NamedEntry> networks;
+    std::vector<VolumeStatusEntry> volumes;
+    std::optional<SharedText> bridge_allowed;
+    std::optional<std::int64_t> runtime_user;
+    SharedText selinux_context;
+    SharedText tracking_state;
+    SharedText backup;
+    bool backup_completed = false;
+    bool efi_persistent = false;
+
+    void tell(MigrationTraits& traits, const Demands& demands, const DiskTexts& disks) const {
+        const auto& devices = demands.devices;
+        traits.backup = backup_completed ? SharedText{} : backup;
+        traits.gpus = devices.gpus.size();
+        traits.host_devices = !devices.host_devices.empty();
+        traits.reservation = std::ranges::any_of(devices.disks, &DiskEntry::reservation);
+        for (const auto& kind : demands.launch_security) {
+            traits.sev = traits.sev || kind == "sev" || kind == "snp";
+            traits.tdx = traits.tdx || kind == "tdx";
+        }
+        const auto pod = std::ranges::find_if(networks, &NamedEntry::is_pod_network);
+        traits.pod_bridge = !bridge_allowed && pod != networks.end() &&
+                            std::ranges::any_of(devices.interfaces, [&pod](const auto& each) {
+                                return each.is_bridge && each.name == pod->name;
+                            });
+        // KubeVirt always writes runtimeUser, so a status without it was trimmed.
+        traits.lacks_selinux_context = runtime_user.has_value() && selinux_context.empty();
+        const bool persistent = (devices.tpm_enabled && devices.tpm_persistent) || efi_persistent ||
+                                tracking_state == "Enabled" || tracking_state == "Initializing";
+        traits.lacks_state_volume =
+            persistent && !volumes.empty() && std::ranges::none_of(volumes, [](const auto& each) {
+                return each.name.view().find("persistent-state-for") != std::string_view::npos;
+            });
+        tell_unshared(traits, disks);
+    }
+
+private:
+    /// As checkVolumesForMigration() in virt-handler.
+    void tell_unshared(MigrationTraits& traits, const DiskTexts& disks) const {
+        for (const auto& volume : disks.volumes) {
+            const auto named = [&volume](const auto& each) { return each.name == volume.name; };
+            if (!volume.is_claim || std::ranges::any_of(disks.migrated, named)) {
+                continue;
+            }
+            const auto status = std::ranges::find_if(volumes, named);
+            if (status == volumes.end() || status->access_modes.empty()) {
+                traits.unshared_host_disk =
+                    traits.unshared_host_disk || (volume.host_disk && !volume.host_disk->shared);
+            } else if (std::ranges::none_of(status->access_modes, [](const auto& mode) {
+                           return mode == "ReadWriteMany";
+                       })) {
+                traits.unshared_claims.push_back(status->claim.empty() ? volume.name
+                                                                       : status->claim);
+            }
+        }
+    }
+};
+
+auto firmware_into(TraitFields& fields) {
+    return Nested{"firmware",
+                  Nested{"bootloader", Nested{"efi", Field{"persistent", fields.efi_persistent}}}};
+}
+
+auto features_into(MigrationTraits& traits) {
+    return Nested{"features",
+                  Nested{"hypervPassthrough", Field{"enabled", traits.hyperv_passthrough}}};
+}
+
 /// What is told of how it is, read into what is given.
 auto status_into(Vmi& vmi, ActivePods& active_pods, QuantityText& memory, DiskTexts& disks,
-                 EndTime& ended) {
+                 EndTime& ended, TraitFields& fields) {
     return Nested{"status",
                   Field{"phase", vmi.phase},
                   Field{"reason", vmi.reason},
@@ -259,16 +380,29 @@ auto status_into(Vmi& vmi, ActivePods& active_pods, QuantityText& memory, DiskTe
                   Field{"migrationState", vmi.migration},
                   Field{"migrationMethod", disks.method},
                   Field{"migratedVolumes", disks.migrated},
+                  Field{"volumeStatus", fields.volumes},
+                  Field{"runtimeUser", fields.runtime_user},
+                  Field{"selinuxContext", fields.selinux_context},
+                  Nested{"changedBlockTracking", Field{"state", fields.tracking_state},
+                         Nested{"backupStatus", Field{"backupName", fields.backup},
+                                Field{"completed", fields.backup_completed}}},
                   Nested{"machine", Field{"type", vmi.machine}},
                   Nested{"memory", Field{"guestCurrent", memory}},
                   Nested{"topologyHints", Field{"tscFrequency", vmi.tsc_hz}}};
 }
 
-auto metadata_into(Vmi& vmi, Controlled& controlled) {
+auto metadata_into(Vmi& vmi, Controlled& controlled, TraitFields& fields) {
     return metadata(vmi.meta, Field{"labels", vmi.labels}, Field{"deletionTimestamp", vmi.deletion},
                     Field{"ownerReferences", controlled},
                     Nested{"annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source},
-                           Field{grace_key, vmi.wanted_grace}});
+                           Field{grace_key, vmi.wanted_grace},
+                           Field{"kubevirt.io/allow-pod-bridge-network-live-migration",
+                                 fields.bridge_allowed}});
+}
+
+auto cpu_into(Vmi& vmi, Demands& demands) {
+    return Nested{"cpu", Field{"model", vmi.cpu_model}, Field{"features", vmi.cpu_features},
+                  Field{"dedicatedCpuPlacement", demands.dedicated_cpus}};
 }
 
 }  // namespace
@@ -289,11 +423,11 @@ Result<Vmi> decode_vmi(JsonObject& object) {
     ActivePods active_pods{vmi.active_pods};
     EndTime ended{vmi.ended};
     Controlled controlled{vmi.controlled};
-    const Nested cpu{"cpu", Field{"model", vmi.cpu_model}, Field{"features", vmi.cpu_features},
-                     Field{"dedicatedCpuPlacement", demands.dedicated_cpus}};
+    TraitFields fields;
     const Nested spec{
         "spec",
-        Nested{"domain", cpu, Nested{"machine", Field{"type", vmi.machine_asked}},
+        Nested{"domain", cpu_into(vmi, demands), firmware_into(fields), features_into(vmi.traits),
+               Nested{"machine", Field{"type", vmi.machine_asked}},
                Nested{"memory", Field{"guest", memory_given}},
                Nested{"resources", Nested{"requests", Field{"memory", memory_asked}}},
                Field{"launchSecurity", launch_security}, Field{"devices", demands.devices}},
@@ -304,9 +438,12 @@ Result<Vmi> decode_vmi(JsonObject& object) {
         Field{"terminationGracePeriodSeconds", vmi.grace},
         Field{"livenessProbe", liveness},
         Field{"nodeSelector", vmi.node_selector},
+        Field{"networks", fields.networks},
+        Field{"utilityVolumes", vmi.traits.utility_volumes},
         Field{"volumes", disks.volumes}};
-    auto status = object.read(metadata_into(vmi, controlled), spec,
-                              status_into(vmi, active_pods, memory_now, disks, ended));
+    auto status = object.read(metadata_into(vmi, controlled, fields), spec,
+                              status_into(vmi, active_pods, memory_now, disks, ended, fields));
+    fields.tell(vmi.traits, demands, disks);
     demands.tell(vmi);
     disks.tell(vmi, demands.devices.disks);
     vmi.memory = memory.best();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -62,10 +63,38 @@ struct ActivePod {
 /// cloud-init.
 struct CopiedDisk {
     SharedText name;
-    SharedText size;       ///< a quantity of bytes: what it can hold; empty: not told
-    bool claimed = false;  ///< of a claim that status.migratedVolumes names
+    SharedText size;           ///< a quantity of bytes: what it can hold; empty: not told
+    bool claimed = false;      ///< of a claim that status.migratedVolumes names
+    SharedText capacity = {};  ///< of that claim, whose request is `size`; empty: not known
 
     bool operator==(const CopiedDisk&) const = default;
+};
+
+/// One entry of spec.utilityVolumes.
+struct UtilityVolume {
+    SharedText name;
+    SharedText type;  ///< "Backup", "MemoryDump", or empty
+
+    bool operator==(const UtilityVolume&) const = default;
+};
+
+/// The properties of a VMI that can prevent its migration to any node.
+struct MigrationTraits {
+    SharedText backup;  ///< the name of a backup that has not completed
+    std::vector<UtilityVolume> utility_volumes;
+    std::vector<SharedText> unshared_claims;  ///< neither ReadWriteMany nor being migrated
+    std::size_t gpus = 0;
+    bool host_devices = false;
+    bool unshared_host_disk = false;
+    bool pod_bridge = false;   ///< a bridge to the pod network, and no annotation that allows it
+    bool reservation = false;  ///< a LUN with a SCSI persistent reservation
+    bool sev = false;
+    bool tdx = false;
+    bool hyperv_passthrough = false;
+    bool lacks_state_volume = false;     ///< it has persistent state, and no such volume status
+    bool lacks_selinux_context = false;  ///< in a status that was not trimmed
+
+    bool operator==(const MigrationTraits&) const = default;
 };
 
 /// What we use of a kubevirt.io/v1 VirtualMachineInstance (dossier §9.2).
@@ -96,6 +125,7 @@ struct Vmi {
     bool liveness_probe = false;  ///< spec.livenessProbe
     bool shares_files = false;    ///< spec.domain.devices.filesystems, which are virtiofs
     bool holds_devices = false;   ///< of its host: gpus, hostDevices, or an interface with sriov
+    MigrationTraits traits;
     std::vector<CopiedDisk> copied_disks;
     /// status.migrationMethod is BlockMigration, and nothing of it tells which disks those are.
     bool copies_unnamed = false;

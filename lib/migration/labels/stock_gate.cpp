@@ -325,8 +325,8 @@ StockGuest stock_host_model_guest(const StockNode& source, std::string_view mach
     if (source.host_models.empty()) {
         guest.impossible =
             stock_reason(ReasonCode::not_comparable,
-                         "the source node has no host-model-cpu label, so KubeVirt makes no target "
-                         "pod for host-model guests of it",
+                         "the source node has no host-model-cpu label, which names the model "
+                         "that KubeVirt asks of a host-model guest's target",
                          {std::string{label::host_model}});
     } else if (source.host_models.size() > 1) {
         guest.impossible = stock_reason(

@@ -47,6 +47,9 @@ Change opening(const Reason& reason) {
 
 /// None: nothing does, or not without another host or a restart that changes the guest.
 std::optional<Change> change_for(const Reason& reason) {
+    if (reason.code == ReasonCode::resources && reason.text.starts_with("ResourceQuota")) {
+        return Change{16, "raise the ResourceQuota"};
+    }
     switch (reason.code) {
         case ReasonCode::unschedulable:
             return opening(reason);

@@ -21,6 +21,7 @@ namespace scout::migration {
 struct MoveWish {
     Labels added = {};  ///< spec.addedNodeSelector; what the VM asks for itself wins
     std::optional<NodeSelectorTerm> term = std::nullopt;  ///< whichever carrier it came in
+    bool evacuation = false;  ///< a drain starts the migration, which may give it priority
 
     [[nodiscard]] bool empty() const noexcept { return added.empty() && !term; }
 };
@@ -58,6 +59,11 @@ struct MoveRequest {
     std::optional<Peer> receive;
     /// After so long KubeVirt gives a target pod up that fits no node (dossier §6.5): at least 0.
     std::int64_t give_up_seconds = 300;
+    /// Its own timeout for utility volumes to detach; none: the cluster's.
+    std::optional<std::int64_t> utility_volumes_seconds;
+    /// The migration is to be created even if it must first wait for another launcher pod to end,
+    /// as it must for some seconds after every migration.
+    bool awaits_launchers = false;
     std::vector<MoveReason> faults;  ///< what is wrong with how it was written
     std::vector<std::string> notes;  ///< what to know of how it was written
 

@@ -28,6 +28,26 @@ bool is_of_specification(std::string_view key) {
            (key.starts_with(label::launch_security) && key != label::schedulable);
 }
 
+bool is_cpu_manager_label(std::string_view key) {
+    return key == "cpumanager" || key == "kubevirt.io/cpumanager";
+}
+
+/// The launcher pod may be of an older KubeVirt, which had another name for the CPU manager's
+/// label.
+void ask_as_specified(const MovingVm& vm, TargetPod& out) {
+    if (vm.pod) {
+        std::copy_if(vm.pod->begin(), vm.pod->end(),
+                     std::inserter(out.selectors, out.selectors.end()), [&vm](const auto& entry) {
+                         return is_cpu_manager_label(entry.first)
+                                    ? vm.cpu_manager_label.empty()
+                                    : is_of_specification(entry.first);
+                     });
+    }
+    if (!vm.cpu_manager_label.empty()) {
+        out.selectors.insert_or_assign(vm.cpu_manager_label, "true");
+    }
+}
+
 /// The name behind the prefix; empty if it is another key.
 std::string name_behind(std::string_view key, std::string_view prefix) {
     return std::string{key.starts_with(prefix) ? key.substr(prefix.size()) : std::string_view{}};
@@ -223,11 +243,7 @@ TargetPod target_pod(const MovingVm& vm) {
     TargetPod out;
     out.selectors = vm.vm_selectors;
     out.selectors.insert(vm.cluster_selectors.begin(), vm.cluster_selectors.end());
-    if (vm.pod) {
-        std::copy_if(vm.pod->begin(), vm.pod->end(),
-                     std::inserter(out.selectors, out.selectors.end()),
-                     [](const auto& entry) { return is_of_specification(entry.first); });
-    }
+    ask_as_specified(vm, out);
     out.stock.arch = vm.arch;
     out.stock.machine_type = vm.machine_type;
     out.stock.asked_features = vm.required;
@@ -245,7 +261,9 @@ TargetPod target_pod(const MovingVm& vm) {
     if (!vm.added.empty()) {
         add_selectors(vm.added, out);
     }
-    ask_for_vendor(vm, out);
+    if (vm.asks_vendor) {
+        ask_for_vendor(vm, out);
+    }
     return out;
 }
 

@@ -35,6 +35,10 @@ struct MovingVm {
     bool moved = false;                   ///< may have been migrated since it started
     std::optional<Labels> pod;            ///< nodeSelector of its launcher pod; none: not known
     std::optional<Labels> source;         ///< labels of its node; none: not known
+    // Of KubeVirt's version.
+    bool asks_vendor = true;  ///< a target pod selects the source node's CPU vendor
+    /// The label that a VM with dedicated CPUs selects. Empty: its launcher pod shows it, if any.
+    std::string cpu_manager_label = {};
     // Of its migration alone.
     Labels added = {};  ///< addedNodeSelector; what the VM asks for itself wins
     std::optional<NodeSelectorTerm> term = std::nullopt;  ///< must match besides

@@ -127,14 +127,6 @@ void judge_controllers(const Snapshot& cluster, std::string_view side, Say say) 
     }
 }
 
-/// After 1.9 it is Beta, and so on unless it is disabled (featuregate.IsEnabled()).
-bool has_gate(Json kubevirt) {
-    const auto said = kubevirt["spec.configuration.developerConfiguration"];
-    return said["featureGates"].contains(gate) ||
-           (cluster::minor_version(kubevirt["status.observedKubeVirtVersion"].text()) > 9U &&
-            !said["disabledFeatureGates"].contains(gate));
-}
-
 /// The HyperConverged operator reverts every direct change of the KubeVirt object.
 const char* gate_advice(Json kubevirt) {
     if (kubevirt.label("app.kubernetes.io/managed-by") == "hco-operator" ||
@@ -170,7 +162,12 @@ void judge_cluster(const Snapshot& cluster, std::string_view side,
                fmt::format("no KubeVirt object of the {} is found", side));
         return;
     }
-    if (!has_gate(kubevirt)) {
+    const auto* const installed = cluster::kubevirt_in_force(cluster.dump.objects.kubevirts);
+    if (const auto note = cluster::kubevirt_version_note(installed); !note.empty()) {
+        say.pass(fmt::format("in the {}, {}", side, note));
+        say.detail(fmt::format("{}VersionNote", side), note);
+    }
+    if (!cluster::gate_enabled(installed, gate)) {
         say.fail("gate", fmt::format("the feature gate {} is off in the {}: {}", gate, side,
                                      gate_advice(kubevirt)));
         return;
@@ -190,6 +187,10 @@ void judge_configs(Json source, Json target, Findings& out) {
                  fmt::format("the source has KubeVirt {}, the target {}: the protocol between them "
                              "is Alpha, and an older QEMU may not take the guest",
                              here, there));
+    } else if (!cluster::parse_kubevirt_version(here) && !here.starts_with("sha256:")) {
+        say.warn("not-known", fmt::format("both sides have the image tag {}, which does not show "
+                                          "that they run the same KubeVirt",
+                                          here));
     } else {
         say.pass("both have KubeVirt " + here);
     }

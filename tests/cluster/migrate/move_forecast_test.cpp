@@ -241,6 +241,7 @@ TEST_F(MoveForecastTest, WhatCannotBeToldIsNeverACandidate) {
     EXPECT_EQ(found.verdict, MoveVerdict::pending);
     EXPECT_THAT(found.candidates, IsEmpty());
     EXPECT_TRUE(found.uncertain);
+    EXPECT_FALSE(found.give_up_seconds);
     EXPECT_THAT(codes(found), ElementsAre("no-candidate", "not-certain"));
     EXPECT_THAT(texts(found), HasSubstr("b, c, d: it cannot be told"));
 }
@@ -306,14 +307,14 @@ TEST_F(MoveForecastTest, OfWhatIsMadeItIsSaidWhatWasNotLookedAt) {
         }
         return out;
     };
-    const auto unseen = AllOf(HasSubstr("ResourceQuotas of namespace shop"),
-                              HasSubstr("migrationRejectedByResourceQuota"), HasSubstr("a backup"),
-                              HasSubstr("utility volumes"));
+    const auto unseen =
+        AllOf(HasSubstr("ResourceQuotas of namespace shop"),
+              HasSubstr("migrationRejectedByResourceQuota"), testing::Not(HasSubstr("backup")));
     EXPECT_THAT(told(), unseen) << verdict();
     to("z");
     EXPECT_THAT(told(), unseen) << verdict();
     vmi().phase = text("Failed");
-    EXPECT_THAT(told(), testing::Not(HasSubstr("not looked at"))) << "it is refused";
+    EXPECT_THAT(told(), testing::Not(HasSubstr("ResourceQuotas"))) << "it is refused";
 }
 
 TEST_F(MoveForecastTest, SeveralVmisOfTheNameAreAnError) {
@@ -358,6 +359,19 @@ TEST_F(MoveForecastTest, WhatWaitsWithoutAnEndIsSaidSo) {
     objects.nodes.erase(objects.nodes.begin());
     EXPECT_THAT(codes(forecast()), ElementsAre("source-absent"));
     EXPECT_FALSE(forecast().give_up_seconds);
+}
+
+TEST_F(MoveForecastTest, AMigrationThatIsCreatedMayWaitForThePreviousLauncher) {
+    auto previous = objects.launchers.front();
+    previous.meta.name = "previous";
+    previous.node = text("b");
+    objects.launchers.push_back(previous);
+    EXPECT_THAT(codes(forecast()), ElementsAre("other-launcher"));
+
+    request.awaits_launchers = true;
+
+    EXPECT_EQ(verdict(), "ok");
+    EXPECT_THAT(forecast().notes, Contains(HasSubstr("has not ended (previous)")));
 }
 
 TEST_F(MoveForecastTest, SentinelOfATermIsTakenOff) {

@@ -142,7 +142,7 @@ TEST_F(VmPlacementTest, VmiThatIsBeingDeletedGoesNowhere) {
     EXPECT_THAT(stock_reasons(place(), "b"), ElementsAre("not-running"));
 }
 
-TEST_F(VmPlacementTest, VmiThatIsNotMigratableGoesNowhereAndNothingElseMatters) {
+TEST_F(VmPlacementTest, VmiThatIsNotMigratableGoesNowhereAndTheNodesOwnReasonsFollow) {
     vmi().conditions.push_back({.type = text("LiveMigratable"),
                                 .status = text("False"),
                                 .reason = text("DisksNotLiveMigratable"),
@@ -153,6 +153,8 @@ TEST_F(VmPlacementTest, VmiThatIsNotMigratableGoesNowhereAndNothingElseMatters) 
     const auto placement = place();
 
     EXPECT_THAT(stock_reasons(placement, "b"),
+                ElementsAre("not-migratable: DisksNotLiveMigratable", "unschedulable"));
+    EXPECT_THAT(stock_reasons(placement, "c"),
                 ElementsAre("not-migratable: DisksNotLiveMigratable"));
     EXPECT_EQ(answer(placement, "b").verdict, Verdict::cannot);
     EXPECT_THAT(answer(placement, "b").reasons[0].text, HasSubstr("PVC is not shared"));
@@ -199,10 +201,11 @@ TEST_F(VmPlacementTest, PodOfTheVmiIsTheOneThatRunsOnItsNode) {
     foreign.vmi_uid = "other";
     objects.launchers = {target, ended, leaving, foreign, launcher()};
 
-    EXPECT_EQ(answer(place(), "c").verdict, Verdict::can);
+    EXPECT_THAT(stock_reasons(place(), "c"), ElementsAre("not-migratable: other-launcher"));
     objects.launchers.pop_back();
     EXPECT_THAT(stock_reasons(place(), "c"),
-                ElementsAre("stale-selector: cpu-feature.node.kubevirt.io/f3"));
+                ElementsAre("not-migratable: other-launcher",
+                            "stale-selector: cpu-feature.node.kubevirt.io/f3"));
 }
 
 TEST_F(VmPlacementTest, WithoutItsPodOnlyAVmiThatNeverMovedIsCertain) {
@@ -326,8 +329,7 @@ TEST_F(LivePlacementTest, WhatIsNotMigratableIsSaidOfEveryNode) {
 
     EXPECT_EQ(placement.source, "node-a");
     for (const char* node : {"node-b", "node-c", "node-h"}) {
-        EXPECT_THAT(stock_reasons(placement, node),
-                    ElementsAre("not-migratable: DisksNotLiveMigratable"));
+        EXPECT_EQ(stock_reasons(placement, node).at(0), "not-migratable: DisksNotLiveMigratable");
     }
 }
 
