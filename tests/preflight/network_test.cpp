@@ -65,6 +65,20 @@ TEST_F(PreflightNetworkTest, Case35bDistrustIsSeenWithoutAKeyAndWithoutThePeer) 
     EXPECT_EQ(vm.pre_flight_check_result.error, "away");
 }
 
+TEST_F(PreflightNetworkTest, TrustNeedsEvidenceInBothDirections) {
+    west.remove("ConfigMap/kubevirt-ca");
+    EXPECT_EQ(codes(), "VersionAndConfig?not-known") << "the handshakes show it";
+    to_west().authorities.clear();
+    EXPECT_EQ(codes(), "Network?not-known VersionAndConfig?not-known");
+    EXPECT_THAT(check("Network").message, AllOf(HasSubstr("that the target trusts"),
+                                                Not(HasSubstr("that the source trusts"))));
+
+    west.trust(west_ca.chain + east_ca.chain);
+    to_west() = {"10.83.0.2:9185", Reach::open};
+    to_east() = {"10.83.0.1:9185", Reach::open};
+    EXPECT_EQ(codes(), "") << "the bundles show it";
+}
+
 TEST_F(PreflightNetworkTest, AnErrorAloneIsAFail) {
     EXPECT_EQ(report(fail(Errc::timed_out, "late")).overall_result, Severity::fail);
 }

@@ -10,6 +10,8 @@
 #include <fmt/core.h>
 
 #include "base/text/number.h"
+#include "cluster/model/kubevirt_version.h"
+#include "cluster/placement/vm_obstacles.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/evacuation/evacuation_outlook.h"
@@ -31,8 +33,9 @@ void judge_state(const Departure& vm, Say say) {
                reason && rest["status"] == "False") {
         say.fail("not-migratable",
                  "it is not migratable even with its disks copied: " + rest["message"].text());
-    } else if (!vm.object.condition("LiveMigratable")) {
-        say.warn("not-known", "the VMI has no condition LiveMigratable");
+    } else if (const auto said = vm.object.condition("LiveMigratable");
+               !said || said["status"] == "Unknown") {
+        say.warn("not-known", "the VMI has no condition LiveMigratable that is True or False");
     }
     say.pass("it runs, and can be migrated");
     if (vm.object.condition("Paused")["status"] == "True") {
@@ -45,9 +48,6 @@ void judge_state(const Departure& vm, Say say) {
                                               condition["message"].text()));
         }
     }
-    if (vm.object["status.changedBlockTracking.backupStatus"]) {
-        say.warn("backup", "a backup of the VM runs, and no migration begins before its end");
-    }
     if (vm.crossed["spec.sendTo"]) {
         say.warn(
             "may-run-twice",
@@ -56,6 +56,22 @@ void judge_state(const Departure& vm, Say say) {
     }
     if (const auto& state = vm.vmi->migration; state && state->is_under_way() && !vm.send) {
         say.fail("other-migration", "the VM is being migrated: wait for the end of that");
+    }
+}
+
+/// The source's virt-controller waits for both, as in a local migration.
+void judge_backup(const kube::Vmi& vmi, const Snapshot& source, Say say) {
+    const auto* kubevirt = cluster::kubevirt_in_force(source.dump.objects.kubevirts);
+    if (!cluster::kubevirt_rules(kubevirt).waits_for_backups) {
+        return;
+    }
+    if (!vmi.traits.backup.empty()) {
+        say.warn("backup", "a backup of the VM runs, and no migration begins before its end");
+    }
+    if (!vmi.traits.utility_volumes.empty()) {
+        say.warn("utility-volumes", fmt::format("the VMI has utility volumes: a migration fails "
+                                                "unless they are detached within {} s",
+                                                cluster::utility_volumes_timeout(kubevirt)));
     }
 }
 
@@ -128,6 +144,14 @@ migration::MigrationLoad load_of(const Departure& vm, const probe::Path& path,
             .disks = {exactly(disks), disks}};
 }
 
+bool has_uncounted_disks(const Departure& vm) {
+    const auto lacks_size = [&vm](const auto& each) {
+        return is_copied(vm.object["spec"], each.first) && size_of(each.second) == 0;
+    };
+    return std::ranges::any_of(vm.claims, lacks_size) ||
+           !std::ranges::all_of(vm.vmi->copied_disks, &kube::CopiedDisk::claimed);
+}
+
 cluster::MigrationNumbers numbers_of(const kube::Vmi& vmi, const cluster::Objects& objects) {
     const auto space = std::ranges::find_if(
         objects.namespaces, [&vmi](const auto& each) { return vmi.meta.space == each.meta.name; });
@@ -140,6 +164,7 @@ cluster::MigrationNumbers numbers_of(const kube::Vmi& vmi, const cluster::Object
 
 void judge_departure(const Departure& vm, const Snapshot& source, Findings& out) {
     judge_state(vm, {out, category::vm_state});
+    judge_backup(*vm.vmi, source, {out, category::vm_state});
     judge_shared_disks(vm.object["spec"], {out, category::vm_state});
     if (vm.vmi->phase == "Running") {
         judge_node(vm, source, {out, category::vm_state});
@@ -187,8 +212,13 @@ migration::TimedMove judge_stream(const Departure& vm, const Snapshot& source,
                                    measured > 0 ? "the measured" : "an assumed", bits / 1'000'000,
                                    path.dirty_bytes_per_second ? "" : " and if it wrote nothing");
     const Say say(out, category::config);
-    if (course.end == migration::MigrationEnd::converged) {
-        say.pass(fmt::format("{} it is copied in {} s", given, seconds));
+    if (load.memory.most == 0) {
+        say.warn("not-known",
+                 "the VMI does not state its memory, so the time to copy it is not known");
+    } else if (course.end == migration::MigrationEnd::converged) {
+        say.pass(fmt::format(
+            "{} it is copied in {} s{}", given, seconds,
+            has_uncounted_disks(vm) ? ", without the disks whose size or use is not known" : ""));
     } else {
         say.warn("time-out", fmt::format("{} it does not converge within its time-out of {} s, and "
                                          "ends: {}; see 'scoutctl policy'",

@@ -37,6 +37,9 @@ const char* category_of(const Reason& reason) {
         });
         return of_device ? category::special : category::capacity;
     }
+    if (std::ranges::count(reason.keys, "allocatable") > 0) {
+        return category::capacity;
+    }
     if (reason.layer == migration::Layer::truth || reason.code <= ReasonCode::not_reported) {
         return category::cpu;
     }

@@ -85,9 +85,6 @@ migration::TargetPod next_pod(const Visitor& visitor, const migration::MovingVm&
             asked[fmt::format("kubevirt.io/{}", kind)] = "true";
         }
     }
-    if (const auto pinned = asked.find("cpumanager"); pinned != asked.end()) {
-        next.vm_selectors.insert(*pinned);
-    }
     for (const auto& [key, value] : visitor.vm->receive["spec.addedNodeSelector"].members()) {
         next.added[key] = value.text();
     }
@@ -216,6 +213,20 @@ void Judge::tell(Arrival& vm, const std::vector<std::size_t>& can, std::size_t g
     }
 }
 
+/// Without the nodes' allocatable resources and pods, free devices and huge pages are unknown too.
+void tell_room_unknown(Arrival& vm) {
+    constexpr const char* why =
+        "the pods of the target, or what its nodes have for them, are not known";
+    vm.say(category::capacity).warn("not-known", why);
+    if (std::ranges::any_of(vm.requests, [](const auto& each) {
+            return each.second > 0 && (each.first.starts_with("hugepages-") ||
+                                       each.first.find('/') != std::string::npos);
+        })) {
+        vm.say(category::special)
+            .warn("not-known", fmt::format("its devices and huge pages are not checked: {}", why));
+    }
+}
+
 std::vector<Visitor> visitors_of(std::vector<Arrival>& vms, const Snapshot& target,
                                  cluster::SchedulingObjects& told) {
     const auto& nodes = target.dump.objects.nodes;
@@ -230,9 +241,7 @@ std::vector<Visitor> visitors_of(std::vector<Arrival>& vms, const Snapshot& targ
     for (auto& vm : vms) {
         const auto say = vm.say(category::scheduling);
         if (!knows_room) {
-            vm.say(category::capacity)
-                .warn("not-known",
-                      "the pods of the target, or what its nodes have for them, are not known");
+            tell_room_unknown(vm);
         }
         if (auto model = decode_model(vm); !model) {
             say.fail("unreadable", "its specification cannot be read: " + model.error().message);

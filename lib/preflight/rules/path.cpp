@@ -21,18 +21,24 @@ std::string in_ms(std::uint32_t us) {
 /// False: none is open.
 bool judge_ports(const probe::Path& path, Say say) {
     std::vector<std::string> closed;
+    bool all_taken = true;
     for (const auto& [port, reach] : path.ports) {
         if (reach == probe::Reach::untried) {
             say.warn("not-tried", fmt::format("port {} of the target's node was not tried", port));
         } else if (reach != probe::Reach::open) {
             closed.push_back(fmt::format("{} {}", port, to_string(reach)));
+            all_taken =
+                all_taken && (reach == probe::Reach::silent || reach == probe::Reach::reset);
         }
     }
     if (!closed.empty()) {
         say.fail("ports",
                  fmt::format("{} of {} random ports of the target's node cannot be reached ({}), "
-                             "and virt-handler may get any: open all that its kernel chooses from",
-                             closed.size(), path.ports.size(), cluster::first_names(closed)));
+                             "and virt-handler may get any: {}",
+                             closed.size(), path.ports.size(), cluster::first_names(closed),
+                             all_taken ? "they take the connection and give no answer, so look for "
+                                         "a proxy between the nodes"
+                                       : "open all that its kernel chooses from"));
     } else if (path.ports.empty()) {
         say.warn("not-tried", "no port of the target's node was tried");
     }
@@ -48,6 +54,9 @@ void judge_times(const probe::Path& path, const Limits& limits, Say say) {
     if (trips.p50_us > std::uint64_t{limits.max_rtt_ms} * 1000) {
         say.warn("rtt", fmt::format("a round trip takes {} ms, expected {} at most",
                                     in_ms(trips.p50_us), limits.max_rtt_ms));
+    }
+    if (by_udp && trips.p50_us == 0) {
+        say.warn("not-tried", "the round-trip time is not known");
     }
     say.pass(fmt::format("nodes are {} ms apart, with a path MTU of {}", in_ms(trips.p50_us),
                          path.mtu.passed_bytes));

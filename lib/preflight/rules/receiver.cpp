@@ -208,7 +208,7 @@ void judge_receiver(Arrival& vm) {
     const auto say = vm.say(category::vm_state);
     judge_ids(vm, say);
     if (!vm.has_receiver()) {
-        say.pass("there is no receiver yet: judged as a copy of the source's");
+        say.pass("no receiver is found: judged as a copy of the source's");
         return;
     }
     const auto name = vm.space + "/" + vm.name;

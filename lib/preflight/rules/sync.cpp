@@ -5,9 +5,10 @@
 #include <chrono>
 #include <cstddef>
 #include <iterator>
+#include <set>
 #include <string_view>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "base/crypto/certificate_facts.h"
 #include "cluster/model/name_list.h"
@@ -36,9 +37,38 @@ probe::SyncPort seen_of(const std::string& name, const Dialled& dialled) {
     return seen;
 }
 
+std::string dial_text(const Dial& dial) {
+    const char* meaning = "";
+    if (dial.reach == Reach::silent) {
+        meaning = ": it takes the connection, gives no TLS answer";
+    } else if (dial.reach == Reach::reset) {
+        meaning = ": it takes the connection and breaks it off";
+    }
+    return fmt::format("{} is {}{}{}", dial.address, to_string(dial.reach), meaning,
+                       dial.detail.empty() ? "" : " (" + dial.detail + ")");
+}
+
+const char* advice_for(Reach reach) {
+    switch (reach) {
+        case Reach::silent:
+        case Reach::reset:
+            return "the port is open, so look for a proxy without a back end, or another service";
+        case Reach::refused:
+            return "check that the controller listens there and that no firewall rejects the other "
+                   "cluster";
+        case Reach::unresolved:
+            return "check the name and the DNS of the cluster that dials it";
+        case Reach::unroutable:
+            return "add a route to it, or use an address that the other cluster can reach";
+        default:
+            return "open it to the other cluster";
+    }
+}
+
 void judge_path(const char* code, const char* path, const std::vector<std::string>& names,
                 const SyncSide& from, Say say) {
     std::vector<std::string> closed;
+    std::set<std::string_view> advice;
     std::size_t open = 0;
     bool all_tried = true;
     for (const auto& name : names) {
@@ -48,8 +78,8 @@ void judge_path(const char* code, const char* path, const std::vector<std::strin
             if (dial.reach == Reach::open) {
                 ++open;
             } else {
-                closed.push_back(fmt::format("{} is {}{}", dial.address, to_string(dial.reach),
-                                             dial.detail.empty() ? "" : " (" + dial.detail + ")"));
+                closed.push_back(dial_text(dial));
+                advice.insert(advice_for(dial.reach));
             }
         }
         if (!seen.consistent) {
@@ -65,9 +95,10 @@ void judge_path(const char* code, const char* path, const std::vector<std::strin
     } else if (open > 0 && !closed.empty()) {
         say.warn(code, fmt::format("{}; {} more can be reached", found, open));
     } else if (!closed.empty()) {
-        say.at(
-            all_tried ? Severity::fail : Severity::warning, all_tried ? code : "not-tried",
-            found + (all_tried ? "; no address is reachable: open it to the other cluster" : ""));
+        say.at(all_tried ? Severity::fail : Severity::warning, all_tried ? code : "not-tried",
+               all_tried
+                   ? fmt::format("{}; no address is reachable: {}", found, fmt::join(advice, "; "))
+                   : found);
     }
 }
 
@@ -89,7 +120,9 @@ struct Trust {
     const Limits& limits;
     WallTime now;
 
-    void judge(Findings& out) const;
+    /// Returns false if nothing shows whether the other side trusts this one.
+    [[nodiscard]] bool judge(Findings& out) const;
+    [[nodiscard]] bool is_proved() const;
     void judge_time(const CertificateFacts& certificate, const char* what, Say say) const;
     /// False: the other side's bundle has not its signer.
     [[nodiscard]] bool judge_served(const CertificateFacts& served, Say say) const;
@@ -135,7 +168,30 @@ bool Trust::judge_served(const CertificateFacts& served, Say say) const {
     return far.ca_bundle.empty() || check_signature(served.pem, far.ca_bundle).has_value();
 }
 
-void Trust::judge(Findings& out) const {
+/// The other side's bundle or its port's list of authorities has this side's CA.
+bool Trust::is_proved() const {
+    const auto listed = [this](const std::string& subject) {
+        return std::ranges::any_of(open_dials(own), [&subject](const Dial& dial) {
+            return std::ranges::count(dial.authorities, subject) > 0;
+        });
+    };
+    if (const auto bundle = certificate_facts(own.ca_bundle); !bundle.empty()) {
+        const auto& signer = bundle.front();
+        if (listed(signer.subject) ||
+            std::ranges::count(certificate_facts(far.ca_bundle), signer.fingerprint,
+                               &CertificateFacts::fingerprint) > 0) {
+            return true;
+        }
+    }
+    return std::ranges::any_of(open_dials(far), [this, &listed](const Dial& dial) {
+        const auto chain = certificate_facts(dial.certificate);
+        return !chain.empty() && (listed(chain.front().issuer) ||
+                                  (!far.ca_bundle.empty() &&
+                                   check_signature(chain.front().pem, far.ca_bundle).has_value()));
+    });
+}
+
+bool Trust::judge(Findings& out) const {
     const Say say(out, category::network);
     const auto bundle = certificate_facts(own.ca_bundle);
     const auto believed = certificate_facts(far.ca_bundle);
@@ -172,6 +228,7 @@ void Trust::judge(Findings& out) const {
                              "kubevirt-external-ca of the {}",
                              other, whose, stranger, other));
     }
+    return !stranger.empty() || is_proved();
 }
 
 }  // namespace
@@ -192,8 +249,24 @@ void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& 
                    target.addresses, source, say);
     }
     judge_path("source-address", "target → source path", source.addresses, target, say);
-    Trust{"target", "source", target, source, limits, now}.judge(out);
-    Trust{"source", "target", source, target, limits, now}.judge(out);
+    if ((url.empty() && target.addresses.empty()) || source.addresses.empty()) {
+        say.warn(
+            "not-tried",
+            fmt::format(
+                "the {}'s synchronization controller was not dialled: its address is not known",
+                source.addresses.empty() ? "source" : "target"));
+    }
+    const bool reachable = !open_dials(source).empty() && !open_dials(target).empty();
+    for (const auto& trust : {Trust{"target", "source", target, source, limits, now},
+                              Trust{"source", "target", source, target, limits, now}}) {
+        if (!trust.judge(out)) {
+            say.warn("not-known",
+                     fmt::format("{}trust not proved: no kubevirt-ca bundle or TLS handshake shows "
+                                 "that the {} trusts the {}'s CA",
+                                 reachable ? "the synchronization controllers are reachable; " : "",
+                                 trust.other, trust.whose));
+        }
+    }
 }
 
 }  // namespace scout::preflight
