@@ -438,7 +438,8 @@ TEST_F(LiveForecastTest, AnswersAsTheDumpDoes) {
     EXPECT_THAT(texts(lacking), HasSubstr("pcid, ssbd"));
 
     EXPECT_THAT(codes(ask("web-2", on("node-c"))), ElementsAre("already-there"));
-    EXPECT_THAT(codes(ask("nomig-1")), ElementsAre("not-migratable"));
+    EXPECT_THAT(codes(ask("nomig-1")),
+                ElementsAre("not-migratable", "no-candidate", "gap", "unschedulable", "feature"));
     EXPECT_THAT(codes(ask("evac-1")), Contains("under-way"));
     EXPECT_EQ(ask("web-2", {.added = {{"kubernetes.io/hostname", "node-c"}}}).verdict,
               MoveVerdict::refused);
