@@ -42,10 +42,11 @@ TEST(VmiDevicesTest, NamesTheDisksThatAMigrationCopies) {
         R"({"migrationMethod":"BlockMigration","migratedVolumes":[{"volumeName":"moved",
             "sourcePVCInfo":{"claimName":"old","requests":{"storage":"20Gi"},
                              "capacity":{"storage":"21Gi"}}}]})");
-    EXPECT_THAT(vmi.copied_disks,
-                ElementsAre(CopiedDisk{SharedText{"data"}, SharedText{"100Gi"}, false},
-                            CopiedDisk{SharedText{"image"}, SharedText{}, false},
-                            CopiedDisk{SharedText{"moved"}, SharedText{"20Gi"}, true}));
+    EXPECT_THAT(
+        vmi.copied_disks,
+        ElementsAre(CopiedDisk{SharedText{"data"}, SharedText{"100Gi"}, false},
+                    CopiedDisk{SharedText{"image"}, SharedText{}, false},
+                    CopiedDisk{SharedText{"moved"}, SharedText{"20Gi"}, true, SharedText{"21Gi"}}));
     EXPECT_FALSE(vmi.copies_unnamed);
 }
 

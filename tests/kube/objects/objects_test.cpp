@@ -264,9 +264,11 @@ TEST(VmiDecoderTest, NamesWhatElseTiesItToNodes) {
                     "podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[]},
                     "podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[]}},
         "domain":{"cpu":{"dedicatedCpuPlacement":true},"launchSecurity":{"sev":{}},
-                  "devices":{"disks":[{"name":"x"}],"gpus":[{"name":"g"}],"hostDevices":[]}}}})");
+                  "devices":{"disks":[{"name":"x"}],"gpus":[{"name":"g"}],
+                             "hostDevices":[{"name":"h"}]}}}})");
     const auto free = decode(&kube::decode_vmi, R"({"metadata":{"name":"a"},"spec":{
-        "domain":{"cpu":{"dedicatedCpuPlacement":false},"devices":{"disks":[]}}}})");
+        "domain":{"cpu":{"dedicatedCpuPlacement":false},
+                  "devices":{"disks":[],"hostDevices":[]}}}})");
 
     ASSERT_TRUE(tied) << tied.error().message;
     EXPECT_THAT(tied->other_demands,
