@@ -53,6 +53,7 @@ class PublicReportsTest(AnswerTest):
         """The migration failed on n2 for a reason that also applies to its twin n3. Labels do not show it."""
         nodes = self.where()
         self.assertEqual(sorted(nodes), ["n2", "n3"])
+        self.assertEqual(nodes["n2"]["verdict"], "cannot")
         for node in nodes.values():
             self.assertNotEqual(node["verdict"], "can", node["node"])
             self.assert_mentions(node["reasons"], *words)
@@ -136,6 +137,7 @@ class PublicReportsTest(AnswerTest):
         nodes = self.where(exit_code=1)
         for name in ("n2", "n3"):
             self.assert_reason(nodes[name], "resources", "ResourceQuota team", "limits.memory")
+        self.assert_mentions(self.ask("where", "prod/app")["summary"], "raise the ResourceQuota")
         self.assert_migration_cause("move", "quota", "exceeded quota: team", "limits.memory")
         stuck = self.stuck()["app"]
         self.assertEqual(stuck["state"], "blocked")
@@ -151,6 +153,7 @@ class PublicReportsTest(AnswerTest):
         stuck = self.stuck()["app"]
         self.assertEqual(stuck["state"], "target-not-ready")
         self.assert_mentions(stuck, "pvc-app-root")
+        self.assertNotEqual(self.verdicts()["n2"], "can")
 
     def test_busy_guest_does_not_converge(self):
         """kubevirt/kubevirt#3504: a migration never succeeds while the guest runs a memory stress test.
@@ -169,7 +172,7 @@ class PublicReportsTest(AnswerTest):
         """
         self.load(reports.filesystem_not_known_as_shared())
         self.assert_migration_cause("move", "volume", "without shared storage is unsafe")
-        self.assert_failure_rules_out_both_nodes("move")
+        self.assert_failure_rules_out_both_nodes("Unsafe migration")
 
     def test_vm_does_not_start_without_kvm(self):
         """kubevirt/kubevirt#6402: a VM stays pending on a node with a capacity of 1k KVM devices.
