@@ -37,8 +37,10 @@ RawModel raw_model(const pugi::xml_node& node, const std::string& file, Reader& 
     for (const auto& feature : node.children("feature")) {
         const std::string_view policy = feature.attribute("policy").value();
         const bool removed = std::string_view{feature.attribute("removed").value()} == "yes";
+        // libvirt keeps an added feature out of the model, so documents list it explicitly.
+        const bool added = std::string_view{feature.attribute("added").value()} == "yes";
         auto name = reader.name_in(feature, "name");
-        if (name.empty() || migration::is_vmx_detail(name)) {
+        if (name.empty() || added) {
             continue;
         }
         auto& list = removed || policy == "disable" ? model.removed : model.features;

@@ -237,8 +237,11 @@ TEST_F(BadInputTest, ABadCpuMapIsAnErrorNotANo) {
 TEST_F(BadInputTest, AModelThatTheMapDoesNotKnowIsNotCompared) {
     auto strange = good;
     strange.replace(strange.find("Alpha-v2"), 8, "Unheard!");
-    const auto outcome = scoutctl({"compare", write("strange.xml", strange), "hosts/new.xml",
-                                   "--cpu-map", "cpu_map", "-o", "json"});
+    auto knows_it = good;
+    knows_it.replace(knows_it.find("mystery"), 7, "Unheard!");
+    const auto outcome =
+        scoutctl({"compare", write("strange.xml", strange), write("target.xml", knows_it),
+                  "--cpu-map", "cpu_map", "-o", "json"});
 
     EXPECT_EQ(outcome.code, 3);
     EXPECT_EQ(json::parse(outcome.out).at("verdict"), "unknown");

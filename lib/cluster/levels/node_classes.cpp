@@ -90,6 +90,50 @@ void refuse_without_handler(migration::Comparison& answer) {
                  .keys = {std::string{label::schedulable}}});
 }
 
+/// KubeVirt labels no arm64 CPU. Cloud providers and Node Feature Discovery may.
+bool arm64_nodes_look_alike(const std::vector<kube::Node>& nodes) {
+    constexpr std::array<std::string_view, 3> hints{"node.kubernetes.io/instance-type",
+                                                    "feature.node.kubernetes.io/cpu-model.",
+                                                    "feature.node.kubernetes.io/cpu-cpuid."};
+    const kube::Node* first = nullptr;
+    for (const auto& node : nodes) {
+        if (node.labels.find(label::arch) != "arm64" || !is_of_kubevirt(node)) {
+            continue;
+        }
+        first = first == nullptr ? &node : first;
+        for (const auto hint : hints) {
+            if (!std::ranges::equal(first->labels.with_prefix(hint),
+                                    node.labels.with_prefix(hint))) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+bool is_arm64_under_kvm(const migration::GuestCpu& guest) {
+    return guest.arch == "aarch64" && guest.virt_type == "kvm" &&
+           guest.mode == migration::CpuMode::host_passthrough;
+}
+
+/// The truth stays unknown. One reason replaces those that only say so.
+void judge_arm64(migration::Comparison& answer, bool by_gate) {
+    std::erase_if(answer.reasons, [](const migration::Reason& each) {
+        return each.layer == migration::Layer::truth;
+    });
+    if (by_gate) {
+        answer.verdict = answer.gate;
+    }
+    answer.reasons.push_back(
+        {.code = migration::ReasonCode::not_comparable,
+         .layer = migration::Layer::truth,
+         .text = std::string{"the guest needs the same CPU type on the target, and KubeVirt "
+                             "publishes none for arm64: "} +
+                 (by_gate ? "only the stock gate was checked"
+                          : "the nodes differ in instance type, CPU labels or cluster"),
+         .keys = {"aarch64"}});
+}
+
 }  // namespace
 
 NodeClasses::Class::Class(const Objects& objects, const kube::Node& node, migration::Labels of_gate,
@@ -103,7 +147,9 @@ NodeClasses::Class::Class(const Objects& objects, const kube::Node& node, migrat
           .truth = migration::prepare(migration::Target{.profile = profile, .facts = facts}, map),
           .stock = stock} {}
 
-NodeClasses::NodeClasses(const Objects& objects, const migration::CpuMap* map, TscLabels tsc) {
+NodeClasses::NodeClasses(const Objects& objects, const migration::CpuMap* map, TscLabels tsc,
+                         GuestsFrom guests)
+    : arm64_by_gate_(guests == GuestsFrom::this_cluster && arm64_nodes_look_alike(objects.nodes)) {
     std::unordered_map<Traits, std::size_t, TraitsHash> known;
     class_of_.reserve(objects.nodes.size());
     for (const auto& node : objects.nodes) {
@@ -117,12 +163,32 @@ NodeClasses::NodeClasses(const Objects& objects, const migration::CpuMap* map, T
 
 std::vector<migration::Comparison> NodeClasses::compare(
     const migration::PreparedGuest& guest) const {
+    const auto& truth = guest.truth;
+    if (truth.features.known() || !truth.cpu.model_features) {
+        return compare_each(guest);
+    }
+    // No map knows the guest's model, but other nodes may tell what it holds.
+    auto cpu = truth.cpu;
+    for (const auto& each : classes_) {
+        migration::narrow_model(cpu, each.profile);
+    }
+    return compare_each({.truth = {.cpu = cpu,
+                                   .fault = truth.fault,
+                                   .vendor = truth.vendor,
+                                   .features = truth.features},
+                         .stock = guest.stock});
+}
+
+std::vector<migration::Comparison> NodeClasses::compare_each(
+    const migration::PreparedGuest& guest) const {
     std::vector<migration::Comparison> out;
     out.reserve(classes_.size());
     for (const auto& each : classes_) {
         auto& answer = out.emplace_back(migration::compare(guest, each.prepared));
         if (!each.of_kubevirt) {
             refuse_without_handler(answer);
+        } else if (is_arm64_under_kvm(guest.truth.cpu) && each.stock.arch == "arm64") {
+            judge_arm64(answer, arm64_by_gate_);
         }
     }
     return out;

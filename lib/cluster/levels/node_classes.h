@@ -16,12 +16,15 @@ namespace scout::cluster {
 /// with a pinned one alone.
 enum class TscLabels : std::uint8_t { ignored, told_apart };
 
+enum class GuestsFrom : std::uint8_t { this_cluster, another_cluster };
+
 /// The nodes of a cluster by what both layers go by: the labels that the stock gate reads, and the
 /// CPUProfile. A cluster has many nodes and few classes. Nodes are given by their places in
 /// Objects::nodes. Refers to the map, which may be null. Pure; any thread.
 class NodeClasses {
 public:
-    NodeClasses(const Objects& objects, const migration::CpuMap* map, TscLabels tsc);
+    NodeClasses(const Objects& objects, const migration::CpuMap* map, TscLabels tsc,
+                GuestsFrom guests = GuestsFrom::this_cluster);
 
     /// From 0 on.
     [[nodiscard]] std::size_t class_of(std::size_t node) const { return class_of_.at(node); }
@@ -30,7 +33,8 @@ public:
         return classes_[class_of(node)].of_kubevirt;
     }
 
-    /// Of each class, what both layers say of that guest's CPU there.
+    /// Of each class, what both layers say of that guest's CPU there. arm64 has no CPU models to
+    /// compare: the verdict is the gate's, unless labels show that the nodes' CPUs may differ.
     [[nodiscard]] std::vector<migration::Comparison> compare(
         const migration::PreparedGuest& guest) const;
     /// Of each class, whether it has those of these labels that the stock gate reads.
@@ -54,7 +58,11 @@ private:
         migration::PreparedNode prepared;  ///< refers to profile and facts
     };
 
+    [[nodiscard]] std::vector<migration::Comparison> compare_each(
+        const migration::PreparedGuest& guest) const;
+
     std::deque<Class> classes_;
+    bool arm64_by_gate_;
     std::vector<std::size_t> class_of_;
 };
 

@@ -2,7 +2,9 @@
 #include "cluster/model/node_profile.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "cluster/model/kubevirt_version.h"
 #include "migration/labels/label_profile.h"
 #include "migration/labels/labels.h"
 
@@ -34,6 +36,23 @@ std::string disagreement(const migration::StockNode& stock, const migration::Pro
     return labelled == model ? std::string{} : differs("host-model", labelled, model);
 }
 
+migration::Labeller labeller_of(const Objects& objects) {
+    migration::Labeller labeller;
+    const auto* kubevirt = kubevirt_in_force(objects.kubevirts);
+    if (kubevirt == nullptr) {
+        return labeller;
+    }
+    labeller.labels_unusable_models = kubevirt_rules(kubevirt).labels_unusable_models;
+    if (kubevirt->obsolete_cpu_models) {
+        std::vector<std::string> names;
+        for (const auto& name : *kubevirt->obsolete_cpu_models) {
+            names.push_back(name.str());
+        }
+        labeller.obsolete_models = migration::make_feature_set(std::move(names));
+    }
+    return labeller;
+}
+
 }  // namespace
 
 NodeProfile node_profile(const kube::Node& node, const migration::StockNode& stock,
@@ -51,12 +70,15 @@ NodeProfile node_profile(const kube::Node& node, const migration::StockNode& sto
 
 NodeProfile node_profile(const kube::Node& node, const migration::StockNode& stock,
                          const Objects& objects) {
-    return node_profile(node, stock, find_profile(objects, named_profile(node)));
+    auto chosen = node_profile(node, stock, find_profile(objects, named_profile(node)));
+    chosen.labeller = labeller_of(objects);
+    return chosen;
 }
 
 migration::Profile truth_profile(const NodeProfile& chosen, const migration::StockNode& stock,
                                  const migration::CpuMap* map) {
-    return chosen.object != nullptr ? chosen.object->profile : migration::label_profile(stock, map);
+    return chosen.object != nullptr ? chosen.object->profile
+                                    : migration::label_profile(stock, map, chosen.labeller);
 }
 
 std::string_view named_profile(const kube::Node& node, std::string_view annotation) {

@@ -8,6 +8,7 @@
 #include "kube/objects/node.h"
 #include "migration/cpu/cpu_map.h"
 #include "migration/cpu/profile.h"
+#include "migration/labels/label_profile.h"
 #include "migration/labels/stock_gate.h"
 
 /// By what the truth layer knows a node; the stock layer always goes by its labels. Pure.
@@ -16,6 +17,7 @@ namespace scout::cluster {
 struct NodeProfile {
     const CpuProfile* object = nullptr;  ///< null: the node's labels
     std::string why_labels;  ///< of a node that names a profile: why not by that one, one clause
+    migration::Labeller labeller = {};
 };
 
 /// `named`: the object that the node's annotation names, null if there is none. It is used while it

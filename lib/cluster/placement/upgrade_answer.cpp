@@ -315,6 +315,13 @@ std::string profile_change_note(const CpuProfile& before, const CpuProfile& now,
     };
     told("features that guests started before have and it no longer offers", impact.missing_after);
     told("features that guests started now have and it did not offer", impact.missing_before);
+    using migration::ModelKnown;
+    if (migration::knows_model(now.profile, impact.model_before) == ModelKnown::no) {
+        text += "; its libvirt no longer knows " + impact.model_before;
+    }
+    if (migration::knows_model(before.profile, impact.model_after) == ModelKnown::no) {
+        text += "; its former libvirt did not know " + impact.model_after;
+    }
     return text;
 }
 

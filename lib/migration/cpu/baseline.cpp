@@ -35,7 +35,7 @@ FeatureSet usable_models(const Profile& profile, const EffectiveSet& supported, 
     // A bare <cpu> lists no models: those of the map whose features it all has are taken as usable.
     if (profile.origin == ProfileOrigin::bare_cpu && map != nullptr && supported.known()) {
         for (const auto& [name, model] : map->models()) {
-            if (subtract(model.features, supported.features).empty()) {
+            if (subtract(without_vmx_details(model.features), supported.features).empty()) {
                 names.push_back(name);
             }
         }
@@ -63,7 +63,9 @@ std::optional<std::string> best_model(const std::vector<std::string>& common,
     const auto rank = [&vendor, map](const std::string& name) {
         const MapModel* model = map != nullptr ? map->find(name) : nullptr;
         const bool own = model != nullptr && model->vendor == vendor;
-        return std::tuple{model != nullptr, model != nullptr ? model->features.size() : 0U, own};
+        // Only newer definitions hold vmx-* features, so these do not measure a model.
+        const auto size = model != nullptr ? without_vmx_details(model->features).size() : 0U;
+        return std::tuple{model != nullptr, size, own};
     };
     const auto best =
         std::max_element(common.begin(), common.end(), [&rank](const auto& a, const auto& b) {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "migration/cpu/feature_fit.h"
+
 namespace scout::migration {
 namespace {
 
@@ -126,6 +128,28 @@ void check_generation(const GuestCpu& guest, const Profile& target, Findings& fi
                                   {guest.model, own}));
 }
 
+/// The guest arrives with its model's name, and libvirt refuses a name that it does not know
+/// (x86ModelFromCPU: "Unknown CPU model"). check_generation() covers s390x.
+void check_model(const GuestCpu& guest, const Profile& target, Findings& findings) {
+    const auto known = target.arch == "s390x" ? ModelKnown::yes : knows_model(target, guest.model);
+    if (known != ModelKnown::yes && contains(guest.lost, guest.model)) {
+        findings.unknown(truth_reason(ReasonCode::model,
+                                      "the target does not list CPU model " + guest.model +
+                                          ", but neither does the node that runs the guest",
+                                      {guest.model}));
+    } else if (known == ModelKnown::no) {
+        findings.cannot(truth_reason(ReasonCode::model,
+                                     "the target's libvirt does not know CPU model " + guest.model,
+                                     {guest.model}));
+    } else if (known == ModelKnown::not_labelled) {
+        findings.unknown(truth_reason(
+            ReasonCode::model,
+            "the target's labels do not say whether its libvirt knows CPU model " + guest.model +
+                ": KubeVirt labels no obsolete model, and before 1.6.4 no unusable one",
+            {guest.model}));
+    }
+}
+
 void check_machine(const GuestCpu& guest, const Profile& target, Findings& findings) {
     if (guest.machine.empty() || target.machines.empty()) {
         return;
@@ -157,13 +181,14 @@ void check_tsc(const GuestCpu& guest, const HostFacts& facts, Findings& findings
                                       {wanted}));
         return;
     }
-    if (!tsc_acceptable(*guest.tsc_hz, *facts.tsc_hz, facts.tsc_scalable)) {
+    // A host that scales takes any frequency (libvirt's qemuProcessStartValidateTSC).
+    if (!facts.tsc_scalable && !tsc_acceptable(*guest.tsc_hz, *facts.tsc_hz, false)) {
         const std::string offered = std::to_string(*facts.tsc_hz);
-        findings.cannot(truth_reason(
-            ReasonCode::tsc,
-            "the guest's TSC is pinned to " + wanted + " Hz, the target runs at " + offered +
-                (facts.tsc_scalable ? " Hz (scalable)" : " Hz and cannot scale"),
-            {wanted, offered}));
+        findings.cannot(truth_reason(ReasonCode::tsc,
+                                     "the guest's TSC is pinned to " + wanted +
+                                         " Hz, the target runs at " + offered +
+                                         " Hz and cannot scale",
+                                     {wanted, offered}));
     }
 }
 
@@ -227,6 +252,11 @@ void check_facts(const TruthGuest& guest, const TruthTarget& target, Findings& f
     }
     check_vendor(guest, target, findings);
     check_generation(guest.cpu, profile, findings);
+    const bool other_vendor =
+        !guest.cpu.vendor.empty() && !target.vendor.empty() && guest.vendor != target.vendor;
+    if (!other_vendor) {
+        check_model(guest.cpu, profile, findings);
+    }
     check_machine(guest.cpu, profile, findings);
     check_vcpus(guest.cpu, profile, findings);
     check_tsc(guest.cpu, facts, findings);
@@ -235,19 +265,15 @@ void check_facts(const TruthGuest& guest, const TruthTarget& target, Findings& f
 }
 
 /// Answers what is missing for certain.
-FeatureSet check_features(const EffectiveSet& wanted, const EffectiveSet& offered,
-                          const FeatureSet& lost, Findings& findings) {
-    for (const auto* side : {&wanted, &offered}) {
-        if (!side->known()) {
+FeatureSet check_features(const TruthGuest& guest, const TruthTarget& target, const FeatureFit& fit,
+                          Findings& findings) {
+    for (const auto* side : {&guest.features, &target.supported}) {
+        if (!fit.complete && !side->known()) {
             findings.unknown(truth_reason(ReasonCode::not_comparable, side->why, side->keys));
         }
     }
-    if (!wanted.known() || !offered.known()) {
-        return {};
-    }
-    const auto all_missing = missing_features(wanted, offered);
-    auto missing = subtract(all_missing, lost);
-    if (const auto perhaps = subtract(all_missing, missing); !perhaps.empty()) {
+    auto missing = subtract(fit.missing, guest.cpu.lost);
+    if (const auto perhaps = subtract(fit.missing, missing); !perhaps.empty()) {
         findings.unknown(truth_reason(
             ReasonCode::feature,
             "the guest may have " + join(perhaps) +
@@ -373,10 +399,15 @@ TruthAnswer compare_truth(const TruthGuest& guest, const TruthTarget& target) {
         return std::move(findings).answer();
     }
     check_facts(guest, target, findings);
-    auto missing = check_features(guest.features, target.supported, guest.cpu.lost, findings);
+    const auto fit = fit_features(guest.cpu, guest.features, target.host.profile, target.supported);
+    auto missing = check_features(guest, target, fit, findings);
     auto answer = std::move(findings).answer();
     answer.missing = std::move(missing);
-    answer.map = guest.features.map.empty() ? target.supported.map : guest.features.map;
+    for (const auto* side : {&target.supported, &guest.features}) {
+        if (!side->map.empty() && (side->known() || !fit.complete)) {
+            answer.map = side->map;
+        }
+    }
     return answer;
 }
 

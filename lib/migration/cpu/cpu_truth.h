@@ -13,7 +13,9 @@
 
 /// The CPU truth layer. Rule (checked on 51 real CPUs, cases.md section A):
 ///   a guest's CPU = features of its model in the cpu_map + require − disable;
-///   it fits if the vendor is equal and the target's hypervisor can enable every feature of it.
+///   it fits if the vendor is equal, the target's libvirt knows the model's name, and its
+///   hypervisor can enable every feature. feature_fit.h has the rules for a model that no map
+///   knows.
 /// `vmx-*` are compared only when both sides list some. A fixed width of physical addresses must
 /// not exceed the target's: libvirt refuses to start such a guest (qemuValidateDomainDefCpu, mode
 /// "emulate"), while it compares nothing where the width is passed through, limit or not. On s390x
@@ -38,7 +40,7 @@ enum class SetOrigin : std::uint8_t {
 struct EffectiveSet {
     SetOrigin origin = SetOrigin::not_known;
     FeatureSet features;            ///< empty when not known
-    bool reports_vmx = false;       ///< the document lists vmx-*: only then are they compared
+    bool reports_vmx = false;       ///< it or its model lists vmx-*: only then are they compared
     std::string map;                ///< name of the cpu_map if it was needed
     std::string why;                ///< one sentence when not known
     std::vector<std::string> keys;  ///< what `why` speaks of
@@ -53,7 +55,8 @@ struct EffectiveSet {
 [[nodiscard]] bool is_expanded(const std::string& arch, const FeatureSet& require,
                                const FeatureSet& disable);
 
-/// Features that the guest has. `map` may be null: then only expanded documents are known.
+/// Features that the guest has. `map` may be null: then they are known only if the document is
+/// expanded, or the guest's host lists the features of its model.
 [[nodiscard]] EffectiveSet effective_features(const GuestCpu& guest, const CpuMap* map);
 
 /// Features that the hypervisor can enable: the list where there is one, else its host-model's set.
@@ -77,7 +80,7 @@ struct EffectiveSet {
 /// Answer of the truth layer for one guest and one target.
 struct TruthAnswer {
     Verdict verdict = Verdict::unknown;
-    FeatureSet missing;           ///< exact set, also when the vendor differs; empty if not known
+    FeatureSet missing;           ///< what is known to be missing, also when the vendor differs
     std::vector<Reason> reasons;  ///< heaviest first
     std::string map;              ///< cpu_map that was used, or empty
 };
@@ -118,6 +121,7 @@ struct TruthTarget {
 [[nodiscard]] TruthAnswer compare_truth(const TruthGuest& guest, const TruthTarget& target);
 [[nodiscard]] TruthAnswer compare_truth(const GuestCpu& guest, Target target, const CpuMap* map);
 
+/// The rule of KubeVirt's labels, not of libvirt, which takes any frequency on a host that scales.
 /// KubeVirt's tolerance (case 14; TSCTolerancePPM = 250, dossier §14): a host that cannot scale
 /// takes frequencies within 250 ppm of its own, one that can takes lower ones too. Both in Hz,
 /// below 2⁵⁴.

@@ -28,8 +28,16 @@ EffectiveSet not_known(std::string why, std::string key, const CpuMap* map) {
 
 /// A document that lists some of what every CPU has and not all of its own model is unexpanded.
 bool lists_all_of(const GuestCpu& guest, const MapModel& model) {
-    return subtract(subtract(model.features, guest.require), guest.disable).empty();
+    return subtract(subtract(without_vmx_details(model.features), guest.require), guest.disable)
+        .empty();
 }
+
+/// The launcher image holds the map of the libvirt that runs the guests, and tar for `kubectl cp`.
+constexpr const char* fetch_map =
+    "; pass --cpu-map cpu_map after copying it from a running VM's pod: kubectl cp -c compute "
+    "\"$(kubectl get pods -A -l kubevirt.io=virt-launcher --field-selector status.phase=Running -o "
+    "jsonpath='{.items[0].metadata.namespace}/{.items[0].metadata.name}')"
+    ":/usr/share/libvirt/cpu_map\" cpu_map";
 
 std::string unknown_model(const std::string& arch, const std::string& model, const CpuMap* map) {
     if (arch == "s390x") {  // QEMU expands its models; libvirt's cpu_map has none of them
@@ -39,10 +47,9 @@ std::string unknown_model(const std::string& arch, const std::string& model, con
     }
     if (map == nullptr) {
         return "the document does not list every feature of model " + model +
-               " and no cpu_map is at hand; name one with --cpu-map";
+               " and no cpu_map is at hand" + fetch_map;
     }
-    return "the cpu_map " + map->name() + " does not know model " + model +
-           "; use the cpu_map of the libvirt that wrote the document (--cpu-map)";
+    return "the cpu_map " + map->name() + " does not know model " + model + fetch_map;
 }
 
 }  // namespace
@@ -69,12 +76,18 @@ EffectiveSet effective_features(const GuestCpu& guest, const CpuMap* map) {
         set.features = subtract(guest.require, guest.disable);
         return set;
     }
-    if (model == nullptr) {
+    const auto& bounds = guest.model_features;
+    if (model != nullptr) {
+        set.origin = SetOrigin::by_map;
+        set.map = map->name();
+        set.features = features_with(guest, model->features);
+    } else if (bounds && bounds->certain == bounds->possible) {
+        set.origin = SetOrigin::listed;
+        set.features = features_with(guest, bounds->certain);
+    } else {
         return not_known(unknown_model(guest.arch, guest.model, map), guest.model, map);
     }
-    set.origin = SetOrigin::by_map;
-    set.map = map->name();
-    set.features = subtract(unite(model->features, guest.require), guest.disable);
+    set.reports_vmx = set.reports_vmx || lists_vmx_details(set.features);
     return set;
 }
 

@@ -19,6 +19,15 @@ enum class CpuMode : std::uint8_t {
     unstated,          ///< no `<cpu>` in the document
 };
 
+/// Bounds on the features that a guest has through its model. They come from the list that the
+/// libvirt of its host expanded, and replace a cpu_map that does not know the model.
+struct ModelFeatures {
+    FeatureSet certain;
+    FeatureSet possible;  ///< includes `certain`
+
+    friend bool operator==(const ModelFeatures&, const ModelFeatures&) = default;
+};
+
 /// What a guest needs from the host that will run it. For a running guest it comes from the live
 /// domain XML (design §5), for a guest yet to start it is the host-model of a profile.
 struct GuestCpu {
@@ -30,8 +39,9 @@ struct GuestCpu {
     FeatureSet require;  ///< policy require and force
     FeatureSet disable;  ///< policy disable and forbid
     /// Of `require`, what it perhaps has not: asked for at its start, and its own host lists it no
-    /// longer.
+    /// longer. Also the name of its model, if its own node has no label for that.
     FeatureSet lost;
+    std::optional<ModelFeatures> model_features;  ///< none: its host lists no features
     std::string machine;  ///< resolved machine type ("pc-q35-7.2"); empty: none asked
     std::optional<std::uint64_t> tsc_hz;   ///< fixed TSC frequency in Hz, if pinned
     std::optional<unsigned> address_bits;  ///< see fixed_address_bits()
@@ -62,7 +72,15 @@ struct GuestCpu {
 [[nodiscard]] std::optional<unsigned> fixed_address_bits(const std::optional<MaxPhysAddr>& element);
 
 /// A running guest completed by the host that runs it: live XML of a named model leaves out the
-/// vendor, and KVM shows a guest the vendor of its host.
+/// vendor, and KVM shows a guest the vendor of its host. The guest has no feature that its host
+/// lacks, which bounds its model.
 [[nodiscard]] GuestCpu running_on(GuestCpu guest, const Profile& host);
+
+/// Tightens the bounds on the guest's model by what another host reports about the same model.
+void narrow_model(GuestCpu& guest, const Profile& other);
+
+/// The guest's features if its model holds `model`. QEMU drops the vmx-* features of a named model
+/// unless the guest has vmx.
+[[nodiscard]] FeatureSet features_with(const GuestCpu& guest, const FeatureSet& model);
 
 }  // namespace scout::migration

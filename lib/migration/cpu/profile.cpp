@@ -97,4 +97,15 @@ const NamedModel* find_model(const Profile& profile, std::string_view name) {
     return found == profile.models.end() ? nullptr : &*found;
 }
 
+ModelKnown knows_model(const Profile& profile, std::string_view name) {
+    if (profile.models.empty() || (profile.host_model && profile.host_model->name == name) ||
+        find_model(profile, name) != nullptr) {
+        return ModelKnown::yes;
+    }
+    const auto& unlabelled = profile.from_labels;
+    return unlabelled && (unlabelled->unusable || contains(unlabelled->obsolete, name))
+               ? ModelKnown::not_labelled
+               : ModelKnown::no;
+}
+
 }  // namespace scout::migration

@@ -53,6 +53,14 @@ enum class ProfileOrigin : std::uint8_t {
     bare_cpu,             ///< a lone host-model `<cpu>`: models and support are assumed (design §5)
 };
 
+/// The CPU models for which a node has no label even if its libvirt knows them.
+struct UnlabelledModels {
+    bool unusable = true;  ///< those that it cannot run; so it is before KubeVirt 1.6.4
+    FeatureSet obsolete;
+
+    friend bool operator==(const UnlabelledModels&, const UnlabelledModels&) = default;
+};
+
 /// What one hypervisor can run: domain capabilities, and the supported features and machine types
 /// where other documents list them. Nothing of the host's identity is in it, so that equal nodes
 /// share one profile (design §5). Written by `documents/`, never changed afterwards.
@@ -73,6 +81,8 @@ struct Profile {
                                 ///< requirement (design §5)
     std::optional<unsigned> max_vcpus;  ///< `<vcpu max>`: most vCPUs of one guest of that machine
                                         ///< type; none: not told
+    /// Set if the profile was made from node labels. Such a profile is never stored or sent.
+    std::optional<UnlabelledModels> from_labels;
 
     friend bool operator==(const Profile&, const Profile&) = default;
 };
@@ -96,6 +106,11 @@ struct HostFacts {
 
 /// The named model of domain capabilities; nullptr if they do not list it.
 [[nodiscard]] const NamedModel* find_model(const Profile& profile, std::string_view name);
+
+/// Whether the host's libvirt knows a model by name. It refuses a guest with any other model.
+/// A profile that lists no models rules out none.
+enum class ModelKnown : std::uint8_t { yes, no, not_labelled };
+[[nodiscard]] ModelKnown knows_model(const Profile& profile, std::string_view name);
 
 /// Vendor of CPUs whose documents never name one: IBM on s390x, as the labeller has it (dossier
 /// §5.2); empty elsewhere.

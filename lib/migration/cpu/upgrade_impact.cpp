@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "migration/cpu/cpu_truth.h"
+#include "migration/cpu/feature_fit.h"
 
 namespace scout::migration {
 namespace {
@@ -153,6 +154,21 @@ void compare_facts(Target before, Target after, UpgradeImpact& out) {
     }
 }
 
+/// Returns why the features cannot be compared, or nothing.
+std::string compare_features(const Profile& before, const Profile& after,
+                             const std::array<Side, 2>& sides, UpgradeImpact& out) {
+    const auto& [old_side, new_side] = sides;
+    auto forward =
+        fit_features(host_model_guest(before), old_side.guest, after, new_side.supported);
+    auto back = fit_features(host_model_guest(after), new_side.guest, before, old_side.supported);
+    if (!forward.complete || !back.complete) {
+        return why_unknown(sides);
+    }
+    out.missing_after = std::move(forward.missing);
+    out.missing_before = std::move(back.missing);
+    return {};
+}
+
 std::string features_advice(const UpgradeImpact& impact) {
     if (!impact.missing_after.empty()) {
         return "restart guests that were started before the change: the host no longer offers " +
@@ -165,6 +181,25 @@ std::string features_advice(const UpgradeImpact& impact) {
     }
     return "none needed for CPU features: those of guests started before and after the change are "
            "there on both sides";
+}
+
+/// A guest migrates with its model's name, so the libvirt on the other side must know that name.
+std::string cpu_advice(const Profile& before, const Profile& after, const UpgradeImpact& impact,
+                       const std::string& why_not) {
+    auto advice = impact.comparable ? features_advice(impact) : "cannot be compared: " + why_not;
+    if (knows_model(after, impact.model_before) == ModelKnown::no) {
+        const bool none_needed = impact.comparable && impact.missing_after.empty();
+        advice =
+            "restart guests that were started before the change: libvirt no longer knows CPU "
+            "model " +
+            impact.model_before + (none_needed ? "" : "; " + advice);
+    }
+    if (knows_model(before, impact.model_after) == ModelKnown::no) {
+        advice +=
+            "; guests started now have CPU model " + impact.model_after +
+            " and cannot go to hosts that were not changed yet, whose libvirt does not know it";
+    }
+    return advice;
 }
 
 }  // namespace
@@ -185,16 +220,14 @@ UpgradeImpact upgrade_impact(Target before, Target after, const CpuMap* map) {
     out.assumed = before.profile.origin == ProfileOrigin::bare_cpu ||
                   after.profile.origin == ProfileOrigin::bare_cpu;
     auto why = obstacle(before.profile, after.profile, sides);
-    if (why.empty()) {
+    const bool same_machine = why.empty();
+    if (same_machine) {
         compare_facts(before, after, out);
-        why = why_unknown(sides);
+        why = compare_features(before.profile, after.profile, sides, out);
     }
     out.comparable = why.empty();
-    if (out.comparable) {
-        out.missing_after = missing_features(old_side.guest, new_side.supported);
-        out.missing_before = missing_features(new_side.guest, old_side.supported);
-    }
-    out.advice = out.comparable ? features_advice(out) : "cannot be compared: " + why;
+    out.advice = same_machine ? cpu_advice(before.profile, after.profile, out, why)
+                              : "cannot be compared: " + why;
     if (!out.notes.empty()) {
         const bool lost = out.machines_missing_after && !out.machines_missing_after->empty();
         out.advice += lost ? "; guests of machine types that are gone need another one" : "";

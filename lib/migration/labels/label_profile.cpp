@@ -34,10 +34,19 @@ std::string why_no_host_model(const StockNode& node) {
            "virt-handler on it";
 }
 
+UnlabelledModels unlabelled_models(const StockNode& node, const Labeller& labeller) {
+    // An old labeller lists the usable models and the host-model only.
+    const bool has_unusable =
+        !subtract(subtract(node.known_models, node.usable_models), node.host_models).empty();
+    return {.unusable = !labeller.labels_unusable_models && !has_unusable,
+            .obsolete = labeller.obsolete_models.value_or(built_in_obsolete_models())};
+}
+
 }  // namespace
 
-Profile label_profile(const StockNode& node, const CpuMap* map) {
+Profile label_profile(const StockNode& node, const CpuMap* map, const Labeller& labeller) {
     Profile profile;
+    profile.from_labels = unlabelled_models(node, labeller);
     profile.arch = libvirt_arch(node.arch);
     profile.virt_type = "kvm";
     if (node.vendors.size() == 1) {

@@ -79,6 +79,18 @@ bool is_built_in_obsolete(std::string_view model) {
            built_in_obsolete.end();
 }
 
+const FeatureSet& built_in_obsolete_models() {
+    static const FeatureSet models = [] {
+        std::vector<std::string> names;
+        for (const auto name : built_in_obsolete) {
+            names.emplace_back(name);
+            names.push_back(std::string{name} + "-v1");
+        }
+        return make_feature_set(std::move(names));
+    }();
+    return models;
+}
+
 bool is_obsolete(std::string_view model, const LabelOptions& options) {
     return options.obsolete_models != nullptr ? options.obsolete_models->contains(model)
                                               : is_built_in_obsolete(model);

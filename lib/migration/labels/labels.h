@@ -64,6 +64,9 @@ struct LabelOptions {
 /// KubeVirt's built-in list of models that it does not offer (dossier §5.2).
 [[nodiscard]] bool is_built_in_obsolete(std::string_view model);
 
+/// The names in that list.
+[[nodiscard]] const FeatureSet& built_in_obsolete_models();
+
 /// The same by the list that is told, if one is.
 [[nodiscard]] bool is_obsolete(std::string_view model, const LabelOptions& options);
 

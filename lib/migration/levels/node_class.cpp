@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "migration/cpu/feature_fit.h"
 #include "migration/labels/label_profile.h"
 
 namespace scout::migration {
@@ -92,14 +93,26 @@ void fill_identity(NodeClass& out, const std::string& arch, const std::string& v
 
 constexpr std::string_view s390x = "s390x";
 
-FeatureSet usable_models(const Profile& profile) {
-    std::vector<std::string> usable;
+void fill_models(NodeClass& out, SetBlock::Members& members, const Profile& profile, Names& names) {
     for (const auto& model : profile.models) {
-        if (profile.arch == s390x && model.usable == Usable::yes) {
-            usable.push_back(model.name);
+        const auto id = names.one(model_kind, model.name);
+        members[static_cast<std::size_t>(NameSet::named)].push_back(id);
+        if (model.usable == Usable::yes) {
+            members[static_cast<std::size_t>(NameSet::usable)].push_back(id);
+        }
+        for (const auto& feature : model.blockers) {
+            out.blockers.emplace_back(id, names.one(feature_kind, feature));
         }
     }
-    return make_feature_set(std::move(usable));
+    std::ranges::sort(out.blockers);
+    if (profile.models.empty() || profile.arch == s390x) {
+        return;
+    }
+    const auto& unlabelled = profile.from_labels;
+    out.other_models = unlabelled && unlabelled->unusable ? Verdict::unknown : Verdict::cannot;
+    if (unlabelled && !unlabelled->unusable) {
+        names.put(members, NameSet::unlabelled, model_kind, unlabelled->obsolete);
+    }
 }
 
 void fill_truth(NodeClass& out, SetBlock::Members& members, const Profile& profile,
@@ -112,17 +125,67 @@ void fill_truth(NodeClass& out, SetBlock::Members& members, const Profile& profi
     fill_identity(out, profile.arch, cpu_vendor(host_model, map), names);
     out.by_generation = profile.arch == s390x;
     out.truth_model = names.one(model_kind, host_model.model);
-    names.put(members, NameSet::usable, model_kind, usable_models(profile));
+    fill_models(out, members, profile, names);
     const auto guest = effective_features(host_model, map);
     const auto supported = supported_features(profile, map);
     out.guest_known = guest.known();
     out.supported_known = supported.known();
     out.reports_vmx = guest.reports_vmx;
-    out.offers_vmx = supported.reports_vmx;
+    out.offers_vmx = supported.known() ? supported.reports_vmx
+                                       : lists_vmx_details(host_model.require) ||
+                                             lists_vmx_details(host_model.disable);
     out.address_bits = host_model.address_bits.value_or(0);
     out.address_limit = address_limit(profile).value_or(0);
-    names.put_guest(members, guest.features);
-    names.put(members, NameSet::supported, feature_kind, supported.features);
+    const auto certain = guest.known() ? guest.features : certain_features(host_model);
+    out.nested = is_nested(certain);
+    out.lists_disabled = lists_disabled_features(profile);
+    names.put_guest(members, certain);
+    names.put(members, NameSet::supported, feature_kind,
+              supported.known() ? supported.features : certain_features(offered_cpu(profile)));
+    names.put(members, NameSet::disabled, feature_kind, host_model.disable);
+}
+
+Verdict name_verdict(const NodeClass& source, const NodeClass& target) noexcept {
+    if (target.other_models == Verdict::can || source.truth_model == target.truth_model ||
+        target.sets.has(NameSet::named, source.truth_model)) {
+        return Verdict::can;
+    }
+    return target.sets.has(NameSet::unlabelled, source.truth_model) ? Verdict::unknown
+                                                                    : target.other_models;
+}
+
+/// The features that the guest is known to have.
+Verdict features_verdict(const NodeClass& source, const NodeClass& target) noexcept {
+    const bool with_vmx = target.offers_vmx || !target.supported_known;
+    const bool plain_fit = source.sets.within(NameSet::guest, target.sets, NameSet::supported);
+    if (plain_fit &&
+        (!with_vmx || source.sets.within(NameSet::guest_vmx, target.sets, NameSet::supported))) {
+        return Verdict::can;
+    }
+    const bool beyond_model = !source.guest_known && source.truth_model == target.truth_model;
+    const bool certain = target.supported_known ||
+                         (beyond_model && (!plain_fit || target.offers_vmx)) ||
+                         source.sets.meets(NameSet::guest, target.sets, NameSet::disabled) ||
+                         source.sets.meets(NameSet::guest_vmx, target.sets, NameSet::disabled);
+    return certain ? Verdict::cannot : Verdict::unknown;
+}
+
+/// The features that the guest has through a model that is not known.
+Verdict model_verdict(const NodeClass& source, const NodeClass& target) noexcept {
+    if (source.truth_model == target.truth_model && target.lists_disabled) {
+        return target.sets.within(NameSet::disabled, source.sets, NameSet::disabled)
+                   ? Verdict::can
+                   : Verdict::cannot;
+    }
+    const auto blockers = std::ranges::equal_range(target.blockers, source.truth_model, {},
+                                                   [](const auto& pair) { return pair.first; });
+    for (const auto& [model, feature] : blockers) {
+        if (!source.sets.has(NameSet::disabled, feature)) {
+            return Verdict::cannot;
+        }
+    }
+    const bool covered = !blockers.empty() || target.sets.has(NameSet::usable, source.truth_model);
+    return covered && !source.nested ? Verdict::can : Verdict::unknown;
 }
 
 Verdict generation_verdict(const NodeClass& source, const NodeClass& target) noexcept {
@@ -270,14 +333,9 @@ Verdict truth_between(const NodeClass& source, const NodeClass& target) noexcept
     const auto apart =
         combine(generation_verdict(source, target),
                 combine(vendor_verdict(source, target), address_verdict(source, target)));
-    if (!source.guest_known || !target.supported_known) {
-        return combine(apart, Verdict::unknown);
-    }
-    const bool with_vmx = source.reports_vmx && target.offers_vmx;
-    const bool fits =
-        source.sets.within(NameSet::guest, target.sets, NameSet::supported) &&
-        (!with_vmx || source.sets.within(NameSet::guest_vmx, target.sets, NameSet::supported));
-    return combine(apart, fits ? Verdict::can : Verdict::cannot);
+    const auto listed = combine(name_verdict(source, target), features_verdict(source, target));
+    return combine(combine(apart, listed),
+                   source.guest_known ? Verdict::can : model_verdict(source, target));
 }
 
 }  // namespace scout::migration

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "migration/core/interner.h"
@@ -28,9 +29,12 @@ enum class NameSet : std::uint8_t {
     guest,         ///< features of a host-model guest, without vmx-*
     guest_vmx,     ///< its vmx-*: compared only when both sides report some
     supported,     ///< features that the hypervisor can enable
-    usable,        ///< named models that it offers, where features do not tell models apart
+    usable,        ///< named models that it can run
+    named,         ///< models that its libvirt is known to know
+    unlabelled,    ///< obsolete models, on which its labels are silent
+    disabled,      ///< features that its host-model disables
 };
-inline constexpr std::size_t name_sets = 8;
+inline constexpr std::size_t name_sets = 11;
 
 /// All sets of one class in one block of memory; names beyond its width are in none of them.
 class SetBlock {
@@ -82,6 +86,10 @@ struct NodeClass {
     bool vendor_stated = false;  ///< by the document itself, not by the model
     bool has_vendor = false;
     bool has_truth_arch = false;
+    bool nested = false;          ///< is_nested() of the guest
+    bool lists_disabled = false;  ///< lists_disabled_features()
+    /// The verdict on a model that is neither named nor unlabelled.
+    Verdict other_models = Verdict::can;
     bool by_generation = false;  ///< s390x: features do not tell models apart
     unsigned address_bits = 0;   ///< that the guest insists on; 0: none
     unsigned address_limit = 0;  ///< of the target; 0: unstated
@@ -91,6 +99,8 @@ struct NodeClass {
     Interner::Id vendor = 0;
     Interner::Id truth_model = 0;
     SetBlock sets;
+    /// Pairs of a model and a feature that blocks it, sorted.
+    std::vector<std::pair<Interner::Id, Interner::Id>> blockers;
 
     friend bool operator==(const NodeClass&, const NodeClass&) = default;
 };

@@ -182,6 +182,9 @@ GuestCpu host_model_cpu(const MovingVm& vm, const TargetPod& pod, const CpuMap* 
     const auto source = source_of(vm);
     auto guest = host_model_guest(label_profile(told ? first_node(source, pod) : source, map));
     guest.lost = lost_features(pod);
+    if (told) {
+        guest = running_on(std::move(guest), label_profile(source, nullptr));
+    }
     if (!vm.source) {
         guest.doubt = "the labels of node " + vm.node + ", where the guest runs, are not known";
     } else if (pod.stock.not_told) {

@@ -144,7 +144,9 @@ std::vector<std::size_t> Judge::nodes_of(const Visitor& visitor) {
     auto& vm = *visitor.vm;
     const auto running = cluster::moving_vm(offered_, *vm.from.vmi, vm.from.launcher, vm.from.node);
     const auto tsc = cluster::tsc_labels_for(running);
-    const auto& classes = classes_.try_emplace(tsc, objects_, map_, tsc).first->second;
+    const auto& classes =
+        classes_.try_emplace(tsc, objects_, map_, tsc, cluster::GuestsFrom::another_cluster)
+            .first->second;
     const cluster::CpuDemand demand(next_pod(visitor, running, objects_), running, classes, map_);
     const cluster::VmSearch search(objects_, visitor.vmi, &visitor.launcher, demand, &view_);
     std::map<Verdict, std::vector<std::size_t>> nodes;

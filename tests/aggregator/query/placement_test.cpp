@@ -226,14 +226,18 @@ TEST_F(PlacementTest, TargetsThatAreABareCpuAreMarkedAssumed) {
 TEST_F(PlacementTest, GateThatAloneSaysNoIsToldFirst) {
     auto guest = migration::host_model_guest(large_host());
     guest.model = "NobodyKnows";
+    auto without_models = large_host();
+    without_models.models.clear();
+    add_node("silent", without_models);
     v1::WhereRequest request;
     *request.mutable_subject()->mutable_described() = wire::to_wire(guest);
 
     const auto answer = where(request).value();
 
-    EXPECT_EQ(to(answer, "large").verdict, Verdict::cannot);
-    EXPECT_EQ(to(answer, "large").truth, Verdict::unknown);
-    EXPECT_EQ(to(answer, "large").reasons.at(0).layer, migration::Layer::stock);
+    EXPECT_EQ(to(answer, "silent").verdict, Verdict::cannot);
+    EXPECT_EQ(to(answer, "silent").truth, Verdict::unknown);
+    EXPECT_EQ(to(answer, "silent").reasons.at(0).layer, migration::Layer::stock);
+    EXPECT_EQ(to(answer, "large").truth, Verdict::cannot) << "its libvirt does not know the model";
 }
 
 TEST_F(PlacementTest, PinnedTscIsComparedHostByHost) {

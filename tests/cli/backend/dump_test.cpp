@@ -196,9 +196,9 @@ TEST(DumpTest, LevelsFollowTheLayer) {
 
     EXPECT_EQ(text(stock.at("layer")), "stock");
     EXPECT_EQ(text(truth.at("layer")), "truth");
-    // Without a cpu_map the truth of a named model is not known.
+    // The labels decide without a cpu_map.
     EXPECT_THAT(texts(entry(stock.at("nodes"), "name", "n1").at("out")), ElementsAre("n2"));
-    EXPECT_THAT(texts(entry(truth.at("nodes"), "name", "n1").at("out")), IsEmpty());
+    EXPECT_THAT(texts(entry(truth.at("nodes"), "name", "n1").at("out")), ElementsAre("n2"));
 }
 
 /// As its own aggregator labels the nodes.
@@ -412,7 +412,7 @@ TEST(DumpTest, TheTableOfWhereCountsReasonsAndAWideOneHasThemAll) {
     wide_question.insert(wide_question.end(), {"-o", "wide"});
     const auto wide = scoutctl(wide_question).out;
 
-    EXPECT_THAT(table, HasSubstr("1.5 cores of 8 cores are not requested yet (and 2 more)\n"));
+    EXPECT_THAT(table, HasSubstr("1.5 cores of 8 cores are not requested yet (and 1 more)\n"));
     EXPECT_THAT(table, testing::Not(HasSubstr(memory)));
     EXPECT_THAT(wide,
                 HasSubstr("1.5 cores of 8 cores are not requested yet; " + std::string{memory}));

@@ -188,17 +188,16 @@ TEST(ProfileTest, SaysWhetherItCanBeComparedAndWhyNot) {
                          "<model fallback='forbid'>Alpha-v2", "<model fallback='forbid'>Newest"));
     folder.write("supported_features.xml", text_of("mixed/labeller/supported_features.xml"));
 
-    const auto target_only = json_of({"profile", folder.path().string()});
+    const auto not_in_map = json_of({"profile", folder.path().string()});
     const auto no_model =
         json_of({"profile", "-"},
                 "<domainCapabilities><domain>kvm</domain><arch>x86_64</arch></domainCapabilities>");
 
     EXPECT_EQ(comparable.at("comparable"), true);
     EXPECT_TRUE(comparable.at("reason").is_null());
-    EXPECT_EQ(target_only.at("comparable"), false);
-    EXPECT_EQ(target_only.at("supportedFrom"), "listed");
-    EXPECT_THAT(std::string(target_only.at("reason").as_string()),
-                HasSubstr("its own host-model guests cannot: "));
+    EXPECT_EQ(not_in_map.at("comparable"), true) << "the supported features define its model";
+    EXPECT_EQ(not_in_map.at("supportedFrom"), "listed");
+    EXPECT_TRUE(not_in_map.at("reason").is_null());
     EXPECT_EQ(no_model.at("comparable"), false);
     EXPECT_THAT(std::string(no_model.at("reason").as_string()),
                 HasSubstr("ask again with `virsh domcapabilities --virttype kvm`"));

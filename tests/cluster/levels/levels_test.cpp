@@ -212,8 +212,19 @@ TEST(LevelsTest, WhatIsSaidOfAPairOfClassesIsHeldOnce) {
     EXPECT_THAT(said, SizeIs(3)) << "Large to Small, and both to the one that is cordoned";
 }
 
-TEST(LevelsTest, WithoutACpuMapTheTruthLayerSaysNeitherYesNorNo) {
+TEST(LevelsTest, EqualNodesNeedNoCpuMap) {
     const Objects objects{.nodes = {node_object("a"), node_object("b")}};
+
+    const auto levels = judge_levels(objects, now, {.layer = Layer::truth});
+
+    EXPECT_EQ(level_of(levels, "a").level, 100U);
+    EXPECT_EQ(level_of(levels, "a").truth_not_known, 0U);
+}
+
+TEST(LevelsTest, WithoutACpuMapOrFeatureLabelsTheTruthLayerSaysNeitherYesNorNo) {
+    auto labels = test::plain_labels();
+    std::erase_if(labels, [](const auto& each) { return each.first.starts_with("cpu-feature."); });
+    const Objects objects{.nodes = {node_object("a", labels), node_object("b", labels)}};
 
     const auto levels = judge_levels(objects, now, {.layer = Layer::truth});
 
@@ -380,7 +391,9 @@ TEST(LevelsTest, ARealDumpIsJudgedAsItsReadmeSays) {
     EXPECT_THAT(stock_keys(levels, "node-a", "node-h"),
                 ElementsAre("cpu-feature.node.kubevirt.io/pcid",
                             "cpu-feature.node.kubevirt.io/ssbd", "kubevirt.io/schedulable"));
-    EXPECT_THAT(codes(levels, "node-b", "node-a"), ElementsAre(ReasonCode::model));
+    EXPECT_THAT(codes(levels, "node-b", "node-a"),
+                ElementsAre(ReasonCode::model, ReasonCode::model, ReasonCode::feature))
+        << "the gate and the truth miss the model, and the truth its features";
 }
 
 }  // namespace

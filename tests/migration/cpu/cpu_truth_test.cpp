@@ -65,7 +65,7 @@ TEST_F(CpuTruthTest, SaysVendorFirstAndStillWhatIsMissing) {
 }
 
 TEST_F(CpuTruthTest, ConcludesNothingFromAModelThatTheMapDoesNotKnow) {
-    const auto answer = ask(host({.model = "Newest"}), host({.model = "Newest"}));
+    const auto answer = ask(host({.model = "Newest"}), host({.model = "Large"}));
 
     EXPECT_EQ(answer.verdict, Verdict::unknown);
     ASSERT_EQ(answer.reasons.size(), 1U);
@@ -351,7 +351,7 @@ TEST_F(CpuTruthTest, JudgesAPinnedTscByToleranceAndScaling) {
     EXPECT_EQ(ask(guest, host({}), far).verdict, Verdict::cannot);
     EXPECT_EQ(ask(guest, host({}), far).reasons.at(0).code, ReasonCode::tsc);
     EXPECT_EQ(ask(guest, host({}), far_but_scalable).verdict, Verdict::can);
-    EXPECT_EQ(ask(guest, host({}), slower_but_scalable).verdict, Verdict::cannot);
+    EXPECT_EQ(ask(guest, host({}), slower_but_scalable).verdict, Verdict::can);
     EXPECT_EQ(ask(guest, host({}), {}).verdict, Verdict::unknown);
 }
 

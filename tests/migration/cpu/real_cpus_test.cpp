@@ -157,7 +157,7 @@ TEST(RealCpusTest, OtherDocumentsSayWhyTheyCannotBeCompared) {
     EXPECT_EQ(std::count_if(s390.models.begin(), s390.models.end(),
                             [](const auto& model) { return model.usable == Usable::yes; }),
               50);
-    EXPECT_EQ(compare_hosts(s390, s390, map).truth, Verdict::unknown);
+    EXPECT_EQ(compare_hosts(s390, s390, map).truth, Verdict::can);
 }
 
 TEST(RealCpusTest, IgnoresModelsThatDoNotSayWhetherTheyAreUsable) {

@@ -86,6 +86,12 @@ private:
             width.mode = pick(2) == 0 ? "emulate" : "passthrough";
             (width.mode == "emulate" ? width.bits : width.limit) = pick(2) == 0 ? 39U : 46U;
         }
+        for (auto& model : profile.models) {
+            if (pick(3) == 0) {
+                model.usable = Usable::no;
+                model.blockers = make_feature_set(some(features));
+            }
+        }
         if (pick(8) == 0) {
             profile.supported_listed = true;
             profile.supported = make_feature_set(some(features));
@@ -208,7 +214,7 @@ TEST_P(MatrixMapTest, EqualsThePairwiseAnswerForNodesKnownByTheirLabelsAlone) {
         }
     }
     EXPECT_EQ(gates.size(), 3U) << "every answer was among them";
-    EXPECT_EQ(truths.size(), GetParam() ? 3U : 2U);
+    EXPECT_EQ(truths.size(), 3U);
 }
 
 TEST(MatrixTest, PutsEqualNodesInOneClassWhateverTheOrderOfTheirLabels) {

@@ -41,7 +41,7 @@ TEST(ComparisonTest, MarksWhatTheLabelsLetThroughAndTheHypervisorRefuses) {
 
 TEST(ComparisonTest, ShowsTheGatesReasonFirstWhereItAloneDecides) {
     const auto unknown = host({.model = "Newest", .usable = {"Newest"}});
-    const auto target = host({.model = "Newest", .usable = {"Small"}});
+    const auto target = host({.model = "Small"});
 
     const auto answer = ask(unknown, target);
 
@@ -64,7 +64,7 @@ TEST(ComparisonTest, SaysThatTheSetOfABareCpuWasAssumed) {
 
 TEST(ComparisonTest, CallsAMissingLabelUnknownWhereTheFeaturesCouldNotBeTold) {
     const auto source = host({.model = "Newest", .require = {"avx"}, .usable = {"Newest"}});
-    const auto target = host({.model = "Newest", .usable = {"Newest"}});
+    const auto target = host({.model = "Newer", .usable = {"Newest"}});
 
     const auto answer = ask(source, target);
 

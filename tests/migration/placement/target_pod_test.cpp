@@ -144,7 +144,10 @@ TEST_F(TargetPodTest, StaleSelectorsAreToldFromWhatTheHardwareLacks) {
     EXPECT_THAT(stock_reasons(answer),
                 ElementsAre("stale-selector: " + feature + "f1, " + known + "Old",
                             "feature: " + feature + "avx"));
-    EXPECT_THAT(answer.reasons[0].text,
+    EXPECT_THAT(answer.missing, ElementsAre("avx"));
+    const auto stale = std::ranges::find(answer.reasons, ReasonCode::stale_selector, &Reason::code);
+    ASSERT_NE(stale, answer.reasons.end());
+    EXPECT_THAT(stale->text,
                 HasSubstr("no longer: the target node has no " + feature + "f1, " + known + "Old"));
     auto kept = node_labels("Large", {"avx", "f1", "f2"});
     kept[known + "Old"] = "true";
