@@ -7,7 +7,7 @@ scout_library(cli
         cpu/commands_documents.cpp cpu/commands_fleet.cpp cpu/pair_stream.cpp cpu/render_cluster.cpp
         cpu/render_json_fleet.cpp cpu/render_table_fleet.cpp cpu/render_table_matrix.cpp
         diagnosis/add_record_commands.cpp diagnosis/commands_debug.cpp diagnosis/commands_records.cpp
-        diagnosis/render_records.cpp
+        diagnosis/render_records.cpp diagnosis/render_why.cpp diagnosis/why_details.cpp
         evacuation/render_coming.cpp evacuation/render_pressure.cpp
         migrate/add_migrate_command.cpp migrate/commands_migrate.cpp migrate/follow_move.cpp migrate/make_move.cpp
         migrate/move_numbers.cpp migrate/render_migrate.cpp

@@ -37,10 +37,17 @@ std::size_t size_of(const KeptEnd& end) {
 
 std::size_t size_of(const KeptMove& kept) {
     const auto& move = kept.move;
-    return sizeof kept + kept.space.capacity() + kept.vmi_name.capacity() + kept.uid.capacity() +
-           move.name.capacity() + move.phase.capacity() + move.mode.capacity() +
-           move.source.capacity() + move.target.capacity() + move.failure.capacity() +
-           move.request.user.capacity() + move.request.why.capacity();
+    std::size_t diagnosis = 0;
+    if (move.diagnosis) {
+        diagnosis = move.diagnosis->summary.capacity() + move.diagnosis->next_step.capacity();
+        for (const auto& sentence : move.diagnosis->evidence) {
+            diagnosis += sizeof(std::string) + sentence.capacity();
+        }
+    }
+    return sizeof kept + diagnosis + kept.space.capacity() + kept.vmi_name.capacity() +
+           kept.uid.capacity() + move.name.capacity() + move.phase.capacity() +
+           move.mode.capacity() + move.source.capacity() + move.target.capacity() +
+           move.failure.capacity() + move.request.user.capacity() + move.request.why.capacity();
 }
 
 }  // namespace
@@ -67,6 +74,10 @@ void CauseHistory::put(KeptMove move, WallTime now) {
     shorten(move.move.failure);
     shorten(move.move.request.why);
     shorten(move.move.request.user);
+    if (auto& diagnosis = move.move.diagnosis) {
+        shorten(diagnosis->summary);
+        std::for_each(diagnosis->evidence.begin(), diagnosis->evidence.end(), shorten);
+    }
     auto uid = move.uid;
     const auto bytes = size_of(move) + uid.size() + overhead;
     put(Kept{.at = now, .bytes = bytes, .uid = std::move(uid), .what = std::move(move)});

@@ -12,6 +12,7 @@
 #include "aggregator/runtime/leader_call.h"
 #include "base/logging.h"
 #include "cluster/diagnosis/cause_facts.h"
+#include "cluster/diagnosis/move_evidence.h"
 #include "cluster/diagnosis/watched_records.h"
 #include "cluster/model/object_references.h"
 #include "kube/client/decode_text.h"
@@ -251,6 +252,9 @@ Task<> MigrationCauses::work(Job job) {
         co_await add_events(&records, &move, record);
     }
     auto past = cluster::past_move(records, move, record, stopping);
+    if (move.phase == "Failed") {
+        past.diagnosis = co_await diagnose(&records, &move, record);
+    }
     keep(move, past);
     if (!sources_.elector.leads()) {
         co_return;
@@ -314,6 +318,32 @@ Task<> MigrationCauses::add_events(cluster::Records* records, const kube::MoveRe
         }
         std::move(events->begin(), events->end(), std::back_inserter(records->events));
     }
+}
+
+/// Reads the Events of a failed migration, its VMI and its pods. The migration's own Events name
+/// the pods. The arguments outlive the call.
+Task<migration::MoveDiagnosis> MigrationCauses::diagnose(cluster::Records* records,
+                                                         const kube::MoveRecord* move,
+                                                         const kube::VmiRecord* vmi) {
+    const auto ns = move->meta.space.str();
+    std::vector<cluster::EventSubject> subjects;
+    subjects.push_back({"VirtualMachineInstanceMigration", ns, move->meta.name});
+    subjects.push_back({"VirtualMachineInstance", ns, move->vmi_name.str()});
+    for (std::size_t i = 0; i < subjects.size(); ++i) {
+        auto subject = subjects[i];
+        auto events = co_await told_.about(std::move(subject), read_limit);
+        if (!events) {
+            spdlog::debug("Events cannot be read reason={}", log_value(events.error().message));
+            break;
+        }
+        std::move(events->begin(), events->end(), std::back_inserter(records->events));
+        if (i == 0) {
+            for (auto& pod : cluster::MoveEvidence(*records).pods_of(*move, vmi)) {
+                subjects.push_back({"Pod", ns, std::move(pod)});
+            }
+        }
+    }
+    co_return migration::diagnose_move(cluster::MoveEvidence(*records).inputs(*move, vmi), {});
 }
 
 Task<> MigrationCauses::write(const kube::MoveRecord* move, const cluster::PastMove* past, Job job,

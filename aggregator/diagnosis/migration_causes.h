@@ -96,6 +96,9 @@ private:
     [[nodiscard]] std::optional<kube::MoveRecord> known_end(const Job& job) const;
     [[nodiscard]] Task<Result<std::optional<kube::MoveRecord>>> read(Job job);
     [[nodiscard]] cluster::Records around(const kube::MoveRecord& move, const kube::Vmi* vmi) const;
+    [[nodiscard]] Task<migration::MoveDiagnosis> diagnose(cluster::Records* records,
+                                                          const kube::MoveRecord* move,
+                                                          const kube::VmiRecord* vmi);
     [[nodiscard]] Task<> add_events(cluster::Records* records, const kube::MoveRecord* move,
                                     const kube::VmiRecord* vmi);
     [[nodiscard]] Task<> write(const kube::MoveRecord* move, const cluster::PastMove* past, Job job,

@@ -198,7 +198,7 @@ HookKeeper::Wish HookKeeper::wish() const {
         wish.protection = {
             .state = State::yes,
             .reason = "PreStopHook",
-            .message = message + "scoutctl protection lists the VMs without the hook"};
+            .message = message + "'scoutctl protection --live' lists the VMs without the hook"};
     }
     wish.protection.nodes_without_agent.assign(silent.begin(), silent.end());
     return wish;

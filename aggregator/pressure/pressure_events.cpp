@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "base/text/shell_word.h"
+
 namespace scout::aggregator {
 namespace {
 
@@ -10,8 +12,8 @@ namespace {
 std::string note_text(const std::string& node, const migration::PressureLine& line) {
     return std::string{to_string(line.signal)} + " is expected to fall below the kubelet's " +
            (line.soft_grace ? "soft" : "hard") + " threshold of " + std::to_string(line.at) +
-           ", and pods to be evicted then; 'scoutctl pressure " + node +
-           "' tells when, and which VMs go first";
+           ", and pods to be evicted then; 'scoutctl pressure " + shell_word(node) +
+           " --aggregator kube:' tells when, and which VMs go first";
 }
 
 }  // namespace

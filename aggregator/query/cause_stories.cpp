@@ -53,6 +53,9 @@ void hide_nodes(cluster::CauseStory& story, std::vector<std::string> more) {
     for (auto& move : story.moves) {
         hide(move.source);
         hide(move.target);
+        if (move.diagnosis) {
+            move.diagnosis->evidence.clear();  // Events can name any node
+        }
     }
     for (const auto& name : names) {
         for (auto& sentence : story.answer.evidence) {

@@ -218,8 +218,8 @@ Result<std::string> tell_matrix(fleet::DumpFleet& fleet, std::size_t nodes) {
     if (nodes > most_in_matrix) {
         return fail(Errc::invalid, "expected at most " + std::to_string(most_in_matrix) +
                                        " nodes for a matrix, found " + std::to_string(nodes) +
-                                       ": 'nodes' tells their levels, and 'scoutctl --live "
-                                       "matrix' makes one by itself");
+                                       ": 'nodes' tells their levels, and 'scoutctl matrix "
+                                       "--live' makes one by itself");
     }
     auto matrix = fleet.matrix();
     if (!matrix) {

@@ -12,6 +12,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 
+#include "cli/diagnosis/why_answers.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/render_json.h"
 #include "cli/output/render_table.h"
@@ -28,39 +29,11 @@ json::value json_time(const std::optional<WallTime>& time) {
     return time ? json::value(json::string(rfc3339(*time))) : json::value(nullptr);
 }
 
-/// Names as Kubernetes makes them need no quotes in a shell; others are not put into commands.
-bool is_plain(std::string_view name) {
-    constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789-.";
-    return !name.empty() && !name.starts_with('-') &&
-           name.find_first_not_of(allowed) == std::string_view::npos;
-}
-
-/// What cancels the mark; empty: it cannot be cancelled. virtctl names the node that the VMI is
-/// on, and KubeVirt wants the one that the mark names: where they differ the request is made by
-/// hand (dossier §16).
-std::string cancel_command(const migration::StuckAnswer& stuck) {
-    const auto slash = stuck.vmi.find('/');
-    if (!stuck.cancel.possible || slash == std::string::npos) {
-        return {};
-    }
-    const auto space = stuck.vmi.substr(0, slash);
-    const auto name = stuck.vmi.substr(slash + 1);
-    if (!is_plain(space) || !is_plain(name) || !is_plain(stuck.mark)) {
-        return {};
-    }
-    if (stuck.mark == stuck.node) {
-        return "virtctl evacuate-cancel vmi " + name + " -n " + space;
-    }
-    return "echo '{\"evacuationNodeName\":\"" + stuck.mark +
-           "\"}' | kubectl replace --raw /apis/subresources.kubevirt.io/v1/namespaces/" + space +
-           "/virtualmachineinstances/" + name + "/evacuate/cancel -f -";
-}
-
 json::object json_stuck(const migration::StuckAnswer& stuck) {
     json::object cancel;
     cancel["possible"] = stuck.cancel.possible;
     cancel["reason"] = json_text_or_null(stuck.cancel.reason);
-    cancel["command"] = json_text_or_null(cancel_command(stuck));
+    cancel["command"] = json_text_or_null(stuck.cancel.command);
     json::object object;
     object["vmi"] = json_text(stuck.vmi);
     object["state"] = json_text(to_string(stuck.state));
@@ -101,6 +74,10 @@ Tone tone_of(migration::StuckState state) {
         case migration::StuckState::no_selinux:
         case migration::StuckState::handed_off:
         case migration::StuckState::deleting:
+        case migration::StuckState::target_not_ready:
+        case migration::StuckState::not_handed_over:
+        case migration::StuckState::overdue:
+        case migration::StuckState::no_migration:
             return Tone::bad;
     }
     return Tone::plain;
@@ -113,7 +90,7 @@ std::string help_lines(const migration::StuckAnswer& stuck, const TableStyle& st
     if (stuck.mark.empty()) {
         return out;
     }
-    const auto command = cancel_command(stuck);
+    const auto& command = stuck.cancel.command;
     const auto& reason = stuck.cancel.reason;
     if (!stuck.cancel.possible) {
         out += "  the mark cannot be cancelled: " + shown(reason) + "\n";
@@ -122,25 +99,6 @@ std::string help_lines(const migration::StuckAnswer& stuck, const TableStyle& st
                (reason.empty() ? std::string{} : "  (" + shown(reason) + ")\n");
     }
     return out;
-}
-
-json::object json_move(const cluster::PastMove& move) {
-    json::object request;
-    request["by"] = json_text(to_string(move.request.requester));
-    request["user"] = json_text_or_null(move.request.user);
-    request["why"] = json_text(shortened(move.request.why));
-    request["certain"] = move.request.certain;
-    json::object object;
-    object["name"] = json_text(move.name);
-    object["phase"] = json_text_or_null(move.phase);
-    object["mode"] = json_text_or_null(move.mode);
-    object["source"] = json_text_or_null(move.source);
-    object["target"] = json_text_or_null(move.target);
-    object["created"] = json_time(move.created);
-    object["ended"] = json_time(move.ended);
-    object["failure"] = json_text_or_null(shortened(move.failure));
-    object["requested"] = std::move(request);
-    return object;
 }
 
 json::object json_act(const cluster::OwnAct& act) {
@@ -157,7 +115,7 @@ std::string vm_text(const cluster::CauseStory& story) {
            (story.vmi_phase.empty() ? ", whose VMI is gone" : ", VMI " + story.vmi_phase) +
            (story.mark.empty() ? ""
                                : ", marked to leave " + story.mark +
-                                     ", and no migration of it runs: see scoutctl stuck");
+                                     ", and no migration of it runs: see scoutctl stuck --live");
 }
 
 /// "node-pressure, ephemeral-storage (certain)"
@@ -209,18 +167,6 @@ std::string launcher_text(const cluster::CauseStory& story) {
     return story.pod + (story.node.empty() ? "" : " on " + story.node) +
            (story.pod_phase.empty() ? ", which is gone" : ", " + story.pod_phase) +
            (story.ended ? ", ended " + rfc3339(*story.ended) : "");
-}
-
-std::string move_text(const cluster::PastMove& move) {
-    const auto& request = move.request;
-    return move.name + ": " + (move.phase.empty() ? "not begun" : move.phase) +
-           (move.failure.empty() ? "" : " (" + move.failure + ")") + ", wanted by " +
-           std::string(to_string(request.requester)) +
-           (request.user.empty() ? "" : " (" + request.user + ")") +
-           (request.certain ? "" : ", not certain") +
-           (move.target.empty() ? "" : ", to " + move.target) +
-           (move.mode.empty() ? "" : ", " + move.mode) +
-           (move.ended ? ", ended " + rfc3339(*move.ended) : "");
 }
 
 /// "gave up at 2026-03-02T02:50:15Z: its launcher on n1 was told to stop, …"

@@ -7,6 +7,7 @@
 #include "cli/backend/api_server.h"
 #include "cli/backend/run_task.h"
 #include "cli/output/text.h"
+#include "cli/session/printed_commands.h"
 #include "cli/session/request.h"
 #include "cli/session/session.h"
 #include "cluster/migrate/move_object.h"
@@ -105,7 +106,8 @@ int make_move(Session& session, const Request& request, const cluster::Objects& 
     }
     MadeMove answer{.forecast = std::move(forecast),
                     .name = made->meta.space.str() + "/" + made->meta.name,
-                    .end = std::nullopt};
+                    .end = std::nullopt,
+                    .commands = printed_commands(request.dump)};
     if (request.move.wait) {
         if (session.for_people()) {
             static_cast<void>(session.show_text("made " + shown(answer.name) + "\n"));

@@ -11,6 +11,7 @@
 #include "cluster/migrate/move_calls.h"
 #include "cluster/migrate/move_forecast.h"
 #include "cluster/model/objects.h"
+#include "migration/diagnosis/printed_commands.h"
 #include "migration/placement/named_target.h"
 
 namespace scout::cli {
@@ -23,6 +24,7 @@ struct MadeMove {
     cluster::MoveForecast forecast;
     std::string name;                 ///< NAMESPACE/NAME of the migration
     std::optional<FollowedMove> end;  ///< none: nobody waited for it
+    migration::PrintedCommands commands;
 };
 [[nodiscard]] boost::json::value to_json(const MadeMove& move);
 [[nodiscard]] std::string to_table(const MadeMove& move, const TableStyle& style);

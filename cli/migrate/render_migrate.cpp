@@ -192,7 +192,9 @@ json::value to_json(const MadeMove& move) {
 
 std::string to_table(const MadeMove& move, const TableStyle& style) {
     const auto& vmi = move.forecast.vmi;
-    const auto cancel = "; to cancel it: scoutctl migrate " + shell_word(vmi) + " --cancel\n";
+    const auto cancel = "; to cancel it: " +
+                        shown(move.commands.action("migrate " + shell_word(vmi) + " --cancel")) +
+                        "\n";
     if (!move.end) {
         return "made " + shown(move.name) + cancel;
     }
@@ -206,8 +208,8 @@ std::string to_table(const MadeMove& move, const TableStyle& style) {
     const auto after = " after " + age_text(took);
     if (!progress.moved) {
         return paint("not moved", Tone::bad, style.colour) + after + ": " +
-               (progress.trouble.empty() ? "KubeVirt gives no reason; for one, try: scoutctl why " +
-                                               shell_word(vmi) + " --live"
+               (progress.trouble.empty() ? "KubeVirt gives no reason; for one, try: " +
+                                               shown(move.commands.query("why " + shell_word(vmi)))
                                          : shown(progress.trouble)) +
                (progress.node.empty() ? "" : "; it runs on " + shown(progress.node)) + "\n";
     }

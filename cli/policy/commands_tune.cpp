@@ -13,6 +13,7 @@
 #include "cli/backend/run_task.h"
 #include "cli/output/text.h"
 #include "cli/policy/tune.h"
+#include "cli/session/printed_commands.h"
 #include "cli/session/request.h"
 #include "cli/session/session.h"
 #include "cluster/model/find_vmi.h"
@@ -265,7 +266,9 @@ int make_planned(Session& session, const Request& request, const cluster::Dump& 
     if (!planned) {
         return session.fail_with(std::move(planned.error()).within(command));
     }
-    TuneAnswer answer{.plan = *std::move(planned), .ends = now + lasts};
+    TuneAnswer answer{.plan = *std::move(planned),
+                      .ends = now + lasts,
+                      .commands = printed_commands(request.dump)};
     if (answer.plan.vms.empty()) {
         return session.show(answer, exit_code::cannot);
     }

@@ -180,9 +180,10 @@ json::value to_json(const TuneAnswer& answer) {
 std::string to_table(const TuneAnswer& answer, const TableStyle& style) {
     const auto name = shown(answer.plan.wish.name);
     if (answer.made) {
-        return paint("made", Tone::good, style.colour) + " " + name +
-               "; to end it sooner: scoutctl policy tune --end " +
-               shell_word(answer.plan.wish.name) + "\n";
+        return paint("made", Tone::good, style.colour) + " " + name + "; to end it sooner: " +
+               shown(answer.commands.action("policy tune --end " +
+                                            shell_word(answer.plan.wish.name))) +
+               "\n";
     }
     if (answer.rehearsed) {
         return "the API server would take it; nothing is made\n";

@@ -11,7 +11,8 @@
 #include "cli/output/render_table.h"
 #include "cluster/policy/tune_plan.h"
 
-/// `policy tune`.
+/// `policy tune`.#include "migration/diagnosis/printed_commands.h"
+
 namespace scout::cli {
 
 class Session;
@@ -27,6 +28,7 @@ struct TuneAnswer {
     WallTime ends;
     bool made = false;
     bool rehearsed = false;  ///< the API server would take it
+    migration::PrintedCommands commands;
 };
 [[nodiscard]] boost::json::value to_json(const TuneAnswer& answer);
 /// The plan, which people see first; once it was made or rehearsed, that alone.

@@ -79,7 +79,7 @@ void note_coming_pressure(const ToldPressures& pressures, migration::Placement& 
     }
     if (!near.empty()) {
         placement.notes.push_back("the kubelet is expected to evict pods soon on " +
-                                  cluster::first_names(near) + ": see scoutctl pressure");
+                                  cluster::first_names(near) + ": see scoutctl pressure --live");
     }
 }
 

@@ -17,7 +17,7 @@ constexpr const char* forecast_note =
     "is told to stop: forecasts copy all of it once, over a link of 10 Gbit/s (optimistic), half "
     "of it (expected), 1 Gbit/s (pessimistic)";
 constexpr const char* target_note =
-    "whether another node takes a VM now is not looked at: 'scoutctl drain-plan NODE' does";
+    "whether another node takes a VM now is not looked at: 'scoutctl drain-plan NODE --live' does";
 constexpr const char* kubelet_note =
     "what time the kubelet itself gives pods is not known of every node: at a hard threshold it is "
     "a second, at a soft one evictionMaxPodGracePeriod, at a shutdown shutdownGracePeriod";

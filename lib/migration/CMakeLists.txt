@@ -6,7 +6,8 @@ scout_library(migration
         cpu/libvirt_refusal.cpp cpu/upgrade_impact.cpp
         diagnosis/cause.cpp diagnosis/cause_order.cpp diagnosis/cause_votes.cpp diagnosis/cause_words.cpp
         diagnosis/requester.cpp diagnosis/stuck.cpp diagnosis/stuck_back_off.cpp diagnosis/stuck_marks.cpp
-        diagnosis/stuck_twice.cpp diagnosis/stuck_words.cpp
+        diagnosis/stuck_twice.cpp diagnosis/stuck_words.cpp diagnosis/stuck_drains.cpp diagnosis/stuck_hangs.cpp
+        diagnosis/move_advice.cpp diagnosis/move_diagnosis.cpp
         evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_moves.cpp
         evacuation/evacuation_outlook.cpp evacuation/evacuation_reasons.cpp evacuation/evacuation_release.cpp
         evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/vm_protection.cpp

@@ -12,6 +12,7 @@
 #include "cluster/diagnosis/own_acts.h"
 #include "cluster/source/records.h"
 #include "migration/diagnosis/cause.h"
+#include "migration/diagnosis/move_diagnosis.h"
 #include "migration/diagnosis/requester.h"
 
 /// What became of a VM, from the objects of a cluster alone. Pure.
@@ -28,6 +29,7 @@ struct PastMove {
     std::optional<WallTime> created;
     std::optional<WallTime> ended;
     migration::RequestAnswer request;
+    std::optional<migration::MoveDiagnosis> diagnosis;  ///< if it failed or is stuck
 };
 
 inline constexpr std::size_t most_past_moves = 5;  ///< that KubeVirt keeps

@@ -4,12 +4,15 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
 
+#include "cluster/diagnosis/move_evidence.h"
+#include "cluster/diagnosis/move_transfer.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/objects.h"
@@ -75,13 +78,18 @@ std::string missing_field(const kube::MoveRecord& move, const kube::VmiRecord* v
     return lacks(&kube::MoveState::target_sync) ? "targetState.syncAddress" : "";
 }
 
-/// By the VMIM, or by the VMI, which tells of its last one alone.
-std::string failure_of(const kube::MoveRecord& move, const kube::VmiRecord* vmi) {
-    if (move.state && !move.state->failure.empty()) {
-        return move.state->failure.str();
+/// When the node got the drain taint, or else when it was cordoned; the epoch if not known.
+WallTime drained_since(const kube::NodeRecord& node, std::string_view drain_taint) {
+    std::optional<WallTime> tainted;
+    std::optional<WallTime> cordoned;
+    for (const auto& taint : node.taints) {
+        if (taint.key.str() + ":" + taint.effect.str() == drain_taint) {
+            tainted = taint.added;
+        } else if (taint.key == "node.kubernetes.io/unschedulable") {
+            cordoned = taint.added;
+        }
     }
-    const bool of_this = vmi != nullptr && vmi->move && vmi->move->uid == move.meta.uid;
-    return of_this ? vmi->move->failure.str() : std::string{};
+    return tainted.value_or(cordoned.value_or(WallTime{}));
 }
 
 /// Its phase, and since when.
@@ -111,7 +119,8 @@ void add_target(const kube::PodRecord& pod, StuckMoveFacts& facts) {
 /// The objects by what they are asked for.
 class Index {
 public:
-    Index(const Records& records, WallTime now, bool moves_known);
+    Index(const Records& records, WallTime now, bool moves_known,
+          migration::PrintedCommands commands);
 
     [[nodiscard]] std::vector<migration::StuckAnswer> answers() const;
 
@@ -130,6 +139,8 @@ private:
     const Records& records_;
     WallTime now_;
     bool moves_known_;
+    migration::PrintedCommands commands_;
+    MoveEvidence evidence_;
     const kube::KubeVirt* kubevirt_;
     std::map<std::string, const kube::VmiRecord*> vmis_;  ///< by NAMESPACE/NAME
     std::map<std::string, Moves> moves_;                  ///< by that of their VMIs
@@ -143,10 +154,13 @@ private:
     unsigned standing_ = 0;  ///< of those
 };
 
-Index::Index(const Records& records, WallTime now, bool moves_known)
+Index::Index(const Records& records, WallTime now, bool moves_known,
+             migration::PrintedCommands commands)
     : records_(records),
       now_(now),
       moves_known_(moves_known),
+      commands_(std::move(commands)),
+      evidence_(records),
       kubevirt_(kubevirt_in_force(records.kubevirts)) {
     for (const auto& vmi : records.vmis) {
         vmis_.emplace(full_name(vmi.meta), &vmi);
@@ -181,7 +195,15 @@ Index::Index(const Records& records, WallTime now, bool moves_known)
 StuckMoveFacts Index::facts_of(const kube::MoveRecord& move, const kube::VmiRecord* vmi) const {
     auto facts = times_of(move);
     facts.name = move.meta.name;
-    facts.failure = failure_of(move, vmi);
+    if (move.phase != "Succeeded") {
+        const auto inputs = evidence_.inputs(move, vmi);
+        facts.diagnosis = migration::diagnose_move(inputs, commands_);
+        facts.failure =
+            inputs.failed && inputs.failure.empty() ? facts.diagnosis.text() : inputs.failure;
+    }
+    if (move.phase == "Running") {
+        facts.transfer = transfer_of(move, vmi, kubevirt_);
+    }
     facts.deleting = move.deletion.has_value();
     facts.deleting_since = move.deletion.value_or(WallTime{});
     facts.backs_off = move.evacuation || move.workload_update;
@@ -306,6 +328,7 @@ std::string Index::handler_trouble(std::string_view node) const {
 StuckSurroundings Index::around(const kube::VmiRecord* vmi) const {
     StuckSurroundings around;
     around.now = now_;
+    around.commands = commands_;
     around.nodes_known = !nodes_.empty();
     around.moves_known = moves_known_;
     around.in_cluster = running_;
@@ -320,6 +343,12 @@ StuckSurroundings Index::around(const kube::VmiRecord* vmi) const {
         return around;
     }
     around.node_there = nodes_.contains(vmi->node.view());
+    if (around.node_there) {
+        const auto& node = *nodes_.at(vmi->node.view());
+        around.own_drain_taint = drain_taint_of(node);
+        around.cordoned = node.unschedulable;
+        around.drained_since = drained_since(node, around.own_drain_taint);
+    }
     const auto mark_node = nodes_.find(vmi->evacuation_node.view());
     around.mark_node_there = mark_node != nodes_.end();
     if (around.mark_node_there) {
@@ -370,8 +399,9 @@ std::vector<migration::StuckAnswer> Index::answers() const {
 }  // namespace
 
 std::vector<migration::StuckAnswer> stuck_moves(const Records& records, WallTime now,
-                                                bool moves_known) {
-    return Index(records, now, moves_known).answers();
+                                                bool moves_known,
+                                                const migration::PrintedCommands& commands) {
+    return Index(records, now, moves_known, commands).answers();
 }
 
 }  // namespace scout::cluster

@@ -12,7 +12,8 @@ namespace scout::cluster {
 
 /// In the order of namespaces and names; VMs that are fine are not there. `moves_known`: VMIMs are
 /// among what was read, also where there is none.
-[[nodiscard]] std::vector<migration::StuckAnswer> stuck_moves(const Records& records, WallTime now,
-                                                              bool moves_known = true);
+[[nodiscard]] std::vector<migration::StuckAnswer> stuck_moves(
+    const Records& records, WallTime now, bool moves_known = true,
+    const migration::PrintedCommands& commands = {});
 
 }  // namespace scout::cluster

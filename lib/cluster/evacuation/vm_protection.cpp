@@ -62,8 +62,9 @@ std::string under_way_text(const kube::Vmi& vmi) {
     if (vmi.migration && vmi.migration->is_under_way()) {
         return "; it is being moved now";
     }
-    return vmi.evacuation_node.empty() ? std::string{}
-                                       : "; a mark for its evacuation waits: see scoutctl stuck";
+    return vmi.evacuation_node.empty()
+               ? std::string{}
+               : "; a mark for its evacuation waits: see scoutctl stuck --live";
 }
 
 /// Of each node, which of its protected VMs are begun in time if all stop at once.

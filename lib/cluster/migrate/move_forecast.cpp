@@ -103,7 +103,8 @@ public:
                 {.code = group.code, .text = first_names(group.nodes) + ": " + group.text});
         }
         if (!more_.empty()) {
-            out.notes.push_back("scoutctl where tells what stands against " + first_names(more_));
+            out.notes.push_back("'scoutctl where VM --live' tells what stands against " +
+                                first_names(more_));
         }
     }
 

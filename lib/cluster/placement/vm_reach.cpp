@@ -72,8 +72,9 @@ std::vector<std::string> commonest(const std::map<std::string, std::size_t>& not
                              [&notes](const std::string& note) { return notes.at(note); });
     if (out.size() > most) {
         out.resize(most);
-        out.push_back("and " + std::to_string(notes.size() - most) +
-                      " more of what is not judged of other VMs: scoutctl where VM tells of each");
+        out.push_back(
+            "and " + std::to_string(notes.size() - most) +
+            " more of what is not judged of other VMs: scoutctl where VM --live tells of each");
     }
     return out;
 }

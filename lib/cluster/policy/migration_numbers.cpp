@@ -178,6 +178,10 @@ MigrationNumbers migration_numbers(const kube::Vmi& vmi, const kube::Labels& spa
     return numbers;
 }
 
+migration::MigrationSettings settings_of(const kube::MigrationSettings& recorded) {
+    return migration::settings_in_force(overrides(recorded), nullptr);
+}
+
 MoveLimits move_limits(const kube::KubeVirt* kubevirt) noexcept {
     MoveLimits limits;
     if (kubevirt != nullptr) {

@@ -39,6 +39,9 @@ namespace scout::cluster {
 /// Which disks those are, and of which no forecast can be made, for people; empty: there are none.
 [[nodiscard]] std::string copied_disks_text(const kube::Vmi& vmi);
 
+/// The settings of a migrationState's migrationConfiguration.
+[[nodiscard]] migration::MigrationSettings settings_of(const kube::MigrationSettings& recorded);
+
 /// What the KubeVirt object says; it may be null.
 [[nodiscard]] migration::MigrationOverrides overrides_of(const kube::KubeVirt* kubevirt);
 

@@ -49,7 +49,7 @@ public:
     [[nodiscard]] std::vector<std::string> take() {
         if (more_ > 0) {
             texts_.push_back("and " + std::to_string(more_) +
-                             " more, which 'scoutctl policy lint' tells");
+                             " more, which 'scoutctl policy lint --cluster' tells");
         }
         return std::move(texts_);
     }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "kube/kubevirt/read_migration_settings.h"
 #include "kube/kubevirt/read_pod.h"
 #include "kube/kubevirt/read_vmi.h"
 #include "kube/objects/read_meta.h"
@@ -55,6 +56,16 @@ struct SendTo {
     std::optional<SharedText>& url;
 };
 
+/// The migrationConfiguration of a migrationState.
+struct RecordedSettings {
+    std::optional<MigrationSettings>& target;
+};
+
+/// One of status.migratedVolumes.
+struct MigratedSize {
+    SharedText size;
+};
+
 /// What is no time says nothing.
 struct Beat {
     std::optional<WallTime>& at;
@@ -80,8 +91,20 @@ std::optional<WallTime> end_of_launcher(const PodRecord& pod) noexcept {
     return launcher || !pod.is_final() ? launcher : others;
 }
 
+[[nodiscard]] static Status read_json(JsonValue value, RecordedSettings& recorded) {
+    auto& settings = recorded.target.emplace();
+    return read_migration_settings(value, settings,
+                                   Field{"progressTimeout", settings.progress_seconds});
+}
+
+[[nodiscard]] static Status read_json(JsonValue value, MigratedSize& target) {
+    QuantityText size{target.size};
+    return read_members(value, Nested{"sourcePVCInfo", Nested{"requests", Field{"storage", size}}});
+}
+
 [[nodiscard]] static Status read_json(JsonValue value, MoveState& target) {
-    return read_migration_state(value, target,
+    RecordedSettings settings{target.settings};
+    return read_migration_state(value, target, Field{"migrationConfiguration", settings},
                                 Nested{"sourceState", Field{"syncAddress", target.source_sync}},
                                 Nested{"targetState", Field{"syncAddress", target.target_sync}});
 }
@@ -155,7 +178,8 @@ bool is_asked_about(const SeenEvent& event) {
                                                     "VirtualMachineInstance",
                                                     "VirtualMachineInstanceMigration"};
     const bool known = std::find(kinds.begin(), kinds.end(), event.kind.view()) != kinds.end();
-    return known && (event.kind != "Pod" || event.name.view().starts_with("virt-"));
+    return known && (event.kind != "Pod" || event.name.view().starts_with("virt-") ||
+                     event.name.view().starts_with("hp-volume-"));
 }
 
 }  // namespace
@@ -164,18 +188,31 @@ Result<VmiRecord> decode_vmi_record(JsonObject& object) {
     VmiRecord vmi;
     ActivePods active_pods{vmi.active_pods};
     Controlled controlled{vmi.controlled};
+    SharedText requested;
+    QuantityText guest_memory{vmi.memory};
+    QuantityText requested_memory{requested};
+    std::vector<MigratedSize> migrated;
     auto status = object.read(
         metadata(
             vmi.meta, Field{"ownerReferences", controlled},
             Field{"creationTimestamp", vmi.creation}, Field{"deletionTimestamp", vmi.deletion},
             Nested{"annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source}},
             Nested{"labels", Field{"kubevirt.io/outdatedLauncherImage", vmi.outdated_launcher}}),
-        Nested{"spec", Field{"evictionStrategy", vmi.eviction_strategy}},
+        Nested{"spec", Field{"evictionStrategy", vmi.eviction_strategy},
+               Nested{"domain", Nested{"memory", Field{"guest", guest_memory}},
+                      Nested{"resources", Nested{"requests", Field{"memory", requested_memory}}}}},
         Nested{"status", Field{"phase", vmi.phase}, Field{"reason", vmi.reason},
                Field{"nodeName", vmi.node}, Field{"evacuationNodeName", vmi.evacuation_node},
                Field{"selinuxContext", vmi.selinux_context}, Field{"conditions", vmi.conditions},
                Field{"activePods", active_pods}, Field{"phaseTransitionTimestamps", vmi.phases},
+               Field{"migrationMethod", vmi.migration_method}, Field{"migratedVolumes", migrated},
                Field{"migrationState", vmi.move}});
+    if (vmi.memory.empty()) {
+        vmi.memory = requested;
+    }
+    for (const auto& volume : migrated) {
+        vmi.migrated_sizes.push_back(volume.size);
+    }
     return decoded(std::move(vmi), std::move(status));
 }
 

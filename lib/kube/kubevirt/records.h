@@ -42,7 +42,10 @@ struct VmiRecord {
     std::vector<ActivePod> active_pods;
     std::vector<PhaseTime> phases;
     std::optional<MoveState> move;
-    bool controlled = false;  ///< as of Vmi
+    SharedText memory;                       ///< the guest's, as a quantity; empty: not known
+    SharedText migration_method;             ///< LiveMigration or BlockMigration
+    std::vector<SharedText> migrated_sizes;  ///< of status.migratedVolumes; empty: not known
+    bool controlled = false;                 ///< as of Vmi
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
 

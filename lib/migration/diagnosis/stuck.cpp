@@ -127,11 +127,12 @@ bool StuckJudge::judge_target() {
     if (!lasts(waits_since(), patience_.pending)) {
         return false;
     }
-    return set(StuckState::pending,
-               "its target pod " + move_->target_pod +
-                   " to be ready, and the pod that attaches hotplugged volumes beside it",
-               "see the events of both: KubeVirt gives up a target pod that is not ready after "
-               "900 s, and waits for the other one without end");
+    return set_diagnosed(
+        StuckState::pending,
+        "its target pod " + move_->target_pod +
+            " to be ready, and the pod that attaches hotplugged volumes beside it",
+        "see the events of both: KubeVirt gives up a target pod that is not ready after "
+        "900 s, and waits for the other one without end");
 }
 
 bool StuckJudge::judge_queue() {
@@ -160,7 +161,10 @@ bool StuckJudge::judge_queue() {
 
 bool StuckJudge::judge_waiting_here() {
     if (!move_->blocked.empty()) {
-        return set(StuckState::blocked, move_->blocked, "see what the condition names");
+        return set_diagnosed(StuckState::blocked, move_->blocked, "see what the condition names");
+    }
+    if (move_->diagnosis.cause != MoveCause::unknown && lasts(waits_since(), patience_.pending)) {
+        return set_diagnosed(StuckState::blocked, "its target pod", {});
     }
     if (vm_.active_pods.size() > 1 && !vm_.moving_to.empty()) {
         return set(StuckState::two_active_pods,
@@ -180,15 +184,17 @@ bool StuckJudge::judge_waiting_here() {
                    "status.selinuxContext of the VMI, which virt-handler has not set",
                    "see virt-handler's log on node " + vm_.node);
     }
-    if (!vm_.mark.empty() && answer_.failed > 0) {
+    if (!vm_.mark.empty() && answer_.failed > 0 && move_->backs_off) {
         judge_stale_mark();
         return true;
     }
     if (!lasts(waits_since(), patience_.pending)) {
         return false;
     }
-    return set(StuckState::pending, "virt-controller, for no reason that the objects tell",
-               "see virt-controller's log and the events of VMIM " + move_->name);
+    return set(
+        StuckState::pending,
+        "virt-controller to start VMIM " + move_->name + ", for no reason that the objects tell",
+        "see virt-controller's log and the events of VMIM " + move_->name);
 }
 
 bool StuckJudge::judge_pod() {
@@ -199,9 +205,8 @@ bool StuckJudge::judge_pod() {
     return set(StuckState::unschedulable,
                "a node for its target pod" +
                    (move_->scheduler.empty() ? std::string{} : ": " + move_->scheduler),
-               "KubeVirt gives the pod up after 300 s (or as the VMIM's annotation says); see "
-               "scoutctl where " +
-                   shell_word(vm_.vmi));
+               "KubeVirt gives the pod up after 300 s (or as the VMIM's annotation says); see " +
+                   around_.commands.query("where " + shell_word(vm_.vmi)));
 }
 
 bool StuckJudge::judge_handed_off() {
@@ -219,9 +224,11 @@ bool StuckJudge::judge_handed_off() {
     if (move_->crosses) {
         advice += "; see there what the VMIM of its other side waits for, too";
     }
+    const auto& evidence = move_->diagnosis.evidence;
     return set(StuckState::handed_off,
                whose + (preparing ? " to make the target of VMIM " : " to start VMIM ") +
-                   move_->name + (preparing ? " ready" : ""),
+                   move_->name + (preparing ? " ready" : "") +
+                   (evidence.empty() ? "" : "; " + evidence.front()),
                std::move(advice));
 }
 
@@ -246,10 +253,10 @@ std::optional<StuckAnswer> StuckJudge::judge() {
     answer_.failure = tries_.failure;
     answer_.next_try = tries_.next_try;
     const bool found = judge_deletion() || judge_synchronizing() || judge_waiting() ||
-                       judge_pod() || judge_handed_off();
+                       judge_pod() || judge_starting() || judge_handed_off() || judge_running();
     if (!found && !vm_.mark.empty()) {
         judge_mark();
-    } else if (!found) {
+    } else if (!found && !judge_drain()) {
         return std::nullopt;
     }
     const bool tries_again =
@@ -261,8 +268,8 @@ std::optional<StuckAnswer> StuckJudge::judge() {
         static_cast<void>(
             set(StuckState::stopping,
                 answer_.waiting_for + "; its launcher is being stopped: " + vm_.launcher_stop,
-                "keep the mark: the VM shuts down unless it migrates in time; see scoutctl where " +
-                    shell_word(vm_.vmi)));
+                "keep the mark: the VM shuts down unless it migrates in time; see " +
+                    around_.commands.query("where " + shell_word(vm_.vmi))));
     }
     if (!vm_.mark.empty() && vm_.mark_since != WallTime{}) {
         answer_.since = vm_.mark_since;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "migration/diagnosis/move_diagnosis.h"
 #include "migration/evacuation/eviction.h"
 
 /// Evacuation marks that are left behind, and migrations that wait: for what, until when, and what
@@ -36,8 +37,21 @@ enum class StuckState : std::uint8_t {
     deleting,       ///< the VMIM is being deleted, and that does not end
     may_run_twice,  ///< in this cluster and in another one: an alarm (case 35 d, f)
     stopping,       ///< marked, its launcher is being stopped, and no migration runs yet
+    target_not_ready,  ///< the target pod does not become ready
+    not_handed_over,   ///< the target pod is ready, and virt-handler does not get the migration
+    overdue,           ///< Running for longer than its timeout allows
+    no_migration,      ///< its node has the drain taint, and there is no migration
 };
 [[nodiscard]] std::string_view to_string(StuckState state) noexcept;  // "stale-mark", …
+
+/// The transfer of a Running migration.
+struct StuckTransfer {
+    std::optional<WallTime> began;
+    std::optional<WallTime> ended;
+    std::optional<std::chrono::seconds> expected;  ///< the longest that a healthy one takes
+    std::string limit;                             ///< a clause about its timeout
+    bool post_copy = false;
+};
 
 /// A VirtualMachineInstanceMigration, as far as it can be stuck.
 struct StuckMoveFacts {
@@ -57,6 +71,8 @@ struct StuckMoveFacts {
     std::string target_pod;  ///< that is made and has not ended; empty: none
     bool pod_unschedulable = false;  ///< that one
     std::string scheduler;           ///< says why not
+    StuckTransfer transfer;
+    MoveDiagnosis diagnosis;  ///< what its Events and statuses show
 
     [[nodiscard]] bool is_final() const noexcept {
         return phase == "Succeeded" || phase == "Failed";
@@ -102,12 +118,17 @@ struct StuckSurroundings {
     bool moves_known = true;      ///< VMIMs are among what was read
     std::string handler_trouble;  ///< why virt-handler of its node does not work; empty: it does
     WallTime now;
+    std::string own_drain_taint;  ///< as drain_taint, of the node that the VM is on
+    bool cordoned = false;        ///< that node
+    WallTime drained_since;       ///< when it was tainted or cordoned; the epoch: not known
+    PrintedCommands commands;
 };
 
 /// What evacuate/cancel would answer.
 struct CancelOutlook {
     bool possible = false;
-    std::string reason;  ///< why not, or what is not known; empty: it would be accepted
+    std::string reason;   ///< why not, or what is not known; empty: it would be accepted
+    std::string command;  ///< that cancels the mark; empty: there is none
 };
 
 struct StuckAnswer {
@@ -139,6 +160,10 @@ struct StuckPatience {
     std::chrono::seconds far_pod{900};
     /// KubeVirt halts the VM that has left for another cluster at once, if it does.
     std::chrono::seconds halting{15};
+    /// For a target pod without warnings, which may be pulling an image.
+    std::chrono::seconds target_pod{300};
+    /// Added to a transfer's timeout, because an abort takes time too.
+    std::chrono::seconds overdue{120};
 };
 
 /// It was handed off, and has not started for so long: it takes up a place until somebody ends it.

@@ -10,7 +10,7 @@
 #include "base/text/shell_word.h"
 #include "migration/diagnosis/stuck.h"
 
-/// Of stuck.cpp, stuck_marks.cpp and stuck_twice.cpp alone.
+/// Private to the stuck*.cpp files.
 namespace scout::migration {
 
 [[nodiscard]] inline std::optional<WallTime> known(WallTime time) {
@@ -33,6 +33,7 @@ public:
         answer_.node = vm.node;
         answer_.mark = vm.mark;
         answer_.cancel = cancel();
+        answer_.cancel.command = cancel_command();
         if (move_ != nullptr) {
             answer_.move = move_->name;
             answer_.phase = move_->phase;
@@ -43,6 +44,10 @@ public:
 
 private:
     [[nodiscard]] CancelOutlook cancel() const;
+    [[nodiscard]] std::string cancel_command() const;
+    [[nodiscard]] std::string quoted_namespace() const {
+        return shell_word(vm_.vmi.substr(0, vm_.vmi.find('/')));
+    }
     [[nodiscard]] bool is_stopping() const {
         return !vm_.launcher_stop.empty() && vm_.mark == vm_.node;
     }
@@ -56,6 +61,11 @@ private:
     [[nodiscard]] bool judge_waiting_here();
     [[nodiscard]] bool judge_pod();
     [[nodiscard]] bool judge_handed_off();
+    [[nodiscard]] bool judge_starting();
+    [[nodiscard]] bool judge_running();
+    [[nodiscard]] bool judge_drain();
+    [[nodiscard]] bool judge_tainted(const std::string& node);
+    bool set_diagnosed(StuckState state, const std::string& waiting_for, const std::string& advice);
     [[nodiscard]] std::string handler_waited_for(bool preparing) const;
     void judge_mark();
     void judge_moveless_mark();
@@ -83,9 +93,8 @@ private:
         return answer_.cancel.possible ? "if it shall stay: cancel the mark" : otherwise;
     }
     [[nodiscard]] std::string advice_for_tries() const {
-        return "see why they fail: scoutctl where " + shell_word(vm_.vmi) + ", scoutctl why " +
-               shell_word(vm_.vmi) +
-               (answer_.cancel.possible ? "; " + advice_to_cancel({}) : std::string{});
+        return (answer_.cancel.possible ? advice_to_cancel({}) + "; " : std::string{}) +
+               "see why they fail: " + around_.commands.query("why " + shell_word(vm_.vmi));
     }
     [[nodiscard]] std::string advice_for_left() const {
         return "delete the launcher pod that is left of an earlier migration; never the one on "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Marks to be evacuated: what becomes of them, and whether they can be taken back.
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "migration/diagnosis/stuck_judge.h"
@@ -34,6 +35,28 @@ CancelOutlook StuckJudge::cancel() const {
                           ": KubeVirt answers 400; take the taint off first"};
     }
     return {.possible = true, .reason = {}};
+}
+
+/// virtctl evacuate-cancel of 1.7 to 1.9 omits the node's name, so KubeVirt answers 500.
+std::string StuckJudge::cancel_command() const {
+    // These names go into a URL and into JSON, where a shell's quotes do not protect them.
+    const auto is_plain = [](std::string_view name) {
+        return !name.empty() && !name.starts_with('.') &&
+               name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == name.npos;
+    };
+    const auto slash = vm_.vmi.find('/');
+    if (!answer_.cancel.possible || slash == std::string::npos) {
+        return {};
+    }
+    const auto ns = vm_.vmi.substr(0, slash);
+    const auto name = vm_.vmi.substr(slash + 1);
+    if (!is_plain(ns) || !is_plain(name) || !is_plain(vm_.mark)) {
+        return {};
+    }
+    return R"(echo '{"evacuationNodeName":")" + vm_.mark + R"("}' | )" +
+           around_.commands.kubectl("replace --raw /apis/subresources.kubevirt.io/v1/namespaces/" +
+                                    ns + "/virtualmachineinstances/" + name +
+                                    "/evacuate/cancel -f -");
 }
 
 /// A mark with nothing said yet of a migration that hangs.
@@ -83,7 +106,7 @@ void StuckJudge::judge_moveless_mark() {
                               "one of " + std::to_string(vm_.active_pods.size()) +
                                   " launchers of the VM to end: KubeVirt makes no VMIM before",
                               advice_for_left()));
-    } else {
+    } else if (tries_.failed > 0 || !judge_queue()) {
         judge_stale_mark();
     }
 }

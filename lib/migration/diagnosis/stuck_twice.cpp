@@ -32,9 +32,9 @@ bool StuckJudge::judge_sender() {
             " has moved it to another cluster, and it is not halted here, so it may run twice",
         "see that it runs over there, then here: " +
             (vm_.kept_running
-                 ? "kubectl patch vm " + object +
+                 ? around_.commands.kubectl("patch vm " + object) +
                        R"( --type merge -p '{"spec":{"running":null,"runStrategy":"Halted"}}')"
-                 : "kubectl delete vmi " + object));
+                 : around_.commands.kubectl("delete vmi " + object)));
 }
 
 /// A true receiver does not run before its migration does.
@@ -51,8 +51,9 @@ bool StuckJudge::judge_receiver() {
                "you: VMIM " + move_->name +
                    " receives into a VM that runs, and KubeVirt starts a second launcher beside "
                    "it, so it may run twice",
-               "kubectl delete vmim -n " + shell_word(vm_.vmi.substr(0, vm_.vmi.find('/'))) + " " +
-                   shell_word(move_->name) + ", and the one that sends in the other cluster");
+               "delete the VMIM that sends in the other cluster, and this one: " +
+                   around_.commands.kubectl("delete vmim -n " + quoted_namespace() + " " +
+                                            shell_word(move_->name)));
 }
 
 }  // namespace scout::migration

@@ -43,6 +43,14 @@ std::string_view to_string(StuckState state) noexcept {
             return "may-run-twice";
         case StuckState::stopping:
             return "stopping";
+        case StuckState::target_not_ready:
+            return "target-not-ready";
+        case StuckState::not_handed_over:
+            return "not-handed-over";
+        case StuckState::overdue:
+            return "overdue";
+        case StuckState::no_migration:
+            return "no-migration";
     }
     return "pending";
 }

@@ -24,7 +24,7 @@ HostModel host_model_of(const StockNode& node, const CpuMap* map) {
 std::string why_no_host_model(const StockNode& node) {
     if (!node.host_models.empty()) {
         return "the node's labels are inconsistent: host-models " + join(node.host_models) +
-               "; scoutctl labels --check tells what to do";
+               "; scoutctl labels --check --live tells what to do";
     }
     if (node.known_models.empty() && node.usable_models.empty() && node.features.empty()) {
         return "the node's labels tell nothing of its CPU: KubeVirt's virt-handler does not run "

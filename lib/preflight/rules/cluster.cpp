@@ -218,7 +218,7 @@ void judge_migrations(const std::vector<Json>& unfinished, const kube::ObjectNam
             if (move.name() != own.name()) {
                 say.fail("other-migration",
                          fmt::format("VMIM {} of the {} {}, and KubeVirt takes no other for the VM "
-                                     "meanwhile: see 'scoutctl stuck'",
+                                     "meanwhile: see 'scoutctl stuck --live'",
                                      move.name(), side,
                                      move.is_deleted() ? "is being deleted" : "has not ended"));
             }

@@ -49,10 +49,10 @@ void judge_state(const Departure& vm, Say say) {
         say.warn("backup", "a backup of the VM runs, and no migration begins before its end");
     }
     if (vm.crossed["spec.sendTo"]) {
-        say.warn(
-            "may-run-twice",
-            fmt::format("VMIM {} has moved a VM of its name away already: see 'scoutctl stuck'",
-                        vm.crossed.name()));
+        say.warn("may-run-twice",
+                 fmt::format(
+                     "VMIM {} has moved a VM of its name away already: see 'scoutctl stuck --live'",
+                     vm.crossed.name()));
     }
     if (const auto& state = vm.vmi->migration; state && state->is_under_way() && !vm.send) {
         say.fail("other-migration", "the VM is being migrated: wait for the end of that");
@@ -191,7 +191,7 @@ migration::TimedMove judge_stream(const Departure& vm, const Snapshot& source,
         say.pass(fmt::format("{} it is copied in {} s", given, seconds));
     } else {
         say.warn("time-out", fmt::format("{} it does not converge within its time-out of {} s, and "
-                                         "ends: {}; see 'scoutctl policy'",
+                                         "ends: {}; see 'scoutctl policy VM --live'",
                                          given, limit.count(), to_string(course.end)));
     }
     say.detail("expectedEnd", to_string(course.end));

@@ -18,6 +18,20 @@ std::int64_t unix_ms(WallTime time) {
     return time.time_since_epoch().count();
 }
 
+migration::MoveDiagnosis move_diagnosis_of(const v1::WhyResponse::Diagnosis& message,
+                                           Checks& checks) {
+    migration::MoveDiagnosis out;
+    out.cause = migration::move_cause_named(message.cause());
+    out.summary = cut(message.summary(), text_limit);
+    if (checks.count("moves.diagnosis.evidence", message.evidence_size())) {
+        for (const auto& sentence : message.evidence()) {
+            out.evidence.push_back(cut(sentence, text_limit));
+        }
+    }
+    out.next_step = cut(message.next_step(), text_limit);
+    return out;
+}
+
 cluster::PastMove move_of(const v1::WhyResponse::Move& move, Checks& checks) {
     cluster::PastMove out;
     out.name = checks.name("moves.name", move.name());
@@ -41,6 +55,9 @@ cluster::PastMove move_of(const v1::WhyResponse::Move& move, Checks& checks) {
     out.request.user = cut(request.user(), text_limit);
     out.request.why = cut(request.why(), text_limit);
     out.request.certain = request.certain();
+    if (move.has_diagnosis()) {
+        out.diagnosis = move_diagnosis_of(move.diagnosis(), checks);
+    }
     return out;
 }
 
@@ -62,6 +79,13 @@ void write_move(const cluster::PastMove& move, v1::WhyResponse::Move& out) {
     request.set_user(move.request.user);
     request.set_why(move.request.why);
     request.set_certain(move.request.certain);
+    if (move.diagnosis) {
+        auto& diagnosis = *out.mutable_diagnosis();
+        diagnosis.set_cause(std::string{to_string(move.diagnosis->cause)});
+        diagnosis.set_summary(move.diagnosis->summary);
+        assign(diagnosis.mutable_evidence(), move.diagnosis->evidence);
+        diagnosis.set_next_step(move.diagnosis->next_step);
+    }
 }
 
 void take_cause(const v1::WhyResponse& response, migration::CauseAnswer& answer, Checks& checks) {

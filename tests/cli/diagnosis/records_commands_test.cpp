@@ -51,7 +51,7 @@ TEST(StuckCommandTest, PeopleGetTheCommandThatCancels) {
     const auto outcome = scoutctl({"stuck", "--from", "night"});
 
     EXPECT_EQ(outcome.code, 0) << outcome.err;
-    EXPECT_THAT(outcome.out, HasSubstr("virtctl evacuate-cancel vmi web -n shop"));
+    EXPECT_THAT(outcome.out, HasSubstr("/virtualmachineinstances/web/evacuate/cancel -f -"));
     EXPECT_THAT(outcome.out, HasSubstr(R"(echo '{"evacuationNodeName":"n1"}' | kubectl replace)"));
     EXPECT_THAT(outcome.out, HasSubstr("virt-handler on node n1 is not ready"));
 }
@@ -67,7 +67,7 @@ TEST(StuckCommandTest, NamesThatAShellWouldReadOtherwiseAreInNoCommand) {
 
     EXPECT_EQ(outcome.code, 0) << outcome.err;
     EXPECT_THAT(outcome.out, HasSubstr("a;reboot"));
-    EXPECT_THAT(outcome.out, Not(HasSubstr("virtctl")));
+    EXPECT_THAT(outcome.out, Not(HasSubstr("evacuate/cancel")));
 }
 
 TEST(StuckCommandTest, OfADumpWithoutMigrationsNoneIsSaidToBeMissing) {

@@ -333,7 +333,8 @@ const std::vector<Row> obstacles{
      },
      ProtectionVerdict::too_big, "given up", "raise"},
     {"a mark waits", [](auto& all) { all.vmis.front().evacuation_node = SharedText{"n1"}; },
-     ProtectionVerdict::guarded, "; a mark for its evacuation waits: see scoutctl stuck", ""},
+     ProtectionVerdict::guarded, "; a mark for its evacuation waits: see scoutctl stuck --live",
+     ""},
     {"it is being moved",
      [](auto& all) {
          auto& vmi = all.vmis.front();

@@ -72,7 +72,7 @@ TEST(StuckTest, TheLastFailureIsToldAndWhereToLook) {
     EXPECT_EQ(answer.failure, "aborted after 60 seconds");
     EXPECT_THAT(answer.waiting_for,
                 HasSubstr("2 failed tries, the last one for: aborted after 60 seconds"));
-    EXPECT_THAT(answer.advice, HasSubstr("scoutctl where shop/web, scoutctl why shop/web"));
+    EXPECT_THAT(answer.advice, testing::EndsWith("scoutctl why shop/web --live"));
     EXPECT_THAT(answer.advice, HasSubstr("cancel the mark"));
 
     vm.moves.push_back(evacuation("Pending", noon + 1s));
@@ -350,10 +350,13 @@ TEST(StuckTest, WhatIsFineIsNotTold) {
     auto vm = marked();
     vm.mark = "";
     EXPECT_FALSE(find_stuck(vm, {.now = noon}));
-    for (const auto* phase : {"Scheduling", "Running", "Succeeded", "Failed"}) {
+    for (const auto* phase : {"Running", "Succeeded", "Failed"}) {
         vm.moves = {{.name = "m", .phase = phase, .created = noon, .since = noon}};
         EXPECT_FALSE(find_stuck(vm, {.now = noon + 1h})) << phase;
     }
+    vm.moves = {{.name = "m", .phase = "Scheduling", .created = noon, .since = noon}};
+    EXPECT_FALSE(find_stuck(vm, {.now = noon + 299s}));
+    EXPECT_EQ(asked(vm, {.now = noon + 1h}).state, StuckState::target_not_ready);
     vm.moves = {{.name = "m", .phase = "Pending", .created = noon, .since = noon}};
     EXPECT_FALSE(find_stuck(vm, {.now = noon + 3s}));
     vm.moves[0].target_pod = "target";
@@ -433,7 +436,7 @@ TEST(StuckTest, SourceThatNeverHearsOfItsTargetIsTold) {
     EXPECT_FALSE(find_stuck(vm, {.now = noon + 899s}));
     vm.moves[0].receives = true;
     vm.phase = "Scheduling";
-    EXPECT_FALSE(find_stuck(vm, {.now = noon + 901s}));
+    EXPECT_EQ(asked(vm, {.now = noon + 901s}).state, StuckState::target_not_ready);
 }
 
 }  // namespace

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+
+#include "cli/output/render_table.h"
+#include "cluster/diagnosis/move_story.h"
+#include "migration/placement/comparison.h"
+
+/// The responses of `why`, and their output.
+namespace scout::cli {
+
+/// What `where` says about each node now; empty unless the cause is no-node-fits.
+using NodeReasons = std::vector<migration::NodeAnswer>;
+
+struct VmWhy {
+    cluster::CauseStory story;
+    std::optional<migration::MoveDiagnosis> not_started;
+    NodeReasons nodes;
+
+    /// The latest migration that failed or is stuck, unless a later one succeeded. May be null.
+    [[nodiscard]] const cluster::PastMove* troubled_move() const;
+};
+[[nodiscard]] boost::json::value to_json(const VmWhy& answer);
+[[nodiscard]] std::string to_table(const VmWhy& answer, const TableStyle& style);
+
+struct MoveWhy {
+    cluster::MoveStory story;
+    NodeReasons nodes;
+};
+[[nodiscard]] boost::json::value to_json(const MoveWhy& answer);
+[[nodiscard]] std::string to_table(const MoveWhy& answer, const TableStyle& style);
+
+/// One migration, as both responses show it.
+[[nodiscard]] boost::json::object json_move(const cluster::PastMove& move);
+[[nodiscard]] std::string move_text(const cluster::PastMove& move);
+
+}  // namespace scout::cli

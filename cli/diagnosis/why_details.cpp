@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/diagnosis/why_details.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cli/backend/api_server.h"
+#include "cli/backend/run_task.h"
+#include "cluster/model/find_vmi.h"
+#include "cluster/model/node_state.h"
+#include "cluster/placement/vm_placement.h"
+#include "kube/client/decode_text.h"
+#include "kube/client/query.h"
+#include "kube/client/resource.h"
+
+namespace scout::cli {
+namespace {
+
+bool lacks_node(const std::optional<migration::MoveDiagnosis>& diagnosis) {
+    return diagnosis && diagnosis->cause == migration::MoveCause::no_node_fits;
+}
+
+/// Standard input and pipes cannot be read a second time.
+bool can_read_again(const DumpRequest& dump) {
+    return std::ranges::all_of(dump.paths, [](const std::string& path) {
+        std::error_code error;
+        return path != "-" && (std::filesystem::is_regular_file(path, error) ||
+                               std::filesystem::is_directory(path, error));
+    });
+}
+
+NodeReasons reasons_of_aggregator(Session& session, const std::string& vm) {
+    const auto aggregator = session.fleet();
+    if (!aggregator) {
+        return {};
+    }
+    auto placement =
+        (*aggregator)
+            ->where({.subject = {.kind = fleet::SubjectKind::guest, .name = vm, .node = {}},
+                     .text = vm,
+                     .described = std::nullopt},
+                    {});
+    return placement ? std::move(placement->nodes) : NodeReasons{};
+}
+
+/// `move`: the name of the migration, whose addedNodeSelector counts; empty for a VM's start.
+NodeReasons reasons_by_node(Session& session, const Request& request, const std::string& vm,
+                            const std::string& move) {
+    if (vm.empty() || !can_read_again(request.dump)) {
+        return {};
+    }
+    if (!session.asks_dump()) {
+        return reasons_of_aggregator(session, vm);
+    }
+    const auto map = session.map();
+    const auto dump = session.objects_of_places();
+    if (!map || !dump) {
+        return {};
+    }
+    const auto vmi = cluster::find_vmi(dump->objects, vm);
+    if (!vmi) {
+        return {};
+    }
+    migration::MoveWish wish;
+    for (const auto& each : dump->objects.migrations) {
+        if (each.meta.name == move && each.meta.space == (*vmi)->meta.space) {
+            wish.added = cluster::plain_labels(each.added_node_selector);
+        }
+    }
+    return cluster::place_vmi(dump->objects, **vmi, *map, wish).nodes;
+}
+
+Result<std::vector<kube::MoveRecord>> list_moves(Session& session, const Request& request,
+                                                 const cluster::MoveName& name) {
+    const auto access = access_to_change(request.dump.access);
+    if (!access) {
+        return fail(access.error());
+    }
+    ApiServer server(*access, session.clock());
+    const auto path = kube::collection_path(kube::resources::migrations(), name.ns) +
+                      kube::Query{}.add("fieldSelector", "metadata.name=" + name.name).text();
+    auto body = run_task(server.loop, server.client.get_path(path));
+    if (!body) {
+        return fail(body.error().error);
+    }
+    std::vector<kube::MoveRecord> moves;
+    const auto take = [&moves](Result<kube::MoveRecord> move) -> Status {
+        if (!move) {
+            return fail(std::move(move.error()));
+        }
+        moves.push_back(std::move(*move));
+        return {};
+    };
+    if (auto read = kube::decode_items(*body, &kube::decode_move_record, take); !read) {
+        return fail(std::move(read.error()));
+    }
+    return moves;
+}
+
+}  // namespace
+
+VmWhy with_node_reasons(Session& session, const Request& request, VmWhy answer) {
+    const auto* move = answer.troubled_move();
+    if (lacks_node(answer.not_started)) {
+        answer.nodes = reasons_by_node(session, request, answer.story.vmi, {});
+    } else if (!answer.not_started && move != nullptr && lacks_node(move->diagnosis)) {
+        answer.nodes = reasons_by_node(session, request, answer.story.vmi, move->name);
+    }
+    return answer;
+}
+
+MoveWhy with_node_reasons(Session& session, const Request& request, MoveWhy answer) {
+    if (lacks_node(answer.story.move.diagnosis)) {
+        answer.nodes = reasons_by_node(session, request, answer.story.vmi, answer.story.move.name);
+    }
+    return answer;
+}
+
+Result<cluster::MoveStory> ask_about_move(Session& session, const Request& request,
+                                          const cluster::MoveName& name) {
+    if (!session.asks_cluster()) {
+        return fail(Errc::invalid, "a migration needs --live, --from or --aggregator kube:");
+    }
+    cluster::Records records;
+    auto moves = list_moves(session, request, name);
+    if (!moves) {
+        return fail(std::move(moves.error()));
+    }
+    records.moves = std::move(*moves);
+    auto found = cluster::find_move_story(records, name, session.clock().wall(), {});
+    if (!found) {
+        return found;
+    }
+    const auto aggregator = session.fleet();
+    const auto story = aggregator ? (*aggregator)->why(found->vmi)
+                                  : Result<cluster::CauseStory>{fail(aggregator.error())};
+    if (!story) {
+        return fail(story.error());
+    }
+    const auto kept = std::ranges::find(story->moves, found->move.name, &cluster::PastMove::name);
+    if (kept != story->moves.end() && kept->diagnosis && found->move.phase == "Failed") {
+        found->move = *kept;
+    } else if (found->move.phase != "Succeeded" && found->move.phase != "Failed") {
+        return fail(Errc::invalid,
+                    "the aggregator diagnoses a migration when it ends; ask with --live");
+    }
+    return found;
+}
+
+}  // namespace scout::cli

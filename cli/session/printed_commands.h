@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cli/session/session.h"
+#include "migration/diagnosis/printed_commands.h"
+
+namespace scout::cli {
+
+/// Quotes one of the user's own arguments for a POSIX shell.
+[[nodiscard]] inline std::string quoted_argument(std::string_view text) {
+    constexpr std::string_view plain =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._/@:";
+    if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos) {
+        return std::string{text};
+    }
+    std::string out = "'";
+    for (const char c : text) {
+        out += c == '\'' ? std::string{R"('"'"')"} : std::string(1, c);
+    }
+    return out + "'";
+}
+
+/// Makes printed commands address the dump or cluster of this command line.
+[[nodiscard]] inline migration::PrintedCommands printed_commands(const DumpRequest& request) {
+    migration::PrintedCommands commands;
+    if (!request.paths.empty()) {
+        commands.source.clear();
+    }
+    for (const auto& path : request.paths) {
+        commands.source += " --from " + quoted_argument(path);
+    }
+    if (!request.access.kubeconfig.empty()) {
+        commands.access += " --kubeconfig " + quoted_argument(request.access.kubeconfig);
+    }
+    if (!request.access.context.empty()) {
+        commands.access += " --context " + quoted_argument(request.access.context);
+    }
+    return commands;
+}
+
+}  // namespace scout::cli

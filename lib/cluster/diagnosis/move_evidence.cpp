@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/diagnosis/move_evidence.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "cluster/policy/migration_numbers.h"
+
+namespace scout::cluster {
+namespace {
+
+using migration::MoveClue;
+using migration::MoveInputs;
+using migration::MoveStage;
+
+/// Allows for the clocks of different nodes, and for Events that are written after the status.
+constexpr std::chrono::seconds event_slack{5};
+
+bool in_lifetime(WallTime at, const kube::MoveRecord& move) {
+    const auto ended = kube::final_time(move.phases);
+    return at != WallTime{} && move.creation && at >= *move.creation &&
+           (ended ? at <= *ended + event_slack : !move.is_final());
+}
+
+bool after_end(WallTime at, const kube::MoveRecord& move) {
+    const auto ended = kube::final_time(move.phases);
+    return ended && at > *ended + event_slack;
+}
+
+void reach_stage(MoveInputs& inputs, MoveStage stage) {
+    inputs.stage = std::max(inputs.stage, stage);
+}
+
+MoveStage stage_of_phase(std::string_view phase) {
+    if (phase == "Running") {
+        return MoveStage::transferring;
+    }
+    if (phase == "PreparingTarget" || phase == "TargetReady") {
+        return MoveStage::handed_over;
+    }
+    if (phase == "Scheduled") {
+        return MoveStage::pod_ready;
+    }
+    return phase == "Scheduling" ? MoveStage::pod_created : MoveStage::created;
+}
+
+void add_move_state(const kube::MoveState& state, MoveInputs& inputs) {
+    inputs.failure = state.failure.str();
+    inputs.abort_requested = state.abort_requested;
+    if (!state.target_node.empty()) {
+        reach_stage(inputs, MoveStage::handed_over);
+    }
+    // For a failure before the transfer, KubeVirt sets both times at once.
+    if (state.start && state.end && *state.end > *state.start) {
+        inputs.ran = std::chrono::duration_cast<std::chrono::seconds>(*state.end - *state.start);
+        reach_stage(inputs, MoveStage::transferring);
+    }
+    if (state.settings) {
+        inputs.settings = settings_of(*state.settings);
+    }
+}
+
+void add_move_status(const kube::MoveRecord& move, MoveInputs& inputs) {
+    inputs.failed = move.phase == "Failed";
+    reach_stage(inputs, stage_of_phase(move.phase.view()));
+    for (const auto& phase : move.phases) {
+        reach_stage(inputs, stage_of_phase(phase.phase.view()));
+    }
+    const auto ended = kube::final_time(move.phases);
+    inputs.deleted = move.deletion && ended && *move.deletion < *ended;
+    for (const auto& condition : move.conditions) {
+        if (is_true(&condition)) {
+            inputs.clues.push_back({MoveClue::About::migration, "migration condition",
+                                    condition.type.str(), condition.message.str()});
+        }
+    }
+}
+
+void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
+                       MoveInputs& inputs) {
+    const auto add = [&inputs](const char* label, std::string reason, std::string message) {
+        inputs.clues.push_back(
+            {MoveClue::About::target_pod, label, std::move(reason), std::move(message)});
+    };
+    reach_stage(inputs, pod.node.empty() ? MoveStage::pod_created : MoveStage::pod_scheduled);
+    const auto* scheduled = kube::find_condition(pod.conditions, "PodScheduled");
+    if (scheduled != nullptr && scheduled->status == "False") {
+        add("pod condition", scheduled->reason.str(), scheduled->message.str());
+    }
+    const auto* disrupted = kube::find_condition(pod.conditions, "DisruptionTarget");
+    if (after_end(kube::end_of_launcher(pod).value_or(WallTime{}), move) ||
+        (is_true(disrupted) && after_end(disrupted->since, move))) {
+        return;
+    }
+    if (!pod.reason.empty()) {
+        add("pod status", pod.reason.str(), pod.message.str());
+    }
+    if (is_true(disrupted)) {
+        add("pod condition", disrupted->type.str(), disrupted->message.str());
+    }
+    for (const auto& container : pod.containers) {
+        if (container.exit_code.value_or(0) != 0 && container.name == "compute") {
+            add("pod status", container.reason.str(),
+                "container compute exited with code " + std::to_string(*container.exit_code));
+        }
+    }
+}
+
+/// The first name in double quotes.
+std::string_view volume_in(std::string_view message) {
+    const auto begin = message.find('"');
+    return begin == std::string_view::npos
+               ? std::string_view{}
+               : message.substr(begin, message.find('"', begin + 1) - begin);
+}
+
+/// Whether a later Event of the pod shows that it got past this warning.
+bool is_overcome(const kube::SeenEvent& warning, const MoveEvidence::Events& events) {
+    const auto reason = warning.reason.view();
+    const bool of_setup = reason == "FailedAttachVolume" || reason == "FailedMount" ||
+                          reason == "FailedMapVolume" || reason == "FailedCreatePodSandBox";
+    return std::ranges::any_of(events, [&](const kube::SeenEvent* later) {
+        const auto step = later->reason.view();
+        if (later->at < warning.at) {
+            return false;
+        }
+        if (step == "SuccessfulAttachVolume") {
+            return reason == "FailedAttachVolume" &&
+                   volume_in(later->message.view()) == volume_in(warning.message.view());
+        }
+        return (step == "Scheduled" && reason == "FailedScheduling") ||
+               (of_setup && (step == "Pulling" || step == "Pulled" || step == "Started"));
+    });
+}
+
+}  // namespace
+
+const kube::MoveState* state_of_move(const kube::MoveRecord& move, const kube::VmiRecord* vmi) {
+    const bool final_copy = move.state && !move.state->failure.empty();
+    if (!final_copy && vmi != nullptr && vmi->move && !move.meta.uid.empty() &&
+        vmi->move->uid == move.meta.uid) {
+        return &*vmi->move;
+    }
+    return move.state ? &*move.state : nullptr;
+}
+
+MoveEvidence::MoveEvidence(const Records& records) {
+    for (const auto& event : records.events) {
+        events_.emplace(event.name.view(), &event);
+    }
+    for (const auto& pod : records.launchers) {
+        if (!pod.migration_uid.empty()) {
+            targets_.emplace(pod.migration_uid, &pod);
+        }
+    }
+}
+
+MoveEvidence::Events MoveEvidence::events_of(std::string_view kind, std::string_view ns,
+                                             std::string_view name, std::string_view uid) const {
+    Events found;
+    for (auto [at, end] = events_.equal_range(name); at != end; ++at) {
+        const auto& event = *at->second;
+        if (event.kind.view() == kind && event.space.view() == ns &&
+            (uid.empty() || event.uid.empty() || event.uid.view() == uid)) {
+            found.push_back(&event);
+        }
+    }
+    std::ranges::sort(found, [](const auto* a, const auto* b) {
+        return a->at != b->at ? a->at > b->at : a->meta.name > b->meta.name;
+    });
+    return found;
+}
+
+/// Users reuse the names of migrations, so an Event without a UID must also fit in time.
+MoveEvidence::Events MoveEvidence::own_events(const kube::MoveRecord& move) const {
+    auto events = events_of("VirtualMachineInstanceMigration", move.meta.space.view(),
+                            move.meta.name, move.meta.uid);
+    std::erase_if(events, [&move](const kube::SeenEvent* event) {
+        return (event->uid.empty() || move.meta.uid.empty()) && move.creation &&
+               event->at != WallTime{} && event->at < *move.creation;
+    });
+    return events;
+}
+
+std::vector<std::string> MoveEvidence::pods_of(const kube::MoveRecord& move,
+                                               const kube::VmiRecord* vmi) const {
+    std::vector<std::string> names;
+    const auto add = [&names](std::string_view name) {
+        if (!name.empty() && std::ranges::count(names, name) == 0) {
+            names.emplace_back(name);
+        }
+    };
+    if (const auto target = targets_.find(move.meta.uid); target != targets_.end()) {
+        add(target->second->meta.name);
+    }
+    if (const auto* state = state_of_move(move, vmi)) {
+        add(state->target_pod.view());
+    }
+    for (const auto* event : own_events(move)) {
+        const auto text = event->message.view();
+        if (text.starts_with("Created migration target pod ") ||
+            text.starts_with("Created attachment pod ")) {
+            add(text.substr(text.rfind(' ') + 1));
+        } else if (event->reason == "SuccessfulDelete" && text.find('/') != text.npos) {
+            const auto rest = text.substr(text.find('/') + 1);  // "… pod NAMESPACE/NAME …"
+            add(rest.substr(0, rest.find(' ')));
+        }
+    }
+    return names;
+}
+
+void MoveEvidence::add_pod(const kube::MoveRecord& move, const std::string& name,
+                           MoveInputs& inputs) const {
+    const bool attaches = name.starts_with("hp-volume-");
+    reach_stage(inputs, MoveStage::pod_created);
+    const auto events = events_of("Pod", move.meta.space.view(), name, {});
+    for (const auto* event : events) {
+        const auto reason = event->reason.view();
+        if (!attaches && (reason == "Scheduled" || reason == "Pulling" || reason == "Pulled" ||
+                          (reason.starts_with("Failed") && reason != "FailedScheduling"))) {
+            reach_stage(inputs, MoveStage::pod_scheduled);
+        }
+        // A warning that repeats may be stamped later than the migration's end.
+        const bool late = after_end(event->at, move) && !reason.starts_with("Failed");
+        if (!late && !is_overcome(*event, events)) {
+            inputs.clues.push_back(
+                {attaches ? MoveClue::About::attachment_pod : MoveClue::About::target_pod,
+                 attaches ? "attachment pod event" : "pod event", std::string{reason},
+                 event->message.str()});
+        }
+    }
+}
+
+/// A VMI's Event belongs to the migration if it has its UID, or has none and fits in time.
+void MoveEvidence::add_vmi_events(const kube::MoveRecord& move, const kube::VmiRecord* vmi,
+                                  MoveInputs& inputs) const {
+    const auto own = "migration uid " + move.meta.uid + " failed. reason:";
+    const bool same_vmi = vmi != nullptr && vmi->creation <= move.creation;
+    for (const auto* event :
+         events_of("VirtualMachineInstance", move.meta.space.view(), move.vmi_name.view(),
+                   same_vmi ? std::string_view{vmi->meta.uid} : std::string_view{})) {
+        const auto text = event->message.view();
+        if (const auto at = text.find(own); at != std::string_view::npos) {
+            const auto reason = text.substr(at + own.size());
+            if (inputs.failure.empty() || inputs.failure == "Target pod is down") {
+                inputs.failure = reason.substr(reason.starts_with(' ') ? 1 : 0);
+            }
+        } else if (text.find("migration uid ") == text.npos && in_lifetime(event->at, move)) {
+            inputs.clues.push_back(
+                {MoveClue::About::vmi, "VMI event", event->reason.str(), std::string{text}});
+        }
+    }
+}
+
+MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRecord* vmi) const {
+    MoveInputs out;
+    out.vmi = move.meta.space.str() + "/" + move.vmi_name.str();
+    out.name = move.meta.name;
+    add_move_status(move, out);
+    if (const auto* state = state_of_move(move, vmi)) {
+        add_move_state(*state, out);
+    }
+    if (const auto target = targets_.find(move.meta.uid); target != targets_.end()) {
+        add_target_status(*target->second, move, out);
+    }
+    for (const auto* event : own_events(move)) {
+        out.clues.push_back({MoveClue::About::migration, "migration event", event->reason.str(),
+                             event->message.str()});
+        if (event->reason == "SuccessfulHandOver") {
+            reach_stage(out, MoveStage::handed_over);
+        }
+    }
+    for (const auto& name : pods_of(move, vmi)) {
+        add_pod(move, name, out);
+    }
+    add_vmi_events(move, vmi, out);
+    return out;
+}
+
+}  // namespace scout::cluster

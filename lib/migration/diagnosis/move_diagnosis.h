@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "migration/diagnosis/printed_commands.h"
+#include "migration/policy/migration_settings.h"
+
+/// Why a migration failed, or what holds it up. Pure.
+namespace scout::migration {
+
+enum class MoveCause : std::uint8_t {
+    unknown,
+    no_node_fits,
+    quota,
+    target_pod_rejected,  ///< the API server refuses the pod for another reason than a quota
+    volume,
+    target_pod_not_started,
+    hand_over,  ///< virt-controller cannot write the migration's state to the VMI
+    cpu_refused,
+    device_refused,
+    network,
+    timeout,
+    target_pod_died,
+    cancelled,
+    vm_stopped,
+    another_migration,
+    waiting,  ///< for KubeVirt's queue, its back-off, a backup or an earlier launcher
+};
+[[nodiscard]] std::string_view to_string(MoveCause cause) noexcept;  // "no-node-fits", …
+/// Returns `unknown` for a name that this version does not have.
+[[nodiscard]] MoveCause move_cause_named(std::string_view name) noexcept;
+
+struct MoveDiagnosis {
+    MoveCause cause = MoveCause::unknown;
+    std::string summary;                ///< one clause; names no node
+    std::vector<std::string> evidence;  ///< the deciding item first
+    std::string next_step;              ///< names no node
+
+    /// The summary with the deciding evidence; empty if the cause is unknown.
+    [[nodiscard]] std::string text() const;
+};
+
+/// An Event, condition or status that belongs to the migration.
+struct MoveClue {
+    enum class About : std::uint8_t { migration, vmi, target_pod, attachment_pod };
+
+    About about = About::migration;
+    std::string label;  ///< for people: "pod event", "migration condition"
+    std::string reason;
+    std::string message;
+};
+
+/// The last step that a migration completed.
+enum class MoveStage : std::uint8_t {
+    created,
+    pod_created,
+    pod_scheduled,
+    pod_ready,
+    handed_over,
+    transferring,
+};
+
+struct MoveInputs {
+    std::string vmi;  ///< NAMESPACE/NAME
+    std::string name;
+    bool failed = false;
+    MoveStage stage = MoveStage::created;
+    std::string failure;           ///< KubeVirt's failureReason
+    bool deleted = false;          ///< before it ended, which is how a user cancels it
+    bool abort_requested = false;  ///< KubeVirt also sets this when the target pod goes down
+    std::optional<std::chrono::seconds> ran;    ///< duration of a transfer that has ended
+    std::optional<MigrationSettings> settings;  ///< that it ran with
+    std::vector<MoveClue> clues;                ///< statuses, then Events with the latest first
+};
+
+[[nodiscard]] MoveDiagnosis diagnose_move(const MoveInputs& move, const PrintedCommands& commands);
+
+/// The next step for a cause.
+[[nodiscard]] std::string next_step_for(MoveCause cause, const MoveInputs& move,
+                                        const PrintedCommands& commands);
+
+}  // namespace scout::migration
