@@ -28,8 +28,8 @@ bool has_read_moves(const cluster::RecordDump& dump, bool is_live) {
                                     [&kind](const auto& each) { return each.place == kind; }));
 }
 
-int show_move(Session& session, const Request& request, cluster::MoveStory story) {
-    return session.show(with_node_reasons(session, request, MoveWhy{.story = std::move(story)}));
+int show_move(Session& session, cluster::MoveStory story) {
+    return session.show(with_node_reasons(session, MoveWhy{.story = std::move(story)}));
 }
 
 /// "vmim/NAME" may also be a VM in a namespace called vmim. The VM comes first.
@@ -45,14 +45,14 @@ int why_by_aggregator(Session& session, const Request& request) {
             return (*fleet)->why(request.subject);
         }();
         if (story) {
-            return session.show(with_node_reasons(session, request, VmWhy{.story = *story}));
+            return session.show(with_node_reasons(session, VmWhy{.story = *story}));
         }
         if (!move) {
             return session.fail_with(story.error());
         }
     }
     const auto story = ask_about_move(session, request, *move);
-    return story ? show_move(session, request, *story)
+    return story ? show_move(session, *story)
                  : session.fail_with(Error{story.error()}.within("why"));
 }
 
@@ -105,11 +105,11 @@ int run_why(Session& session, const Request& request) {
         cluster::diagnose_moves(*story, dump->records, at, commands);
         VmWhy answer{.story = *story,
                      .not_started = cluster::diagnose_start(dump->records, story->vmi)};
-        return session.show(with_node_reasons(session, request, std::move(answer)));
+        return session.show(with_node_reasons(session, std::move(answer)));
     }
     if (const auto name = cluster::parse_move_name(request.subject)) {
         const auto move = cluster::find_move_story(dump->records, *name, at, commands);
-        return move ? show_move(session, request, *move) : session.fail_with(move.error());
+        return move ? show_move(session, *move) : session.fail_with(move.error());
     }
     auto error = story.error();
     if (error.code == Errc::not_found && session.asks_live()) {

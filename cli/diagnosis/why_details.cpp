@@ -2,9 +2,7 @@
 #include "cli/diagnosis/why_details.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <optional>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -24,13 +22,21 @@ bool lacks_node(const std::optional<migration::MoveDiagnosis>& diagnosis) {
     return diagnosis && diagnosis->cause == migration::MoveCause::no_node_fits;
 }
 
-/// Standard input and pipes cannot be read a second time.
-bool can_read_again(const DumpRequest& dump) {
-    return std::ranges::all_of(dump.paths, [](const std::string& path) {
-        std::error_code error;
-        return path != "-" && (std::filesystem::is_regular_file(path, error) ||
-                               std::filesystem::is_directory(path, error));
-    });
+/// `where` refuses every node for a VM that does not run yet; here only the other reasons matter.
+/// A node without any is unknown, because the scheduler has refused it.
+NodeReasons for_first_launcher(NodeReasons nodes) {
+    using migration::ReasonCode;
+    for (auto& each : nodes) {
+        auto& reasons = each.comparison.reasons;
+        std::erase_if(reasons,
+                      [](const auto& reason) { return reason.code == ReasonCode::not_running; });
+        if (std::ranges::all_of(reasons, [](const auto& reason) {
+                return reason.code == ReasonCode::not_comparable;
+            })) {
+            each.comparison.verdict = migration::Verdict::unknown;
+        }
+    }
+    return nodes;
 }
 
 NodeReasons reasons_of_aggregator(Session& session, const std::string& vm) {
@@ -48,9 +54,8 @@ NodeReasons reasons_of_aggregator(Session& session, const std::string& vm) {
 }
 
 /// `move`: the name of the migration, whose addedNodeSelector counts; empty for a VM's start.
-NodeReasons reasons_by_node(Session& session, const Request& request, const std::string& vm,
-                            const std::string& move) {
-    if (vm.empty() || !can_read_again(request.dump)) {
+NodeReasons reasons_by_node(Session& session, const std::string& vm, const std::string& move) {
+    if (vm.empty()) {
         return {};
     }
     if (!session.asks_dump()) {
@@ -103,19 +108,19 @@ Result<std::vector<kube::MoveRecord>> list_moves(Session& session, const Request
 
 }  // namespace
 
-VmWhy with_node_reasons(Session& session, const Request& request, VmWhy answer) {
+VmWhy with_node_reasons(Session& session, VmWhy answer) {
     const auto* move = answer.troubled_move();
     if (lacks_node(answer.not_started)) {
-        answer.nodes = reasons_by_node(session, request, answer.story.vmi, {});
+        answer.nodes = for_first_launcher(reasons_by_node(session, answer.story.vmi, {}));
     } else if (!answer.not_started && move != nullptr && lacks_node(move->diagnosis)) {
-        answer.nodes = reasons_by_node(session, request, answer.story.vmi, move->name);
+        answer.nodes = reasons_by_node(session, answer.story.vmi, move->name);
     }
     return answer;
 }
 
-MoveWhy with_node_reasons(Session& session, const Request& request, MoveWhy answer) {
+MoveWhy with_node_reasons(Session& session, MoveWhy answer) {
     if (lacks_node(answer.story.move.diagnosis)) {
-        answer.nodes = reasons_by_node(session, request, answer.story.vmi, answer.story.move.name);
+        answer.nodes = reasons_by_node(session, answer.story.vmi, answer.story.move.name);
     }
     return answer;
 }

@@ -12,8 +12,8 @@
 namespace scout::cli {
 
 /// Adds the reasons by node where no node fits. Leaves them out if they cannot be had.
-[[nodiscard]] VmWhy with_node_reasons(Session& session, const Request& request, VmWhy answer);
-[[nodiscard]] MoveWhy with_node_reasons(Session& session, const Request& request, MoveWhy answer);
+[[nodiscard]] VmWhy with_node_reasons(Session& session, VmWhy answer);
+[[nodiscard]] MoveWhy with_node_reasons(Session& session, MoveWhy answer);
 
 /// Asks the aggregator about a migration. The aggregator keeps migrations by VM, so this first
 /// reads the VM's name from the API server.

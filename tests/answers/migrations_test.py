@@ -4,7 +4,9 @@
 import copy
 import json
 import shlex
+import threading
 import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from harness import AnswerTest, find, load, without
 
@@ -195,6 +197,51 @@ class FailureTest(Case):
         codes = {node["node"]: [reason["code"] for reason in node["reasons"]] for node in answer["nodes"]}
         self.assertIn("resources", codes["n2"])
         self.assertIn("unschedulable", codes["n1"])
+
+
+class AggregatorTest(Case):
+    def ask(self, move, *arguments, **options):
+        """Runs `why` against an API server that has the migration, and an aggregator that diagnosed it."""
+        diagnosis = {"cause": "quota", "summary": "no room", "evidence": [QUOTA], "nextStep": "raise it"}
+        kept = {"name": NAME, "phase": "Failed", "request": {"by": "drain"}, "diagnosis": diagnosis}
+        routes = {
+            "/virtualmachineinstancemigrations": {"kind": f"{VMIM}List", "metadata": {}, "items": [move]},
+            "/namespaces/prod/virtualmachineinstances/app/why": {"vmi": "prod/app", "moves": [kept]},
+        }
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                found = [body for path, body in routes.items() if self.path.partition("?")[0].endswith(path)]
+                body = json.dumps(found[0] if found else {"kind": "Status", "reason": "NotFound", "code": 404})
+                self.send_response(200 if found else 404)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body.encode())
+
+            def log_message(self, *_):
+                pass
+
+        server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        config = {
+            "current-context": "c",
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}],
+            "users": [{"name": "c", "user": {}}],
+        }
+        (self.folder / "config").write_text(json.dumps(config))
+        return self.scoutctl("why", *arguments, "--aggregator", "kube:", "--kubeconfig", "config", **options)
+
+    def test_the_kept_cause_is_shown(self):
+        for subject in ["prod/app", f"vmim/{NAME}", f"prod/vmim/{NAME}"]:
+            with self.subTest(subject):
+                run = self.ask(find(cluster("Pending"), VMIM), subject, exit_code=0)
+                self.assertRegex(run.stdout, "(?s)quota: no room.*quota: team.*raise it")
+
+    def test_an_unfinished_migration_is_not_called_healthy(self):
+        run = self.ask(find(cluster("Scheduling", failed=False), VMIM), f"vmim/{NAME}", exit_code=2)
+        self.assertIn("--live", run.stderr)
 
 
 class HangTest(Case):

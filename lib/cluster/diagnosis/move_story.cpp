@@ -38,8 +38,8 @@ const kube::VmiRecord* vmi_called(const Records& records, std::string_view vm) {
 }
 
 std::string vm_of_move(const kube::MoveRecord& move) {
-    const auto prefix = move.meta.space.empty() ? std::string{} : move.meta.space.str() + "/";
-    return move.vmi_name.empty() ? std::string{} : prefix + move.vmi_name.str();
+    const auto ns = move.meta.space.empty() ? std::string{} : move.meta.space.str() + "/";
+    return move.vmi_name.empty() ? std::string{} : ns + move.vmi_name.str();
 }
 
 void add_deleted_event(const kube::SeenEvent& event, kube::MoveRecord& move) {
@@ -158,6 +158,16 @@ private:
             found.summary = "the migration is stuck: " + std::string{to_string(stuck->state)};
             found.evidence.insert(found.evidence.begin(), "it waits for " + stuck->waiting_for);
             found.next_step = stuck->advice;
+        }
+        if (*cause == MoveCause::timeout) {
+            const auto inputs = evidence_.inputs(move, vmi_called(records_, vm_of_move(move)));
+            if (inputs.ran) {
+                found.cause = MoveCause::unknown;  // the transfer itself has ended
+            } else {
+                found.next_step = "before the next attempt, " +
+                                  migration::next_step_for(*cause, inputs, commands_) + "; now " +
+                                  stuck->advice;
+            }
         }
         return found;
     }

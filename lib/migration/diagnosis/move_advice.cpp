@@ -113,7 +113,7 @@ std::string next_step_for(MoveCause cause, const MoveInputs& move,
     }
     if (cause == MoveCause::cpu_refused &&
         move.failure.find("extra features") != std::string::npos) {
-        return "restart the VM; the target's QEMU builds its CPU differently, which is usually a "
+        return "if other nodes refuse it too, restart the VM; an extra feature is usually a "
                "matter of the launcher's version and not of the node";
     }
     if (cause == MoveCause::quota) {

@@ -7,7 +7,7 @@
 namespace scout::migration {
 namespace {
 
-constexpr std::array<std::pair<Requester, std::string_view>, 12> words{{
+constexpr std::array<std::pair<Requester, std::string_view>, 12> requester_words{{
     {Requester::user, "user"},
     {Requester::drain, "drain"},
     {Requester::descheduler, "descheduler"},
@@ -199,7 +199,7 @@ RequestAnswer seen(const RequestFacts& facts) {
 }  // namespace
 
 std::string_view to_string(Requester requester) noexcept {
-    for (const auto& [known, word] : words) {
+    for (const auto& [known, word] : requester_words) {
         if (known == requester) {
             return word;
         }
@@ -208,7 +208,7 @@ std::string_view to_string(Requester requester) noexcept {
 }
 
 std::optional<Requester> requester_named(std::string_view word) noexcept {
-    for (const auto& [known, name] : words) {
+    for (const auto& [known, name] : requester_words) {
         if (name == word) {
             return known;
         }

@@ -106,7 +106,7 @@ void StuckJudge::judge_moveless_mark() {
                               "one of " + std::to_string(vm_.active_pods.size()) +
                                   " launchers of the VM to end: KubeVirt makes no VMIM before",
                               advice_for_left()));
-    } else if (tries_.failed > 0 || !judge_queue()) {
+    } else if (tries_.failed > 0 || is_stopping() || !judge_queue()) {
         judge_stale_mark();
     }
 }

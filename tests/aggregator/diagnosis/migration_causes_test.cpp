@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/aggregator/causes_fixture.h"
+#include "wire/messages/fleet_messages.h"
 
 namespace scout::aggregator::migration_causes_test {
 namespace {
@@ -85,6 +86,24 @@ TEST_F(MigrationCausesTest, OnEachMigrationItIsWrittenWhoWantedIt) {
                 ElementsAre(AllOf(HasSubstr("web: migration kubevirt-evacuation-x"),
                                   HasSubstr("wanted by drain"))));
     EXPECT_EQ(history.moves("shop", "web").size(), 1U);
+}
+
+TEST_F(MigrationCausesTest, TheCauseOfAFailureIsKeptFromEvents) {
+    put_event("VirtualMachineInstanceMigration/kubevirt-evacuation-x", "SuccessfulCreate",
+              "Created migration target pod virt-launcher-web-b");
+    put_event("Pod/virt-launcher-web-b", "FailedScheduling", "1 Insufficient memory");
+    start_causes();
+    evacuate({{"phase", "Failed"}});
+
+    ASSERT_TRUE(run_until([this] { return !history.moves("shop", "web").empty(); }));
+    cluster::CauseStory story;
+    story.moves = history.moves("shop", "web");
+    const auto received = wire::from_wire(wire::to_wire(story));
+    ASSERT_TRUE(received);
+    const auto diagnosis = received->moves.at(0).diagnosis.value_or(migration::MoveDiagnosis{});
+    EXPECT_EQ(diagnosis.cause, migration::MoveCause::no_node_fits);
+    EXPECT_THAT(diagnosis.evidence, ElementsAre(HasSubstr("Insufficient memory")));
+    EXPECT_THAT(diagnosis.next_step, HasSubstr("scoutctl where shop/web --live"));
 }
 
 TEST_F(MigrationCausesTest, OfAUserTheClientIsNamedWhereNothingElseIsKnown) {
