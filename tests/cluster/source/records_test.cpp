@@ -167,9 +167,10 @@ TEST_F(RecordsTest, LimitsAreCountedAsKubeVirtCountsThem) {
 
     const auto found = stuck();
 
-    ASSERT_EQ(found.size(), 1U);
-    EXPECT_EQ(found[0].state, StuckState::queued);
-    EXPECT_THAT(found[0].waiting_for, HasSubstr("2 of 2 migrations leave node n1"));
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_EQ(found[0].state, StuckState::target_not_ready) << "Scheduling for ten minutes";
+    EXPECT_EQ(found[1].state, StuckState::queued);
+    EXPECT_THAT(found[1].waiting_for, HasSubstr("2 of 2 migrations leave node n1"));
 }
 
 TEST_F(RecordsTest, WhatAPendingMigrationWaitsForIsFound) {
