@@ -2,7 +2,6 @@
 #include "aggregator/diagnosis/launcher_ends.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -102,7 +101,8 @@ void LauncherEnds::take_change(const Change& change) {
     auto& ending = found->second;
     ending.pod = pod;
     ending.gone = !change.now;
-    if (!ending.deleted_at && pod->deletion && pod->deletion_grace) {
+    if (!ending.deleted_at && pod->deletion && pod->deletion_grace &&
+        !(pod->is_final() && *pod->deletion_grace == 0s)) {
         ending.deleted_at = *pod->deletion - *pod->deletion_grace;
     }
     look_at_vmi(ending);
@@ -184,34 +184,20 @@ Task<> LauncherEnds::judge(std::string uid, bool with_events) {
     auto records = records_around(objects, ending.pod.get(), ending.vmi.get());
     auto answer = answer_of(ending, records);
     // The deletion of a VM, of which there are most, is told by its objects.
-    if (!answer.certain && with_events) {
-        co_await add_events(&records, ending.pod.get());
+    if ((!answer.certain || answer.cause == Cause::pod_delete) && with_events) {
+        co_await add_events(&records);
         answer = answer_of(ending, records);
     }
     keep(ending, answer);
     tell(ending, answer);
 }
 
-/// What cannot be read is done without. Both outlive the call.
-Task<> LauncherEnds::add_events(cluster::Records* records, const kube::LauncherPod* pod) {
-    const auto space = pod->meta.space.str();
-    std::vector<cluster::EventSubject> subjects;
-    subjects.push_back({.kind = "Pod", .space = space, .name = pod->meta.name});
-    subjects.push_back({.kind = "VirtualMachineInstance", .space = space, .name = pod->vmi_name});
-    if (!pod->node.empty()) {
-        subjects.push_back(
-            {.kind = "Node", .space = cluster::node_events_namespace, .name = pod->node.str()});
-    }
-    for (auto& subject : subjects) {
-        auto events = co_await told_.about(std::move(subject), events_limit);
-        if (!events) {
-            if (++unread_ == 1) {
-                spdlog::warn("Events cannot be read, so that less is known of ends reason={}",
-                             log_value(events.error().message));
-            }
-            co_return;
-        }
-        std::move(events->begin(), events->end(), std::back_inserter(records->events));
+/// What cannot be read is done without. The records outlive the call.
+Task<> LauncherEnds::add_events(cluster::Records* records) {
+    const auto read = co_await read_cause_events(&told_, records, events_limit);
+    if (!read && ++unread_ == 1) {
+        spdlog::warn("Events cannot be read, so that less is known of ends reason={}",
+                     log_value(read.error().message));
     }
 }
 
@@ -219,6 +205,7 @@ migration::CauseAnswer LauncherEnds::answer_of(const Ending& ending,
                                                const cluster::Records& records) const {
     auto facts = watched_facts({.nodes = sources_.nodes, .vmis = sources_.vmis}, records);
     facts.pod_deleting = facts.pod_deleting || (ending.gone && !ending.pod->is_final());
+    facts.deletion_rewritten = facts.deletion_rewritten && !ending.deleted_at;
     facts.pod_deleted_at = ending.deleted_at.value_or(facts.pod_deleted_at);
     return migration::find_cause(facts);
 }
@@ -266,7 +253,7 @@ void LauncherEnds::report_observed(const Ending& ending, Cause cause) {
     const auto& pod = *ending.pod;
     const bool disrupted = cause == Cause::node_pressure || cause == Cause::api_eviction ||
                            cause == Cause::preemption || cause == Cause::taint ||
-                           cause == Cause::node_shutdown ||
+                           cause == Cause::node_shutdown || cause == Cause::pod_delete ||
                            (cause == Cause::unknown && pod.deletion);
     auto note = disrupted && ending.vmi && sources_.observed ? sources_.observed(*ending.vmi, pod)
                                                              : std::string{};

@@ -33,7 +33,8 @@
 namespace scout::aggregator {
 
 /// Launchers that ended, by migration::Cause; the last one: its VM had moved away.
-using EndCounters = std::array<std::uint64_t, 14>;
+using EndCounters =
+    std::array<std::uint64_t, static_cast<std::size_t>(migration::Cause::unknown) + 2>;
 /// "node-pressure", …; of the last one "migration".
 [[nodiscard]] std::string_view end_word(std::size_t index) noexcept;
 
@@ -89,7 +90,7 @@ private:
     [[nodiscard]] bool still_moves(const Ending& ending, SteadyTime ended) const;
     [[nodiscard]] std::vector<std::string> due();
     [[nodiscard]] Task<> judge(std::string uid, bool with_events);
-    [[nodiscard]] Task<> add_events(cluster::Records* records, const kube::LauncherPod* pod);
+    [[nodiscard]] Task<> add_events(cluster::Records* records);
     [[nodiscard]] migration::CauseAnswer answer_of(const Ending& ending,
                                                    const cluster::Records& records) const;
     void keep(const Ending& ending, const migration::CauseAnswer& answer);

@@ -2,6 +2,7 @@
 #include "aggregator/query/cause_stories.h"
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 #include <string>
 #include <utility>
@@ -14,6 +15,10 @@ namespace scout::aggregator {
 namespace {
 
 using Kind = Question::Kind;
+
+constexpr std::chrono::milliseconds why_events_limit{2000};
+constexpr auto events_unread =
+    "Events cannot be read, so an eviction or a kill by the kubelet would not be seen";
 
 void replace_all(std::string& text, const std::string& what, std::string_view by) {
     for (auto at = text.find(what); at != std::string::npos; at = text.find(what, at + by.size())) {
@@ -67,45 +72,53 @@ void hide_nodes(cluster::CauseStory& story, std::vector<std::string> more) {
 
 }  // namespace
 
-Result<cluster::CauseStory> CauseStories::tell(const Question& question) const {
-    for (const auto& status : {kube::expect_readable(sources_.vmis, "VMIs"),
-                               kube::expect_readable(sources_.launchers, "launcher pods")}) {
-        if (!status) {
-            return fail(status.error());
-        }
+Task<Result<cluster::CauseStory>> CauseStories::tell(Question question) const {
+    if (auto vmis = kube::expect_readable(sources_.vmis, "VMIs"); !vmis) {
+        co_return fail(std::move(vmis.error()));
     }
-    auto story = question.kind == Kind::pod_why ? of_pod(question) : of_vmi(question);
+    if (auto pods = kube::expect_readable(sources_.launchers, "launcher pods"); !pods) {
+        co_return fail(std::move(pods.error()));
+    }
+    auto telling = question.kind == Kind::pod_why ? of_pod(question) : of_vmi(question);
+    auto story = co_await std::move(telling);
     if (story && !question.may_see_nodes) {
         const auto slash = story->vmi.find('/') + 1;
         const auto vmi = sources_.vmis.find(question.space, story->vmi.substr(slash));
         hide_nodes(*story, nodes_of(vmi.get()));
     }
-    return story;
+    co_return story;
 }
 
 /// Of one that runs and ends the cause is told, else the last end that is kept: for that all was
 /// asked, of which objects alone tell less the longer it is over.
-Result<cluster::CauseStory> CauseStories::of_vmi(const Question& question) const {
+Task<Result<cluster::CauseStory>> CauseStories::of_vmi(Question question) const {
     cluster::CauseStory story;
     add_vm(story, question.space, question.name);
     const auto vmi = sources_.vmis.find(question.space, question.name);
-    const auto* const end = sources_.history.last_end(question.space, question.name);
+    const auto* end = sources_.history.last_end(question.space, question.name);
     if (vmi) {
         const auto pod = running_in(*vmi);
         const bool has_ended = pod == nullptr || pod->is_final();
         if (!has_ended || end == nullptr || !is_end_of(*end, *vmi, pod.get())) {
-            judge_now(story, pod.get(), vmi.get());
+            co_await judge_now(&story, pod.get(), vmi.get());
+            // The history may have changed meanwhile.
+            end = sources_.history.last_end(question.space, question.name);
         }
     } else if (end == nullptr && story.moves.empty()) {
-        return fail(nothing_known(question));
+        co_return fail(nothing_known(question));
     }
-    if (end != nullptr && !story.answer.cause) {
+    const bool unread =
+        !story.answer.evidence.empty() && story.answer.evidence.front() == events_unread;
+    if (end != nullptr && (!story.answer.cause || unread)) {
         take_end(story, *end);
+        if (unread) {
+            story.answer.evidence.emplace_back(events_unread);
+        }
     }
-    return story;
+    co_return story;
 }
 
-Result<cluster::CauseStory> CauseStories::of_pod(const Question& question) const {
+Task<Result<cluster::CauseStory>> CauseStories::of_pod(Question question) const {
     cluster::CauseStory story;
     const auto* const end = sources_.history.end_of_pod(question.space, question.name);
     const auto pod = sources_.launchers.find(question.space, question.name);
@@ -115,11 +128,11 @@ Result<cluster::CauseStory> CauseStories::of_pod(const Question& question) const
     } else if (pod) {
         add_vm(story, question.space, pod->vmi_name);
         const auto vmi = sources_.vmis.find(question.space, pod->vmi_name);
-        judge_now(story, pod.get(), vmi.get());
+        co_await judge_now(&story, pod.get(), vmi.get());
     } else {
-        return fail(nothing_known(question));
+        co_return fail(nothing_known(question));
     }
-    return story;
+    co_return story;
 }
 
 std::shared_ptr<const kube::LauncherPod> CauseStories::running_in(const kube::Vmi& vmi) const {
@@ -142,16 +155,25 @@ void CauseStories::add_vm(cluster::CauseStory& story, std::string_view space,
     story.moves = sources_.history.moves(space, name);
 }
 
-void CauseStories::judge_now(cluster::CauseStory& story, const kube::LauncherPod* pod,
-                             const kube::Vmi* vmi) const {
+/// While the kubelet evicts or kills a launcher, only Events say so. The arguments outlive the
+/// call.
+Task<> CauseStories::judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,
+                               const kube::Vmi* vmi) const {
     if (pod != nullptr) {
-        story.pod = pod->meta.name;
-        story.pod_phase = pod->phase.str();
-        story.node = pod->node.str();
-        story.ended = pod->is_final() ? pod->ended : std::nullopt;
+        story->pod = pod->meta.name;
+        story->pod_phase = pod->phase.str();
+        story->node = pod->node.str();
+        story->ended = pod->is_final() ? pod->ended : std::nullopt;
     }
     const WatchedObjects objects{.nodes = sources_.nodes, .vmis = sources_.vmis};
-    story.answer = migration::find_cause(watched_facts(objects, records_around(objects, pod, vmi)));
+    auto records = records_around(objects, pod, vmi);
+    cluster::ToldEvents reader{sources_.client};
+    const auto read = co_await read_cause_events(&reader, &records, why_events_limit);
+    auto facts = watched_facts(objects, records);
+    if (!read) {
+        facts.unseen = events_unread;
+    }
+    story->answer = migration::find_cause(facts);
 }
 
 void CauseStories::take_end(cluster::CauseStory& story, const KeptEnd& end) const {

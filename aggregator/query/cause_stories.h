@@ -6,8 +6,10 @@
 
 #include "aggregator/diagnosis/cause_history.h"
 #include "aggregator/query/questions.h"
+#include "base/async/task.h"
 #include "base/result.h"
 #include "cluster/diagnosis/cause_story.h"
+#include "kube/client/client.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/node.h"
@@ -24,6 +26,7 @@ public:
         kube::Informer<kube::Vmi>& vmis;
         kube::Informer<kube::LauncherPod>& launchers;
         const CauseHistory& history;
+        kube::Client& client;  ///< reads Events
     };
 
     explicit CauseStories(Sources sources) : sources_(sources) {}
@@ -31,16 +34,16 @@ public:
     /// Of vmi_why and pod_why. Without the names of nodes to who may not see them. Errors:
     /// not_found where nothing of that name is there or kept; unavailable until the cluster was
     /// read.
-    [[nodiscard]] Result<cluster::CauseStory> tell(const Question& question) const;
+    [[nodiscard]] Task<Result<cluster::CauseStory>> tell(Question question) const;
 
 private:
-    [[nodiscard]] Result<cluster::CauseStory> of_vmi(const Question& question) const;
-    [[nodiscard]] Result<cluster::CauseStory> of_pod(const Question& question) const;
+    [[nodiscard]] Task<Result<cluster::CauseStory>> of_vmi(Question question) const;
+    [[nodiscard]] Task<Result<cluster::CauseStory>> of_pod(Question question) const;
     [[nodiscard]] Error nothing_known(const Question& question) const;
     [[nodiscard]] std::shared_ptr<const kube::LauncherPod> running_in(const kube::Vmi& vmi) const;
     void add_vm(cluster::CauseStory& story, std::string_view space, std::string_view name) const;
-    void judge_now(cluster::CauseStory& story, const kube::LauncherPod* pod,
-                   const kube::Vmi* vmi) const;
+    [[nodiscard]] Task<> judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,
+                                   const kube::Vmi* vmi) const;
     void take_end(cluster::CauseStory& story, const KeptEnd& end) const;
 
     Sources sources_;

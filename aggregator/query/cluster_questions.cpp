@@ -72,7 +72,8 @@ ClusterQuestions::ClusterQuestions(Sources sources, cluster::LevelOptions levels
       stories_({.nodes = sources.objects.nodes,
                 .vmis = sources.objects.vmis,
                 .launchers = sources.objects.launchers,
-                .history = sources.history}) {
+                .history = sources.history,
+                .client = sources.client}) {
     if (levels_.map != nullptr) {
         map_ = std::make_shared<const migration::CpuMap>(*levels_.map);
     }
@@ -88,7 +89,8 @@ Task<Result<std::string>> ClusterQuestions::answer(Question question) {
         co_return fail(std::move(fit.error()));
     }
     if (question.kind == Kind::vmi_why || question.kind == Kind::pod_why) {
-        co_return tell_story(stories_.tell(question));
+        auto story = co_await stories_.tell(question);
+        co_return tell_story(std::move(story));
     }
     if (auto known = listed(question.kind); !known) {
         co_return fail(std::move(known.error()));

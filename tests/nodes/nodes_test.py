@@ -10,6 +10,7 @@ import unittest
 
 import options
 import sandbox
+import why
 from cache import run, say
 from node import MIB
 from real_cluster import SPACE, RealCluster, is_ready
@@ -234,6 +235,96 @@ class FaultTest(NodesTest):
         self.assertEqual(self.scene.told("vm", "evacuation-marked", "migration-phase"), [])
         self.assertNotIn("veto", [one["answer"] for one in self.scene.told("vm", "hook")])
         say(f"power button {seconds_since(asked, self.scene.told('vm', 'acpi')[0]):.1f} s after the VMI's deletion")
+
+
+class WhyTest(NodesTest):
+    """`why` gives the same cause live, from a dump and through the aggregator."""
+
+    def expect_cause(self, name, cause, resource=None, evidence=""):
+        answers = {}
+
+        def agree():
+            answers.update(why.from_every_source(self.cluster, self.scene.space, name))
+            return all((one["cause"], one["resource"]) == (cause, resource) for one in answers.values())
+        try:
+            until(f"every source says {cause}", agree, 20)
+        except AssertionError as error:
+            self.fail(f"{error}: {json.dumps(answers, indent=1)}")
+        for source, answer in answers.items():
+            say(f"{name}, {source}: {answer['cause']}, certain={answer['certain']}, {answer['evidence'][:1]}")
+            if cause:
+                self.assertEqual(answer["pod"], self.scene.launchers[name]["name"], source)
+                self.assertRegex(answer["evidence"][0], r"\d\d:\d\d:\d\dZ", source)
+                self.assertRegex(answer["evidence"][0], evidence, source)
+
+    def expect_end(self, name, cause, **details):
+        """Asks once the aggregator has judged the end."""
+        selector = f"reason=LauncherEnded,involvedObject.name={name}"
+        events = f"/api/v1/namespaces/{self.scene.space}/events?fieldSelector={selector}"
+        until(f"the Event LauncherEnded of {name}", lambda: self.scene.api.get(events)["items"])
+        self.expect_cause(name, cause, **details)
+
+    def test_delete_pod(self):
+        self.scene.add_vm("quick", strategy="None")
+        self.scene.add_vm("slow", strategy="None", guest_stop_seconds=10)
+        self.scene.add_vm("unmoved", grace=15, fail_move="prepare")
+        self.scene.add_vm("moved")
+        self.scene.await_protection("moved")
+        self.scene.delete_pods()
+        for name in ("slow", "quick", "unmoved"):
+            with self.subTest(name):
+                self.expect_end(name, "pod-delete", evidence="somebody deleted the pod")
+        self.expect_moved("moved")
+        self.expect_cause("moved", None)
+
+    def test_drain(self):
+        self.scene.add_vm("vm", strategy="None")
+        self.scene.add_vm("moved")
+        self.scene.await_launchers()
+        self.scene.drain()
+        self.expect_end("vm", "api-eviction", evidence="evictionStrategy: None")
+        self.expect_moved("moved")
+        self.expect_cause("moved", None)
+
+    def test_liveness(self):
+        probe = {"livenessProbe": {"tcpSocket": {"port": 1}, "initialDelaySeconds": 20, "periodSeconds": 2}}
+        self.scene.add_vm("quick", spec=probe)
+        self.scene.add_vm("slow", spec=probe, guest_stop_seconds=25)
+        self.scene.await_launchers()
+        self.await_sigterm("slow")
+        self.expect_cause("slow", "liveness")
+        for name in self.scene.launchers:
+            with self.subTest(name):
+                self.expect_end(name, "liveness", evidence="Liveness probe failed")
+
+    def test_preemption(self):
+        self.scene.add_vm("vm", strategy="None")
+        self.scene.await_launchers()
+        self.scene.preempt()
+        self.expect_end("vm", "preemption")
+
+    def test_pressure_and_a_deletion_after_it(self):
+        self.scene.add_vm("vm", strategy="None", guest_stop_seconds=40)
+        self.scene.await_launchers()
+        until("the kubelet evicts", lambda: self.scene.pass_soft_memory() or self.scene.pod_events("vm", "Evicted"))
+        self.expect_cause("vm", "node-pressure", "memory")
+        self.assertEqual(self.scene.told("vm", "guest-stopped"), [], "the eviction must still be under way")
+        self.scene.node.relieve()
+        self.expect_end("vm", "node-pressure", resource="memory")
+
+        node = f"/api/v1/nodes/{self.scene.node.name}"
+        until("the node has no taint", lambda: not self.scene.api.get(node)["spec"].get("taints"))
+        self.scene.launchers.clear()
+        self.scene.add_vm("later", strategy="None")
+        self.scene.await_launchers()
+        self.scene.delete_pods()
+        self.expect_end("later", "pod-delete")
+
+    def test_taint(self):
+        self.scene.add_vm("vm", strategy="None")
+        self.scene.await_launchers()
+        self.scene.taint()
+        self.expect_end("vm", "taint", evidence="maintenance=now:NoExecute")
 
 
 def main():

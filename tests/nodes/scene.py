@@ -34,13 +34,13 @@ class Scene:
         self.launchers = {}  # the first pod of each VM
         cluster.make_namespace(space)
 
-    def add_vm(self, name, strategy="LiveMigrate", migratable=True, grace=90, resources=None, share=None, **notes):
+    def add_vm(self, name, strategy="LiveMigrate", migratable=True, grace=90, resources=None, share=None, spec=None, **notes):
         """Keyword arguments beyond these are the stand-in's annotations."""
         condition = {"status": "True"} if migratable else {"status": "False", "reason": "DisksNotLiveMigratable"}
         self.api.make(self.vmis, {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
             "metadata": {"name": name, "annotations": {NOTE + key.replace("_", "-"): str(value) for key, value in notes.items()}},
-            "spec": {"evictionStrategy": strategy, "terminationGracePeriodSeconds": grace, "domain": {
+            "spec": {"evictionStrategy": strategy, "terminationGracePeriodSeconds": grace, **(spec or {}), "domain": {
                 "devices": {"filesystems": [{"name": share, "virtiofs": {}}]} if share else {},
                 "memory": {"guest": "64Mi"}, "resources": {"requests": {"memory": "64Mi"}, **(resources or {})}}},
             "status": {"phase": "Running", "nodeName": self.node.name, "conditions": [{"type": "LiveMigratable", **condition}]}})
@@ -99,6 +99,10 @@ class Scene:
     def delete_pods(self):
         run("kubectl", "delete", "pod", "--wait=false", "-n", self.space, *(pod["name"] for pod in self.launchers.values()))
 
+    def drain(self):
+        run("kubectl", "drain", self.node.name, "--pod-selector=kubevirt.io=virt-launcher", "--delete-emptydir-data",
+            "--timeout=180s")
+
     def taint(self):
         run("kubectl", "taint", "node", self.node.name, "maintenance=now:NoExecute")
 
@@ -139,6 +143,7 @@ class Scene:
         self.api.call("DELETE", f"/api/v1/namespaces/{self.space}/pods", {"gracePeriodSeconds": 1})
         until("the pods are gone", lambda: not self.cluster.pods(self.space))
         self.cluster.label(self.node, "true")
+        self.api.merge(path, {"spec": {"unschedulable": None}})
         if any(taint["key"] == "maintenance" for taint in self.api.get(path)["spec"].get("taints", [])):
             run("kubectl", "taint", "node", self.node.name, "maintenance-")
         until("the node has no taint", lambda: not self.api.get(path)["spec"].get("taints"))

@@ -2,10 +2,12 @@
 #include "cluster/diagnosis/cause_facts.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <string_view>
 #include <utility>
 
+#include "cluster/diagnosis/cause_events.h"
 #include "migration/diagnosis/cause_order.h"
 
 namespace scout::cluster {
@@ -16,16 +18,15 @@ using migration::CauseEvent;
 using migration::CauseFacts;
 using migration::EventOn;
 
-/// What a node told so long before a launcher's end may have to do with it, and so long after.
-constexpr auto before_the_end = 30min;
-constexpr auto after_the_end = 5min;
-
 bool same(std::string_view a, std::string_view b) {
     return a.empty() || b.empty() || a == b;
 }
 
-bool is_near(WallTime at, const std::optional<WallTime>& end) {
-    return !end || at == WallTime{} || (at >= *end - before_the_end && at <= *end + after_the_end);
+migration::CauseCondition cause_condition(const kube::Condition& condition) {
+    return {.type = condition.type.str(),
+            .reason = condition.reason.str(),
+            .message = condition.message.str(),
+            .since = condition.since};
 }
 
 void take_disruption(CauseFacts& facts, const kube::PodRecord& pod) {
@@ -45,6 +46,7 @@ void take_pod(CauseFacts& facts, const kube::PodRecord& pod) {
     facts.pod_deleting = pod.deletion.has_value();
     if (pod.deletion && pod.deletion_grace) {
         facts.pod_deleted_at = *pod.deletion - *pod.deletion_grace;
+        facts.deletion_rewritten = pod.is_final() && *pod.deletion_grace == 0s;
     }
     facts.node = pod.node.str();
     take_disruption(facts, pod);
@@ -59,6 +61,37 @@ void take_pod(CauseFacts& facts, const kube::PodRecord& pod) {
     }
 }
 
+void take_vmi_conditions(CauseFacts& facts, const kube::VmiRecord& vmi) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 3> problems{
+        {{"Paused", "True"}, {"Synchronized", "False"}, {"PodScheduled", "False"}}};
+    for (const auto& [type, status] : problems) {
+        const auto* condition = kube::find_condition(vmi.conditions, type);
+        if (condition != nullptr && condition->status.view() == status) {
+            facts.vmi_conditions.push_back(cause_condition(*condition));
+        }
+    }
+    if (const auto* migratable = kube::find_condition(vmi.conditions, "LiveMigratable");
+        migratable != nullptr && migratable->status == "False") {
+        facts.not_migratable =
+            migratable->reason.empty() ? "no reason given" : migratable->reason.str();
+    }
+    const auto* ready = kube::find_condition(vmi.conditions, "Ready");
+    facts.pods_known = facts.pods_known || (ready != nullptr && ready->reason == "PodNotExists");
+}
+
+std::optional<bool> has_guest_run(const kube::VmiRecord& vmi) {
+    const auto was = [&vmi](std::string_view phase) {
+        return vmi.phase.view() == phase ||
+               std::any_of(vmi.phases.begin(), vmi.phases.end(),
+                           [phase](const auto& each) { return each.phase.view() == phase; });
+    };
+    if (was("Running") || was("Succeeded")) {
+        return true;
+    }
+    return was("Pending") || was("Scheduling") || was("Scheduled") ? std::optional{false}
+                                                                   : std::nullopt;
+}
+
 void take_vmi(CauseFacts& facts, const kube::VmiRecord& vmi) {
     facts.vmi_there = true;
     facts.vmi_phase = vmi.phase.str();
@@ -67,26 +100,28 @@ void take_vmi(CauseFacts& facts, const kube::VmiRecord& vmi) {
     facts.vmi_controlled = vmi.controlled;
     facts.vmi_deleting = vmi.deletion.has_value();
     facts.vmi_deleted_at = vmi.deletion.value_or(WallTime{});
+    facts.guest_ran = has_guest_run(vmi);
+    facts.post_copy_failed = vmi.move && vmi.move->failed && vmi.move->mode == "PostCopy";
+    facts.eviction_strategy = vmi.eviction_strategy.str();
+    take_vmi_conditions(facts, vmi);
     if (facts.node.empty() && !facts.pod_there) {
         const bool left = vmi.move && vmi.move->source_pod == facts.pod && !facts.pod.empty();
         facts.node = left ? vmi.move->source_node.str() : vmi.node.str();
     }
 }
 
-bool is_of(const kube::SeenEvent& event, const LauncherSeen& launcher) {
-    return event.kind == "Pod" && event.space == launcher.space && event.name == launcher.name &&
-           same(event.uid.view(), launcher.uid());
-}
-
 /// Whether the launcher was made for that VMI. One that is gone is older than a VMI of its VM's
 /// name if anything was told of it before that was made.
 bool is_its_own(const Records& records, const LauncherSeen& launcher, const kube::VmiRecord& vmi) {
+    if (launcher.of_earlier_vmi) {
+        return false;
+    }
     if (launcher.pod != nullptr) {
         return same(vmi.meta.uid, launcher.pod->vmi_uid);
     }
     return std::none_of(records.events.begin(), records.events.end(),
                         [&launcher, &vmi](const kube::SeenEvent& event) {
-                            return is_of(event, launcher) && event.at != WallTime{} &&
+                            return is_about_launcher(event, launcher) && event.at != WallTime{} &&
                                    event.at < vmi.creation.value_or(WallTime{});
                         });
 }
@@ -119,14 +154,43 @@ std::string runs_on(const Records& records, const LauncherSeen& launcher,
     };
     const bool left = std::any_of(records.events.begin(), records.events.end(),
                                   [&launcher, &vmi, &is_active](const kube::SeenEvent& event) {
-                                      return is_of(event, launcher) && !event.uid.empty() &&
-                                             !vmi.active_pods.empty() &&
+                                      return is_about_launcher(event, launcher) &&
+                                             !event.uid.empty() && !vmi.active_pods.empty() &&
                                              !is_active(event.uid.view());
                                   });
     return left ? vmi.node.str() : std::string{};
 }
 
-void take_node(CauseFacts& facts, const Records& records) {
+/// The pod's first toleration of a NoExecute taint, or null.
+const kube::PodToleration* toleration_of(const kube::PodRecord& pod, const kube::Taint& taint) {
+    const auto found =
+        std::find_if(pod.tolerations.begin(), pod.tolerations.end(), [&taint](const auto& each) {
+            return (each.effect.empty() || each.effect == "NoExecute") &&
+                   (each.key.empty() || each.key == taint.key) &&
+                   (each.op == "Exists" || each.value == taint.value);
+        });
+    return found == pod.tolerations.end() ? nullptr : &*found;
+}
+
+void take_taints(CauseFacts& facts, const kube::NodeRecord& node, const kube::PodRecord* pod) {
+    if (node.unschedulable) {
+        facts.cordoned = WallTime{};
+    }
+    for (const auto& taint : node.taints) {
+        if (taint.key == "node.kubernetes.io/unschedulable") {
+            facts.cordoned = taint.added.value_or(WallTime{});
+        }
+        const auto* toleration = pod == nullptr ? nullptr : toleration_of(*pod, taint);
+        if (taint.effect == "NoExecute" && (toleration == nullptr || toleration->seconds)) {
+            facts.node_taints.push_back(
+                {.name = taint.key.str() + (taint.value.empty() ? "" : "=" + taint.value.str()),
+                 .added = taint.added.value_or(WallTime{}),
+                 .tolerated_seconds = toleration == nullptr ? std::nullopt : toleration->seconds});
+        }
+    }
+}
+
+void take_node(CauseFacts& facts, const Records& records, const kube::PodRecord* pod) {
     facts.nodes_known = !records.nodes.empty();
     const auto found =
         std::find_if(records.nodes.begin(), records.nodes.end(),
@@ -138,49 +202,38 @@ void take_node(CauseFacts& facts, const Records& records) {
     facts.node_closed = found->schedulable == "false";
     for (const auto& condition : found->conditions) {
         if (condition.type.view().ends_with("Pressure") && is_true(&condition)) {
-            facts.node_pressures.push_back(condition.type.str());
+            facts.node_pressures.push_back(cause_condition(condition));
         }
     }
     const auto* ready = kube::find_condition(found->conditions, "Ready");
     if (ready != nullptr && !is_true(ready)) {
-        facts.node_not_ready =
-            ready->reason.str() +
-            (ready->message.empty() ? std::string{} : ": " + ready->message.str());
+        facts.node_not_ready = cause_condition(*ready);
+        facts.node_silent = ready->status == "Unknown";
     }
+    take_taints(facts, *found, pod);
 }
 
-/// The name of the node in an event on a pod that is gone stands in no field: none is taken.
-std::optional<EventOn> concerns(const kube::SeenEvent& event, const LauncherSeen& launcher,
-                                const CauseFacts& facts, const std::optional<WallTime>& end) {
-    if (is_of(event, launcher)) {
-        return EventOn::pod;
-    }
-    const auto vmi_uid = launcher.pod == nullptr ? std::string{} : launcher.pod->vmi_uid;
-    if (event.kind == "VirtualMachineInstance" && event.space == launcher.space &&
-        event.name == launcher.vmi_name && same(event.uid.view(), vmi_uid)) {
-        return EventOn::vmi;
-    }
-    if (event.kind == "Node" && !facts.node.empty() && event.name == facts.node &&
-        is_near(event.at, end)) {
-        return EventOn::node;
-    }
-    return std::nullopt;
-}
-
-void take_events(CauseFacts& facts, const Records& records, const LauncherSeen& launcher,
-                 const std::optional<WallTime>& end) {
-    facts.events_known = !records.events.empty();
-    for (const auto& event : records.events) {
-        if (const auto on = concerns(event, launcher, facts, end)) {
-            facts.events.push_back({.on = *on,
-                                    .reason = event.reason.str(),
-                                    .message = event.message.str(),
-                                    .starved = event.starved.str(),
-                                    .at = event.at});
+/// The VirtualMachine's state is that of now. It says nothing about a launcher of an earlier VMI,
+/// once another VMI runs.
+void take_vm(CauseFacts& facts, const Records& records, const LauncherSeen& launcher,
+             const kube::VmiRecord* vmi) {
+    for (const auto& vm : records.vms) {
+        if (vm.meta.space != launcher.space || vm.meta.name != launcher.vmi_name) {
+            continue;
+        }
+        facts.vmi_controlled = facts.vmi_controlled || !facts.vmi_there;
+        if (vmi == nullptr) {
+            facts.vm_status = vm.status.str();
+        }
+        if (const auto* failure = kube::find_condition(vm.conditions, "Failure");
+            is_true(failure) && (vmi == nullptr || facts.vmi_there)) {
+            facts.vm_failure = cause_condition(*failure);
+        }
+        if (vmi == nullptr || vmi->phase != "Running") {
+            facts.start_failures = vm.start_failures;
+            facts.retry_after = vm.retry_after.value_or(WallTime{});
         }
     }
-    std::stable_sort(facts.events.begin(), facts.events.end(),
-                     [](const CauseEvent& a, const CauseEvent& b) { return a.at < b.at; });
 }
 
 /// A kill that was long ago is of another container; clocks of nodes differ by some seconds.
@@ -231,12 +284,16 @@ bool is_mere_target(const Records& records, const kube::PodRecord& pod,
 }
 
 bool was_mere_target(const Records& records, const LauncherSeen& gone, const kube::VmiRecord* vmi) {
+    const bool own = vmi != nullptr && is_its_own(records, gone, *vmi);
+    if (is_not_last_launcher(records, gone, vmi, own)) {
+        return true;
+    }
     const auto* const first = vmi == nullptr ? nullptr : runs_in_first(records, *vmi);
     return first != nullptr && first->creation &&
            std::none_of(records.events.begin(), records.events.end(),
                         [&gone, first](const kube::SeenEvent& event) {
                             // The kubelet's clock, and the API server's.
-                            return is_of(event, gone) &&
+                            return is_about_launcher(event, gone) &&
                                    event.at < *first->creation + migration::clocks_differ;
                         });
 }
@@ -265,7 +322,7 @@ migration::Cause ending_told(const Records& records, const LauncherSeen& launche
     if (!is_early(facts.disrupted_at)) {
         facts.disruption.clear();
     }
-    take_events(facts, records, launcher, std::nullopt);
+    add_cause_events(facts, records, launcher, nullptr);
     std::erase_if(facts.events, [&is_early](const CauseEvent& event) {
         return event.on != EventOn::pod || !is_early(event.at);
     });
@@ -295,18 +352,23 @@ migration::CauseFacts cause_facts(const Records& records, const LauncherSeen& la
     CauseFacts facts;
     facts.pod = launcher.name;
     facts.perhaps_of = launcher.perhaps_of;
-    std::optional<WallTime> end;
+    facts.pods_known = !records.launchers.empty() || !records.handlers.empty();
     if (launcher.pod != nullptr) {
         take_pod(facts, *launcher.pod);
-        end = end_of(*launcher.pod);
+    } else {
+        facts.node = node_in_events(records, launcher);
     }
     facts.vmis_known = !records.vmis.empty();
     if (vmi != nullptr && is_its_own(records, launcher, *vmi)) {
         take_vmi(facts, *vmi);
         facts.runs_on = runs_on(records, launcher, *vmi);
     }
-    take_node(facts, records);
-    take_events(facts, records, launcher, end);
+    if (facts.vmi_there && facts.eviction_strategy.empty() && !records.kubevirts.empty()) {
+        facts.eviction_strategy = records.kubevirts.front().eviction_strategy.str();
+    }
+    take_vm(facts, records, launcher, vmi);
+    take_node(facts, records, launcher.pod);
+    add_cause_events(facts, records, launcher, vmi);
     facts.moved_to = moved_to(records, launcher);
     return facts;
 }

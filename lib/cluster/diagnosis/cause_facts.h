@@ -16,6 +16,7 @@ struct LauncherSeen {
     std::string vmi_name;
     const kube::PodRecord* pod = nullptr;
     std::string perhaps_of;  ///< another VM that it may have been of; empty: it was of this one
+    bool of_earlier_vmi = false;  ///< known only by Events about a VMI before the present one
 
     [[nodiscard]] std::string uid() const { return pod == nullptr ? "" : pod->meta.uid; }
 };
@@ -29,7 +30,7 @@ struct LauncherSeen {
                                   const kube::VmiRecord* vmi);
 
 /// The same of one that is known by Events alone, where they tell: its VMI ran in its first
-/// launcher all the time.
+/// launcher all the time, it never got a node, or its VMI ended on another node.
 [[nodiscard]] bool was_mere_target(const Records& records, const LauncherSeen& gone,
                                    const kube::VmiRecord* vmi);
 

@@ -67,7 +67,7 @@ std::optional<Subject> subject_of_event(const Records& records, const kube::Seen
 }
 
 /// All that bear the name, the first kind that has any: VMIs, pods, VMs whose pods are left, then
-/// what Events alone tell of.
+/// VirtualMachines and what Events alone tell of.
 std::set<Subject> subjects(const Records& records, std::string_view asked) {
     std::set<Subject> found;
     for (const auto& vmi : records.vmis) {
@@ -91,6 +91,11 @@ std::set<Subject> subjects(const Records& records, std::string_view asked) {
     }
     if (!found.empty()) {
         return found;
+    }
+    for (const auto& vm : records.vms) {
+        if (is_called(vm.meta.space.view(), vm.meta.name, vm.meta.uid, asked)) {
+            found.insert({.space = vm.meta.space.str(), .vmi_name = vm.meta.name, .pod = {}});
+        }
     }
     for (const auto& event : records.events) {
         if (auto subject = subject_of_event(records, event, asked)) {
@@ -208,12 +213,37 @@ const kube::VmiRecord* vmi_of(const Records& records, const Subject& subject) {
     return found == records.vmis.end() ? nullptr : &*found;
 }
 
-void tell(CauseStory& story, const LauncherSeen& launcher, migration::CauseAnswer answer) {
+void tell(CauseStory& story, const LauncherSeen& launcher, const migration::CauseFacts& facts,
+          migration::CauseAnswer answer) {
     story.pod = launcher.name;
-    story.node = launcher.pod == nullptr ? std::string{} : launcher.pod->node.str();
+    story.node = facts.node;
     story.pod_phase = launcher.pod == nullptr ? std::string{} : launcher.pod->phase.str();
     story.ended = launcher.pod == nullptr ? std::nullopt : end_of(*launcher.pod);
+    if (launcher.pod == nullptr && answer.cause && facts.vmi_ended_at != WallTime{}) {
+        story.ended = facts.vmi_ended_at;
+    }
     story.answer = std::move(answer);
+}
+
+/// A launcher that exits by itself may leave no Event, while its VMI does.
+void tell_earlier_vmi(CauseStory& story, const Records& records, const kube::VmiRecord& vmi) {
+    const bool is_known =
+        std::any_of(records.events.begin(), records.events.end(), [&vmi](const auto& event) {
+            return event.kind == "VirtualMachineInstance" && event.space == vmi.meta.space &&
+                   event.name == vmi.meta.name && !event.uid.empty() && event.uid != vmi.meta.uid;
+        });
+    if (!is_known || vmi.phase == "Failed" || vmi.phase == "Succeeded") {
+        return;
+    }
+    const LauncherSeen earlier{.space = vmi.meta.space.str(),
+                               .name = {},
+                               .vmi_name = vmi.meta.name,
+                               .of_earlier_vmi = true};
+    const auto facts = cause_facts(records, earlier, &vmi);
+    auto answer = migration::find_cause(facts);
+    if (answer.cause.value_or(migration::Cause::unknown) != migration::Cause::unknown) {
+        tell(story, earlier, facts, std::move(answer));
+    }
 }
 
 /// The launcher to speak of: the one that the VMI runs in first, then the others.
@@ -228,13 +258,16 @@ void tell_launcher(CauseStory& story, const Records& records, const Subject& sub
         .space = subject.space, .name = {}, .vmi_name = subject.vmi_name, .pod = nullptr};
     const auto* told = &none;
     for (const auto& launcher : launchers) {
-        auto answer = migration::find_cause(cause_facts(records, launcher, vmi));
-        const bool gone = launcher.pod == nullptr;  // and perhaps a target that never ran
+        const auto facts = cause_facts(records, launcher, vmi);
+        auto answer = migration::find_cause(facts);
+        // Perhaps a target that never ran, unless the VMI ended with it.
+        const bool gone =
+            launcher.pod == nullptr && !(facts.vmi_there && facts.vmi_ended_at != WallTime{});
         const bool has_cause = answer.cause && !(gone && answer.cause == migration::Cause::unknown);
         if (!has_cause && (told != &none || (gone && subject.pod.empty()))) {
             continue;
         }
-        tell(story, launcher, std::move(answer));
+        tell(story, launcher, facts, std::move(answer));
         told = &launcher;
         if (has_cause) {
             return;
@@ -317,6 +350,10 @@ Result<CauseStory> find_story(const Records& records, std::string_view name) {
         story.mark = left_mark(records, *vmi);
     }
     tell_launcher(story, records, *subject, vmi);
+    if (vmi != nullptr && subject->pod.empty() && !story.ended &&
+        story.answer.cause == migration::Cause::unknown) {
+        tell_earlier_vmi(story, records, *vmi);
+    }
     story.moves = past_moves(records, *subject, vmi);
     story.acts = own_acts(records, subject->space, subject->vmi_name);
     return story;

@@ -166,12 +166,15 @@ Result<VmRecord> decode_vm_record(kube::JsonObject& object) {
     VmRecord vm;
     bool running = false;
     std::string strategy;
-    std::string said;
     auto status = object.read(
         metadata(vm.meta, kube::Field{"creationTimestamp", vm.creation}),
         kube::Nested{"spec", kube::Field{"running", running}, kube::Field{"runStrategy", strategy}},
-        kube::Nested{"status", kube::Field{"printableStatus", said}});
-    vm.kept_running = running || strategy == "Always" || said == "Running";
+        kube::Nested{
+            "status", kube::Field{"printableStatus", vm.status},
+            kube::Field{"conditions", vm.conditions},
+            kube::Nested{"startFailure", kube::Field{"consecutiveFailCount", vm.start_failures},
+                         kube::Field{"retryAfterTimestamp", vm.retry_after}}});
+    vm.kept_running = running || strategy == "Always" || vm.status == "Running";
     return kube::decoded(std::move(vm), std::move(status));
 }
 

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <vector>
@@ -21,7 +22,11 @@ namespace scout::cluster {
 struct VmRecord {
     kube::ObjectMeta meta;
     std::optional<WallTime> creation;
-    bool kept_running = false;  ///< it says Running, or starts its VMI whenever that ends
+    bool kept_running = false;     ///< it says Running, or starts its VMI whenever that ends
+    kube::SharedText status = {};  ///< status.printableStatus
+    std::vector<kube::Condition> conditions = {};
+    std::int64_t start_failures = 0;  ///< in a row
+    std::optional<WallTime> retry_after = {};
 
     bool operator==(const VmRecord&) const = default;
 };

@@ -59,7 +59,7 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
         Nested{"spec", Field{"nodeName", pod.node}, Field{"nodeSelector", pod.node_selector},
                Field{"terminationGracePeriodSeconds", pod.grace}, Field{"priority", pod.priority},
                Field{"containers", containers}, Field{"initContainers", init_containers},
-               Field{"overhead", pod.requests.overhead}},
+               Field{"overhead", pod.requests.overhead}, Field{"tolerations", record.tolerations}},
         Nested{"status", Field{"phase", pod.phase}, Field{"reason", record.reason},
                Field{"message", record.message}, Field{"conditions", record.conditions},
                Field{"containerStatuses", states}});

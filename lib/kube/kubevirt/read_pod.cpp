@@ -19,6 +19,12 @@ Status read_json(JsonValue value, ContainerStatus& target) {
                                                Field{"finishedAt", record.finished}}});
 }
 
+Status read_json(JsonValue value, PodToleration& target) {
+    return read_members(value, Field{"key", target.key}, Field{"operator", target.op},
+                        Field{"value", target.value}, Field{"effect", target.effect},
+                        Field{"tolerationSeconds", target.seconds});
+}
+
 std::vector<ContainerRecord> containers_of(const std::vector<ContainerStatus>& states,
                                            const std::vector<ContainerSpec>& specs) {
     std::vector<ContainerRecord> containers;

@@ -23,6 +23,8 @@ struct ContainerStatus {
 };
 [[nodiscard]] Status read_json(JsonValue value, ContainerStatus& target);
 
+[[nodiscard]] Status read_json(JsonValue value, PodToleration& target);
+
 /// The statuses, each with the limit of the specification that has its name.
 [[nodiscard]] std::vector<ContainerRecord> containers_of(const std::vector<ContainerStatus>& states,
                                                          const std::vector<ContainerSpec>& specs);

@@ -211,7 +211,8 @@ Result<PodRecord> decode_pod_record(JsonObject& object) {
                  Nested{"annotations", Field{"kubevirt.io/domain", pod.vmi_name}},
                  Field{"creationTimestamp", pod.creation}, Field{"deletionTimestamp", pod.deletion},
                  Field{"deletionGracePeriodSeconds", pod.deletion_grace}),
-        Nested{"spec", Field{"nodeName", pod.node}, Field{"containers", specs}},
+        Nested{"spec", Field{"nodeName", pod.node}, Field{"containers", specs},
+               Field{"tolerations", pod.tolerations}},
         Nested{"status", Field{"phase", pod.phase}, Field{"reason", pod.reason},
                Field{"message", pod.message}, Field{"conditions", pod.conditions},
                Field{"containerStatuses", states}});
@@ -241,7 +242,7 @@ Result<SeenEvent> decode_seen_event(JsonObject& object) {
     EventTimes times;
     EventObject about{event};
     const auto source = [&event](std::string_view name) {
-        return Nested{name, Field{"component", event.source}};
+        return Nested{name, Field{"component", event.source}, Field{"host", event.host}};
     };
     auto status = object.read(
         metadata(event.meta, Nested{"annotations", Field{"starved_resource", event.starved}}),
@@ -253,6 +254,7 @@ Result<SeenEvent> decode_seen_event(JsonObject& object) {
         Field{"deprecatedFirstTimestamp", times.first}, Field{"eventTime", times.event},
         Nested{"series", Field{"lastObservedTime", times.series}});
     event.at = times.when();
+    event.first = times.first.value_or(times.event.value_or(event.at));
     if (!is_asked_about(event)) {
         event = {.meta = std::move(event.meta)};
     }

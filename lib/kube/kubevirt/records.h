@@ -84,6 +84,16 @@ struct ContainerRecord {
     bool operator==(const ContainerRecord&) const = default;
 };
 
+struct PodToleration {
+    SharedText key;  ///< empty: any
+    SharedText op;   ///< Exists or Equal; empty means Equal
+    SharedText value;
+    SharedText effect;                    ///< empty: any
+    std::optional<std::int64_t> seconds;  ///< none: for ever
+
+    bool operator==(const PodToleration&) const = default;
+};
+
 /// A virt-launcher pod (dossier §9.1); of virt-handler's only what tells whether it is ready.
 struct PodRecord {
     ObjectMeta meta;
@@ -97,6 +107,7 @@ struct PodRecord {
     SharedText message;
     std::vector<Condition> conditions;
     std::vector<ContainerRecord> containers;
+    std::vector<PodToleration> tolerations = {};
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;  ///< when the kubelet's patience ends
     std::optional<std::chrono::seconds> deletion_grace;
@@ -131,10 +142,12 @@ struct SeenEvent {
     SharedText uid;
     SharedText reason;
     SharedText message;
-    SharedText starved;   ///< annotation starved_resource of kubelet's evictions
-    SharedText source;    ///< the component that tells it, by the older field
-    SharedText reporter;  ///< the same by the newer one
-    WallTime at;          ///< the last time that it happened; the epoch if not told
+    SharedText starved;    ///< annotation starved_resource of kubelet's evictions
+    SharedText source;     ///< the component that tells it, by the older field
+    SharedText reporter;   ///< the same by the newer one
+    WallTime at;           ///< the last time that it happened; the epoch if not told
+    WallTime first = {};   ///< the first time
+    SharedText host = {};  ///< the node of the component that reports it
 
     bool operator==(const SeenEvent&) const = default;
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "migration/diagnosis/cause_deletion.h"
 #include "migration/diagnosis/cause_order.h"
 #include "migration/diagnosis/cause_votes.h"
 
@@ -30,12 +31,11 @@ private:
     void put_first(const std::string& sentence);
 
     /// The launcher ended, or ends.
-    [[nodiscard]] bool goes() const {
-        return said_.ended || facts_.pod_deleting || facts_.told_to_stop || has_lost_node(facts_);
-    }
+    [[nodiscard]] bool goes() const { return is_ending(facts_); }
     /// Its guest did not end by itself.
     [[nodiscard]] bool is_stopped() const {
-        return is_pod_deleted_first(facts_) || said_.stopped_by_kubelet;
+        return is_pod_deleted_first(facts_) || launcher_stop(facts_) != nullptr ||
+               said_.guest_signalled;
     }
     [[nodiscard]] bool is_deletion(Deletion whose) const {
         return facts_.vmi_deleting && deletion_of(facts_) == whose;
@@ -85,7 +85,7 @@ void Judgement::judge_told() {
     }
     const auto& first = said_.told.front();
     decide(first);
-    answer_.certain = true;
+    answer_.certain = !said_.doubtful;
     for (const auto& vote : said_.told) {
         if (answer_.resource.empty() && vote.cause == first.cause) {
             answer_.resource = vote.resource;
@@ -166,8 +166,10 @@ void Judgement::judge_silence() {
         put_first(perhaps.empty() ? left_text(facts_) : perhaps);
         return;
     }
-    if ((said_.guest_ended || said_.guest_crashed) && !is_stopped()) {
-        answer_.cause = Cause::guest_shutdown;
+    // A guest that was told to stop leaves the same VMI phase. Only its pod or Events differ.
+    const bool observed = facts_.pod_there || said_.shutdown_event;
+    if ((said_.guest_ended || said_.guest_crashed) && !is_stopped() && observed) {
+        answer_.cause = said_.guest_ended ? Cause::guest_shutdown : Cause::guest_crash;
         // A probe's kill leaves its trace in Events alone.
         answer_.certain = said_.guest_ended && facts_.events_known && facts_.pod_there &&
                           facts_.vmi_there && said_.hinted.empty() &&
@@ -203,6 +205,13 @@ CauseAnswer Judgement::judge() {
         judge_hints();
     } else {
         judge_silence();
+    }
+    if (answer_.cause && !said_.evidence.empty()) {
+        const auto detail = deletion_detail(facts_, *answer_.cause);
+        auto& first = said_.evidence.front();
+        if (!detail.empty() && !first.starts_with("VMI event LauncherEnded")) {
+            first += "; " + detail;
+        }
     }
     if (!facts_.perhaps_of.empty()) {
         doubt_owner();

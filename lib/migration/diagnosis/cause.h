@@ -26,13 +26,19 @@ enum class Cause : std::uint8_t {
     node_removed,         ///< its Node object was deleted
     owner_delete,         ///< VM or VMI was stopped or deleted
     guest_shutdown,       ///< the guest ended by itself
+    pod_delete,           ///< somebody deleted the launcher pod, and not its VMI
+    guest_crash,          ///< the guest panicked, or QEMU died
+    io_error,             ///< the guest is paused on a disk error
+    start_failure,        ///< the guest never ran
+    node_unresponsive,    ///< its kubelet or virt-handler stopped reporting
+    migration_failure,    ///< a migration failed and left no running guest
     unknown,
 };
 [[nodiscard]] std::string_view to_string(Cause cause) noexcept;  // "node-pressure", …
 [[nodiscard]] std::optional<Cause> cause_named(std::string_view word) noexcept;
 
 /// The object that an Event is about.
-enum class EventOn : std::uint8_t { pod, vmi, node };
+enum class EventOn : std::uint8_t { pod, vmi, node, vm };
 
 struct CauseEvent {
     EventOn on = EventOn::pod;
@@ -40,6 +46,21 @@ struct CauseEvent {
     std::string message;
     std::string starved;  ///< annotation starved_resource of kubelet's evictions
     WallTime at;          ///< the epoch: not known
+    WallTime first = {};  ///< of a repeated Event; `at` is the last time
+};
+
+struct CauseCondition {
+    std::string type;
+    std::string reason = {};
+    std::string message = {};
+    WallTime since = {};  ///< the epoch: not known
+};
+
+/// A NoExecute taint that the pod does not tolerate for ever, or is not known to.
+struct CauseTaint {
+    std::string name;  ///< KEY or KEY=VALUE
+    WallTime added;    ///< the epoch: not known
+    std::optional<std::int64_t> tolerated_seconds;
 };
 
 struct ContainerEnd {
@@ -54,7 +75,8 @@ struct ContainerEnd {
 };
 
 struct CauseFacts {
-    bool pod_there = false;  ///< else the pod is known by Events alone
+    bool pod_there = false;   ///< else the pod is known by Events alone
+    bool pods_known = false;  ///< a pod that is not there is gone, and not just left out
     std::string pod;
     /// Another VM that it may have been the launcher of, by its name alone; empty: none.
     std::string perhaps_of;
@@ -65,7 +87,9 @@ struct CauseFacts {
     std::string disruption_message;
     WallTime disrupted_at;
     bool pod_deleting = false;
-    WallTime pod_deleted_at;    ///< when that was asked for; the epoch: not known
+    WallTime pod_deleted_at;  ///< when that was asked for; the epoch: not known
+    /// The kubelet's final DELETE may have overwritten pod_deleted_at with a later time.
+    bool deletion_rewritten = false;
     bool told_to_stop = false;  ///< its launcher was, by whomever
     std::vector<ContainerEnd> ends;
 
@@ -79,17 +103,30 @@ struct CauseFacts {
     bool vmi_controlled = false;
     bool vmi_deleting = false;
     WallTime vmi_deleted_at;
+    std::optional<bool> guest_ran;               ///< the VMI reached the phase Running
+    std::vector<CauseCondition> vmi_conditions;  ///< those that report a problem
+    bool post_copy_failed = false;               ///< in its last migration
+    std::string eviction_strategy;               ///< of the VMI, or else of the cluster
+    std::string not_migratable;                  ///< the reason; empty: it is, or not known
     std::string moved_to;  ///< the node to which a migration from this launcher took the VM
     /// The node that this very VMI runs on after this launcher has ended: it moved, as a VMI never
     /// starts anew.
     std::string runs_on;
 
+    std::string vm_status;                     ///< printableStatus of a VM that has no VMI
+    std::optional<CauseCondition> vm_failure;  ///< the VM's condition Failure
+    std::int64_t start_failures = 0;           ///< in a row
+    WallTime retry_after;                      ///< the end of the VM's back-off
+
     bool nodes_known = false;  ///< Node objects are among what was read
     std::string node;          ///< that it is or was on; empty: none
     bool node_there = false;
-    std::vector<std::string> node_pressures;  ///< conditions that are True now: "DiskPressure"
-    std::string node_not_ready;               ///< what its Ready condition says, if it is not True
-    bool node_closed = false;                 ///< label kubevirt.io/schedulable is not true
+    std::vector<CauseCondition> node_pressures;    ///< conditions that are True now
+    std::optional<CauseCondition> node_not_ready;  ///< its Ready condition, if it is not True
+    bool node_silent = false;                      ///< that condition is Unknown
+    std::optional<WallTime> cordoned;              ///< since when; the epoch: not known
+    std::vector<CauseTaint> node_taints;
+    bool node_closed = false;  ///< label kubevirt.io/schedulable is not true
 
     bool events_known = false;  ///< Events are among what was read
     /// Why it is not known what ended a launcher of the VM, though nothing ends this one; empty: it

@@ -1,10 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migration/diagnosis/cause_order.h"
 
+#include <algorithm>
+
 namespace scout::migration {
 namespace {
 
-/// The epoch: not known.
+/// When the launcher began to end. The epoch: not known.
+WallTime begin_of_end(const CauseFacts& facts) noexcept {
+    if (const auto* stop = launcher_stop(facts)) {
+        return stop->at;
+    }
+    const auto ended = end_of_guest(facts);
+    return is_dated(ended) ? ended : facts.pod_deleted_at;
+}
+
+bool was_stopping_at(const CauseFacts& facts, WallTime time) noexcept {
+    const auto* stop = launcher_stop(facts);
+    return (stop != nullptr && stop->at + clocks_differ < time) ||
+           (is_dated(facts.pod_deleted_at) && facts.pod_deleted_at + clocks_differ < time);
+}
+
+}  // namespace
+
 WallTime end_of_guest(const CauseFacts& facts) noexcept {
     if (facts.vmi_ended_at != WallTime{}) {
         return facts.vmi_ended_at;
@@ -17,15 +35,55 @@ WallTime end_of_guest(const CauseFacts& facts) noexcept {
     return {};
 }
 
-}  // namespace
+bool is_probe_failure(const CauseEvent& event) noexcept {
+    return event.on == EventOn::pod && event.reason == "Unhealthy" &&
+           event.message.starts_with("Liveness probe failed");
+}
+
+const CauseEvent* launcher_stop(const CauseFacts& facts) noexcept {
+    const auto& events = facts.events;
+    const auto stop = std::find_if(events.begin(), events.end(), [](const CauseEvent& event) {
+        return event.on == EventOn::pod && event.reason == "Killing" && is_dated(event.at) &&
+               event.message.find("ontainer compute") != std::string::npos;
+    });
+    if (stop == events.end()) {
+        return nullptr;
+    }
+    // The kubelet and virt-handler share the node's clock.
+    const auto ended = end_of_guest(facts);
+    const bool probed =
+        stop->at == ended && std::any_of(events.begin(), events.end(), is_probe_failure);
+    // After a forced deletion, virt-controller may fail the VMI before the kubelet acts.
+    const bool forced = !facts.pod_there && facts.vmi_there && !facts.vmi_deleting &&
+                        stop->at <= ended + clocks_differ;
+    return !is_dated(ended) || stop->at < ended || probed || forced ? &*stop : nullptr;
+}
+
+std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last,
+                          std::chrono::seconds window) {
+    const auto begin = begin_of_end(facts);
+    if (!is_dated(begin) || !is_dated(last)) {
+        return "not known to fit in time";
+    }
+    const auto what =
+        (begin == end_of_guest(facts) ? "the end at " : "the stop at ") + rfc3339(begin);
+    if ((is_dated(first) ? first : last) > begin + clocks_differ) {
+        return "after " + what;
+    }
+    return last < begin - window ? "too long before " + what : std::string{};
+}
 
 Deletion deletion_of(const CauseFacts& facts) noexcept {
     const auto ended = end_of_guest(facts);
     const auto deleted = facts.vmi_deleted_at;
+    const bool after = is_dated(ended) && ended + clocks_differ < deleted;
+    if (!after && was_stopping_at(facts, deleted)) {
+        return Deletion::while_stopping;
+    }
     if (deleted == WallTime{} || ended == WallTime{} || ended > deleted + clocks_differ) {
         return Deletion::owners;
     }
-    if (ended + clocks_differ < deleted) {
+    if (after) {
         return Deletion::after_the_end;
     }
     if (ended < deleted) {
@@ -39,22 +97,21 @@ Deletion deletion_of(const CauseFacts& facts) noexcept {
 
 bool is_pod_deleted_first(const CauseFacts& facts) noexcept {
     const auto deleted = facts.pod_deleted_at;
-    const bool timed = deleted != WallTime{} && facts.vmi_ended_at != WallTime{};
-    const bool with_vmi = deleted != WallTime{} && facts.vmi_deleted_at != WallTime{} &&
-                          deleted >= facts.vmi_deleted_at;
-    return facts.pod_deleting && !with_vmi && (!timed || deleted < facts.vmi_ended_at);
+    const auto ended = end_of_guest(facts);
+    const bool with_vmi =
+        is_dated(deleted) && is_dated(facts.vmi_deleted_at) && deleted >= facts.vmi_deleted_at;
+    const bool in_time = !is_dated(deleted) || !is_dated(ended) || deleted < ended ||
+                         (deleted == ended && !facts.vmi_deleting && !facts.deletion_rewritten);
+    return facts.pod_deleting && !with_vmi && in_time;
 }
 
-bool is_kubelets_stop(const CauseFacts& facts, const CauseEvent& killing) noexcept {
-    const bool of_launcher = killing.message.find("container compute") != std::string::npos;
-    const auto ended = end_of_guest(facts);
-    const bool while_it_ran =
-        killing.at != WallTime{} && ended != WallTime{} && killing.at + clocks_differ < ended;
-    const bool undeleted =
-        facts.pod_there &&
-        (!facts.pod_deleting ||
-         (facts.pod_deleted_at != WallTime{} && killing.at + clocks_differ < facts.pod_deleted_at));
-    return of_launcher && while_it_ran && undeleted;
+bool is_kubelets_stop(const CauseFacts& facts) noexcept {
+    const auto* stop = launcher_stop(facts);
+    if (stop == nullptr || !facts.pod_there) {
+        return false;
+    }
+    return !facts.pod_deleting ||
+           (!facts.deletion_rewritten && stop->at + clocks_differ < facts.pod_deleted_at);
 }
 
 }  // namespace scout::migration

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
 
 #include "migration/diagnosis/cause.h"
 
@@ -11,6 +12,24 @@ namespace scout::migration {
 
 /// The clocks of nodes and of the API server, at most, as far as causes go.
 inline constexpr std::chrono::seconds clocks_differ{5};
+
+[[nodiscard]] inline bool is_dated(WallTime time) noexcept {
+    return time != WallTime{};
+}
+
+/// The epoch: it has not ended, or the time is not known.
+[[nodiscard]] WallTime end_of_guest(const CauseFacts& facts) noexcept;
+
+/// The Event by which the kubelet stopped the launcher while its guest ran, or null. Its words are
+/// the same for a deleted pod, an eviction and a failed probe.
+[[nodiscard]] const CauseEvent* launcher_stop(const CauseFacts& facts) noexcept;
+
+/// Whether something that lasted from `first` to `last` can explain the launcher's end: it began
+/// before the stop, and was not over more than `window` earlier. Returns why not, or nothing.
+[[nodiscard]] std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last,
+                                        std::chrono::seconds window);
+
+[[nodiscard]] bool is_probe_failure(const CauseEvent& event) noexcept;
 
 /// Whose a deletion of the VMI is. KubeVirt deletes what a VirtualMachine or a replica set controls
 /// once it is final, in the same second, and before its launcher has ended (syncRunStrategy() of
@@ -23,6 +42,7 @@ enum class Deletion : std::uint8_t {
     perhaps_owners,  ///< by the clocks it came before
     perhaps_after,   ///< by the clocks it came with the end or after it
     after_the_end,
+    while_stopping,  ///< something else had stopped the launcher before
 };
 [[nodiscard]] Deletion deletion_of(const CauseFacts& facts) noexcept;
 
@@ -30,8 +50,7 @@ enum class Deletion : std::uint8_t {
 /// guest's end is deleted, too.
 [[nodiscard]] bool is_pod_deleted_first(const CauseFacts& facts) noexcept;
 
-/// The launcher was stopped while its guest ran, and nobody had deleted its pod: after a probe that
-/// failed the kubelet says no more than of any other stop.
-[[nodiscard]] bool is_kubelets_stop(const CauseFacts& facts, const CauseEvent& killing) noexcept;
+/// The launcher was stopped while its guest ran, and nobody had deleted its pod.
+[[nodiscard]] bool is_kubelets_stop(const CauseFacts& facts) noexcept;
 
 }  // namespace scout::migration

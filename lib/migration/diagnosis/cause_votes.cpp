@@ -2,9 +2,13 @@
 #include "migration/diagnosis/cause_votes.h"
 
 #include <algorithm>
+#include <array>
+#include <chrono>
 #include <string_view>
 #include <utility>
 
+#include "migration/diagnosis/cause_deletion.h"
+#include "migration/diagnosis/cause_guest.h"
 #include "migration/diagnosis/cause_order.h"
 #include "migration/diagnosis/cause_words.h"
 
@@ -13,6 +17,29 @@ namespace {
 
 bool has(std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
+}
+
+/// How long before a launcher's stop each kind of report can still explain it.
+constexpr std::chrono::seconds kill_window{30};
+constexpr std::chrono::seconds node_window{300};
+
+bool is_final(std::string_view phase) {
+    return phase == "Failed" || phase == "Succeeded";
+}
+
+bool has_ended(const CauseFacts& facts) {
+    const bool goes_on = facts.vmi_there && !is_final(facts.vmi_phase) && !has_left(facts);
+    return is_final(facts.pod_phase) || (!facts.pod_there && !goes_on);
+}
+
+/// An eviction leaves a pod status, and an Event just before the Event Killing.
+bool rules_out_eviction(const CauseFacts& facts) {
+    const bool evicted =
+        facts.pod_reason == "Evicted" || facts.disruption == "TerminationByKubelet" ||
+        std::any_of(facts.events.begin(), facts.events.end(),
+                    [](const CauseEvent& event) { return event.reason == "Evicted"; });
+    return !evicted &&
+           (launcher_stop(facts) != nullptr || is_final(facts.pod_phase) || facts.pod_deleting);
 }
 
 /// Asks them one after the other.
@@ -28,57 +55,50 @@ private:
     void hear_disruption();
     void hear_events();
     void hear_pod_event(const CauseEvent& event);
+    void hear_probe(const CauseEvent& event);
     void hear_node_event(const CauseEvent& event);
-    void hear_vmi_event(const CauseEvent& event);
+    void hear_pressure(const std::string& said, std::string resource, std::string mismatch);
     void hear_containers();
-    void hear_owner();
-    [[nodiscard]] bool hear_deletion();
     void hear_node();
-    void hear_guest();
-    void hear_lost_node();
-    [[nodiscard]] bool is_ended() const;
+    void tell_in_time(Cause cause, const std::string& said, std::string resource, WallTime at);
+    void hint_unless(const std::string& mismatch, Cause cause, const std::string& said,
+                     std::string resource = {}, Weight weight = Weight::usual);
 
     void tell(Cause cause, std::string evidence, std::string resource = {}, WallTime at = {}) {
-        out_.told.push_back(
-            {.cause = cause, .resource = std::move(resource), .at = at, .evidence = evidence});
-        say(std::move(evidence));
+        out_.tell(cause, std::move(evidence), std::move(resource), at);
     }
     void hint(Cause cause, std::string evidence, std::string resource = {},
               Weight weight = Weight::usual) {
-        out_.hinted.push_back({.cause = cause,
-                               .resource = std::move(resource),
-                               .at = {},
-                               .evidence = evidence,
-                               .weight = weight});
-        say(std::move(evidence));
+        out_.hint(cause, std::move(evidence), std::move(resource), weight);
     }
     void say(std::string evidence) { out_.say(std::move(evidence)); }
 
     const CauseFacts& facts_;
     Testimony out_;
-    bool failed_ = false;  ///< what KubeVirt calls that, or crashed
 };
 
-std::string quoted(std::string_view what, std::string_view reason, std::string_view message) {
-    std::string out{what};
-    out += " " + std::string{reason};
-    if (!message.empty()) {
-        out += ": " + std::string{message.substr(0, message.find_last_not_of(" \n") + 1)};
+/// Drains, taints and garbage collection also remove pods that have ended already.
+void Hearing::tell_in_time(Cause cause, const std::string& said, std::string resource,
+                           WallTime at) {
+    const auto ended = end_of_guest(facts_);
+    if (is_dated(ended) && at > ended + clocks_differ) {
+        say(said + " (after the end at " + rfc3339(ended) + ")");
+    } else {
+        tell(cause, said, std::move(resource), at);
     }
-    return out;
 }
 
-bool is_final(std::string_view phase) {
-    return phase == "Failed" || phase == "Succeeded";
-}
-
-bool Hearing::is_ended() const {
-    const bool goes_on = facts_.vmi_there && !is_final(facts_.vmi_phase) && !has_left(facts_);
-    return is_final(facts_.pod_phase) || (!facts_.pod_there && !goes_on);
+void Hearing::hint_unless(const std::string& mismatch, Cause cause, const std::string& said,
+                          std::string resource, Weight weight) {
+    if (mismatch.empty() || !is_ending(facts_)) {
+        hint(cause, said, std::move(resource), weight);
+    } else {
+        say(said + " (" + mismatch + ")");
+    }
 }
 
 void Hearing::hear_status() {
-    const auto said = quoted("pod status", facts_.pod_reason, facts_.pod_message);
+    const auto said = cite("pod status", facts_.pod_reason, facts_.pod_message);
     if (facts_.pod_reason == "Evicted") {
         hear_evicted();
     } else if (is_shutdown(facts_.pod_reason, facts_.pod_message)) {
@@ -98,7 +118,7 @@ void Hearing::hear_status() {
 }
 
 void Hearing::hear_evicted() {
-    const auto said = quoted("pod status", facts_.pod_reason, facts_.pod_message);
+    const auto said = cite("pod status", facts_.pod_reason, facts_.pod_message);
     if (auto words = kubelet_words(facts_.pod_message)) {
         tell(words->cause, said, std::move(words->resource), facts_.disrupted_at);
     } else {
@@ -110,21 +130,26 @@ void Hearing::hear_disruption() {
     if (facts_.disruption.empty()) {
         return;
     }
-    const auto said =
-        quoted("condition DisruptionTarget", facts_.disruption, facts_.disruption_message);
     const auto at = facts_.disrupted_at;
+    const auto said =
+        cite("condition DisruptionTarget", facts_.disruption, facts_.disruption_message, at);
     if (facts_.disruption == "EvictionByEvictionAPI") {
-        tell(Cause::api_eviction, said, {}, at);
-    } else if (facts_.disruption == "PreemptionByScheduler" ||
-               has(facts_.disruption_message, "reempted")) {
+        // KubeVirt refuses the eviction until the VM has left.
+        if (!has_left(facts_)) {
+            tell_in_time(Cause::api_eviction, said, {}, at);
+        }
+    } else if (facts_.disruption == "PreemptionByScheduler") {
+        tell_in_time(Cause::preemption, said, {}, at);
+    } else if (has(facts_.disruption_message, "reempted")) {
         tell(Cause::preemption, said, {}, at);
     } else if (facts_.disruption == "DeletionByTaintManager" ||
                facts_.disruption == "DeletionByDeviceTaintManager") {
-        tell(Cause::taint, said, {}, at);
+        tell_in_time(Cause::taint, said, {}, at);
     } else if (facts_.disruption == "DeletionByPodGC") {
         const bool says_gone = has(facts_.disruption_message, "no longer exists");
         const bool gone = facts_.nodes_known && !facts_.node_there;
-        tell(says_gone || gone ? Cause::node_removed : Cause::garbage_collection, said, {}, at);
+        tell_in_time(says_gone || gone ? Cause::node_removed : Cause::garbage_collection, said, {},
+                     at);
     } else if (is_shutdown({}, facts_.disruption_message)) {
         tell(Cause::node_shutdown, said, {}, at);
     } else if (auto words = kubelet_words(facts_.disruption_message)) {
@@ -135,81 +160,89 @@ void Hearing::hear_disruption() {
 }
 
 void Hearing::hear_pod_event(const CauseEvent& event) {
-    const auto said = quoted("pod event", event.reason, event.message);
+    const auto said = cite(event);
+    const auto at = is_dated(event.first) ? event.first : event.at;
     if (event.reason == "Evicted") {
         if (auto words = kubelet_words(event.message)) {
-            tell(words->cause, said, event.starved.empty() ? words->resource : event.starved,
-                 event.at);
+            tell_in_time(words->cause, said,
+                         event.starved.empty() ? words->resource : event.starved, at);
         } else if (!event.starved.empty()) {
-            tell(Cause::node_pressure, said, event.starved, event.at);
+            tell_in_time(Cause::node_pressure, said, event.starved, at);
         } else {
             hint(Cause::node_pressure, said);
         }
     } else if (event.reason == "Preempted" || event.reason == "Preempting") {
-        tell(Cause::preemption, said, {}, event.at);
+        tell_in_time(Cause::preemption, said, {}, at);
     } else if (event.reason == "TaintManagerEviction" ||
                event.reason == "DeviceTaintManagerEviction") {
         if (!event.message.starts_with("Cancel")) {
-            tell(Cause::taint, said, {}, event.at);
+            tell_in_time(Cause::taint, said, {}, at);
         }
     } else if (event.reason == "Killing" && has(event.message, "liveness probe")) {
-        tell(Cause::liveness, said, {}, event.at);
-    } else if (event.reason == "Killing" && is_kubelets_stop(facts_, event)) {
-        out_.stopped_by_kubelet = true;
-        say(said + " (by the kubelet: nobody had deleted the pod)");
-    } else if (event.reason == "Unhealthy" && has(event.message, "Liveness probe")) {
-        hint(Cause::liveness, said);
+        tell_in_time(Cause::liveness, said, {}, at);
+    } else if (&event == launcher_stop(facts_)) {
+        say(said +
+            (is_kubelets_stop(facts_) ? " (by the kubelet: nobody had deleted the pod)" : ""));
+    } else if (is_probe_failure(event)) {
+        hear_probe(event);
     } else if (event.reason == "NodeShutdown") {
-        tell(Cause::node_shutdown, said, {}, event.at);
+        tell_in_time(Cause::node_shutdown, said, {}, at);
     }
 }
 
+/// The kubelet kills right after the last failed probe. Without its Event, only the end is dated.
+void Hearing::hear_probe(const CauseEvent& event) {
+    const auto* stop = launcher_stop(facts_);
+    const bool killed =
+        stop != nullptr && !(facts_.vmi_deleting && facts_.vmi_deleted_at <= stop->at);
+    hint_unless(
+        time_mismatch(facts_, event.first, event.at, stop != nullptr ? kill_window : node_window),
+        Cause::liveness, cite(event), {}, killed ? Weight::container : Weight::usual);
+}
+
+void Hearing::hear_pressure(const std::string& said, std::string resource, std::string mismatch) {
+    if (mismatch.empty() && rules_out_eviction(facts_)) {
+        mismatch = "the kubelet did not evict this pod";
+    }
+    hint_unless(mismatch, Cause::node_pressure, said, std::move(resource));
+}
+
 void Hearing::hear_node_event(const CauseEvent& event) {
-    const auto said = quoted("node event", event.reason, event.message);
+    const auto said = cite(event);
+    const auto mismatch = time_mismatch(facts_, event.first, event.at, node_window);
     if (event.reason == "EvictionThresholdMet") {
         constexpr std::string_view before = "Attempting to reclaim ";
         auto resource =
             event.message.starts_with(before) ? event.message.substr(before.size()) : std::string{};
-        hint(Cause::node_pressure, said, std::move(resource));
+        hear_pressure(said, std::move(resource), mismatch);
     } else if (event.reason == "SystemOOM" || event.reason == "OOMKilling") {
-        hint(Cause::node_pressure, said, "memory");
+        const bool other = launcher_stop(facts_) != nullptr ||
+                           (has(event.message, "process") && !has(event.message, "qemu") &&
+                            !has(event.message, "virt-launcher"));
+        hint_unless(other ? "of another process"
+                          : time_mismatch(facts_, event.first, event.at, kill_window),
+                    Cause::node_pressure, said, "memory");
     } else if (event.reason == "NodeShutdown" && is_shutdown_cancelled(event.message)) {
         std::erase_if(out_.hinted,
                       [](const Vote& vote) { return vote.cause == Cause::node_shutdown; });
         say(said);
     } else if (event.reason == "NodeShutdown" || event.reason == "Shutdown") {
-        hint(Cause::node_shutdown, said);
+        hint_unless(mismatch, Cause::node_shutdown, said);
     } else if (event.reason == "RemovingNode") {
-        hint(Cause::node_removed, said);
-    } else if (event.reason == "Rebooted") {
-        say(said);
-    }
-}
-
-/// "Crashed" is KubeVirt's word for every VMI that comes to Failed: its guest crashed, was killed
-/// when its grace was over, or its launcher is gone, as with the node (recordPhaseChangeEvent() and
-/// calculateVmPhaseForStatusReason() of its pkg/virt-handler/vm.go).
-void Hearing::hear_vmi_event(const CauseEvent& event) {
-    const auto said = quoted("VMI event", event.reason, event.message);
-    if (event.reason == "Stopped" && has(event.message, "crashed")) {
-        failed_ = true;
-        say(said + " (said of a launcher that was lost or killed, too)");
-    } else if (event.reason == "Stopped") {
-        out_.guest_ended = out_.guest_ended || has(event.message, "shut down");
-        say(said);
-    } else if (event.reason == "NodeUnresponsive") {
+        hint_unless(mismatch, Cause::node_removed, said);
+    } else if (event.reason == "Rebooted" || event.reason == "NodeUnresponsive") {
         say(said);
     }
 }
 
 void Hearing::hear_events() {
-    for (const auto& event : facts_.events) {
-        if (event.on == EventOn::pod) {
-            hear_pod_event(event);
-        } else if (event.on == EventOn::node) {
-            hear_node_event(event);
-        } else {
-            hear_vmi_event(event);
+    for (const auto on : {EventOn::pod, EventOn::node}) {
+        for (const auto& event : facts_.events) {
+            if (event.on == on && on == EventOn::pod) {
+                hear_pod_event(event);
+            } else if (event.on == on) {
+                hear_node_event(event);
+            }
         }
     }
 }
@@ -220,8 +253,8 @@ void Hearing::hear_containers() {
         if (end.reason != "OOMKilled") {
             continue;
         }
-        const auto said = "container " + end.name + " ended OOMKilled (exit code " +
-                          std::to_string(end.exit_code) + "), ";
+        const auto said = "container " + end.name + " ended " + cite("OOMKilled", {}, {}, end.at) +
+                          " (exit code " + std::to_string(end.exit_code) + "), ";
         if (!end.is_launcher()) {
             say(said + "which ends no launcher");
         } else if (end.memory_limit) {
@@ -233,106 +266,87 @@ void Hearing::hear_containers() {
     }
 }
 
-void Hearing::hear_owner() {
-    if (facts_.vmi_deleting && hear_deletion()) {
-        return;
-    }
-    if (is_pod_deleted_first(facts_) && facts_.disruption.empty()) {
-        if (facts_.vmis_known && !facts_.vmi_there) {
-            hint(Cause::owner_delete, "the pod is being deleted and its VMI is gone");
-        } else {
-            say("the pod was deleted and its VMI was not: somebody deleted the pod itself");
-        }
-    }
-}
-
-/// Of the VMI; whether it was surely its owner's.
-bool Hearing::hear_deletion() {
-    const auto said = "the VMI was deleted" + (facts_.vmi_deleted_at == WallTime{}
-                                                   ? std::string{}
-                                                   : " at " + rfc3339(facts_.vmi_deleted_at));
-    const auto whose = deletion_of(facts_);
-    const std::string close = ", within seconds of its end: clocks may differ by as much";
-    switch (whose) {
-        case Deletion::owners:
-            tell(Cause::owner_delete, said, {}, facts_.vmi_deleted_at);
-            return true;
-        case Deletion::perhaps_owners:
-            hint(Cause::owner_delete, said + close, {},
-                 out_.stopped_by_kubelet ? Weight::usual : Weight::deletion);
-            break;
-        case Deletion::perhaps_after:
-            say(said + close);
-            break;
-        case Deletion::after_the_end:
-            say(said + ", after the guest had ended");
-            break;
-    }
-    return false;
-}
-
-/// What its node says now may be of another hour: it never decides.
+/// A condition that holds now counts only if it began before the end.
 void Hearing::hear_node() {
     if (has_lost_node(facts_)) {
         hint(Cause::node_removed, "there is no Node object " + facts_.node);
         return;
     }
+    const auto since = [](const CauseCondition& condition) {
+        return is_dated(condition.since) ? " since " + rfc3339(condition.since) : std::string{};
+    };
+    const auto mismatch = [this](const CauseCondition& condition) {
+        return time_mismatch(facts_, condition.since,
+                             is_dated(condition.since) ? WallTime::max() : WallTime{}, {});
+    };
     for (const auto& pressure : facts_.node_pressures) {
-        const auto words = kubelet_words("The node had condition: [" + pressure + "]. ");
-        hint(Cause::node_pressure, "node " + facts_.node + " has " + pressure,
-             words ? words->resource : std::string{});
+        const auto words = kubelet_words("The node had condition: [" + pressure.type + "]. ");
+        hear_pressure("node " + facts_.node + " has " + pressure.type + since(pressure),
+                      words ? words->resource : std::string{}, mismatch(pressure));
     }
-    if (has(facts_.node_not_ready, "shutting down")) {
-        hint(Cause::node_shutdown, "node " + facts_.node + ": " + facts_.node_not_ready);
-    } else if (!facts_.node_not_ready.empty()) {
-        say("node " + facts_.node + " is not ready: " + facts_.node_not_ready);
+    if (!facts_.node_not_ready) {
+        return;
     }
-}
-
-void Hearing::hear_guest() {
-    out_.guest_ended = out_.guest_ended || facts_.vmi_phase == "Succeeded";
-    failed_ = failed_ || facts_.vmi_phase == "Failed";
-    if (!facts_.vmi_phase.empty() && (is_ended() || facts_.vmi_phase != "Running")) {
-        say("VMI phase " + facts_.vmi_phase +
-            (facts_.vmi_reason.empty() ? std::string{} : ", reason " + facts_.vmi_reason));
-    }
-    const bool pod_well = facts_.pod_phase == "Succeeded";
-    bool launcher_well = false;
-    for (const auto& end : facts_.ends) {
-        if (end.is_launcher() && end.reason != "OOMKilled") {
-            say("container compute ended " + (end.reason.empty() ? "" : end.reason + " ") +
-                "with exit code " + std::to_string(end.exit_code));
-            launcher_well = launcher_well || end.exit_code == 0;
-        }
-    }
-    out_.guest_ended = out_.guest_ended || (pod_well && launcher_well && !failed_);
-    out_.guest_crashed = failed_ && (pod_well || launcher_well);
-    if (has_left(facts_)) {
-        say(left_text(facts_));
-    }
-}
-
-void Hearing::hear_lost_node() {
-    if (facts_.vmi_reason == "NodeUnresponsive" && facts_.nodes_known && facts_.node_there) {
-        say("virt-handler of node " + facts_.node +
-            " did not answer, and KubeVirt gave the VMI up");
+    const auto& ready = *facts_.node_not_ready;
+    const auto said = "node " + facts_.node + " is not ready" + since(ready) + ": " +
+                      cite(ready.reason, {}, ready.message);
+    const auto late = out_.ended || is_final(facts_.vmi_phase) ? mismatch(ready) : std::string{};
+    if (has(ready.message, "shutting down")) {
+        hint_unless(late, Cause::node_shutdown, said);
+    } else if (facts_.node_silent) {
+        hint_unless(late, Cause::node_unresponsive, said);
+    } else {
+        say(said);
     }
 }
 
 Testimony Hearing::hear_all() {
-    out_.ended = is_ended();
+    out_.ended = has_ended(facts_);
     hear_status();
     hear_disruption();
     hear_events();
     hear_containers();
-    hear_owner();
-    hear_guest();
+    add_guest_end(facts_, out_);
     hear_node();
-    hear_lost_node();
+    add_deletions(facts_, out_);
+    add_guest_reports(facts_, out_);
     return std::move(out_);
 }
 
 }  // namespace
+
+std::string cite(std::string_view what, std::string_view reason, std::string_view message,
+                 WallTime at) {
+    std::string out{what};
+    if (!reason.empty()) {
+        out += " " + std::string{reason};
+    }
+    if (is_dated(at)) {
+        out += " at " + rfc3339(at);
+    }
+    if (!message.empty()) {
+        out += ": " + std::string{message.substr(0, message.find_last_not_of(" \n") + 1)};
+    }
+    return out;
+}
+
+std::string cite(const CauseEvent& event) {
+    constexpr std::array<std::string_view, 4> names{"pod event", "VMI event", "node event",
+                                                    "VM event"};
+    const auto name = names.at(static_cast<std::size_t>(event.on));
+    if (is_dated(event.first) && event.first < event.at) {
+        return cite(name,
+                    event.reason + " from " + rfc3339(event.first) + " to " + rfc3339(event.at),
+                    event.message);
+    }
+    return cite(name, event.reason, event.message, event.at);
+}
+
+bool is_ending(const CauseFacts& facts) noexcept {
+    return has_ended(facts) || is_final(facts.vmi_phase) || facts.pod_deleting ||
+           facts.told_to_stop || launcher_stop(facts) != nullptr || has_lost_node(facts) ||
+           facts.node_silent;
+}
 
 std::string left_text(const CauseFacts& facts) {
     if (!facts.moved_to.empty()) {
@@ -353,6 +367,21 @@ void Testimony::say(std::string sentence) {
     if (std::find(evidence.begin(), evidence.end(), sentence) == evidence.end()) {
         evidence.push_back(std::move(sentence));
     }
+}
+
+void Testimony::tell(Cause cause, std::string sentence, std::string resource, WallTime at) {
+    told.push_back(
+        {.cause = cause, .resource = std::move(resource), .at = at, .evidence = sentence});
+    say(std::move(sentence));
+}
+
+void Testimony::hint(Cause cause, std::string sentence, std::string resource, Weight weight) {
+    hinted.push_back({.cause = cause,
+                      .resource = std::move(resource),
+                      .at = {},
+                      .evidence = sentence,
+                      .weight = weight});
+    say(std::move(sentence));
 }
 
 Testimony hear(const CauseFacts& facts) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/clock.h"
@@ -34,16 +35,29 @@ struct Testimony {
     std::vector<Vote> hinted;
     std::vector<std::string> evidence;  ///< also what speaks for nothing
     bool guest_ended = false;           ///< it shut down: its VMI or its launcher says so
-    /// Before that by the kubelet, which nobody had told to: for a probe, or by what runs there.
-    bool stopped_by_kubelet = false;
+    bool guest_failed = false;          ///< KubeVirt calls it Failed, or crashed
+    bool guest_signalled = false;       ///< virt-handler asked it to shut down, or killed it
+    bool shutdown_event = false;        ///< Events cover the time of its shutdown
     /// Its VMI says otherwise, as of any other end of it or of its launcher, but that one ended
     /// well.
     bool guest_crashed = false;
-    bool ended = false;  ///< the launcher does not run any more
+    bool doubtful = false;  ///< what was told may be over, or may have had another origin
+    bool ended = false;     ///< the launcher does not run any more
 
     /// Once, however many say it.
     void say(std::string sentence);
+    void tell(Cause cause, std::string sentence, std::string resource = {}, WallTime at = {});
+    void hint(Cause cause, std::string sentence, std::string resource = {},
+              Weight weight = Weight::usual);
 };
+
+/// "WHAT REASON at TIME: MESSAGE", without the parts that are empty.
+[[nodiscard]] std::string cite(std::string_view what, std::string_view reason,
+                               std::string_view message, WallTime at = {});
+[[nodiscard]] std::string cite(const CauseEvent& event);
+
+/// The launcher or its guest has ended or is ending, or its node is lost.
+[[nodiscard]] bool is_ending(const CauseFacts& facts) noexcept;
 
 /// That its VM runs elsewhere; empty: it does not.
 [[nodiscard]] std::string left_text(const CauseFacts& facts);

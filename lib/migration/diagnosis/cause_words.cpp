@@ -130,6 +130,18 @@ std::string_view to_string(Cause cause) noexcept {
             return "owner-delete";
         case Cause::guest_shutdown:
             return "guest-shutdown";
+        case Cause::pod_delete:
+            return "pod-delete";
+        case Cause::guest_crash:
+            return "guest-crash";
+        case Cause::io_error:
+            return "io-error";
+        case Cause::start_failure:
+            return "start-failure";
+        case Cause::node_unresponsive:
+            return "node-unresponsive";
+        case Cause::migration_failure:
+            return "migration-failure";
         case Cause::unknown:
             return "unknown";
     }

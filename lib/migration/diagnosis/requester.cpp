@@ -56,6 +56,12 @@ std::optional<Ender> ender_of(Cause ending) noexcept {
         case Cause::node_removed:
         case Cause::owner_delete:
         case Cause::guest_shutdown:
+        case Cause::pod_delete:
+        case Cause::guest_crash:
+        case Cause::io_error:
+        case Cause::start_failure:
+        case Cause::node_unresponsive:
+        case Cause::migration_failure:
         case Cause::unknown:
             break;
     }

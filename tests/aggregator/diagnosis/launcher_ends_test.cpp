@@ -143,7 +143,8 @@ TEST_F(LauncherEndsTest, ADeletedPodIsNotAGuestShutdownAfterTheKubeletsFinalDele
 
     const auto* const end = judged();
     ASSERT_NE(end, nullptr);
-    EXPECT_EQ(end->answer.cause, Cause::unknown);
+    EXPECT_EQ(end->answer.cause, Cause::pod_delete);
+    EXPECT_TRUE(end->answer.certain);
 }
 
 TEST_F(LauncherEndsTest, WhatItsGuestEndedIsKeptAndNotTold) {

@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/aggregator/causes_fixture.h"
+#include "tests/support/run_to_end.h"
 
 namespace scout::aggregator::cause_stories_test {
 namespace {
@@ -71,9 +72,12 @@ protected:
         const CauseStories stories({.nodes = objects.nodes,
                                     .vmis = objects.vmis,
                                     .launchers = objects.launchers,
-                                    .history = history});
-        auto story = stories.tell(
-            {.kind = kind, .space = "shop", .name = name, .may_see_nodes = may_see_nodes});
+                                    .history = history,
+                                    .client = client});
+        auto story = scout::test::run_until_done(
+            loop,
+            stories.tell(
+                {.kind = kind, .space = "shop", .name = name, .may_see_nodes = may_see_nodes}));
         EXPECT_TRUE(story) << story.error().message;
         return story.value_or(cluster::CauseStory{});
     }
@@ -91,6 +95,19 @@ TEST_F(CauseStoriesTest, WhatEndsNowIsToldBeforeWhatEndedBefore) {
     EXPECT_FALSE(story.answer.ended);
     EXPECT_EQ(story.pod, pod);
     EXPECT_EQ(story.node, "n1");
+}
+
+TEST_F(CauseStoriesTest, AnEvictionUnderWayIsFoundInEvents) {
+    run_vm("n1");
+    put_pod({{"phase", "Running"}});
+    put_event(std::string{"Pod/"} + pod, "Evicted", "The node was low on resource: memory. ");
+
+    const auto story = tell(Question::Kind::vmi_why, "web");
+
+    EXPECT_EQ(story.answer.cause, Cause::node_pressure);
+    EXPECT_EQ(story.answer.resource, "memory");
+    EXPECT_TRUE(story.answer.certain);
+    EXPECT_FALSE(story.answer.ended);
 }
 
 TEST_F(CauseStoriesTest, OfThePodTooWhatEndsItNowIsTold) {

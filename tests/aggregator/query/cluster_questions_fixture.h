@@ -124,6 +124,12 @@ public:
             peer.stay_silent();
             return false;
         }
+        if (request.target.find("/events?") != std::string::npos) {
+            peer.say(scout::test::answer(
+                200, R"({"kind":"EventList","metadata":{"resourceVersion":"9"},"items":[]})",
+                closing));
+            return false;
+        }
         const auto found = std::find_if(
             singles_.begin(), singles_.end(),
             [&request](const auto& single) { return request.target.ends_with(single.first); });

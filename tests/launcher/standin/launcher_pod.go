@@ -31,6 +31,9 @@ func launcherSpec(vmi object) object {
 			set(compute, amounts, "resources", kind)
 		}
 	}
+	if probe := objectOf(vmi, "spec", "livenessProbe"); probe != nil {
+		set(compute, probe, "livenessProbe")
+	}
 	mounts := []any{mount("private", privateFolder), mount("public", "/var/run/kubevirt"),
 		mount("ephemeral-disks", "/var/run/kubevirt-ephemeral-disks"), mount("libvirt-runtime", "/var/run/libvirt"),
 		mount("sockets", "/var/run/kubevirt/sockets")}

@@ -77,7 +77,7 @@ TEST(CauseOwnerTest, WithinSecondsTheOrderProvesNothing) {
         facts.vmi_controlled = true;
         EXPECT_EQ(find_cause(facts).cause, each.controlled) << each.after.count();
         EXPECT_EQ(find_cause(facts).certain, each.certain) << each.after.count();
-        facts.node_pressures = {"MemoryPressure"};
+        facts.node_pressures = {{.type = "MemoryPressure", .since = noon - 60s}};
         EXPECT_EQ(find_cause(facts).cause, each.controlled) << each.after.count();
     }
 }
@@ -123,7 +123,8 @@ TEST(CauseOwnerTest, AGuestThatItsKubeletStoppedDidNotEndByItself) {
         .reason = "Killing", .message = "Stopping container compute", .at = noon};
     facts = with_event(std::move(facts), killing);
     EXPECT_EQ(find_cause(facts).cause, Cause::unknown);
-    EXPECT_THAT(find_cause(facts).evidence, Contains(HasSubstr("Killing: Stopping")));
+    EXPECT_THAT(find_cause(facts).evidence,
+                Contains(HasSubstr("Killing at 1971-01-01T00:00:00Z: Stopping")));
 
     const auto probed = with_event(
         facts, {.reason = "Unhealthy", .message = "Liveness probe failed: x", .at = noon - 10s});
@@ -174,7 +175,7 @@ TEST(CauseOwnerTest, APodThatSomebodyDeletedIsNotItsVmsEnd) {
     facts.vmi_controlled = true;
     facts.vmi_deleting = true;
     facts.vmi_deleted_at = noon + 20s;
-    EXPECT_EQ(find_cause(facts).cause, Cause::unknown);
+    EXPECT_EQ(find_cause(facts).cause, Cause::pod_delete);
     EXPECT_THAT(find_cause(facts).evidence, Contains(HasSubstr("deleted the pod itself")));
 }
 
@@ -191,13 +192,13 @@ CauseFacts crashed(std::string pod_phase, std::int64_t exit_code) {
 
 TEST(CauseOwnerTest, AGuestThatCrashedEndedByItselfIfItsLauncherEndedWell) {
     const auto answer = find_cause(crashed("Succeeded", 0));
-    EXPECT_EQ(answer.cause, Cause::guest_shutdown);
+    EXPECT_EQ(answer.cause, Cause::guest_crash);
     EXPECT_FALSE(answer.certain);
-    EXPECT_EQ(find_cause(crashed("Failed", 0)).cause, Cause::guest_shutdown) << "a side container";
+    EXPECT_EQ(find_cause(crashed("Failed", 0)).cause, Cause::guest_crash) << "a side container";
 
     auto silent = crashed("Succeeded", 0);
     silent.events.clear();
-    EXPECT_EQ(find_cause(silent).cause, Cause::guest_shutdown);
+    EXPECT_EQ(find_cause(silent).cause, Cause::guest_crash);
     EXPECT_FALSE(find_cause(silent).certain) << "its VMI is Failed";
 }
 
@@ -220,7 +221,8 @@ TEST(CauseOwnerTest, WhatKubeVirtCallsACrashMayBeTheEndOfItsLauncher) {
 }
 
 TEST(CauseOwnerTest, ACrashIsNoMoreThanWhatElseMayHaveEndedIt) {
-    const CauseEvent probe{.reason = "Unhealthy", .message = "Liveness probe failed: timeout"};
+    const CauseEvent probe{
+        .reason = "Unhealthy", .message = "Liveness probe failed: timeout", .at = noon - 40s};
     EXPECT_EQ(find_cause(with_event(crashed("Failed", 137), probe)).cause, Cause::liveness);
     EXPECT_EQ(find_cause(with_event(crashed("Succeeded", 0), probe)).cause, Cause::liveness);
 

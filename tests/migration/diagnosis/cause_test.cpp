@@ -112,7 +112,7 @@ std::vector<CauseCase> told_by_the_api() {
              Cause::node_pressure, "pids"},
             {"owner", deleted, Cause::owner_delete, ""},
             {"owner, VMI gone", vmi_gone, Cause::owner_delete, "", false},
-            {"pod deleted by hand", pod_only, Cause::unknown, "", false}};
+            {"pod deleted by hand", pod_only, Cause::pod_delete, "", false}};
 }
 
 std::vector<CauseCase> told_by_events() {
@@ -144,26 +144,36 @@ std::vector<CauseCase> told_by_events() {
 }
 
 std::vector<CauseCase> told_by_probes_and_nodes() {
-    const auto failed = launcher("Failed");
-    return {{"probe that is final",
-             with_event(failed, {.reason = "Killing",
-                                 .message = "Container compute failed liveness probe"}),
-             Cause::liveness, ""},
-            {"probe",
-             with_event(failed, {.reason = "Killing",
-                                 .message = "Container compute failed liveness probe, will be "
-                                            "restarted"}),
-             Cause::liveness, ""},
-            {"probe that failed",
-             with_event(failed, {.reason = "Unhealthy", .message = "Liveness probe failed: x"}),
-             Cause::liveness, "", false},
-            {"threshold",
-             with_event(failed, {.on = EventOn::node,
-                                 .reason = "EvictionThresholdMet",
-                                 .message = "Attempting to reclaim memory"}),
-             Cause::node_pressure, "memory", false},
-            {"node shuts down", with_event(failed, {.on = EventOn::node, .reason = "NodeShutdown"}),
-             Cause::node_shutdown, "", false}};
+    auto failed = launcher("Failed");
+    failed.vmi_ended_at = noon;
+    auto gone = failed;
+    gone.pod_there = false;
+    gone.pod_phase.clear();
+    gone.vmi_phase = "Failed";
+    const CauseEvent threshold{.on = EventOn::node,
+                               .reason = "EvictionThresholdMet",
+                               .message = "Attempting to reclaim memory",
+                               .at = noon - 20s};
+    return {
+        {"probe that is final",
+         with_event(failed,
+                    {.reason = "Killing", .message = "Container compute failed liveness probe"}),
+         Cause::liveness, ""},
+        {"probe",
+         with_event(failed, {.reason = "Killing",
+                             .message = "Container compute failed liveness probe, will be "
+                                        "restarted"}),
+         Cause::liveness, ""},
+        {"probe that failed",
+         with_event(
+             failed,
+             {.reason = "Unhealthy", .message = "Liveness probe failed: x", .at = noon - 20s}),
+         Cause::liveness, "", false},
+        {"threshold", with_event(gone, threshold), Cause::node_pressure, "memory", false},
+        {"threshold, pod not evicted", with_event(failed, threshold), Cause::unknown, "", false},
+        {"node shuts down",
+         with_event(failed, {.on = EventOn::node, .reason = "NodeShutdown", .at = noon}),
+         Cause::node_shutdown, "", false}};
 }
 
 std::vector<CauseCase> told_by_containers() {
@@ -181,7 +191,7 @@ std::vector<CauseCase> told_by_containers() {
     auto no_events = quiet;
     no_events.events_known = false;
     auto pressed = quiet;
-    pressed.node_pressures = {"MemoryPressure"};
+    pressed.node_pressures = {{.type = "MemoryPressure", .since = noon - 60s}};
     auto crashed = launcher("Failed");
     crashed.vmi_phase = "Failed";
     crashed.ends = {{.name = "compute", .exit_code = 1, .reason = "Error", .at = noon}};
@@ -197,7 +207,7 @@ std::vector<CauseCase> told_by_containers() {
             {"the node's memory", unlimited, Cause::node_pressure, "memory", false},
             {"guest", quiet, Cause::guest_shutdown, ""},
             {"guest, no events", no_events, Cause::guest_shutdown, "", false},
-            {"guest on a pressed node", pressed, Cause::guest_shutdown, "", false},
+            {"guest on a pressed node", pressed, Cause::guest_shutdown, ""},
             {"crashed", crashed, Cause::unknown, "", false},
             {"VMI deleted after the end", restarted, Cause::node_pressure, "memory"},
             {"no node", lost, Cause::node_removed, "", false}};
@@ -277,7 +287,9 @@ TEST(CauseTest, AShutdownThatWasCancelledIsNone) {
     auto facts =
         with_event(launcher("Failed"), {.on = EventOn::node,
                                         .reason = "NodeShutdown",
-                                        .message = "Shutdown manager detected shutdown event"});
+                                        .message = "Shutdown manager detected shutdown event",
+                                        .at = noon});
+    facts.vmi_ended_at = noon;
     EXPECT_EQ(find_cause(facts).cause, Cause::node_shutdown);
 
     facts = with_event(std::move(facts),
@@ -308,8 +320,12 @@ TEST(CauseTest, WhatDecidesIsToldFirst) {
     EXPECT_THAT(find_cause(facts).evidence.front(), HasSubstr("pod event Evicted"));
 
     auto stopped = launcher("Failed", "DeadlineExceeded", "Pod was active too long");
-    stopped.node_pressures = {"DiskPressure"};
-    EXPECT_THAT(find_cause(stopped).evidence.front(), HasSubstr("has DiskPressure"));
+    stopped.vmi_ended_at = noon;
+    stopped.node_not_ready = CauseCondition{.type = "Ready",
+                                            .reason = "KubeletNotReady",
+                                            .message = "node is shutting down",
+                                            .since = noon};
+    EXPECT_THAT(find_cause(stopped).evidence.front(), HasSubstr("is shutting down"));
 }
 
 TEST(CauseTest, OwnersDeletionComesBeforeWhatFollowed) {
@@ -326,7 +342,7 @@ TEST(CauseTest, OwnersDeletionComesBeforeWhatFollowed) {
 
 TEST(CauseTest, NothingEndsWhatRunsOrMovedAway) {
     auto running = launcher("Running");
-    running.node_pressures = {"DiskPressure"};
+    running.node_pressures = {{.type = "DiskPressure"}};
     const auto alive = find_cause(running);
     EXPECT_EQ(alive.cause, std::nullopt);
     EXPECT_FALSE(alive.ended);

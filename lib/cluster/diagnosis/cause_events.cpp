@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/diagnosis/cause_events.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string_view>
+
+#include "migration/diagnosis/cause_order.h"
+
+namespace scout::cluster {
+namespace {
+
+/// A node's Events outside of this span around a launcher's end are not shown.
+constexpr std::chrono::minutes node_events_before{30};
+constexpr std::chrono::minutes node_events_after{5};
+
+bool is_about_vm(const kube::SeenEvent& event, std::string_view kind,
+                 const LauncherSeen& launcher) {
+    return event.kind.view() == kind && event.space == launcher.space &&
+           event.name == launcher.vmi_name;
+}
+
+bool is_about_vmi(const kube::SeenEvent& event, const LauncherSeen& launcher,
+                  const std::string& uid) {
+    return is_about_vm(event, "VirtualMachineInstance", launcher) &&
+           (event.uid.empty() || event.uid == uid);
+}
+
+/// The uid of the launcher's VMI. All VMIs of a VM share a name. For a VMI that is gone, an Event
+/// that names the pod decides, or else the Event nearest to the pod's last one.
+std::string launcher_owner(const Records& records, const LauncherSeen& launcher,
+                           const kube::VmiRecord* vmi, bool own) {
+    if (launcher.pod != nullptr && !launcher.pod->vmi_uid.empty()) {
+        return launcher.pod->vmi_uid;
+    }
+    if (own && vmi != nullptr) {
+        return vmi->meta.uid;
+    }
+    WallTime last;
+    for (const auto& event : records.events) {
+        last = is_about_launcher(event, launcher) ? std::max(last, event.at) : last;
+    }
+    const auto is_better = [last](const kube::SeenEvent& a, const kube::SeenEvent& b) {
+        return migration::is_dated(last)
+                   ? std::chrono::abs(a.at - last) < std::chrono::abs(b.at - last)
+                   : a.at > b.at;
+    };
+    const kube::SeenEvent* best = nullptr;
+    for (const auto& event : records.events) {
+        if (!is_about_vm(event, "VirtualMachineInstance", launcher) ||
+            (vmi != nullptr && event.uid == vmi->meta.uid)) {
+            continue;
+        }
+        if (!launcher.name.empty() &&
+            event.message.view().find(launcher.name) != std::string_view::npos) {
+            return event.uid.str();
+        }
+        best = best == nullptr || is_better(event, *best) ? &event : best;
+    }
+    return best == nullptr ? std::string{} : best->uid.str();
+}
+
+void append_cause_event(migration::CauseFacts& facts, migration::EventOn on,
+                        const kube::SeenEvent& event) {
+    facts.events.push_back({.on = on,
+                            .reason = event.reason.str(),
+                            .message = event.message.str(),
+                            .starved = event.starved.str(),
+                            .at = event.at,
+                            .first = event.first});
+}
+
+/// Fills in when the VMI ended and was deleted, and whether its guest ran. KubeVirt deletes a
+/// launcher only after its VMI was deleted (sync() in pkg/virt-controller/watch/vmi/lifecycle.go).
+void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
+    std::optional<WallTime> deleted;
+    bool created = false;
+    bool started = false;
+    bool signalled = false;
+    for (const auto& event : facts.events) {
+        const bool on_vmi = event.on == migration::EventOn::vmi;
+        const bool on_vm = event.on == migration::EventOn::vm;
+        if (on_vmi && event.reason == "Stopped" && !migration::is_dated(facts.vmi_ended_at) &&
+            facts.vmi_phase != "Running") {
+            facts.vmi_ended_at = event.at;
+        }
+        const bool deletes =
+            (on_vmi && event.message == "Deleted virtual machine pod " + facts.pod) ||
+            (on_vm && !uid.empty() && event.message.ends_with(uid));
+        if (event.reason == "SuccessfulDelete" && deletes && !deleted) {
+            deleted = event.at;
+        }
+        facts.vmi_controlled = facts.vmi_controlled || (on_vm && !facts.vmi_there);
+        created = created || (on_vmi && event.message.starts_with("Created virtual machine pod"));
+        started = started || (on_vmi && event.reason == "Started");
+        signalled = signalled || (on_vmi && event.reason == "ShuttingDown");
+    }
+    if (!facts.vmi_there && deleted && (signalled || migration::is_dated(facts.vmi_ended_at))) {
+        facts.vmi_deleting = true;
+        facts.vmi_deleted_at = *deleted;
+    }
+    if (!facts.guest_ran && (created || started)) {
+        facts.guest_ran = started || signalled;
+    }
+}
+
+}  // namespace
+
+bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launcher) {
+    return event.kind == "Pod" && event.space == launcher.space && event.name == launcher.name &&
+           (event.uid.empty() || launcher.uid().empty() || event.uid == launcher.uid());
+}
+
+std::string node_in_events(const Records& records, const LauncherSeen& launcher) {
+    for (const auto& event : records.events) {
+        if (!event.host.empty() && is_about_launcher(event, launcher)) {
+            return event.host.str();
+        }
+    }
+    return {};
+}
+
+bool is_not_last_launcher(const Records& records, const LauncherSeen& gone,
+                          const kube::VmiRecord* vmi, bool own) {
+    const auto& events = records.events;
+    if (std::none_of(events.begin(), events.end(), [&gone](const kube::SeenEvent& event) {
+            return is_about_launcher(event, gone) && event.reason != "FailedScheduling";
+        })) {
+        return true;
+    }
+    std::string last_node;
+    if (own && vmi != nullptr && (vmi->phase == "Succeeded" || vmi->phase == "Failed")) {
+        last_node = vmi->node.str();
+    } else if (!own) {
+        const auto uid = launcher_owner(records, gone, vmi, own);
+        for (const auto& event : events) {
+            if (event.reason == "Stopped" && is_about_vmi(event, gone, uid)) {
+                last_node = event.host.str();
+            }
+        }
+    }
+    const auto node = node_in_events(records, gone);
+    return !node.empty() && !last_node.empty() && node != last_node;
+}
+
+void add_cause_events(migration::CauseFacts& facts, const Records& records,
+                      const LauncherSeen& launcher, const kube::VmiRecord* vmi) {
+    const auto uid = launcher_owner(records, launcher, vmi, facts.vmi_there);
+    for (const auto& event : records.events) {
+        if (is_about_launcher(event, launcher)) {
+            append_cause_event(facts, migration::EventOn::pod, event);
+        } else if (is_about_vmi(event, launcher, uid)) {
+            append_cause_event(facts, migration::EventOn::vmi, event);
+        } else if (is_about_vm(event, "VirtualMachine", launcher)) {
+            append_cause_event(facts, migration::EventOn::vm, event);
+        } else if (event.kind == "Node" && !facts.node.empty() && event.name == facts.node) {
+            append_cause_event(facts, migration::EventOn::node, event);
+        }
+    }
+    std::stable_sort(facts.events.begin(), facts.events.end(),
+                     [](const auto& a, const auto& b) { return a.at < b.at; });
+    read_vmi_history(facts, uid);
+    const auto end = migration::end_of_guest(facts);
+    const bool dated = migration::is_dated(end);
+    std::erase_if(facts.events, [end, dated](const migration::CauseEvent& event) {
+        return dated && event.on == migration::EventOn::node && migration::is_dated(event.at) &&
+               (event.at < end - node_events_before || event.first > end + node_events_after);
+    });
+    // Events expire, so those that were read may all be younger than the end.
+    facts.events_known = std::any_of(records.events.begin(), records.events.end(),
+                                     [end, dated](const kube::SeenEvent& event) {
+                                         return !dated || event.at <= end + node_events_after;
+                                     });
+}
+
+}  // namespace scout::cluster

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "cluster/diagnosis/cause_facts.h"
+#include "cluster/source/records.h"
+#include "migration/diagnosis/cause.h"
+
+/// Selects the Events that concern a launcher, and reads from them what its objects no longer say.
+/// `vmi` is the VM's present VMI, or null. Pure.
+namespace scout::cluster {
+
+[[nodiscard]] bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launcher);
+
+/// The node whose kubelet reported on the launcher; empty: none did.
+[[nodiscard]] std::string node_in_events(const Records& records, const LauncherSeen& launcher);
+
+/// Whether a launcher that is gone never got a node, or its VMI ended on another node. `own` says
+/// that the launcher belongs to `vmi`.
+[[nodiscard]] bool is_not_last_launcher(const Records& records, const LauncherSeen& gone,
+                                        const kube::VmiRecord* vmi, bool own);
+
+/// Call it after the facts of the pod and the VMI are set.
+void add_cause_events(migration::CauseFacts& facts, const Records& records,
+                      const LauncherSeen& launcher, const kube::VmiRecord* vmi);
+
+}  // namespace scout::cluster
