@@ -138,7 +138,8 @@ Task<Result<cluster::CauseStory>> CauseStories::of_pod(Question question) const 
 std::shared_ptr<const kube::LauncherPod> CauseStories::running_in(const kube::Vmi& vmi) const {
     for (const auto& active : vmi.active_pods) {
         auto pod = sources_.launchers.find_uid(active.uid);
-        if (pod && pod->node == vmi.node) {
+        // A VMI gets its node only once its pod is ready.
+        if (pod && (pod->node == vmi.node || vmi.node.empty())) {
             return pod;
         }
     }

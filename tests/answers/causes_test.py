@@ -273,6 +273,8 @@ class KubeVirtReportTest(CauseTest):
         starting = [node(), vmi("Scheduling", before="Pending"), pod("Pending")]
         self.expect([*starting, attach], "start-failure", "AttachVolume", certain=False)
         self.expect(starting, None)
+        waiting = condition("PodScheduled", "False", 0, "Unschedulable", "0/1 nodes are available")
+        self.expect([node(), vmi("Scheduling", waiting, before="Pending"), pod("Pending")], None, "0/1 nodes")
 
     def test_a_vm_without_a_vmi(self):
         looping = vm(printableStatus="CrashLoopBackOff", startFailure={"consecutiveFailCount": 4, "retryAfterTimestamp": at(160)})

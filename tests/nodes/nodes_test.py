@@ -240,7 +240,7 @@ class FaultTest(NodesTest):
 class WhyTest(NodesTest):
     """`why` gives the same cause live, from a dump and through the aggregator."""
 
-    def expect_cause(self, name, cause, resource=None, evidence=""):
+    def expect_cause(self, name, cause, resource=None, evidence="."):
         answers = {}
 
         def agree():

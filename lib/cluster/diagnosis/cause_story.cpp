@@ -283,6 +283,10 @@ void tell_launcher(CauseStory& story, const Records& records, const Subject& sub
         facts.perhaps_unseen = std::move(unseen.perhaps);
     }
     story.answer = migration::find_cause(facts);
+    if (vmi != nullptr && !facts.unseen.empty() &&
+        story.answer.cause == migration::Cause::unknown) {
+        tell_earlier_vmi(story, records, *vmi);
+    }
 }
 
 /// Of marks only those for which no migration runs: one that waits may do so for long.
@@ -350,10 +354,6 @@ Result<CauseStory> find_story(const Records& records, std::string_view name) {
         story.mark = left_mark(records, *vmi);
     }
     tell_launcher(story, records, *subject, vmi);
-    if (vmi != nullptr && subject->pod.empty() && !story.ended &&
-        story.answer.cause == migration::Cause::unknown) {
-        tell_earlier_vmi(story, records, *vmi);
-    }
     story.moves = past_moves(records, *subject, vmi);
     story.acts = own_acts(records, subject->space, subject->vmi_name);
     return story;

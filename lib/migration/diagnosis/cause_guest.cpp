@@ -250,7 +250,7 @@ void add_guest_end(const CauseFacts& facts, Testimony& out) {
         add_stop_events(facts, out);
         add_panic(facts, out);
     }
-    if (!facts.vmi_phase.empty() && (out.ended || facts.vmi_phase != "Running")) {
+    if (!facts.vmi_phase.empty() && (out.ended || out.guest_ended || out.guest_failed)) {
         out.say(cite("VMI phase", facts.vmi_phase, {}, facts.vmi_ended_at) +
                 (facts.vmi_reason.empty() ? std::string{} : ", reason " + facts.vmi_reason));
     }

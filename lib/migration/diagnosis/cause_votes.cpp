@@ -42,6 +42,14 @@ bool rules_out_eviction(const CauseFacts& facts) {
            (launcher_stop(facts) != nullptr || is_final(facts.pod_phase) || facts.pod_deleting);
 }
 
+/// The status has no time of its own. The kubelet sets it when the containers have ended.
+std::string cite_pod_status(const CauseFacts& facts) {
+    const auto end = std::find_if(facts.ends.begin(), facts.ends.end(),
+                                  [](const ContainerEnd& each) { return each.is_launcher(); });
+    return cite("pod status", facts.pod_reason, facts.pod_message,
+                end == facts.ends.end() ? facts.disrupted_at : end->at);
+}
+
 /// Asks them one after the other.
 class Hearing {
 public:
@@ -98,7 +106,7 @@ void Hearing::hint_unless(const std::string& mismatch, Cause cause, const std::s
 }
 
 void Hearing::hear_status() {
-    const auto said = cite("pod status", facts_.pod_reason, facts_.pod_message);
+    const auto said = cite_pod_status(facts_);
     if (facts_.pod_reason == "Evicted") {
         hear_evicted();
     } else if (is_shutdown(facts_.pod_reason, facts_.pod_message)) {
@@ -118,7 +126,7 @@ void Hearing::hear_status() {
 }
 
 void Hearing::hear_evicted() {
-    const auto said = cite("pod status", facts_.pod_reason, facts_.pod_message);
+    const auto said = cite_pod_status(facts_);
     if (auto words = kubelet_words(facts_.pod_message)) {
         tell(words->cause, said, std::move(words->resource), facts_.disrupted_at);
     } else {
