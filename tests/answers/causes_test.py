@@ -288,6 +288,8 @@ class KubeVirtReportTest(CauseTest):
         silent = node(condition("Ready", "Unknown", 60, "NodeStatusUnknown", "Kubelet stopped posting node status."))
         self.expect([silent, vmi("Running"), pod("Running")], "node-unresponsive", at(60), certain=False)
         self.expect([silent, vmi("Failed")], "unknown")
+        deleting = pod("Running", deletionTimestamp=at(260), deletionGracePeriodSeconds=60)
+        self.expect([silent, vmi("Running"), deleting], "node-unresponsive")
         self.expect(without([silent, vmi("Running"), pod("Running")], "Node"), None)
 
     def test_a_migration_that_loses_the_guest(self):

@@ -286,6 +286,19 @@ class WhyTest(NodesTest):
         self.expect_moved("moved")
         self.expect_cause("moved", None)
 
+    def test_forced_deletion(self):
+        self.scene.add_vm("vm", strategy="None", guest_stop_seconds=10)
+        self.scene.await_launchers()
+        run("kubectl", "delete", "pod", "--force", "-n", self.scene.space, self.scene.launchers["vm"]["name"])
+        self.expect_end("vm", "pod-delete", evidence="somebody deleted the pod")
+
+    def test_limit(self):
+        self.scene.add_vm("vm", resources={"limits": {"ephemeral-storage": "100M"}})
+        self.scene.await_launchers()
+        volumes = f"var/lib/kubelet/pods/{self.scene.launchers['vm']['uid']}/volumes/kubernetes.io~empty-dir"
+        run("fallocate", "--length", "200M", self.scene.node.root / volumes / "ephemeral-disks/disk")
+        self.expect_end("vm", "own-limit", resource="ephemeral-storage")
+
     def test_liveness(self):
         probe = {"livenessProbe": {"tcpSocket": {"port": 1}, "initialDelaySeconds": 20, "periodSeconds": 2}}
         self.scene.add_vm("quick", spec=probe)

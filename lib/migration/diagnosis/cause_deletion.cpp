@@ -121,7 +121,9 @@ void add_pod_deletion(const CauseFacts& facts, Testimony& out) {
         return;
     }
     const auto said = cite("the pod was deleted", {}, {}, facts.pod_deleted_at);
-    if (facts.vmi_there) {
+    if (has_lost_node(facts) || facts.node_silent) {
+        out.say(said);  // that is how people clean up after a lost node
+    } else if (facts.vmi_there) {
         // A pod that just vanished may have been evicted unobserved.
         out.doubtful = !is_dated(facts.pod_deleted_at);
         out.tell(Cause::pod_delete, said + " and its VMI was not: somebody deleted the pod itself");
