@@ -20,6 +20,9 @@ pkg_check_modules(LIBVIRT REQUIRED IMPORTED_TARGET libvirt)
 # Its library is loaded when it is needed (libvirt_glue/api/library.h).
 add_library(scout_libvirt_headers INTERFACE)
 target_include_directories(scout_libvirt_headers SYSTEM INTERFACE ${LIBVIRT_INCLUDE_DIRS})
+pkg_check_modules(LIBYAML REQUIRED IMPORTED_TARGET yaml-0.1)
+# Its library is loaded when an archive is read (lib/cluster/source/dump_archive.cpp).
+find_path(LIBARCHIVE_INCLUDE_DIR archive.h REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 if(BUILD_TESTING)
     find_package(GTest REQUIRED)

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/text/shell_word.h"
 #include "cli/output/progress.h"
 #include "cli/output/text.h"
 #include "cli/policy/tune.h"
@@ -29,7 +30,7 @@ int show_lint(Session& session, const cluster::PolicyLint& found) {
 int lint_files(Session& session, const std::vector<std::string>& files) {
     const auto found = [&session, &files] {
         Progress progress("reading manifests", session.progress());
-        const auto show = [&progress](std::size_t file, std::size_t all) {
+        const auto show = [&progress](std::size_t file, std::size_t all, std::size_t /*bytes*/) {
             progress.say("reading manifests: file " + std::to_string(file) + " of " +
                          std::to_string(all));
         };
@@ -38,7 +39,13 @@ int lint_files(Session& session, const std::vector<std::string>& files) {
     if (!found) {
         return session.fail_with(Error{found.error()}.within("policy lint"));
     }
-    if (found->policies == 0 && found->findings.empty()) {
+    if (found->templates > 0) {
+        session.tell("policy lint: skipped " + std::to_string(found->templates) +
+                     (found->templates == 1 ? " Helm template" : " Helm templates") +
+                     "; render the chart first: helm template " +
+                     (found->chart.empty() ? "CHART" : shell_word(found->chart)) +
+                     " | scoutctl policy lint -");
+    } else if (found->policies == 0 && found->findings.empty()) {
         return session.fail_with({Errc::not_found, "policy lint: found no MigrationPolicy in " +
                                                        std::to_string(found->files) + " files"});
     }

@@ -133,6 +133,9 @@ std::string to_table(const cluster::PolicyLint& answer, const TableStyle& style)
                ": " + (finding.policy.empty() ? "a policy without a name" : shown(finding.policy)) +
                ": " + shown(finding.text) + " [" + std::string{finding.code} + "]\n";
     }
+    if (answer.findings.empty() && answer.policies == 0 && answer.templates > 0) {
+        return "no policy was checked\n";
+    }
     if (answer.findings.empty()) {
         return "nothing is wrong with " + std::to_string(answer.policies) +
                (answer.policies == 1 ? " policy\n" : " policies\n");

@@ -40,8 +40,8 @@ void add_dump_options(CLI::App& command, Request& request) {
     add_access_options(command, request.dump.access);
     command
         .add_option("--from", request.dump.paths,
-                    "a dump of a cluster instead of the aggregator: files and folders of "
-                    "Kubernetes objects, YAML or JSON, .gz too (may be given again)")
+                    "a dump of a cluster instead of the aggregator: Kubernetes objects in YAML or "
+                    "JSON files, folders, .zip or .tar.gz; - is stdin (may be given again)")
         ->type_name("FILE|DIR")
         ->allow_extra_args(false);
 }

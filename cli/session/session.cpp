@@ -122,15 +122,15 @@ Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     }
     if (!dump_.live) {
         Progress progress("reading the dump", surroundings_.progress);
-        const auto show = [&progress](std::size_t file, std::size_t files) {
+        const auto show = [&progress](std::size_t file, std::size_t files, std::size_t bytes) {
             progress.say("reading the dump: file " + std::to_string(file) + " of " +
-                         std::to_string(files));
+                         std::to_string(files) + ", " + std::to_string(bytes >> 20U) + " MiB read");
         };
         auto dump = of_files({dump_.paths.begin(), dump_.paths.end()}, show, {});
         if (dump && dump->files == 0) {
             return fail(Errc::invalid,
                         "--from: expected files that end in .yaml, .yml or .json, "
-                        "perhaps with .gz, found none");
+                        "perhaps with .gz or in an archive, found none");
         }
         return dump;
     }

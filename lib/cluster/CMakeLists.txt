@@ -10,7 +10,8 @@ scout_library(cluster
         evacuation/stop_holders.cpp evacuation/vm_protection.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
-        manifest/json_stream.cpp manifest/manifest_values.cpp manifest/manifests.cpp manifest/yaml_json.cpp
+        manifest/json_stream.cpp manifest/manifest_values.cpp manifest/manifests.cpp manifest/pasted_text.cpp
+        manifest/support_bundle.cpp manifest/text_encoding.cpp manifest/yaml_json.cpp manifest/yaml_scalar.cpp
         migrate/affinity_patch.cpp migrate/first_placement.cpp migrate/move_calls.cpp migrate/move_forecast.cpp
         migrate/move_manifest.cpp migrate/move_object.cpp migrate/move_progress.cpp migrate/running_move.cpp
         migrate/target_term.cpp migrate/term_json.cpp
@@ -25,7 +26,8 @@ scout_library(cluster
         pressure/launcher_standing.cpp pressure/relief_facts.cpp pressure/relief_rules.cpp
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
+        source/byte_source.cpp source/dump_archive.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp
         source/live_placing.cpp source/live_records.cpp source/records.cpp source/twofold.cpp
     PUBLIC scout::base scout::migration scout::kube
-    PRIVATE Boost::json simdjson::simdjson yaml-cpp ZLIB::ZLIB)
+    PRIVATE Boost::json simdjson::simdjson PkgConfig::LIBYAML ZLIB::ZLIB ${CMAKE_DL_LIBS})

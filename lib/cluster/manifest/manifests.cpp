@@ -25,7 +25,7 @@ void parse(std::string_view text, std::size_t line, Manifests& out) {
 
 }  // namespace
 
-Manifests read_manifests(std::string_view text) {
+Manifests read_manifests(std::string_view text, const ManifestOptions& options) {
     Manifests out;
     const auto first = text.find_first_not_of(" \t\r\n");
     if (first != std::string_view::npos && (text[first] == '{' || text[first] == '[')) {
@@ -45,13 +45,15 @@ Manifests read_manifests(std::string_view text) {
         }
         return out;
     }
-    const auto yaml = yaml_to_json(text, YamlAuthor::person);
+    const auto yaml = yaml_to_json(text, YamlAuthor::person, options.alias_bytes);
     if (!yaml) {
         out.faults.emplace_back(0, yaml.error().message);
         return out;
     }
     for (const auto& document : *yaml) {
-        parse(document.json, document.line, out);
+        if (document.json.find(options.mentioning) != std::string::npos) {
+            parse(document.json, document.line, out);
+        }
     }
     return out;
 }

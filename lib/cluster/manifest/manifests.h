@@ -18,8 +18,13 @@ struct Manifests {
     std::vector<std::pair<std::size_t, std::string>> faults;  ///< what cannot be read, and why
 };
 
+struct ManifestOptions {
+    std::size_t alias_bytes = 0;  ///< the most that YAML aliases may expand to; 0 refuses them
+    std::string_view mentioning;  ///< YAML documents without this word are skipped
+};
+
 /// YAML as kubectl reads it, or JSON values one behind the other; at most 32 levels deep. The line
 /// of a fault of YAML is in its text, and 0 here.
-[[nodiscard]] Manifests read_manifests(std::string_view text);
+[[nodiscard]] Manifests read_manifests(std::string_view text, const ManifestOptions& options = {});
 
 }  // namespace scout::cluster

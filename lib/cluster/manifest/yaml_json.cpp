@@ -3,303 +3,374 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
-#include <charconv>
-#include <cmath>
-#include <cstdint>
-#include <istream>
-#include <iterator>
+#include <map>
+#include <memory>
 #include <optional>
-#include <streambuf>
-#include <system_error>
 #include <utility>
 
+#include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/json/string.hpp>
 #include <boost/json/value.hpp>
-#include <yaml-cpp/eventhandler.h>
-#include <yaml-cpp/exceptions.h>
-#include <yaml-cpp/mark.h>
-#include <yaml-cpp/parser.h>
+#include <yaml.h>
+
+#include "cluster/manifest/support_bundle.h"
+#include "cluster/manifest/yaml_scalar.h"
 
 namespace scout::cluster {
 namespace {
 
-constexpr std::string_view plain_tag = "?";
 constexpr std::size_t most_documents = 1'000'000;
+constexpr std::size_t most_yaml_depth = 256;
+constexpr std::string_view merge_key = "<<";
 
-bool is_null(std::string_view text) {
-    return text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL";
+std::string_view view_of(const yaml_char_t* text) {
+    return text == nullptr ? std::string_view{} : reinterpret_cast<const char*>(text);
 }
 
-bool is_bool(std::string_view text) {
-    return text == "true" || text == "false";
+/// Fields that are strings in every Kubernetes object and often look like something else.
+bool is_string_field(std::string_view key) {
+    static constexpr std::array<std::string_view, 10> keys{
+        "status", "name",  "namespace", "uid",    "nodeName",
+        "key",    "value", "values",    "reason", "message"};
+    return std::ranges::find(keys, key) != keys.end();
 }
 
-/// "true", "false", or empty: of YAML 1.1's words for them in any of three spellings.
-std::string_view written_bool(std::string_view text) {
-    constexpr std::array<std::string_view, 4> yes{"y", "yes", "true", "on"};
-    constexpr std::array<std::string_view, 4> no{"n", "no", "false", "off"};
-    std::string lower{text};
-    std::transform(lower.begin(), lower.end(), lower.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    const std::string_view rest = text.substr(std::min<std::size_t>(1, text.size()));
-    const bool spelled = text == lower || rest == std::string_view{lower}.substr(1) ||
-                         std::none_of(text.begin(), text.end(),
-                                      [](unsigned char c) { return std::islower(c) != 0; });
-    if (text.empty() || !spelled) {
-        return {};
+/// Replaces the member `<<` by the members of the maps that it holds. As in kubectl, a later key
+/// overrides an earlier one, and the first of several merged maps wins.
+std::optional<std::string> with_merged_maps(std::string_view map) {
+    boost::system::error_code error;
+    const auto parsed = boost::json::parse(map, error, {}, {.max_depth = most_yaml_depth});
+    if (error) {
+        return std::nullopt;
     }
-    if (std::find(yes.begin(), yes.end(), lower) != yes.end()) {
-        return "true";
-    }
-    return std::find(no.begin(), no.end(), lower) != no.end() ? "false" : "";
-}
-
-/// All of the text, or none.
-template <class Number, class... How>
-std::optional<Number> number_of(std::string_view text, How... how) {
-    Number value{};
-    const auto* const last = text.data() + text.size();
-    const auto [end, error] = std::from_chars(text.data(), last, value, how...);
-    return error == std::errc{} && end == last ? std::optional{value} : std::nullopt;
-}
-
-/// As Go reads a literal of no certain base.
-std::optional<std::int64_t> whole_of(std::string_view text) {
-    constexpr std::array<std::pair<std::string_view, int>, 4> bases{
-        {{"0x", 16}, {"0b", 2}, {"0o", 8}, {"0", 8}}};
-    for (const auto& [prefix, base] : bases) {
-        if (text.size() > prefix.size() && text.starts_with(prefix)) {
-            return number_of<std::int64_t>(text.substr(prefix.size()), base);
+    boost::json::object merged;
+    for (const auto& [key, value] : parsed.get_object()) {
+        if (key != merge_key) {
+            merged[key] = value;
+            continue;
+        }
+        const auto* const first = value.is_array() ? value.get_array().begin() : &value;
+        for (auto count = value.is_array() ? value.get_array().size() : 1; count-- > 0;) {
+            if (!first[count].is_object()) {
+                return std::nullopt;
+            }
+            for (const auto& inner : first[count].get_object()) {
+                merged[inner.key()] = inner.value();
+            }
         }
     }
-    return number_of<std::int64_t>(text, 10);
+    return boost::json::serialize(merged);
 }
 
-/// Numbers that JSON has no words for, as JSON; empty: it is none. Hexadecimal, octal and binary
-/// ones, underscores between digits, a sign, a point at either end.
-std::string written_number(std::string_view text) {
-    const bool minus = text.starts_with('-');
-    if (minus || text.starts_with('+')) {
-        text.remove_prefix(1);
-    }
-    std::string digits;
-    std::copy_if(text.begin(), text.end(), std::back_inserter(digits),
-                 [](char c) { return c != '_'; });
-    if (digits.empty() || (text.front() != '.' && (text.front() < '0' || text.front() > '9'))) {
-        return {};
-    }
-    const auto signed_text = [minus](std::string number) {
-        return (minus ? "-" : "") + std::move(number);
-    };
-    if (const auto whole = whole_of(digits)) {
-        return signed_text(std::to_string(*whole));
-    }
-    if (digits.find_first_not_of("0123456789+-.eE") != std::string::npos) {
-        return {};
-    }
-    const auto part = number_of<double>(digits);
-    return part && std::isfinite(*part)
-               ? signed_text(boost::json::serialize(boost::json::value(*part)))
-               : std::string{};
-}
-
-std::string_view take_digits(std::string_view& text) {
-    const auto end = std::min(text.find_first_not_of("0123456789"), text.size());
-    const auto digits = text.substr(0, end);
-    text.remove_prefix(end);
-    return digits;
-}
-
-/// By JSON's own grammar: what YAML has beyond it (0x1F, 0777, .5, 1_000) no server prints.
-bool is_number(std::string_view text) {
-    if (text.starts_with('-')) {
-        text.remove_prefix(1);
-    }
-    const auto whole = take_digits(text);
-    if (whole.empty() || (whole.size() > 1 && whole.front() == '0')) {
-        return false;
-    }
-    if (text.starts_with('.')) {
-        text.remove_prefix(1);
-        if (take_digits(text).empty()) {
-            return false;
-        }
-    }
-    if (text.starts_with('e') || text.starts_with('E')) {
-        text.remove_prefix(1);
-        if (text.starts_with('-') || text.starts_with('+')) {
-            text.remove_prefix(1);
-        }
-        if (take_digits(text).empty()) {
-            return false;
-        }
-    }
-    return text.empty();
-}
-
-/// A text as a stream, without a copy of it.
-class TextBuffer final : public std::streambuf {
+/// Writes JSON for libyaml's events.
+class JsonWriter {
 public:
-    explicit TextBuffer(std::string_view text) {
-        // The get area is only read.
-        auto* begin = const_cast<char*>(text.data());
-        setg(begin, begin, begin + text.size());
-    }
-};
+    JsonWriter(const YamlOptions& options, const std::function<void(const YamlPiece&)>& visit)
+        : options_(options), visit_(visit), alias_room_(options.alias_bytes) {}
 
-/// Writes JSON while the parser goes through the document.
-class Writer final : public YAML::EventHandler {
-public:
-    explicit Writer(YamlAuthor author) : author_(author) {}
+    /// Why the text cannot be converted; empty while it can.
+    [[nodiscard]] const std::string& fault() const noexcept { return fault_; }
 
-    [[nodiscard]] std::vector<YamlDocument> take() { return std::move(documents_); }
-
-    void OnDocumentStart(const YAML::Mark& mark) override {
-        // Where the parser takes nothing it would begin the same document for ever.
-        if (std::exchange(begun_at_, mark.pos) == mark.pos) {
-            throw YAML::ParserException(mark, "expected YAML, found what is none");
-        }
-        if (documents_.size() >= most_documents) {
-            throw YAML::ParserException(
-                mark, "expected at most " + std::to_string(most_documents) + " documents");
-        }
-        documents_.push_back({.line = line_of(mark), .json = {}});
-        empty_ = true;
-    }
-    void OnDocumentEnd() override {
-        if (empty_) {
-            documents_.pop_back();
-        }
-    }
-    void OnNull(const YAML::Mark& /*mark*/, YAML::anchor_t /*anchor*/) override {
-        if (!levels_.empty()) {
-            scalar("null", false);
+    void take(const yaml_event_t& event) {
+        mark_ = event.start_mark;
+        switch (event.type) {
+            case YAML_SCALAR_EVENT:
+                return wants_key() ? key(event) : scalar(event);
+            case YAML_ALIAS_EVENT:
+                return alias(view_of(event.data.alias.anchor));
+            case YAML_SEQUENCE_START_EVENT:
+                return open(false, view_of(event.data.sequence_start.anchor));
+            case YAML_MAPPING_START_EVENT:
+                return open(true, view_of(event.data.mapping_start.anchor));
+            case YAML_SEQUENCE_END_EVENT:
+            case YAML_MAPPING_END_EVENT:
+                return close();
+            case YAML_DOCUMENT_END_EVENT:
+                anchors_.clear();
+                return end_document();
+            default:
+                return;
         }
     }
-    void OnAlias(const YAML::Mark& mark, YAML::anchor_t /*anchor*/) override {
-        throw YAML::ParserException(mark, "aliases are not taken: write out what they stand for");
-    }
-    void OnScalar(const YAML::Mark& /*mark*/, const std::string& tag, YAML::anchor_t /*anchor*/,
-                  const std::string& value) override {
-        if (tag != plain_tag) {
-            scalar(value, true);
-        } else if (is_null(value)) {
-            scalar("null", false);
-        } else if (is_bool(value) || is_number(value)) {
-            scalar(value, false);
-        } else {
-            const auto other = author_ == YamlAuthor::person ? written_word(value) : std::string{};
-            scalar(other.empty() ? value : other, other.empty());
-        }
-    }
-    void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/,
-                         YAML::anchor_t /*anchor*/, YAML::EmitterStyle::value /*style*/) override {
-        open(mark, Level::Kind::sequence, '[');
-    }
-    void OnSequenceEnd() override { close(']'); }
-    void OnMapStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t /*anchor*/,
-                    YAML::EmitterStyle::value /*style*/) override {
-        open(mark, Level::Kind::map, '{');
-    }
-    void OnMapEnd() override { close('}'); }
 
 private:
+    /// An open map or list. Offsets point into out_.
     struct Level {
-        enum class Kind : std::uint8_t { sequence, map };
-        Kind kind = Kind::sequence;
+        bool is_map = false;
+        bool merges = false;
+        bool has_kind = false;
+        bool has_api_version = false;
+        bool splits = false;    ///< a list whose entries are passed on early
         std::size_t nodes = 0;  ///< keys count as well
-
-        [[nodiscard]] bool wants_key() const { return kind == Kind::map && nodes % 2 == 0; }
+        std::size_t begin = 0;
+        std::size_t key_begin = 0;  ///< of the latest key
+        std::size_t key_size = 0;
+        std::string anchor;
     };
 
-    static std::string written_word(const std::string& value) {
-        const auto word = written_bool(value);
-        return word.empty() ? written_number(value) : std::string{word};
+    [[nodiscard]] bool wants_key() const {
+        return !levels_.empty() && levels_.back().is_map && levels_.back().nodes % 2 == 0;
     }
 
-    static std::size_t line_of(const YAML::Mark& mark) {
-        return static_cast<std::size_t>(std::max(mark.line, 0)) + 1;
+    /// The latest key of the innermost level, or of one further out; empty for a list.
+    [[nodiscard]] std::string_view key_at(std::size_t outward) const {
+        if (outward >= levels_.size()) {
+            return {};
+        }
+        const auto& level = levels_[levels_.size() - 1 - outward];
+        return std::string_view{out_}.substr(level.key_begin, level.key_size);
     }
 
-    std::string& out() { return documents_.back().json; }
+    void pass_on(std::size_t begin, bool is_item) {
+        const auto json = kube::PaddedText::of(out_).view().substr(begin);
+        visit_({.json = kube::PaddedText::promised(json),
+                .is_item = is_item,
+                .items_before = items_,
+                .line = line_,
+                .offset = mark_.index});
+        out_.resize(begin);
+    }
 
-    /// What stands between the node before and the next one.
+    void end_document() {
+        if (++documents_ > most_documents) {
+            fault_ = "expected at most " + std::to_string(most_documents) + " documents";
+        } else if (!out_.empty() && out_ != "null") {
+            pass_on(0, false);
+        }
+        out_.clear();
+        items_ = 0;
+    }
+
+    /// Writes what precedes the next node.
     void separate() {
-        empty_ = false;
         if (levels_.empty()) {
+            line_ = mark_.line + options_.first_line;
             return;
         }
         auto& level = levels_.back();
-        if (level.kind == Level::Kind::map && level.nodes % 2 == 1) {
-            out() += ':';
-        } else if (level.nodes > 0) {
-            out() += ',';
+        if (level.splits && level.nodes > 0) {
+            level.splits = std::exchange(closed_with_kind_, false);
+            if (level.splits) {
+                pass_on(level.begin + 1, true);
+                ++items_;
+                level.nodes = 0;
+            }
+        }
+        if (level.nodes > 0) {
+            out_ += level.is_map && level.nodes % 2 == 1 ? ':' : ',';
         }
         ++level.nodes;
     }
 
-    void scalar(const std::string& text, bool quoted) {
-        const bool key = !levels_.empty() && levels_.back().wants_key();
-        separate();
-        out() += quoted || key ? boost::json::serialize(boost::json::string(text)) : text;
-    }
-
-    void open(const YAML::Mark& mark, Level::Kind kind, char bracket) {
-        if (!levels_.empty() && levels_.back().wants_key()) {
-            throw YAML::ParserException(mark, "expected a text as key, found a list or a map");
+    void key(const yaml_event_t& event) {
+        const auto& node = event.data.scalar;
+        const std::string_view text{reinterpret_cast<const char*>(node.value), node.length};
+        const bool kind = text == "kind";
+        const bool api_version = text == "apiVersion";
+        if (levels_.size() == 1 && options_.author == YamlAuthor::printer &&
+            ((kind && levels_[0].has_kind) || (api_version && levels_[0].has_api_version))) {
+            close();
+            end_document();
+            open(true, {});
         }
         separate();
-        out() += bracket;
-        levels_.push_back({.kind = kind, .nodes = 0});
+        const auto begin = out_.size();
+        append_json_string(out_, text);
+        auto& level = levels_.back();
+        level.key_begin = begin + 1;
+        level.key_size = out_.size() - begin - 2;
+        level.has_kind |= kind;
+        level.has_api_version |= api_version;
+        level.merges |= text == merge_key && node.style == YAML_PLAIN_SCALAR_STYLE;
+        remember(view_of(node.anchor), begin);
     }
 
-    void close(char bracket) {
+    void scalar(const yaml_event_t& event) {
+        const auto& node = event.data.scalar;
+        const std::string_view text{reinterpret_cast<const char*>(node.value), node.length};
+        const auto tag = view_of(node.tag);
+        const bool resolves = tag.empty() ? node.style == YAML_PLAIN_SCALAR_STYLE
+                                          : tag == YAML_BOOL_TAG || tag == YAML_INT_TAG ||
+                                                tag == YAML_FLOAT_TAG || tag == YAML_NULL_TAG;
+        separate();
+        const auto begin = out_.size();
+        if (!resolves || !write_resolved(text)) {
+            write_string(text);
+        }
+        remember(view_of(node.anchor), begin);
+    }
+
+    /// False if the scalar is a string.
+    bool write_resolved(std::string_view text) {
+        if (is_json_literal(text)) {
+            out_ += text;
+            return true;
+        }
+        const auto json = resolve_yaml_scalar(text);
+        if (json.empty()) {
+            return false;
+        }
+        const auto field = key_at(0).empty() ? key_at(1) : key_at(0);
+        if (json != "null" && options_.author == YamlAuthor::printer &&
+            (is_string_field(field) || is_string_map(key_at(1)))) {
+            return false;
+        }
+        out_ += json;
+        return true;
+    }
+
+    void write_string(std::string_view text) {
+        if (!options_.support_bundle || text.find("null") == std::string_view::npos) {
+            append_json_string(out_, text);
+        } else if (const auto restored = restore_bundle_string(text, key_at(0), key_at(1))) {
+            append_json_string(out_, *restored);
+        } else {
+            out_ += "null";
+        }
+    }
+
+    void open(bool is_map, std::string_view anchor) {
+        if (wants_key()) {
+            fault_ = "expected a text as key, found a list or a map";
+            return;
+        }
+        if (levels_.size() == most_yaml_depth) {
+            fault_ = "expected at most " + std::to_string(most_yaml_depth) + " levels of nesting";
+            return;
+        }
+        const bool splits = options_.split_lists && !is_map && levels_.size() == 1 &&
+                            key_at(0) == "items" && anchor.empty() && levels_[0].anchor.empty();
+        separate();
+        levels_.push_back({.is_map = is_map,
+                           .splits = splits,
+                           .begin = out_.size(),
+                           .anchor = std::string{anchor}});
+        out_ += is_map ? '{' : '[';
+    }
+
+    void close() {
+        const auto& level = levels_.back();
+        out_ += level.is_map ? '}' : ']';
+        if (level.merges) {
+            const auto merged = with_merged_maps(std::string_view{out_}.substr(level.begin));
+            if (merged) {
+                out_.replace(level.begin, std::string::npos, *merged);
+            } else {
+                fault_ = "expected a map or a list of maps after '<<'";
+            }
+        }
+        remember(level.anchor, level.begin);
+        closed_with_kind_ = level.has_kind;
         levels_.pop_back();
-        out() += bracket;
     }
 
-    YamlAuthor author_;
-    std::vector<YamlDocument> documents_;
+    bool spend_on_aliases(std::size_t bytes) {
+        if (bytes > alias_room_) {
+            fault_ = "expected aliases that stand for at most " +
+                     std::to_string(options_.alias_bytes) + " bytes, found more";
+            return false;
+        }
+        alias_room_ -= bytes;
+        return true;
+    }
+
+    void remember(std::string_view anchor, std::size_t begin) {
+        if (!anchor.empty() && options_.alias_bytes > 0 && spend_on_aliases(out_.size() - begin)) {
+            anchors_[std::string{anchor}] = out_.substr(begin);
+        }
+    }
+
+    void alias(std::string_view anchor) {
+        const auto known = anchors_.find(anchor);
+        if (options_.alias_bytes == 0) {
+            fault_ = "aliases are not taken: write out what they stand for";
+        } else if (known == anchors_.end()) {
+            fault_ = "expected an anchor before its alias, found none";
+        } else if (wants_key() && !known->second.starts_with('"')) {
+            fault_ = "expected a text as key, found an alias of something else";
+        } else if (spend_on_aliases(known->second.size())) {
+            separate();
+            out_ += known->second;
+        }
+    }
+
+    const YamlOptions& options_;
+    const std::function<void(const YamlPiece&)>& visit_;
+    std::string out_;
+    std::string fault_;
     std::vector<Level> levels_;
-    bool empty_ = true;
-    std::optional<int> begun_at_;
+    std::map<std::string, std::string, std::less<>> anchors_;
+    std::size_t alias_room_;
+    yaml_mark_t mark_{};
+    std::size_t line_ = 0;
+    std::size_t items_ = 0;
+    std::size_t documents_ = 0;
+    bool closed_with_kind_ = false;  ///< of the map or list that ended last
 };
 
-/// The number of a line that is longer than any of an object that a cluster can hold; 0: none is.
-/// Of one line the parser keeps 230 bytes for each bracket, and all of them at once.
-std::size_t overlong_line(std::string_view text) {
-    constexpr std::size_t longest = std::size_t{2} << 20U;
-    for (std::size_t line = 1; text.size() > longest; ++line) {
-        const auto end = text.find('\n');
-        if (std::min(end, text.size()) > longest) {
-            return line;
-        }
-        text.remove_prefix(end + 1);
+tl::unexpected<Error> fault_at(std::size_t line, const std::string& why) {
+    return fail(Errc::invalid, "line " + std::to_string(line) + ": " + why);
+}
+
+tl::unexpected<Error> parser_fault(const yaml_parser_t& parser, std::string_view text,
+                                   std::size_t first_line) {
+    // The reader, which checks the characters, gives an offset instead of a line.
+    const auto line = parser.error == YAML_READER_ERROR
+                          ? static_cast<std::size_t>(
+                                std::ranges::count(text.substr(0, parser.problem_offset), '\n'))
+                          : parser.problem_mark.line;
+    std::string why = "expected YAML: ";
+    why += parser.problem == nullptr ? "out of memory" : parser.problem;
+    if (parser.context != nullptr) {
+        why.append(" ").append(parser.context);
     }
-    return 0;
+    return fault_at(line + first_line, why);
 }
 
 }  // namespace
 
-Result<std::vector<YamlDocument>> yaml_to_json(std::string_view text, YamlAuthor author) {
-    if (const auto line = overlong_line(text); line != 0) {
-        return fail(Errc::invalid, "line " + std::to_string(line) +
-                                       ": expected at most 2 MiB in a line, found more");
+Status read_yaml(std::string_view text, const YamlOptions& options,
+                 const std::function<void(const YamlPiece&)>& visit) {
+    if (text.empty()) {
+        return {};
     }
-    Writer writer(author);
-    try {
-        TextBuffer buffer(text);
-        std::istream stream(&buffer);
-        YAML::Parser parser(stream);
-        while (parser.HandleNextDocument(writer)) {
+    yaml_parser_t parser;
+    if (yaml_parser_initialize(&parser) == 0) {
+        return fail(Errc::unavailable, "no memory to read YAML");
+    }
+    const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> owner{&parser,
+                                                                              &yaml_parser_delete};
+    yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(&text.front()),
+                                 text.size());
+    JsonWriter writer(options, visit);
+    for (bool ended = false; !ended;) {
+        yaml_event_t event;
+        if (yaml_parser_parse(&parser, &event) == 0) {
+            return parser_fault(parser, text, options.first_line);
         }
-    } catch (const YAML::Exception& error) {
-        return fail(Errc::invalid,
-                    "line " + std::to_string(std::max(error.mark.line, 0) + 1) + ": " + error.msg);
+        writer.take(event);
+        ended = event.type == YAML_STREAM_END_EVENT;
+        const auto line = event.start_mark.line + options.first_line;
+        yaml_event_delete(&event);
+        if (!writer.fault().empty()) {
+            return fault_at(line, writer.fault());
+        }
     }
-    return writer.take();
+    return {};
+}
+
+Result<std::vector<YamlDocument>> yaml_to_json(std::string_view text, YamlAuthor author,
+                                               std::size_t alias_bytes) {
+    std::vector<YamlDocument> documents;
+    auto read = read_yaml(
+        text, {.author = author, .alias_bytes = alias_bytes}, [&documents](const YamlPiece& piece) {
+            documents.push_back({.line = piece.line, .json = std::string{piece.json.view()}});
+        });
+    if (!read) {
+        return fail(std::move(read.error()));
+    }
+    return documents;
 }
 
 }  // namespace scout::cluster

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <system_error>
 #include <tuple>
 #include <utility>
 
@@ -136,20 +137,66 @@ std::set<std::string_view> choosing(const Objects& objects,
     return chosen;
 }
 
+/// A Go template's action where YAML expects a node: at the start of a line, an entry or a value.
+bool has_template_action(std::string_view text) {
+    for (auto at = text.find("{{"); at != std::string_view::npos; at = text.find("{{", at + 2)) {
+        const auto last = at == 0 ? std::string_view::npos : text.find_last_not_of(" \t", at - 1);
+        if (last == std::string_view::npos || text[last] == '\n' || text[last] == ':' ||
+            text[last] == '-') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// A manifest may have "{{" in its strings, so a file that can be judged is judged.
+bool is_helm_template(const std::string& place, std::string_view text,
+                      const PolicyManifests& read) {
+    if (text.find("{{") == std::string_view::npos) {
+        return false;
+    }
+    const bool in_chart = ("/" + place).find("/templates/") != std::string::npos;
+    const bool looks_so = in_chart || has_template_action(text);
+    if (read.policies == 0 && read.findings.empty()) {
+        return looks_so;
+    }
+    return std::ranges::any_of(read.findings, [looks_so](const PolicyFinding& each) {
+        return (looks_so && each.code == "yaml") || each.policy.find("{{") != std::string::npos ||
+               each.text.find("{{") != std::string::npos;
+    });
+}
+
+/// The nearest folder above the file that has a Chart.yaml; empty if none has.
+std::string chart_of(const std::filesystem::path& file) {
+    for (auto folder = file; folder.has_relative_path();) {
+        folder = folder.parent_path();
+        std::error_code error;
+        if (std::filesystem::exists(folder / "Chart.yaml", error)) {
+            return folder.empty() ? "." : folder.string();
+        }
+    }
+    return {};
+}
+
 /// Reads manifests, and keeps of them what is compared in the end.
 class Linter {
 public:
-    explicit Linter(const DumpLimits& limits) : limits_(limits) {}
-
-    void read(const std::filesystem::path& path) {
+    void read(const DumpFile& file) {
         ++lint_.files;
-        auto text = read_dump_file(path, limits_.file_bytes);
-        if (!text) {
-            lint_.findings.push_back(PolicyPlace{.file = path.string(), .policy = {}}.finding(
-                "unreadable", LintSeverity::refused, std::move(text.error().message)));
+        if (!file.text) {
+            lint_.findings.push_back(PolicyPlace{.file = file.place, .policy = {}}.finding(
+                "unreadable", LintSeverity::refused, file.text.error().message));
             return;
         }
-        auto manifests = read_policy_manifests(path.string(), *text);
+        const auto text = file.text->view();
+        const bool has_policy = text.find("MigrationPolicy") != std::string_view::npos;
+        auto manifests =
+            has_policy || file.named ? read_policy_manifests(file.place, text) : PolicyManifests{};
+        if (is_helm_template(file.place, text, manifests)) {
+            ++lint_.templates;
+            lint_.chart = lint_.chart.empty() ? chart_of(file.place) : lint_.chart;
+            return;
+        }
         lint_.policies += manifests.policies;
         std::move(manifests.findings.begin(), manifests.findings.end(),
                   std::back_inserter(lint_.findings));
@@ -164,7 +211,6 @@ public:
     }
 
 private:
-    DumpLimits limits_;
     PolicyLint lint_;
     std::vector<Placed> placed_;
 };
@@ -194,16 +240,11 @@ std::string_view to_string(LintSeverity severity) noexcept {
 
 Result<PolicyLint> lint_policy_files(const std::vector<std::filesystem::path>& paths,
                                      const DumpProgress& progress, const DumpLimits& limits) {
-    const auto files = dump_files(paths, limits.files);
-    if (!files) {
-        return fail(files.error());
-    }
-    Linter linter(limits);
-    for (std::size_t i = 0; i < files->size(); ++i) {
-        if (progress) {
-            progress(i + 1, files->size());
-        }
-        linter.read((*files)[i]);
+    Linter linter;
+    auto read = read_dump_files(paths, limits, progress,
+                                [&linter](const DumpFile& file) { linter.read(file); });
+    if (!read) {
+        return fail(std::move(read.error()));
     }
     return linter.take();
 }

@@ -39,11 +39,13 @@ struct PolicyLint {
     std::vector<PolicyFinding> findings;
     std::size_t policies = 0;  ///< that were looked at
     std::size_t files = 0;
+    std::size_t templates = 0;  ///< Helm templates, which were skipped
+    std::string chart;          ///< the folder of the first one's chart; empty if unknown
 };
 
 /// Manifests as people write them: YAML as kubectl reads it (1.1, where a plain `yes` is no text),
-/// or JSON; folders as for read_dump(). Objects of other kinds are passed over. Blocking. Errors:
-/// those of dump_files().
+/// or JSON; folders as for read_dump(). Objects of other kinds and files without a policy are
+/// skipped. Blocking. Errors: those of read_dump_files().
 [[nodiscard]] Result<PolicyLint> lint_policy_files(const std::vector<std::filesystem::path>& paths,
                                                    const DumpProgress& progress = {},
                                                    const DumpLimits& limits = {});

@@ -356,7 +356,8 @@ void judge_policy(const std::string& file, std::size_t line, const json::value& 
 
 PolicyManifests read_policy_manifests(const std::string& file, std::string_view text) {
     PolicyManifests out;
-    auto manifests = read_manifests(text);
+    auto manifests =
+        read_manifests(text, {.alias_bytes = std::size_t{8} << 20U, .mentioning = kind});
     for (const auto& [line, value] : manifests.documents) {
         judge_document(file, line, value, out);
     }

@@ -34,13 +34,16 @@ struct Dump {
 struct DumpLimits {
     std::size_t file_bytes = std::size_t{512} << 20U;  ///< of one file, unpacked
     std::size_t files = 100'000;
+    std::size_t archive_bytes = std::size_t{32} << 30U;  ///< of all archives together, unpacked
+    std::size_t archive_entries = 1'000'000;             ///< of all archives together
     std::size_t left_out = 1000;  ///< that are kept; the rest is counted in the last one
 };
 
-/// Called before each file is read: its number from 1, and how many there are.
-using DumpProgress = std::function<void(std::size_t file, std::size_t files)>;
+/// Called before each file and while a large one is read: its number from 1, how many there are,
+/// and the bytes read so far from all of them. An archive counts as one file.
+using DumpProgress = std::function<void(std::size_t file, std::size_t files, std::size_t bytes)>;
 
-/// Files, and what is in folders at any depth: .yaml, .yml, .json, each perhaps with .gz; a file
+/// Reads the files that read_dump_files() finds: in folders, archives and standard input. A file
 /// that is named itself may be called anything. Lists and streams of documents are taken apart. An
 /// object that is there more than once counts once, as its highest resourceVersion has it. What
 /// cannot be used is listed and the rest goes on. Blocking. Errors: not_found and invalid for a

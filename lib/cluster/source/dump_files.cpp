@@ -2,30 +2,44 @@
 #include "cluster/source/dump_files.h"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <memory>
+#include <cctype>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
-#include "base/os/unique_fd.h"
+#include "cluster/manifest/text_encoding.h"
+#include "cluster/source/byte_source.h"
+#include "cluster/source/dump_archive.h"
 
 namespace scout::cluster {
 namespace {
 
 namespace fs = std::filesystem;
 
-bool is_dump_name(std::string_view name) {
+constexpr unsigned most_nested_archives = 4;
+constexpr std::size_t progress_step = std::size_t{1} << 20U;
+
+struct FoundPath {
+    fs::path path;
+    bool named = false;
+};
+
+bool is_dump_name(std::string file) {
+    std::ranges::transform(file, file.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    std::string_view name{file};
+    // macOS adds such a file of attributes for each file that it packs.
+    if (name.starts_with("._")) {
+        return false;
+    }
     if (name.ends_with(".gz")) {
         name.remove_suffix(3);
     }
-    return name.ends_with(".yaml") || name.ends_with(".yml") || name.ends_with(".json");
+    return name.ends_with(".yaml") || name.ends_with(".yml") || name.ends_with(".json") ||
+           name.ends_with(".zip") || name.ends_with(".tar") || name.ends_with(".tgz");
 }
 
 tl::unexpected<Error> unreadable(const fs::path& path, const std::error_code& error) {
@@ -45,7 +59,7 @@ bool is_open_to_us(const fs::path& folder) {
 
 /// Adds the files of a folder at any depth, and folders that cannot be read, so that they are told
 /// of as such. Links to folders are not followed.
-Status add_folder(const fs::path& folder, std::size_t limit, std::vector<fs::path>& to) {
+Status add_folder(const fs::path& folder, std::size_t limit, std::vector<FoundPath>& to) {
     const auto first = static_cast<std::ptrdiff_t>(to.size());
     std::error_code error;
     fs::recursive_directory_iterator at(folder, fs::directory_options::skip_permission_denied,
@@ -62,51 +76,20 @@ Status add_folder(const fs::path& folder, std::size_t limit, std::vector<fs::pat
         if (to.size() >= limit) {
             return too_many(folder, limit);
         }
-        to.push_back(at->path());
+        to.push_back({.path = at->path(), .named = false});
     }
     if (error) {
         return unreadable(folder, error);
     }
-    std::sort(to.begin() + first, to.end());
+    std::ranges::sort(to.begin() + first, to.end(), {}, &FoundPath::path);
     return {};
 }
 
-struct CloseGzip {
-    void operator()(gzFile file) const noexcept { ::gzclose_r(file); }
-};
-using GzipFile = std::unique_ptr<gzFile_s, CloseGzip>;
-
-Result<GzipFile> open_file(const fs::path& path) {
-    // Not blocking, so that a FIFO without a writer is refused at once.
-    UniqueFd descriptor{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-    struct stat info{};
-    if (!descriptor || ::fstat(descriptor.get(), &info) != 0) {
-        return unreadable(path, {errno, std::generic_category()});
-    }
-    if (!S_ISREG(info.st_mode)) {
-        return fail(Errc::invalid, path.string() + ": expected a file, found something else");
-    }
-    GzipFile file{::gzdopen(descriptor.get(), "rb")};
-    if (!file) {
-        return fail(Errc::unavailable, path.string() + ": no memory to read it");
-    }
-    static_cast<void>(descriptor.release());
-    return file;
-}
-
-/// Where POSIX has the magic of a tar header.
-bool is_tar(std::string_view text) {
-    constexpr std::size_t place = 257;
-    return text.size() > place && text.substr(place).starts_with("ustar");
-}
-
-}  // namespace
-
-Result<std::vector<fs::path>> dump_files(const std::vector<fs::path>& paths, std::size_t limit) {
-    std::vector<fs::path> out;
+Result<std::vector<FoundPath>> find_paths(const std::vector<fs::path>& paths, std::size_t limit) {
+    std::vector<FoundPath> out;
     for (const auto& path : paths) {
         std::error_code error;
-        const auto status = fs::status(path, error);
+        const auto status = path == "-" ? fs::file_status{} : fs::status(path, error);
         if (error) {
             return unreadable(path, error);
         }
@@ -115,7 +98,7 @@ Result<std::vector<fs::path>> dump_files(const std::vector<fs::path>& paths, std
                 return fail(std::move(added.error()));
             }
         } else if (out.size() < limit) {
-            out.push_back(path);
+            out.push_back({.path = path, .named = true});
         } else {
             return fail(too_many(path, limit).error());
         }
@@ -123,40 +106,218 @@ Result<std::vector<fs::path>> dump_files(const std::vector<fs::path>& paths, std
     return out;
 }
 
-Result<std::string> read_dump_file(const fs::path& path, std::size_t limit) {
-    auto file = open_file(path);
-    if (!file) {
-        return fail(std::move(file.error()));
+/// What is known of a stream before it is read.
+struct StreamOrigin {
+    std::string place;
+    bool named = false;
+    std::size_t size = 0;   ///< 0 if unknown
+    unsigned archives = 0;  ///< that enclose it
+};
+
+/// Takes the packing off files and hands their texts to a visitor.
+class Unpacker {
+public:
+    Unpacker(const DumpLimits& limits, const DumpProgress& progress,
+             const std::function<void(const DumpFile&)>& visit)
+        : limits_(limits), progress_(progress), visit_(visit) {}
+
+    Status read(const std::vector<FoundPath>& paths) {
+        files_ = paths.size();
+        for (const auto& each : paths) {
+            ++file_;
+            report(done_);
+            const StreamOrigin origin{
+                .place = each.path == "-" ? "standard input" : each.path.string(),
+                .named = each.named};
+            const auto read = is_pipe_path(each.path) ? read_pipe(each.path, origin)
+                                                      : read_file(each.path, origin);
+            if (!within_limits_) {
+                return fail(Error{within_limits_.error()}.within(origin.place));
+            }
+            visit_fault(origin, read);
+        }
+        return {};
     }
-    std::string text;
-    std::array<char, std::size_t{64} << 10U> piece{};
-    for (;;) {
-        const int size = ::gzread(file->get(), piece.data(), piece.size());
-        if (size < 0) {
-            int number = 0;
-            const std::string why = ::gzerror(file->get(), &number);
-            return fail(Errc::invalid, path.string() + ": damaged: " + why);
+
+private:
+    static bool is_gzip(std::string_view head) { return head.starts_with("\x1F\x8B"); }
+
+    Status read_pipe(const fs::path& path, const StreamOrigin& origin) {
+        const auto& bytes = pipe_bytes(path, limits_.file_bytes);
+        if (!bytes) {
+            return fail(bytes.error());
         }
-        if (size == 0) {
-            break;
+        const auto head = std::string_view{*bytes}.substr(0, archive_head_bytes);
+        if (is_gzip(head) || is_archive(head)) {
+            return read_stream(memory_source(*bytes), origin);
         }
-        if (text.empty() && is_tar({piece.data(), static_cast<std::size_t>(size)})) {
-            return fail(Errc::invalid, path.string() +
-                                           ": expected objects, found a tar archive: "
-                                           "unpack it and name its folder");
-        }
-        if (text.size() + static_cast<std::size_t>(size) > limit) {
-            return fail(Errc::invalid, path.string() + ": expected at most " +
-                                           std::to_string(limit) +
-                                           " bytes unpacked, found more: split it");
-        }
-        text.append(piece.data(), static_cast<std::size_t>(size));
+        visit_text(origin, *bytes);
+        return {};
     }
-    // A gzip file that breaks off ends like a whole one, but for this.
-    if (const int closed = ::gzclose_r(file->release()); closed == Z_BUF_ERROR) {
-        return fail(Errc::invalid, path.string() + ": damaged: it breaks off");
+
+    Status read_file(const fs::path& path, StreamOrigin origin) {
+        auto source = file_source(path);
+        if (!source) {
+            return fail(std::move(source.error()));
+        }
+        std::error_code error;
+        const auto size = fs::file_size(path, error);
+        origin.size = error ? 0 : size;
+        return read_stream(std::move(*source), origin);
     }
-    return text;
+
+    Status read_stream(ByteSource source, StreamOrigin origin) {
+        auto head = peek_bytes(source, archive_head_bytes);
+        ByteSource packed;
+        if (head && is_gzip(*head)) {
+            packed = std::move(source);
+            source = gunzip_source(packed);
+            origin.size = 0;
+            head = peek_bytes(source, archive_head_bytes);
+        }
+        if (!head) {
+            return fail(std::move(head.error()));
+        }
+        if (is_archive(*head)) {
+            return read_entries(source, origin);
+        }
+        const bool counts = packed && origin.archives > 0;
+        const auto bytes = read_all_bytes(counts ? counted(std::move(source)) : std::move(source),
+                                          origin.size, limits_.file_bytes);
+        if (!bytes) {
+            return fail(bytes.error());
+        }
+        visit_text(origin, *bytes);
+        return {};
+    }
+
+    Status read_entries(const ByteSource& source, const StreamOrigin& origin) {
+        if (origin.archives == most_nested_archives) {
+            return fail(Errc::invalid, "expected at most " + std::to_string(most_nested_archives) +
+                                           " archives within each other, found more");
+        }
+        auto read = read_archive(source, [this, &origin](ArchiveEntry entry) {
+            read_entry(std::move(entry), origin);
+            return within_limits_;
+        });
+        // gzip's checksum comes after the archive's end.
+        return read ? skip_rest(counted(std::cref(source))) : read;
+    }
+
+    void read_entry(ArchiveEntry entry, const StreamOrigin& archive) {
+        if (++entries_ > limits_.archive_entries) {
+            exceed(std::to_string(limits_.archive_entries) + " entries");
+        }
+        if (!count_unpacked(entry.size.value_or(0))) {
+            return;
+        }
+        const auto name = std::string_view{entry.name}.substr(entry.name.starts_with("./") ? 2 : 0);
+        const StreamOrigin origin{.place = archive.place + "/" + std::string{name},
+                                  .size = entry.size.value_or(0),
+                                  .archives = archive.archives + 1};
+        const auto data = entry.size ? entry.data : counted(entry.data);
+        if (entry.is_file && (name.empty() || is_dump_name(fs::path{name}.filename().string()))) {
+            visit_fault(origin, read_stream(data, origin));
+        } else {
+            done_ += origin.size;
+            advance(done_);
+        }
+        if (!entry.size) {
+            // Skipping it unpacks it too. Damage shows again at the next header.
+            static_cast<void>(skip_rest(data));
+        }
+    }
+
+    static Status skip_rest(const ByteSource& source) {
+        auto chunk = source();
+        while (chunk && !chunk->empty()) {
+            chunk = source();
+        }
+        return chunk ? Status{} : fail(std::move(chunk.error()));
+    }
+
+    void exceed(const std::string& limit) {
+        within_limits_ = fail(Errc::invalid, "expected at most " + limit +
+                                                 " in archives, found more: unpack what matters "
+                                                 "and name its folder");
+    }
+
+    bool count_unpacked(std::size_t bytes) {
+        if (bytes > limits_.archive_bytes - unpacked_) {
+            exceed(std::to_string(limits_.archive_bytes) + " bytes unpacked");
+        } else {
+            unpacked_ += bytes;
+        }
+        return within_limits_.has_value();
+    }
+
+    /// The same bytes, counted against the limit for archives.
+    ByteSource counted(ByteSource source) {
+        return [this, source = std::move(source)]() -> Result<std::string_view> {
+            auto chunk = source();
+            if (chunk && !count_unpacked(chunk->size())) {
+                return fail(within_limits_.error());
+            }
+            return chunk;
+        };
+    }
+
+    /// `bytes` has room for a PaddedText.
+    void visit_text(const StreamOrigin& origin, std::string_view bytes) {
+        std::string converted;
+        const auto text = as_utf8(bytes, converted);
+        visit_({.place = origin.place,
+                .named = origin.named,
+                .text = converted.empty() && !text.empty() ? kube::PaddedText::promised(text)
+                                                           : kube::PaddedText::of(converted),
+                .reached = [this](std::size_t offset) { advance(done_ + offset); }});
+        done_ += bytes.size();
+    }
+
+    void visit_fault(const StreamOrigin& origin, const Status& read) {
+        if (!read && within_limits_) {
+            visit_({.place = origin.place,
+                    .named = origin.named,
+                    .text = fail(Error{read.error()}.within(origin.place)),
+                    .reached = {}});
+        }
+    }
+
+    void advance(std::size_t bytes) {
+        if (bytes >= reported_ + progress_step) {
+            report(bytes);
+        }
+    }
+
+    void report(std::size_t bytes) {
+        reported_ = bytes;
+        if (progress_) {
+            progress_(file_, files_, bytes);
+        }
+    }
+
+    const DumpLimits& limits_;
+    const DumpProgress& progress_;
+    const std::function<void(const DumpFile&)>& visit_;
+    Status within_limits_;
+    std::size_t entries_ = 0;
+    std::size_t unpacked_ = 0;
+    std::size_t file_ = 0;
+    std::size_t files_ = 0;
+    std::size_t done_ = 0;  ///< bytes of the files that were visited or skipped
+    std::size_t reported_ = 0;
+};
+
+}  // namespace
+
+Status read_dump_files(const std::vector<fs::path>& paths, const DumpLimits& limits,
+                       const DumpProgress& progress,
+                       const std::function<void(const DumpFile&)>& visit) {
+    const auto found = find_paths(paths, limits.files);
+    if (!found) {
+        return fail(found.error());
+    }
+    return Unpacker(limits, progress, visit).read(*found);
 }
 
 }  // namespace scout::cluster

@@ -3,22 +3,32 @@
 
 #include <cstddef>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/source/dump.h"
+#include "kube/json/padded_text.h"
 
 namespace scout::cluster {
 
-/// The files behind these paths, in their order; those of a folder at any depth, sorted, by their
-/// names (.yaml, .yml, .json, each perhaps with .gz). Links are followed once, to files only.
-/// Errors: not_found; unavailable; invalid (neither file nor folder, more than the limit).
-[[nodiscard]] Result<std::vector<std::filesystem::path>> dump_files(
-    const std::vector<std::filesystem::path>& paths, std::size_t limit);
+/// One file of a dump. Valid while it is visited.
+struct DumpFile {
+    std::string place;   ///< "nodes.yaml", "bundle.zip/yamls/nodes.yaml", "standard input"
+    bool named = false;  ///< by the user, as opposed to found in a folder or an archive
+    Result<kube::PaddedText> text;  ///< unpacked, in UTF-8; or why the file cannot be read
+    /// Reports progress: the visitor has got to this offset of the text.
+    std::function<void(std::size_t)> reached;
+};
 
-/// The text of a file, unpacked if it is gzip, whatever its name. Errors: not_found; unavailable;
-/// invalid (kind, damaged, over the limit of bytes unpacked).
-[[nodiscard]] Result<std::string> read_dump_file(const std::filesystem::path& path,
-                                                 std::size_t limit);
+/// Visits the files behind these paths, in their order. A path is a file of any name, a folder, an
+/// archive, a pipe, or "-" for standard input. Folders and archives are searched at any depth for
+/// .yaml, .yml and .json, each perhaps with .gz, and for .zip, .tar, .tar.gz and .tgz. Links are
+/// followed to files only, and not within archives. Blocking.
+/// Errors: not_found and unavailable for a path; invalid (too many files, archives too large).
+[[nodiscard]] Status read_dump_files(const std::vector<std::filesystem::path>& paths,
+                                     const DumpLimits& limits, const DumpProgress& progress,
+                                     const std::function<void(const DumpFile&)>& visit);
 
 }  // namespace scout::cluster

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/source/dump_walk.h"
 
+#include <algorithm>
+#include <array>
+#include <system_error>
+
 #include "cluster/manifest/json_stream.h"
+#include "cluster/manifest/pasted_text.h"
+#include "cluster/manifest/support_bundle.h"
 #include "cluster/manifest/yaml_json.h"
 #include "cluster/source/dump_files.h"
 #include "kube/json/json.h"
@@ -13,9 +19,39 @@ namespace {
 constexpr std::string_view list_suffix = "List";
 constexpr unsigned most_lists = 4;  ///< one in the other
 
+/// What YAML aliases may expand to in one file.
+constexpr std::size_t most_alias_bytes = std::size_t{64} << 20U;
+
+std::string_view without_blanks(std::string_view text) {
+    return text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+}
+
+/// YAML in flow style starts with a bracket too, but its keys need no quotes.
 bool is_json(std::string_view text) {
-    const auto first = text.find_first_not_of(" \t\r\n");
-    return first != std::string_view::npos && (text[first] == '{' || text[first] == '[');
+    text = without_blanks(text);
+    if (!text.starts_with('{')) {
+        return text.starts_with('[');
+    }
+    text = without_blanks(text.substr(1));
+    return text.starts_with('"') || text.starts_with('}');
+}
+
+/// Whether the file is named after a resource, as in must-gathers and support bundles:
+/// "pods.yaml", "nodes/n1.yaml". It should hold objects, whatever it looks like.
+bool is_named_for_objects(const std::filesystem::path& path) {
+    static constexpr std::array<std::string_view, 8> resources{"nodes",
+                                                               "pods",
+                                                               "events",
+                                                               "kubevirts",
+                                                               "vmis",
+                                                               "vmims",
+                                                               "virtualmachineinstances",
+                                                               "virtualmachineinstancemigrations"};
+    const auto is_resource = [](const std::string& name) {
+        return std::ranges::find(resources, name.substr(0, name.find('.'))) != resources.end();
+    };
+    return is_resource(path.filename().string()) ||
+           (path.extension() == ".yaml" && is_resource(path.parent_path().filename().string()));
 }
 
 /// "kubevirt.io" of "kubevirt.io/v1"; empty for the core group.
@@ -35,42 +71,75 @@ DumpWalk::~DumpWalk() = default;
 
 Status DumpWalk::read(const std::vector<std::filesystem::path>& paths,
                       const DumpProgress& progress) {
-    const auto files = dump_files(paths, limits_.files);
-    if (!files) {
-        return fail(files.error());
-    }
-    for (const auto& path : *files) {
-        if (progress) {
-            progress(files_ + 1, files->size());
-        }
-        read_file(path);
-    }
-    return {};
+    return read_dump_files(paths, limits_, progress,
+                           [this](const DumpFile& file) { read_file(file); });
 }
 
-void DumpWalk::read_file(const std::filesystem::path& path) {
+void DumpWalk::read_file(const DumpFile& file) {
     ++files_;
-    auto text = read_dump_file(path, limits_.file_bytes);
-    if (!text) {
-        leave_out(path.string(), std::move(text.error().message));
+    if (!file.text) {
+        leave_out(file.place, file.text.error().message);
         return;
     }
-    if (is_json(*text)) {
-        read_json(path.string(), *text);
+    may_be_foreign_ = !file.named && !is_named_for_objects(file.place);
+    auto blocks = pasted_blocks(file.text->view());
+    if (!blocks) {
+        read_text(file, *file.text, 1);
+    } else if (!blocks->empty()) {
+        for (auto& block : *blocks) {
+            read_text(file, kube::PaddedText::of(block.text), block.line);
+        }
+    } else if (!is_foreign(file.text->view())) {
+        leave_out(file.place, "expected objects of Kubernetes, found pasted text without any");
+    }
+    may_be_foreign_ = false;
+}
+
+void DumpWalk::read_text(const DumpFile& file, kube::PaddedText text, std::size_t line) {
+    if (!is_json(text.view())) {
+        read_yaml_text(file, text.view(), line);
         return;
     }
-    auto documents = yaml_to_json(*text);
-    if (!documents) {
-        leave_out(path.string(), std::move(documents.error().message));
-        return;
+    advance_ = [&file, offset = std::size_t{0}](std::size_t bytes) mutable {
+        file.reached(offset += bytes);
+    };
+    read_values(file.place + (line > 1 ? ": line " + std::to_string(line) : ""), text);
+    advance_ = nullptr;
+}
+
+void DumpWalk::read_yaml_text(const DumpFile& file, std::string_view text, std::size_t line) {
+    std::error_code ignored;
+    const auto path = std::filesystem::absolute(file.place, ignored).lexically_normal().string();
+    const YamlOptions options{.alias_bytes = most_alias_bytes,
+                              .support_bundle = is_support_bundle_file(path, text),
+                              .split_lists = true,
+                              .first_line = line};
+    bool first = line == 1;
+    auto read = read_yaml(text, options, [this, &file, &first](const YamlPiece& piece) {
+        const auto place = file.place + (first ? "" : ": line " + std::to_string(piece.line));
+        if (piece.is_item) {
+            ++lists_;
+            read_object(place + ": item " + std::to_string(piece.items_before + 1), piece.json, {});
+            --lists_;
+        } else {
+            items_before_ = piece.items_before;
+            read_object(place, piece.json, {});
+            items_before_ = 0;
+            first = false;
+        }
+        file.reached(piece.offset);
+    });
+    if (!read && !is_foreign(text)) {
+        leave_out(file.place, std::move(read.error().message));
     }
-    text->clear();
-    text->shrink_to_fit();
-    const bool many = documents->size() > 1;
-    for (auto& document : *documents) {
-        read_text(path.string() + (many ? ": line " + std::to_string(document.line) : ""),
-                  std::move(document.json));
+}
+
+bool DumpWalk::is_foreign(std::string_view text) const {
+    if (!may_be_foreign_ || lists_ > 0) {
+        return false;
     }
+    const auto start = text.substr(std::min(text.find_first_not_of("-{\" \t\r\n"), text.size()));
+    return !start.starts_with("kind") && text.find("apiVersion") == std::string_view::npos;
 }
 
 std::vector<LeftOut> DumpWalk::take_left_out() {
@@ -82,44 +151,55 @@ std::vector<LeftOut> DumpWalk::take_left_out() {
 }
 
 void DumpWalk::read_json(const std::string& place, std::string& text) {
-    const auto values = json_stream(kube::PaddedText::of(text).view());
+    read_values(place, kube::PaddedText::of(text));
+}
+
+void DumpWalk::read_values(const std::string& place, kube::PaddedText text) {
+    // What kubectl prints is taken apart in one pass.
+    if (const auto list = kube::split_list(text); list && list->kind == list_suffix) {
+        read_list(place, list, {});
+        return;
+    }
+    const auto values = json_stream(text.view());
     if (!values) {
-        leave_out(place, values.error().message);
+        if (!is_foreign(text.view())) {
+            leave_out(place, values.error().message);
+        }
         return;
     }
     for (std::size_t i = 0; i < values->size(); ++i) {
         read_object(place + (values->size() > 1 ? ": object " + std::to_string(i + 1) : ""),
                     kube::PaddedText::promised((*values)[i]), {});
+        if (advance_ && values->size() > 1) {
+            advance_((*values)[i].size());
+        }
     }
-}
-
-void DumpWalk::read_text(const std::string& place, std::string text) {
-    read_object(place, kube::PaddedText::of(text), {});
 }
 
 void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std::string_view kind) {
     auto object = reader_->parse(text);
-    if (!object) {
-        leave_out(place, std::move(object.error().message));
-        return;
-    }
     std::string api_version;
     std::string own_kind;
     std::string name;
-    auto head = object->read(kube::Field{"apiVersion", api_version}, kube::Field{"kind", own_kind},
-                             kube::Nested{"metadata", kube::Field{"name", name}});
+    auto head =
+        object ? object->read(kube::Field{"apiVersion", api_version}, kube::Field{"kind", own_kind},
+                              kube::Nested{"metadata", kube::Field{"name", name}})
+               : fail(std::move(object.error()));
     if (!head) {
-        leave_out(place, std::move(head.error().message));
+        if (!is_foreign(text.view())) {
+            leave_out(place, std::move(head.error().message));
+        }
         return;
     }
     const std::string_view of_kind = own_kind.empty() ? kind : std::string_view{own_kind};
     if (of_kind.empty()) {
-        leave_out(place, "expected an object of Kubernetes, found no 'kind'");
+        leave_out_kindless(place, text.view(), api_version, name);
     } else if (of_kind.ends_with(list_suffix) && name.empty()) {
-        read_list(place, text, of_kind.substr(0, of_kind.size() - list_suffix.size()));
+        read_list(place, kube::split_list(text),
+                  of_kind.substr(0, of_kind.size() - list_suffix.size()));
     } else {
         // There is room for each text of a document once, and some of this one were read above.
-        auto again = reader_->parse(text);
+        auto again = reader_->again();
         const auto done = again ? decode_(*again, group_of(api_version), of_kind)
                                 : Result<bool>{fail(std::move(again.error()))};
         if (!done) {
@@ -130,16 +210,30 @@ void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std:
     }
 }
 
-void DumpWalk::read_list(const std::string& place, kube::PaddedText text, std::string_view kind) {
-    const auto list = kube::split_list(text);
+void DumpWalk::leave_out_kindless(const std::string& place, std::string_view text,
+                                  std::string_view api_version, std::string_view name) {
+    // kubectl prints a list's kind after its items.
+    if (!api_version.empty() && text.find(R"("items":)") != std::string_view::npos) {
+        leave_out(place, "expected 'kind' after the items, found none: the list is cut off");
+    } else if (!may_be_foreign_ || lists_ > 0 || !name.empty()) {
+        leave_out(place, "expected an object of Kubernetes, found no 'kind'");
+    }
+}
+
+void DumpWalk::read_list(const std::string& place, const Result<kube::ListDocument>& list,
+                         std::string_view kind) {
     if (!list || lists_ == most_lists) {
         leave_out(place, list ? "lists within lists" : list.error().message);
         return;
     }
     ++lists_;
     const std::string of_items{kind};
+    const auto first = std::exchange(items_before_, 0) + 1;
     for (std::size_t i = 0; i < list->items.size(); ++i) {
-        read_object(place + ": item " + std::to_string(i + 1), list->items[i], of_items);
+        read_object(place + ": item " + std::to_string(first + i), list->items[i], of_items);
+        if (advance_) {
+            advance_(list->items[i].view().size());
+        }
     }
     --lists_;
 }

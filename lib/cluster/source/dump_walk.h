@@ -19,9 +19,12 @@
 namespace scout::kube {
 class JsonObject;
 class JsonReader;
+struct ListDocument;
 }  // namespace scout::kube
 
 namespace scout::cluster {
+
+struct DumpFile;
 
 /// Finds the objects in the files of a dump, one file after the other, and keeps account of what
 /// cannot be used. What an object means is its owner's business. Blocking.
@@ -39,7 +42,7 @@ public:
     DumpWalk(DumpWalk&&) = delete;
     DumpWalk& operator=(DumpWalk&&) = delete;
 
-    /// All files behind these paths. Errors: those of dump_files().
+    /// All files behind these paths. Errors: those of read_dump_files().
     [[nodiscard]] Status read(const std::vector<std::filesystem::path>& paths,
                               const DumpProgress& progress);
     /// Values one behind the other; the text may be moved to a larger place.
@@ -52,11 +55,19 @@ public:
     [[nodiscard]] std::vector<LeftOut> take_left_out();
 
 private:
-    void read_file(const std::filesystem::path& path);
-    void read_text(const std::string& place, std::string text);
+    void read_file(const DumpFile& file);
+    /// JSON or YAML that begins at this line of the file.
+    void read_text(const DumpFile& file, kube::PaddedText text, std::size_t line);
+    void read_yaml_text(const DumpFile& file, std::string_view text, std::size_t line);
+    void read_values(const std::string& place, kube::PaddedText text);
     /// `kind`: of an entry of a typed list, which need not say it again.
     void read_object(const std::string& place, kube::PaddedText text, std::string_view kind);
-    void read_list(const std::string& place, kube::PaddedText text, std::string_view kind);
+    void read_list(const std::string& place, const Result<kube::ListDocument>& list,
+                   std::string_view kind);
+    void leave_out_kindless(const std::string& place, std::string_view text,
+                            std::string_view api_version, std::string_view name);
+    /// Whether the text, which cannot be read, may be something other than Kubernetes objects.
+    [[nodiscard]] bool is_foreign(std::string_view text) const;
 
     DumpLimits limits_;
     Decode decode_;
@@ -67,6 +78,11 @@ private:
     std::size_t other_kinds_ = 0;
     std::size_t not_kept_ = 0;  ///< of what was left out
     unsigned lists_ = 0;        ///< that are being read, one in the other
+
+    // Of the file that is being read.
+    bool may_be_foreign_ = false;   ///< it was found in a tree, which has other files too
+    std::size_t items_before_ = 0;  ///< of the outermost list, already read
+    std::function<void(std::size_t)> advance_;  ///< reports further bytes of JSON; may be empty
 };
 
 /// Objects of one kind by namespace and name: one that is there more than once counts once, as its

@@ -58,10 +58,17 @@ template <class T, class Visit>
     return {};
 }
 
-/// What another decoder makes of an object that is still to be read: from a copy of its text, for
-/// no text can be read twice.
+/// What another decoder makes of an object that is still to be read. An object within a document
+/// is decoded from a copy, because its strings cannot be read twice.
 template <class T>
 [[nodiscard]] Result<T> decode_aside(JsonObject& object, Result<T> (*decoder)(JsonObject&)) {
+    if (object.is_outermost()) {
+        auto decoded = decoder(object);
+        if (auto again = object.restart(); !again) {
+            return fail(std::move(again.error()));
+        }
+        return decoded;
+    }
     auto raw = object.raw();
     if (!raw) {
         return fail(std::move(raw.error()));

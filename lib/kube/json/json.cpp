@@ -153,6 +153,15 @@ Status JsonObject::rewind() {
     return {};
 }
 
+Status JsonObject::restart() {
+    auto fresh = reader_->again();
+    if (!fresh) {
+        return fail(std::move(fresh.error()));
+    }
+    *this = *fresh;
+    return {};
+}
+
 Status read_json(JsonValue value, std::string& target) {
     return value.text().map([&target](std::string_view text) { target = text; });
 }
@@ -213,6 +222,7 @@ Result<JsonObject> JsonReader::parse(PaddedText text) {
     // A document that is moved into its place would leave its values pointing to the old place, so
     // it is put there before the first value is taken.
     const auto view = text.view();
+    text_ = view;
     auto error =
         parser_.iterate(view.data(), view.size(), view.size() + json_padding).get(document_);
     simdjson::ondemand::object object;
@@ -225,7 +235,19 @@ Result<JsonObject> JsonReader::parse(PaddedText text) {
                         (error == simdjson::INCORRECT_TYPE ? "something else"
                                                            : simdjson::error_message(error)));
     }
-    return JsonObject{object, *texts_};
+    return JsonObject{object, *texts_, this};
+}
+
+Result<JsonObject> JsonReader::again() {
+    // simdjson abandons a document in which it has met malformed JSON.
+    if (document_.is_alive()) {
+        document_.rewind();
+        simdjson::ondemand::object object;
+        if (document_.get_object().get(object) == simdjson::SUCCESS) {
+            return JsonObject{object, *texts_, this};
+        }
+    }
+    return parse(PaddedText::promised(text_));
 }
 
 }  // namespace scout::kube

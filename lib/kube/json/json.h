@@ -26,6 +26,7 @@
 namespace scout::kube {
 
 class JsonObject;
+class JsonReader;
 
 /// One value of the document. Valid until the document moves on.
 class JsonValue {
@@ -110,8 +111,10 @@ private:
 /// An object of the document, read from its first member to its last.
 class JsonObject {
 public:
-    JsonObject(simdjson::ondemand::object object, TextPool& texts) noexcept
-        : object_(object), texts_(&texts) {}
+    /// `reader` is given only for the outermost object of its document.
+    JsonObject(simdjson::ondemand::object object, TextPool& texts,
+               JsonReader* reader = nullptr) noexcept
+        : object_(object), texts_(&texts), reader_(reader) {}
 
     /// Reads the wanted members in one pass; others are skipped.
     template <class... Wanted>
@@ -145,6 +148,11 @@ public:
 
     /// Back to the first member. Texts that were read by text() must not be read again.
     [[nodiscard]] Status rewind();
+
+    [[nodiscard]] bool is_outermost() const noexcept { return reader_ != nullptr; }
+    /// For the outermost object: back to the first member, after which everything may be read
+    /// again. Views that text() returned become invalid. Cheaper than parsing again.
+    [[nodiscard]] Status restart();
 
     [[nodiscard]] TextPool& texts() const noexcept { return *texts_; }
 
@@ -184,6 +192,7 @@ private:
 
     simdjson::ondemand::object object_;
     TextPool* texts_;
+    JsonReader* reader_;
 };
 
 /// The wanted members of a value that is an object.
@@ -248,8 +257,11 @@ public:
 
     /// The document's outermost object, valid until the next call. The text must stay too.
     [[nodiscard]] Result<JsonObject> parse(PaddedText text);
+    /// The same document once more. Only after parse() has succeeded.
+    [[nodiscard]] Result<JsonObject> again();
 
 private:
+    std::string_view text_;
     simdjson::ondemand::parser parser_;
     simdjson::ondemand::document document_;
     TextPool* texts_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "kube/json/bracket_end.h"
 #include "kube/json/json.h"
 
 namespace scout::kube {
@@ -53,33 +54,19 @@ private:
         return false;
     }
     bool skip_value() noexcept {
-        std::size_t depth = 0;
-        while (at_ < text_.size()) {
-            const char c = text_[at_];
-            if (c == '"') {
-                if (!skip_string()) {
-                    return false;
-                }
-            } else if (c == '{' || c == '[') {
-                ++depth;
-                ++at_;
-            } else if (c == '}' || c == ']') {
-                if (depth == 0) {
-                    return false;
-                }
-                --depth;
-                ++at_;
-            } else if (depth == 0) {
-                at_ = std::min(text_.find_first_of(",]} \t\r\n", at_), text_.size());
-            } else {
-                ++at_;
-                continue;
-            }
-            if (depth == 0) {
-                return true;
-            }
+        if (at_ >= text_.size() || text_[at_] == '}' || text_[at_] == ']') {
+            return false;
         }
-        return false;
+        if (text_[at_] == '"') {
+            return skip_string();
+        }
+        if (text_[at_] != '{' && text_[at_] != '[') {
+            at_ = std::min(text_.find_first_of(",]} \t\r\n", at_), text_.size());
+            return true;
+        }
+        const auto end = bracket_end(text_, at_);
+        at_ = std::min(end, text_.size());
+        return end != std::string_view::npos;
     }
 
     std::string_view text_;
@@ -132,6 +119,9 @@ Status read_member(std::string_view key, Scanner& scanner, ListDocument& list) {
     const auto value = scanner.value();
     if (value.empty()) {
         return no_list("a document that is cut off");
+    }
+    if (key == R"("kind")" && value.starts_with('"')) {
+        list.kind = value.substr(1, value.size() - 2);
     }
     return key == metadata_key ? read_metadata(value, list) : Status{};
 }

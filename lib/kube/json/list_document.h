@@ -13,6 +13,7 @@ namespace scout::kube {
 /// The answer to a LIST, cut into its objects without reading them: a page is tens of megabytes,
 /// and one object that is no good must not cost the others.
 struct ListDocument {
+    std::string kind;            ///< "List", "PodList"; empty if it is missing
     std::string version;         ///< metadata.resourceVersion
     std::string continue_token;  ///< empty on the last page
     std::vector<PaddedText> items;

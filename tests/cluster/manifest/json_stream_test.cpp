@@ -24,6 +24,17 @@ TEST(JsonStreamTest, BracketsAndQuotesInTextsAreText) {
                 ElementsAre(R"({"a":"}\"]\\"})", R"({"b":1})"));
 }
 
+/// Long values are scanned in blocks of 64 bytes.
+TEST(JsonStreamTest, StringsAndEscapesMayCrossAnyOffset) {
+    for (const std::string content : {"}]{[", R"(\"})", R"(\\)", R"(\\\"])", "\u00fd"}) {
+        for (std::size_t length = 0; length < 140; ++length) {
+            const auto value = "{\"" + std::string(length, ']') + content + "\":[{\"" +
+                               std::string(length, '{') + "\":[]}]}";
+            EXPECT_THAT(values_of(value + value), ElementsAre(value, value));
+        }
+    }
+}
+
 TEST(JsonStreamTest, WhatDoesNotEndIsTheRest) {
     EXPECT_THAT(values_of("{} {\"a\":"), ElementsAre("{}", "{\"a\":"));
     EXPECT_THAT(values_of("{} \"a"), ElementsAre("{}", "\"a"));

@@ -52,16 +52,46 @@ TEST(YamlJsonTest, WhatPeopleWriteIsReadAsKubectlReadsIt) {
     ASSERT_TRUE(read);
     const auto value = boost::json::parse(read->at(0).json);
     EXPECT_EQ(boost::json::serialize(value),
-              R"([true,"yes",true,false,false,"yEs",31,3,8,1000,3,5E-1,1E0,1.05E1,"0x","-",".",)"
+              R"([true,"yes",true,false,false,"yEs",31,3,8,1000,3,5E-1,1,1.05E1,"0x","-",".",)"
               R"("1.2.3","5e","nodes","2026-11-27"])");
 }
 
 TEST(YamlJsonTest, PlainAndQuotedScalarsKeepTheirKinds) {
     EXPECT_EQ(json_of(R"([true, "true", false, null, ~, "null", 1, -2.5e3, "1", 0x1F, 010, 1_0,
                           .5, 1., -, yes, 1e, v1, 2026-11-27T23:06:02Z])"),
-              std::vector<std::string>{
-                  R"([true,"true",false,null,null,"null",1,-2.5e3,"1","0x1F","010","1_0",)"
-                  R"(".5","1.","-","yes","1e","v1","2026-11-27T23:06:02Z"])"});
+              std::vector<std::string>{R"([true,"true",false,null,null,"null",1,-2500,"1",31,8,10,)"
+                                       R"(5E-1,1,"-",true,"1e","v1","2026-11-27T23:06:02Z"])"});
+}
+
+TEST(YamlJsonTest, StringFieldsOfDumpsStayStrings) {
+    const std::string yaml = "{status: True, labels: {a: no, b: 1.10}, values: [y], paused: True}";
+    EXPECT_EQ(json_of(yaml).at(0),
+              R"({"status":"True","labels":{"a":"no","b":"1.10"},"values":["y"],"paused":true})");
+    EXPECT_EQ(yaml_to_json(yaml, YamlAuthor::person).value().at(0).json,
+              R"({"status":true,"labels":{"a":false,"b":1.1E0},"values":[true],"paused":true})");
+}
+
+TEST(YamlJsonTest, AliasesAndMergeKeysExpandWithinTheirLimit) {
+    const std::string yaml = "a: &a {x: 1, z: 1}\nb: &b {x: 2, w: 2}\nc: {<<: [*a, *b], z: 3}\n";
+    const auto read = yaml_to_json(yaml, YamlAuthor::person, 100).value();
+    EXPECT_EQ(boost::json::parse(read.at(0).json).at("c"),
+              boost::json::parse(R"({"x":1,"w":2,"z":3})"));
+    EXPECT_THAT(yaml_to_json(yaml, YamlAuthor::person, 40).error().message,
+                testing::HasSubstr("line 3: expected aliases that stand for at most 40 bytes"));
+    EXPECT_FALSE(yaml_to_json("a: &a [*a]", YamlAuthor::person, 100));
+    EXPECT_FALSE(yaml_to_json("<<: 1", YamlAuthor::person, 100));
+}
+
+TEST(YamlJsonTest, ItemsWithTheirOwnKindArePassedOnEarly) {
+    std::vector<std::string> pieces;
+    ASSERT_TRUE(read_yaml("items: [{kind: A}, {kind: B}, {c: 1}, {kind: D}]\nkind: CList\n",
+                          {.split_lists = true}, [&pieces](const YamlPiece& piece) {
+                              pieces.push_back(std::to_string(piece.items_before) +
+                                               std::string{piece.json.view()});
+                          }));
+    EXPECT_THAT(pieces,
+                testing::ElementsAre(R"(0{"kind":"A"})", R"(1{"kind":"B"})",
+                                     R"(2{"items":[{"c":1},{"kind":"D"}],"kind":"CList"})"));
 }
 
 TEST(YamlJsonTest, KeysAreTextsAndEmptyValuesAreNull) {
@@ -106,11 +136,10 @@ TEST(YamlJsonTest, WhatTheParserDoesNotTakeIsNotBegunForEver) {
     EXPECT_EQ(fault_of("---\n---\na: 1\n---\n"), "no fault");
 }
 
-/// The parser keeps all that a line opens, at 230 bytes each.
 TEST(YamlJsonTest, ALineThatNoObjectHasEndsInAFault) {
     const auto flow = yaml_to_json("a: 1\nb: " + std::string(3U << 20U, '['));
     ASSERT_FALSE(flow);
-    EXPECT_THAT(flow.error().message, testing::HasSubstr("line 2: expected at most 2 MiB"));
+    EXPECT_THAT(flow.error().message, testing::HasSubstr("line 2: expected at most 256 levels"));
     EXPECT_TRUE(yaml_to_json("a: " + std::string((2U << 20U) - 4, 'x') + "\nb: 1\n"));
 }
 

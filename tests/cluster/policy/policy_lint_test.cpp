@@ -171,16 +171,19 @@ TEST_F(PolicyLintTest, TheSameNameTwiceIsOnePolicy) {
 }
 
 TEST_F(PolicyLintTest, WhatIsNoManifestIsToldWithItsPlace) {
-    EXPECT_THAT(codes("a: [b\n"), ElementsAre("refused yaml"));
-    EXPECT_THAT(lint(head + "metadata: &m {name: a}\nspec: *m\n").findings.at(0).text,
-                HasSubstr("aliases are not taken"));
+    EXPECT_THAT(codes(head + "a: [b\n"), ElementsAre("refused yaml"));
+    EXPECT_THAT(codes("a: [b\n"), IsEmpty());
+    EXPECT_EQ(lint_policy_files({folder.path() / "p.yaml"}).value().findings.at(0).code, "yaml");
+    EXPECT_THAT(codes(head + "metadata: {name: a, labels: &m {db: pg}}\n"
+                             "spec: {selectors: {namespaceSelector: *m}}\n"),
+                IsEmpty());
     EXPECT_THAT(codes("{\"kind\": \"MigrationPolicy\", "), ElementsAre("refused yaml"));
     EXPECT_THAT(codes("kind: MigrationPolicy\n"),
                 ElementsAre("refused api-version", "refused name", "refused no-selectors"));
     EXPECT_THAT(codes("kind: ConfigMap\n---\n"), IsEmpty());
     EXPECT_THAT(codes(head + "metadata: {name: a}\nspec: {selectors: {}}\nselectors: {}\n"),
                 ElementsAre("warn pruned"));
-    std::string deep;
+    std::string deep = R"({"kind":"MigrationPolicy","spec":)";
     for (int i = 0; i < 10'000; ++i) {
         deep += "{\"a\":";
     }

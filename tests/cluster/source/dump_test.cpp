@@ -2,9 +2,11 @@
 #include "cluster/source/dump.h"
 
 #include <filesystem>
+#include <numeric>
 #include <string>
 #include <vector>
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -165,7 +167,29 @@ TEST_F(DumpTest, OneKubeVirtCountsAndTheOtherIsTold) {
     EXPECT_NE(dump.left_out[0].reason.find("a/kv counts"), std::string::npos);
 }
 
-TEST_F(DumpTest, AnArchiveIsNoDump) {
+/// An entry of a tar archive.
+std::string tar_entry(const std::string& name, const std::string& text) {
+    std::string header(512, '\0');
+    header.replace(0, name.size(), name);
+    header.replace(124, 11, fmt::format("{:011o}", text.size()));
+    header.replace(148, 9, "        0");
+    header.replace(257, 5, "ustar").replace(263, 2, "00");
+    header.replace(148, 6, fmt::format("{:06o}", std::accumulate(header.begin(), header.end(), 0)));
+    return header + text + std::string((512 - text.size() % 512) % 512, '\0');
+}
+
+TEST_F(DumpTest, ArchivesAreReadWithinTheirLimits) {
+    const auto path =
+        write_gzip("gather.tar.gz", tar_entry("a.log", std::string(5000, 'x')) +
+                                        tar_entry("b.json", node("n1")) + std::string(1024, '\0'));
+
+    EXPECT_EQ(names(read_dump({path}).value().objects), std::vector<std::string>{"n1"});
+    EXPECT_TRUE(read_dump({path}, {}, {.archive_bytes = 8000, .archive_entries = 2}));
+    EXPECT_FALSE(read_dump({path, path}, {}, {.archive_bytes = 8000}));
+    EXPECT_FALSE(read_dump({path}, {}, {.archive_entries = 1}));
+}
+
+TEST_F(DumpTest, ADamagedArchiveIsLeftOut) {
     std::string tar(512, '\0');
     tar.replace(0, 6, "a.yaml");
     tar.replace(257, 5, "ustar");
@@ -173,7 +197,7 @@ TEST_F(DumpTest, AnArchiveIsNoDump) {
     const auto packed = read_dump({write_gzip("gather.tar.gz", tar)}).value();
 
     ASSERT_EQ(packed.left_out.size(), 1U);
-    EXPECT_NE(packed.left_out[0].reason.find("unpack it"), std::string::npos);
+    EXPECT_NE(packed.left_out[0].reason.find("cannot be unpacked"), std::string::npos);
 }
 
 TEST_F(DumpTest, ObjectsMayStandOneBehindTheOther) {
@@ -221,8 +245,9 @@ TEST_F(DumpTest, WhatCannotBeUsedIsListedAndTheRestGoesOn) {
                                R"(,{"kind":"Node","apiVersion":"v1","metadata":{"name":7}},)"
                                R"({"kind":"Node","apiVersion":"v1"}]})");
     folder.write("b.json", "{\"kind\":");
-    folder.write("c.yaml", "a: [1\n");
-    folder.write("d.yaml", "just: data\n");
+    folder.write("c.yaml", "apiVersion: [1\n");
+    folder.write("d.yaml", "metadata: {name: a}\n");
+    folder.write("other.yaml", "just: data\n");
     auto packed = write_gzip("e.json.gz", node("cut") + std::string(100'000, ' '));
     std::filesystem::resize_file(packed, std::filesystem::file_size(packed) - 9);
     folder.write("f.json", node("last"));
@@ -272,8 +297,8 @@ TEST_F(DumpTest, NamesMayBeAsLongAsTheObject) {
 TEST_F(DumpTest, LimitsHold) {
     folder.write("a.json", node("n1"));
     folder.write("b.json", node("n2"));
-    folder.write("c.json", "{}");
-    folder.write("d.json", "{}");
+    folder.write("c.json", node("n3"));
+    folder.write("d.json", node("n4"));
 
     const auto small = read_dump({folder.path()}, {}, {.file_bytes = 4, .left_out = 1}).value();
     const auto few = read_dump({folder.path()}, {}, {.files = 3});
@@ -303,11 +328,29 @@ TEST_F(DumpTest, ProgressTellsEachFile) {
     folder.write("b.json", node("n2"));
     std::vector<std::pair<std::size_t, std::size_t>> told;
 
-    ASSERT_TRUE(read_dump({folder.path()}, [&](std::size_t file, std::size_t files) {
+    ASSERT_TRUE(read_dump({folder.path()}, [&](std::size_t file, std::size_t files, std::size_t) {
         told.push_back({file, files});
     }));
 
     EXPECT_EQ(told, (std::vector<std::pair<std::size_t, std::size_t>>{{1, 2}, {2, 2}}));
+}
+
+TEST_F(DumpTest, ProgressAdvancesWithinALargeFile) {
+    std::string items;
+    for (int i = 0; i < 40; ++i) {
+        items += node("n" + std::to_string(i), "1", std::string(100'000, 'x')) + ",";
+    }
+    const auto list = R"({"kind":"List","items":[)" + items + node("last") + "]}";
+    for (const auto& path :
+         {folder.write("a.json", list), folder.write("a.yaml", "---\n" + list)}) {
+        std::vector<std::size_t> mebibytes;
+
+        ASSERT_TRUE(read_dump({path}, [&](std::size_t, std::size_t, std::size_t bytes) {
+            mebibytes.push_back(bytes >> 20U);
+        }));
+
+        EXPECT_EQ(mebibytes, (std::vector<std::size_t>{0, 1, 2, 3})) << path;
+    }
 }
 
 TEST(RealDumpTest, RunningKubeVirtIsReadWhole) {

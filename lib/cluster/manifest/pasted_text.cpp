@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/manifest/pasted_text.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+namespace scout::cluster {
+namespace {
+
+constexpr auto nowhere = std::string_view::npos;
+/// Browsers copy indentation as no-break spaces.
+constexpr std::string_view no_break_space = "\xC2\xA0";
+
+bool starts_with_any(std::string_view text, std::initializer_list<std::string_view> prefixes) {
+    return std::ranges::any_of(prefixes, [text](auto prefix) { return text.starts_with(prefix); });
+}
+
+bool contains_any(std::string_view text, std::initializer_list<std::string_view> parts) {
+    return std::ranges::any_of(parts, [text](auto part) { return text.find(part) != nowhere; });
+}
+
+struct PastedLine {
+    std::size_t indent = 0;
+    std::string_view text;  ///< without the indentation and the line end
+    bool has_no_break_space = false;
+};
+
+PastedLine take_line(std::string_view& rest) {
+    PastedLine line{.text = rest.substr(0, rest.find('\n'))};
+    rest.remove_prefix(std::min(line.text.size() + 1, rest.size()));
+    line.text = line.text.substr(0, line.text.find_last_not_of('\r') + 1);
+    for (; line.text.starts_with(' ') || line.text.starts_with(no_break_space); ++line.indent) {
+        line.has_no_break_space |= line.text.front() != ' ';
+        line.text.remove_prefix(line.text.front() == ' ' ? 1 : no_break_space.size());
+    }
+    return line;
+}
+
+bool is_fence(std::string_view text) {
+    return starts_with_any(text, {"```", "~~~", "{code}", "{code:", "{noformat}"});
+}
+
+/// "$ ls", "[root@n1 ~]# ls", "n1:~ # ls", "PS C:\> ls", or any line with "kubectl get".
+bool is_prompt(const PastedLine& line) {
+    if (line.indent > 0 || starts_with_any(line.text, {"-", "{", "}", "\"", "[{", "[\"", "\t"})) {
+        return false;
+    }
+    // What follows a key is YAML.
+    const auto text = " " + std::string{line.text.substr(0, line.text.find(": "))} + " ";
+    if (contains_any(text, {" kubectl ", " oc ", " k ", "$kubectl ", "#kubectl "}) &&
+        contains_any(text, {" get "})) {
+        return true;
+    }
+    const auto sign = text.find_first_of("$#%>");
+    const auto before = std::string_view{text}.substr(0, sign);
+    return starts_with_any(text, {" $ ", " % ", " ❯ ", " ➜ "}) ||
+           (sign != nowhere && text[sign + 1] == ' ' &&
+            (contains_any(before, {"@", "~", ":/"}) ||
+             starts_with_any(before, {" PS ", " bash-", " sh-"})));
+}
+
+bool names_an_object(std::string_view text) {
+    return starts_with_any(text, {"apiVersion:", "kind:", "metadata:", "- apiVersion:"}) ||
+           (starts_with_any(text, {"{", "[", "\""}) &&
+            contains_any(text, {"apiVersion", "\"kind\""}));
+}
+
+/// False for prose, and for kubectl's warnings before its output.
+bool can_start_block(std::string_view text) {
+    const auto key_end = text.find_first_of(": ");
+    return starts_with_any(text, {"{", "---", "- apiVersion:"}) ||
+           (key_end != nowhere && text[key_end] == ':' && text.front() >= 'a' &&
+            text.front() <= 'z');
+}
+
+class BlockCutter {
+public:
+    void add(const PastedLine& line) {
+        ++lines_;
+        // A fence that is indented more than the object belongs to one of its strings.
+        if ((is_fence(line.text) && line.indent <= object_indent_) || is_prompt(line)) {
+            end_block();
+            return;
+        }
+        if (block_.text.empty()) {
+            if (!can_start_block(line.text)) {
+                return;
+            }
+            block_.line = lines_;
+            indent_ = line.indent;
+        }
+        if (names_an_object(line.text)) {
+            object_indent_ = std::min(object_indent_, line.indent);
+        }
+        indent_ = line.text.empty() ? indent_ : std::min(indent_, line.indent);
+        block_.text.append(line.indent - std::min(indent_, line.indent), ' ');
+        block_.text.append(line.text).append("\n");
+    }
+
+    std::vector<PastedBlock> take() {
+        end_block();
+        return std::move(blocks_);
+    }
+
+private:
+    void end_block() {
+        if (object_indent_ != nowhere) {
+            blocks_.push_back(std::move(block_));
+        }
+        block_ = {};
+        object_indent_ = nowhere;
+    }
+
+    std::vector<PastedBlock> blocks_;
+    PastedBlock block_;
+    std::size_t lines_ = 0;
+    std::size_t indent_ = 0;               ///< that is removed from the block's lines
+    std::size_t object_indent_ = nowhere;  ///< until the block names an object
+};
+
+/// `in_object`: the text starts within an object, so that indented fences belong to strings.
+bool has_paste_marks(std::string_view text, bool in_object) {
+    while (!text.empty()) {
+        const auto line = take_line(text);
+        if (line.has_no_break_space || is_prompt(line) ||
+            (is_fence(line.text) && (line.indent == 0 || !in_object))) {
+            return true;
+        }
+        in_object = in_object || names_an_object(line.text);
+    }
+    return false;
+}
+
+/// Of a large text only both ends are searched, which keeps dumps fast.
+bool is_pasted(std::string_view text) {
+    constexpr std::size_t searched = std::size_t{256} << 10U;
+    if (text.size() <= 2 * searched) {
+        return has_paste_marks(text, false);
+    }
+    const auto tail = text.substr(text.size() - searched);
+    return has_paste_marks(text.substr(0, searched), false) ||
+           has_paste_marks(tail.substr(std::min(tail.find('\n'), tail.size())), true);
+}
+
+}  // namespace
+
+std::optional<std::vector<PastedBlock>> pasted_blocks(std::string_view text) {
+    if (!is_pasted(text)) {
+        return std::nullopt;
+    }
+    BlockCutter cutter;
+    while (!text.empty()) {
+        cutter.add(take_line(text));
+    }
+    return cutter.take();
+}
+
+}  // namespace scout::cluster

@@ -1,0 +1,334 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The same objects give the same answers in every form in which users have them."""
+
+import codecs
+import gzip
+import io
+import json
+import os
+import re
+import shutil
+import subprocess
+import tarfile
+import threading
+import unittest
+import zipfile
+
+import yaml
+from harness import DATA, AnswerTest, find, load
+
+BUNDLE = DATA / "harvester-support-bundle/bundle"
+CHART = DATA / "lint-helm-chart/chart"
+QUESTIONS = (["stuck"], ["why", "prod/app"], ["where", "prod/app"], ["drain-plan", "n1"])
+POLICY = """apiVersion: migrations.kubevirt.io/v1alpha1
+kind: MigrationPolicy
+metadata: {name: busy}
+spec: {selectors: {namespaceSelector: {team: db}}, allowAutoConverge: True}
+"""
+
+
+def cluster():
+    """The sample bundle's objects as the API server had them."""
+    objects = [o for file in sorted(BUNDLE.glob("yamls/**/*.yaml")) for o in load(file)]
+    return json.loads(json.dumps(objects).replace('"null"', "null"))
+
+
+def as_list(objects):
+    return {"apiVersion": "v1", "items": objects, "kind": "List", "metadata": {"resourceVersion": ""}}
+
+
+def as_yaml(value, **options):
+    return yaml.dump(value, Dumper=yaml.CSafeDumper, **options)
+
+
+def zipped(files, method=zipfile.ZIP_DEFLATED, seekable=True):
+    """Without seeking, as Go writes them, an entry's size follows its data."""
+
+    class Unseekable(io.BytesIO):
+        def seek(self, *_):
+            raise OSError
+
+    out = io.BytesIO() if seekable else Unseekable()
+    with zipfile.ZipFile(out, "w", method) as archive:
+        for name, content in files.items():
+            archive.writestr(name, content)
+    return out.getvalue()
+
+
+def tarred(files, compression="gz"):
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode=f"w:{compression}") as archive:
+        for name, content in files.items():
+            data = content.encode() if isinstance(content, str) else content
+            entry = tarfile.TarInfo(name)
+            entry.size = len(data)
+            archive.addfile(entry, io.BytesIO(data))
+    return out.getvalue()
+
+
+def support_bundle_yaml(objects):
+    """What rancher/support-bundle-kit makes of a list. Go prints its numbers as floats."""
+    text = json.dumps(as_list(objects), separators=(",", ":"))
+    text = re.sub(r'("[a-zA-Z]+":)null,', r'\1"null",', text)
+    text = re.sub(r'(\\"[a-zA-Z]+\\":)null,', r'\1\\"null\\",', text).replace('""', '"null"')
+    return as_yaml(json.loads(text)).replace(": 2000001000\n", ": 2.000001e+09\n")
+
+
+class FormTest(AnswerTest):
+    def setUp(self):
+        super().setUp()
+        self.objects = cluster()
+        self.text = as_yaml(as_list(self.objects))
+
+    def write(self, name, content):
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content.encode() if isinstance(content, str) else content)
+        return path
+
+    def assert_same(self, source, stdin="", questions=QUESTIONS):
+        """The source answers as self.objects do in a plain JSON List."""
+        plain = self.dump(self.objects, "plain.json")
+        for question in questions:
+            wanted = self.scoutctl(*question, "--from", plain, "-o", "json")
+            found = self.scoutctl(*question, "--from", source, "-o", "json", stdin=stdin, exit_code=wanted.returncode)
+            self.assertEqual(json.loads(found.stdout), json.loads(wanted.stdout))
+            self.assertEqual(found.stderr.count("left out"), wanted.stderr.count("left out"), found.stderr)
+
+    def assert_all_same(self, forms):
+        for name, content in forms.items():
+            with self.subTest(name):
+                self.assert_same(self.write(name, content), questions=QUESTIONS[::2])
+
+    def assert_left_out(self, source, words):
+        self.assertRegex(self.scoutctl("stuck", "--from", source).stderr, f"left out: .*{words}")
+
+
+class SupportBundleTest(FormTest):
+    def test_the_sample_answers_as_kubectls_objects_do(self):
+        (stuck,) = self.answer("stuck", "--from", BUNDLE)
+        self.assertEqual((stuck["vmi"], stuck["mark"], stuck["failed"]), ("prod/app", "n1", 1))
+        self.assert_same(BUNDLE)
+
+    def test_the_zip_with_its_nodes_archives(self):
+        files = {f"supportbundle_1/{f.relative_to(BUNDLE)}": f.read_bytes() for f in BUNDLE.rglob("*") if f.is_file()}
+        node = {"n1/configs/oem/90_custom.yaml": "name: x\nstages: {}\n", "n1/scc/scc.txz": "not read"}
+        files["supportbundle_1/nodes/n1.zip"] = zipped(node)
+        self.assert_same(self.write("supportbundle_1.zip", zipped(files)))
+
+    def test_empty_strings_large_numbers_and_closing_quotes_are_restored(self):
+        find(self.objects, "Node", "n2")["metadata"]["labels"] |= {"fast": "", "node-role.kubernetes.io/worker": ""}
+        find(self.objects, "Node", "n2")["spec"] = {"taints": [{"key": "db", "value": "", "effect": "NoSchedule"}]}
+        vmi = find(self.objects, "VirtualMachineInstance")
+        vmi["status"]["migrationState"]["failureReason"] = 'no route to "n2"'
+        tolerations = [{"key": "", "operator": "Exists", "effect": ""}]
+        for spec in [vmi["spec"], *(o["spec"] for o in self.objects if o["kind"] == "Pod")]:
+            spec |= {"tolerations": tolerations, "priority": 2000001000}
+            spec.setdefault("nodeSelector", {})["fast"] = ""
+        for kind in {o["kind"] for o in self.objects}:
+            self.write(f"b/yamls/cluster/{kind}.yaml", support_bundle_yaml([o for o in self.objects if o["kind"] == kind]))
+        self.assert_same("b")
+        nodes = self.answer("where", "prod/app", "--from", "b")["nodes"]
+        self.assertEqual([n["node"] for n in nodes if "fast" in json.dumps(n["reasons"])], ["n3"])
+
+    def test_one_file_of_a_bundle_is_recognised_without_its_path(self):
+        self.assert_same("-", stdin=support_bundle_yaml(self.objects))
+
+    def test_null_stays_text_in_other_dumps(self):
+        find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]["failureReason"] = "null"
+        self.assert_same(self.write("a.yaml", as_yaml(as_list(self.objects))))
+
+
+class TreeTest(FormTest):
+    def must_gather(self):
+        """kubevirt/must-gather's layout: typed lists, single objects, and much else."""
+        top = "must-gather.local.1/quay-io-kubevirt-must-gather-sha256-0"
+        files = {
+            f"{top}/nodes/n1/pcidp_config.json": '{"resourceList": [{"resourceName": "a"}]}',
+            f"{top}/nodes/n1/ip.json": '[{"ifname": "lo", "linkinfo": {"kind": "veth"}}]',
+            f"{top}/nodes/n1/cut.json": '{"a": [1, ',
+            f"{top}/nodes/n1/dmesg": "\0\xff" * 200_000,
+            f"{top}/nodes/n1/chrony.yaml": "a: [\tb\n",
+            f"{top}/charts/Chart.yaml": "apiVersion: v2\nname: a\n",
+            f"{top}/namespaces/prod/core/secrets.yaml": "---\napiVersion: v1\nitems: null\nkind: SecretList\n",
+            f"{top}/namespaces/prod/empty.yaml": "",
+            f"{top}/namespaces/prod/core/._pods.yaml": "\0\5\26\7Mac OS X",
+        }
+        for o in self.objects:
+            files[f"{top}/namespaces/prüfung/{o['kind']}/{o['metadata']['name']}.yaml"] = "---\n" + as_yaml(o)
+        pods = as_list([o for o in self.objects if o["kind"] == "Pod"]) | {"kind": "PodList"}
+        return files | {f"{top}/namespaces/prod/core/pods.yaml.gz": gzip.compress(as_yaml(pods).encode())}
+
+    def test_a_folder(self):
+        for name, content in self.must_gather().items():
+            self.write(name, content)
+        self.assert_same("must-gather.local.1")
+
+    def test_archives(self):
+        files = self.must_gather()
+        self.assert_all_same({
+            "a.tar.gz": tarred(files), "a.tar": tarred(files, ""), "a.tar.xz": tarred(files, "xz"),
+            "a.zip": zipped(files), "stored.zip": zipped(files, zipfile.ZIP_STORED), "attachment": zipped(files),
+            "streamed.zip": zipped(files, seekable=False), "nested.zip": zipped({"case/a.TGZ": tarred(files)}),
+            "nested.tgz": tarred({"a.zip": zipped(files, seekable=False)}),
+        })
+        self.write("case/a.tgz", tarred(files))
+        self.assert_same("case")
+
+    def test_damaged_objects_are_reported_with_their_place(self):
+        self.assert_left_out(self.write("a.zip", zipped({"x/a.yaml": "apiVersion: v1\nkind: [\n"})), "a.zip/x/a.yaml: line")
+        self.assert_left_out(self.write("b.zip", zipped({"vmis.yaml": "Error from server (Forbidden): no\n"})), "vmis.yaml")
+        self.assert_left_out(self.write("c.zip", zipped({"a.yaml": self.text.split("\nkind: List")[0]})), "cut off")
+
+    def test_damaged_archives_are_reported(self):
+        files = self.must_gather()
+        for name, whole in {"a.zip": zipped(files), "a.tgz": tarred(files)}.items():
+            self.assert_left_out(self.write(name, whole[: len(whole) // 2]), name)
+        packed = bytearray(tarred(files))
+        packed[-6] ^= 1  # in gzip's checksum
+        self.assert_left_out(self.write("b.tgz", packed), "damaged")
+        stored = zipped({"a.yaml": self.text}, zipfile.ZIP_STORED)
+        self.assert_left_out(self.write("b.zip", stored.replace(b"name: n2", b"name: n9")), "CRC")
+
+    def test_limits(self):
+        entry = tarfile.TarInfo("huge.log")
+        entry.size = 33 << 30
+        run = self.scoutctl("stuck", "--from", self.write("a.tar", entry.tobuf()), exit_code=2)
+        self.assertIn("bytes unpacked in archives", run.stderr)
+        nested = zipped({"a.yaml": self.text})
+        for _ in range(4):
+            nested = zipped({"a.zip": nested})
+        self.assert_left_out(self.write("a.zip", nested), "at most 4 archives")
+
+    def test_nothing_is_written(self):
+        self.assert_same(self.write("in/a.tgz", tarred({"../a.yaml": self.text})))
+        self.assertEqual(sorted(f.name for f in self.folder.rglob("*")), ["a.tgz", "in", "plain.json"])
+
+
+class PipeTest(FormTest):
+    def test_standard_input(self):
+        forms = (self.text, json.dumps(as_list(self.objects)), gzip.compress(self.text.encode()),
+                 zipped({"a.yaml": self.text}), tarred({"a.yaml": self.text}))
+        for form in forms:
+            self.assert_same("-", stdin=form, questions=QUESTIONS[::2])
+        self.assert_same("/dev/stdin", stdin=self.text)
+
+    def test_a_pipe_can_be_read_twice(self):
+        run = self.scoutctl("policy", "lint", "-", "-", "-o", "json", stdin=POLICY)
+        self.assertEqual([finding["code"] for finding in json.loads(run.stdout)], ["same-name"])
+
+    def test_a_fifo(self):
+        os.mkfifo(self.folder / "fifo")
+        writer = threading.Thread(target=self.write, args=("fifo", self.text), daemon=True)
+        writer.start()
+        self.assert_same("fifo", questions=QUESTIONS[:1])
+        writer.join()
+
+    def test_process_substitution(self):
+        command = ["bash", "-c", '"$0" stuck --from <(cat "$1")', os.environ["SCOUTCTL"], self.dump(self.objects)]
+        run = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertIn("prod/app", run.stdout, run.stderr)
+
+    def test_empty_input_is_reported(self):
+        self.assert_left_out("-", "standard input: .*no input")
+
+
+class TextTest(FormTest):
+    def test_encodings(self):
+        for suffix, text in {"yaml": self.text, "json": json.dumps(as_list(self.objects), indent=4)}.items():
+            windows = text.replace("\n", "\r\n")
+            self.assert_all_same({
+                f"crlf.{suffix}": windows, f"bom.{suffix}": codecs.BOM_UTF8 + windows.encode(),
+                f"le.{suffix}": codecs.BOM_UTF16_LE + windows.encode("utf-16-le"),
+                f"be.{suffix}": codecs.BOM_UTF16_BE + windows.encode("utf-16-be"),
+            })
+        self.assert_all_same({"latin.yaml": ("# geprüft\n" + self.text).encode("latin-1")})
+
+    def test_spellings_of_true(self):
+        find(self.objects, "Node", "n3")["spec"] = {"unschedulable": True}
+        text = as_yaml(as_list(self.objects))
+        self.assert_all_same({f"{n}.yaml": text.replace(": true\n", f": {word}\n")
+                              for n, word in enumerate(("True", "TRUE", "yes", "On", "Y", "!!bool 'true'"))})
+
+    def test_unquoted_strings_stay_strings(self):
+        self.assert_all_same({"a.yaml": self.text.replace("status: 'True'", "status: True").replace("app: app", "app: no")})
+
+    def test_aliases_and_merge_keys(self):
+        labels = find(self.objects, "Node", "n2")["metadata"]["labels"]
+        third = find(self.objects, "Node", "n3")["metadata"]
+        own, third["labels"] = third["labels"], {"<": labels, "kubernetes.io/hostname": "n3"}
+        text = as_yaml(as_list(self.objects)).replace(" <: *", " <<: *")
+        third["labels"] = own
+        self.assertIn("<<: *id001", text)
+        self.assert_all_same({"a.yaml": text})
+
+    def test_flow_style_and_appended_outputs(self):
+        self.assert_all_same({
+            "flow.yaml": as_yaml(as_list(self.objects), default_flow_style=True),
+            "objects.yaml": "".join(map(as_yaml, self.objects)),
+            "lists.yaml": as_yaml(as_list(self.objects[:3])) + as_yaml(as_list(self.objects[3:])),
+        })
+
+    def test_pasted_text(self):
+        first, rest = as_yaml(as_list(self.objects[:3])), json.dumps(as_list(self.objects[3:]), indent=2)
+        indented = "".join(f"   {line}\n" for line in f"```yaml\n{self.text}```".splitlines())
+        prompts = ("$", "#", "[root@n1 ~]#", "me@laptop:~/case$", "n1:~ #", "PS C:\\Users\\me>", "❯", "")
+        self.assert_all_same({
+            "fence.md": f"```yaml\n{self.text}```\n",
+            "ticket.md": f"It hangs: see below.\n\n```\n$ oc get no -o yaml\n{first}```\nAnd the rest:\n~~~json\n{rest}\n~~~\n"
+                         "The log:\n```\nE0101 failed: [a\n```\nThanks!\n",
+            "list.md": f"1. Look at this:\n{indented}2. Done\n",
+            "jira.txt": f"{{code:yaml}}\n{self.text}{{code}}\n",
+            "browser.txt": re.sub(r"(?m)^ +", lambda spaces: "\u00a0" * len(spaces[0]), self.text),
+            "warning.txt": f"$ kubectl get all -o yaml\nWarning: v1 is deprecated\n{self.text}$ \n",
+        } | {f"{n}.txt": f"{p} kubectl get no -o yaml\n{first}{p} kubectl get all -o json\n{rest}\n{p}\n".lstrip().replace("\n k", "\nk")
+             for n, p in enumerate(prompts) if p != "#"} | {"root.txt": f"# oc get all -o json\n{json.dumps(as_list(self.objects))}\n"})
+
+    def test_fences_and_prompts_within_strings_are_kept(self):
+        reason = "see:\n```\n$ kubectl get pods\n```\n"
+        find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]["failureReason"] = "REASON"
+        block = "|\n" + "\n".join(" " * 8 + line for line in reason.splitlines())
+        text = as_yaml(as_list(self.objects)).replace("REASON", block)
+        find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]["failureReason"] = reason
+        self.assert_all_same({"a.yaml": text, "a.md": f"```\n{text}```\n"})
+
+    def test_errors_name_the_line_of_the_file_and_the_item(self):
+        self.assert_left_out(self.write("a.md", "Hello\n```\nkind: Node\na: b: c\n```\n"), "a.md: line 4")
+        self.assert_left_out(self.write("b.md", "```\nNAME  AGE\n```\n"), "pasted text without any")
+        for index in (1, len(self.objects) - 1):
+            objects = cluster()
+            objects[index]["metadata"]["name"] = 7
+            self.assert_left_out(self.write("c.yaml", as_yaml(as_list(objects))), f"item {index + 1}: ")
+
+
+class LintTest(FormTest):
+    def test_templates_are_skipped_with_one_hint(self):
+        shutil.copytree(CHART, self.folder / "chart")
+        for paths in (["chart"], ["chart/templates/ingress.yaml", "chart/templates/policy.yaml"]):
+            run = self.scoutctl("policy", "lint", *paths, exit_code=0)
+            self.assertEqual(run.stdout, "no policy was checked\n")
+            self.assertEqual(run.stderr, "scoutctl: policy lint: skipped 2 Helm templates; render the chart first: "
+                                         "helm template chart | scoutctl policy lint -\n")
+
+    def test_a_template_that_is_valid_yaml(self):
+        self.write("c/templates/a.yaml", POLICY.replace("busy", '"{{ .Release.Name }}"'))
+        self.assertEqual(self.answer("policy", "lint", "c", exit_code=0), [])
+
+    def test_policies_beside_other_files_are_judged(self):
+        shutil.copytree(CHART, self.folder / "r/chart")
+        self.write("r/tsconfig.json", "// comment\n{a: [}\n")
+        self.write("r/ci.yml", "a: &a [1]\nb: *a\n? [c]\n: d\n")
+        self.write("r/good.yaml", POLICY.replace("{name: busy}", "{name: busy, annotations: {a: 'x: {{ y }}'}}"))
+        self.assertEqual(self.scoutctl("policy", "lint", "r", exit_code=0).stdout, "nothing is wrong with 1 policy\n")
+        self.write("r/templates/bad.yaml", POLICY + "a: [\n")
+        self.assertEqual([f["code"] for f in self.answer("policy", "lint", "r", exit_code=1)], ["yaml"])
+
+    def test_a_rendered_chart_on_standard_input(self):
+        definition = "kind: CustomResourceDefinition\nspec: " + "{a: " * 40 + "1" + "}" * 40
+        rule = "kind: PrometheusRule\nspec:\n  summary: |\n    {{ $labels.name }} is down\n"
+        run = self.scoutctl("policy", "lint", "-", stdin=f"{definition}\n---\n{rule}---\n{POLICY}", exit_code=0)
+        self.assertEqual((run.stdout, run.stderr), ("nothing is wrong with 1 policy\n", ""))
+
+
+if __name__ == "__main__":
+    unittest.main()
