@@ -10,6 +10,7 @@ scout_program(where_bench GRPC SOURCES where_bench.cpp fleet.cpp
     LINK scout::aggregator scout::cli scout::wire_fleet scout_bench_report)
 scout_program(documents_bench SOURCES documents_bench.cpp
     LINK scout::documents scout_bench_report pugixml::pugixml)
+scout_program(dump_peer SOURCES dump_peer.cpp LINK simdjson::simdjson PkgConfig::LIBYAML)
 add_subdirectory(informers)
 if(BUILD_TESTING)  # certificates and launchers as the tests have them
     add_subdirectory(agent_streams)

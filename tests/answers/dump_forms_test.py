@@ -272,7 +272,7 @@ class TextTest(FormTest):
     def test_pasted_text(self):
         first, rest = as_yaml(as_list(self.objects[:3])), json.dumps(as_list(self.objects[3:]), indent=2)
         indented = "".join(f"   {line}\n" for line in f"```yaml\n{self.text}```".splitlines())
-        prompts = ("$", "#", "[root@n1 ~]#", "me@laptop:~/case$", "n1:~ #", "PS C:\\Users\\me>", "❯", "")
+        prompts = ("$ ", "# ", "[root@n1 ~]# ", "me@laptop:~/case$ ", "n1:~ # ", "PS C:\\Users\\me> ", "❯ ", "")
         self.assert_all_same({
             "fence.md": f"```yaml\n{self.text}```\n",
             "ticket.md": f"It hangs: see below.\n\n```\n$ oc get no -o yaml\n{first}```\nAnd the rest:\n~~~json\n{rest}\n~~~\n"
@@ -281,8 +281,10 @@ class TextTest(FormTest):
             "jira.txt": f"{{code:yaml}}\n{self.text}{{code}}\n",
             "browser.txt": re.sub(r"(?m)^ +", lambda spaces: "\u00a0" * len(spaces[0]), self.text),
             "warning.txt": f"$ kubectl get all -o yaml\nWarning: v1 is deprecated\n{self.text}$ \n",
-        } | {f"{n}.txt": f"{p} kubectl get no -o yaml\n{first}{p} kubectl get all -o json\n{rest}\n{p}\n".lstrip().replace("\n k", "\nk")
-             for n, p in enumerate(prompts) if p != "#"} | {"root.txt": f"# oc get all -o json\n{json.dumps(as_list(self.objects))}\n"})
+            "comment.yaml": self.text.replace("  spec:\n", "# from kubectl get\n  spec:\n"),
+        })
+        session = "{0}kubectl get no -o yaml\n{1}{0}kubectl get all -o json\n{2}\n{0}oc get vm\nNAME  AGE\n{0}\n"
+        self.assert_all_same({f"{n}.txt": session.format(prompt, first, rest) for n, prompt in enumerate(prompts)})
 
     def test_fences_and_prompts_within_strings_are_kept(self):
         reason = "see:\n```\n$ kubectl get pods\n```\n"

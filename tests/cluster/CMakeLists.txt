@@ -8,7 +8,7 @@ scout_test(cluster
         levels/label_check_test.cpp levels/label_plan_test.cpp levels/label_writing_test.cpp
         levels/level_keeper_property_test.cpp levels/level_keeper_test.cpp levels/levels_test.cpp
         levels/node_classes_test.cpp levels/placement_rules_test.cpp levels/profile_care_test.cpp
-        manifest/json_stream_test.cpp manifest/yaml_json_test.cpp
+        manifest/block_yaml_test.cpp manifest/json_stream_test.cpp manifest/yaml_json_test.cpp
         migrate/affinity_patch_test.cpp migrate/first_placement_test.cpp migrate/move_calls_test.cpp
         migrate/move_forecast_test.cpp migrate/move_manifest_test.cpp migrate/move_object_test.cpp
         migrate/target_term_test.cpp

@@ -74,10 +74,25 @@ bool can_start_block(std::string_view text) {
             text.front() <= 'z');
 }
 
+bool continues_yaml(const PastedLine& line) {
+    return line.indent > 0 || starts_with_any(line.text, {"- ", "#"}) ||
+           (can_start_block(line.text) && !line.text.starts_with('{'));
+}
+
 class BlockCutter {
 public:
     void add(const PastedLine& line) {
         ++lines_;
+        // "# kubectl get" within YAML may be a comment. The next line decides.
+        if (line.text.starts_with('#') && is_prompt(line) && !block_.text.starts_with('{')) {
+            after_root_prompt_ = true;
+            block_.text += block_.text.empty() ? "" : "\n";
+            return;
+        }
+        if (!line.text.empty() && std::exchange(after_root_prompt_, false) &&
+            !continues_yaml(line)) {
+            end_block();
+        }
         // A fence that is indented more than the object belongs to one of its strings.
         if ((is_fence(line.text) && line.indent <= object_indent_) || is_prompt(line)) {
             end_block();
@@ -117,6 +132,7 @@ private:
     std::size_t lines_ = 0;
     std::size_t indent_ = 0;               ///< that is removed from the block's lines
     std::size_t object_indent_ = nowhere;  ///< until the block names an object
+    bool after_root_prompt_ = false;
 };
 
 /// `in_object`: the text starts within an object, so that indented fences belong to strings.

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 
@@ -14,7 +13,9 @@
 #include <boost/json/value.hpp>
 #include <yaml.h>
 
+#include "cluster/manifest/block_yaml.h"
 #include "cluster/manifest/support_bundle.h"
+#include "cluster/manifest/yaml_events.h"
 #include "cluster/manifest/yaml_scalar.h"
 
 namespace scout::cluster {
@@ -69,9 +70,20 @@ public:
     JsonWriter(const YamlOptions& options, const std::function<void(const YamlPiece&)>& visit)
         : options_(options), visit_(visit), alias_room_(options.alias_bytes) {}
 
-    /// Why the text cannot be converted; empty while it can.
-    [[nodiscard]] const std::string& fault() const noexcept { return fault_; }
+    [[nodiscard]] YamlEventSink sink() {
+        return [this](const yaml_event_t& event) {
+            take(event);
+            return fault_.empty();
+        };
+    }
 
+    /// Why the sink stopped the parser, if it did.
+    [[nodiscard]] Status status() const {
+        const auto line = std::to_string(mark_.line + options_.first_line);
+        return fault_.empty() ? Status{} : fail(Errc::invalid, "line " + line + ": " + fault_);
+    }
+
+private:
     void take(const yaml_event_t& event) {
         mark_ = event.start_mark;
         switch (event.type) {
@@ -94,7 +106,6 @@ public:
         }
     }
 
-private:
     /// An open map or list. Offsets point into out_.
     struct Level {
         bool is_map = false;
@@ -309,55 +320,27 @@ private:
     bool closed_with_kind_ = false;  ///< of the map or list that ended last
 };
 
-tl::unexpected<Error> fault_at(std::size_t line, const std::string& why) {
-    return fail(Errc::invalid, "line " + std::to_string(line) + ": " + why);
-}
-
-tl::unexpected<Error> parser_fault(const yaml_parser_t& parser, std::string_view text,
-                                   std::size_t first_line) {
-    // The reader, which checks the characters, gives an offset instead of a line.
-    const auto line = parser.error == YAML_READER_ERROR
-                          ? static_cast<std::size_t>(
-                                std::ranges::count(text.substr(0, parser.problem_offset), '\n'))
-                          : parser.problem_mark.line;
-    std::string why = "expected YAML: ";
-    why += parser.problem == nullptr ? "out of memory" : parser.problem;
-    if (parser.context != nullptr) {
-        why.append(" ").append(parser.context);
-    }
-    return fault_at(line + first_line, why);
-}
-
 }  // namespace
 
 Status read_yaml(std::string_view text, const YamlOptions& options,
                  const std::function<void(const YamlPiece&)>& visit) {
-    if (text.empty()) {
+    // If the fast parser gives up, libyaml starts again and repeats the pieces that were visited.
+    std::size_t pieces = 0;
+    std::size_t visited = 0;
+    const std::function<void(const YamlPiece&)> visit_new = [&pieces, &visited,
+                                                             &visit](const YamlPiece& piece) {
+        if (++pieces > visited) {
+            visited = pieces;
+            visit(piece);
+        }
+    };
+    if (JsonWriter writer(options, visit_new); parse_block_yaml(text, writer.sink())) {
         return {};
     }
-    yaml_parser_t parser;
-    if (yaml_parser_initialize(&parser) == 0) {
-        return fail(Errc::unavailable, "no memory to read YAML");
-    }
-    const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> owner{&parser,
-                                                                              &yaml_parser_delete};
-    yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(&text.front()),
-                                 text.size());
-    JsonWriter writer(options, visit);
-    for (bool ended = false; !ended;) {
-        yaml_event_t event;
-        if (yaml_parser_parse(&parser, &event) == 0) {
-            return parser_fault(parser, text, options.first_line);
-        }
-        writer.take(event);
-        ended = event.type == YAML_STREAM_END_EVENT;
-        const auto line = event.start_mark.line + options.first_line;
-        yaml_event_delete(&event);
-        if (!writer.fault().empty()) {
-            return fault_at(line, writer.fault());
-        }
-    }
-    return {};
+    pieces = 0;
+    JsonWriter writer(options, visit_new);
+    auto parsed = parse_yaml_events(text, options.first_line, writer.sink());
+    return parsed ? writer.status() : parsed;
 }
 
 Result<std::vector<YamlDocument>> yaml_to_json(std::string_view text, YamlAuthor author,

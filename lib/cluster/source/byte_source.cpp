@@ -12,6 +12,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -106,6 +107,16 @@ private:
     bool ended_ = false;
 };
 
+/// Page faults take a good part of the time for a large file. Failure is harmless.
+void prefer_huge_pages(std::string& bytes) {
+    constexpr std::size_t huge_page = std::size_t{2} << 20U;
+    void* begin = bytes.data();
+    auto size = bytes.capacity();
+    if (std::align(huge_page, huge_page, begin, size) != nullptr) {
+        ::madvise(begin, size - size % huge_page, MADV_HUGEPAGE);
+    }
+}
+
 bool is_standard_input(const std::filesystem::path& path) {
     return path == "-" || path == "/dev/stdin";
 }
@@ -179,6 +190,7 @@ Result<std::string> read_all_bytes(const ByteSource& source, std::size_t expecte
                                    std::size_t limit) {
     std::string bytes;
     bytes.reserve(std::min(expected, limit) + kube::json_padding);
+    prefer_huge_pages(bytes);
     for (;;) {
         auto chunk = source();
         if (!chunk) {

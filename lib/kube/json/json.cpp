@@ -63,8 +63,11 @@ Error too_many(std::size_t most) {
 }
 
 Error JsonValue::unexpected(std::string_view expected) {
-    return invalid(": expected " + std::string{expected} + ", found " +
-                   std::string{kind_of(value_)});
+    // One allocation: a quantity is tried as a number before it is read as a string.
+    std::string message;
+    message.reserve(expected.size() + 40);
+    message.append(": expected ").append(expected).append(", found ").append(kind_of(value_));
+    return invalid(std::move(message));
 }
 
 Result<bool> JsonValue::is_null() {

@@ -94,6 +94,11 @@ TEST(YamlJsonTest, ItemsWithTheirOwnKindArePassedOnEarly) {
                                      R"(2{"items":[{"c":1},{"kind":"D"}],"kind":"CList"})"));
 }
 
+TEST(YamlJsonTest, NoDocumentIsRepeatedWhenTheFastParserGivesUp) {
+    EXPECT_THAT(json_of("a: 1\n---\nb: 2\n---\n{c: 3}\n"),
+                testing::ElementsAre(R"({"a":1})", R"({"b":2})", R"({"c":3})"));
+}
+
 TEST(YamlJsonTest, KeysAreTextsAndEmptyValuesAreNull) {
     EXPECT_EQ(json_of("1: true\ntrue: 2\nempty:\nlast:\n"),
               std::vector<std::string>{R"({"1":true,"true":2,"empty":null,"last":null})"});

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/manifest/yaml_events.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+
+namespace scout::cluster {
+namespace {
+
+tl::unexpected<Error> parser_fault(const yaml_parser_t& parser, std::string_view text,
+                                   std::size_t first_line) {
+    // The reader, which checks the characters, gives an offset instead of a line.
+    const auto line = parser.error == YAML_READER_ERROR
+                          ? static_cast<std::size_t>(
+                                std::ranges::count(text.substr(0, parser.problem_offset), '\n'))
+                          : parser.problem_mark.line;
+    std::string why = "expected YAML: ";
+    why += parser.problem == nullptr ? "out of memory" : parser.problem;
+    if (parser.context != nullptr) {
+        why.append(" ").append(parser.context);
+    }
+    return fail(Errc::invalid, "line " + std::to_string(line + first_line) + ": " + why);
+}
+
+}  // namespace
+
+Status parse_yaml_events(std::string_view text, std::size_t first_line, const YamlEventSink& sink) {
+    if (text.empty()) {
+        return {};
+    }
+    yaml_parser_t parser;
+    if (yaml_parser_initialize(&parser) == 0) {
+        return fail(Errc::unavailable, "no memory to read YAML");
+    }
+    const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> owner{&parser,
+                                                                              &yaml_parser_delete};
+    yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(&text.front()),
+                                 text.size());
+    for (bool goes_on = true; goes_on;) {
+        yaml_event_t event;
+        if (yaml_parser_parse(&parser, &event) == 0) {
+            return parser_fault(parser, text, first_line);
+        }
+        goes_on = sink(event) && event.type != YAML_STREAM_END_EVENT;
+        yaml_event_delete(&event);
+    }
+    return {};
+}
+
+}  // namespace scout::cluster

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string_view>
+
+#include <yaml.h>
+
+#include "base/result.h"
+
+namespace scout::cluster {
+
+/// Takes one event, which is valid during the call. False stops the parser.
+using YamlEventSink = std::function<bool(const yaml_event_t&)>;
+
+/// Parses the text with libyaml. Errors: invalid, with the line counted from `first_line`.
+[[nodiscard]] Status parse_yaml_events(std::string_view text, std::size_t first_line,
+                                       const YamlEventSink& sink);
+
+}  // namespace scout::cluster
