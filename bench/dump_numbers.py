@@ -73,6 +73,7 @@ def node_template(scoutctl: Path, host: Path) -> dict[str, Any]:
     printed = subprocess.run([scoutctl, "labels", host], capture_output=True, text=True, check=True).stdout
     labels = dict(re.findall(r"(?m)^([^#\s]+)=(\S*)$", printed))
     labels |= {"kubernetes.io/arch": "amd64", "kubernetes.io/hostname": "@NODE@", "kubevirt.io/schedulable": "true"}
+    labels |= {f"machine-type.node.kubevirt.io/{machine}": "true" for machine in ("q35", "pc-q35-7.2")}
     room = {"cpu": "64", "memory": "256Gi", "pods": "110", "ephemeral-storage": "500Gi"}
     room |= {f"devices.kubevirt.io/{device}": "1k" for device in ("kvm", "tun", "vhost-net")}
     return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "@NODE@", "uid": "@NODE@", "labels": labels},
