@@ -25,7 +25,7 @@ from process_numbers import row
 
 NODES = 200
 VMS_PER_NODE = 20
-RUNS = 3
+RUNS = 7
 PEAK_MIB = 165
 
 
@@ -99,34 +99,39 @@ def write_dump(file: Path, form: Form, hosts: list[dict[str, Any]], nodes: int) 
     return file
 
 
-def measure(*command: str | Path) -> tuple[float, float]:
+def run_once(command: list[str | Path]) -> tuple[float, float]:
     """CPU seconds and peak MiB."""
-    runs = []
-    for _ in range(RUNS):
-        with tempfile.TemporaryFile("w+") as errors:
-            process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=errors)
-            _, status, usage = os.wait4(process.pid, 0)
-            process.returncode = os.waitstatus_to_exitcode(status)
-            errors.seek(0)
-            printed = errors.read()
-        if process.returncode not in (0, 3) or "left out" in printed:
-            sys.exit(f"{command[0]} ended with {process.returncode}: {printed}")
-        runs.append((usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024))
-    return min(runs)
+    with tempfile.TemporaryFile("w+") as errors:
+        process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=errors)
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        errors.seek(0)
+        printed = errors.read()
+    if process.returncode not in (0, 3) or "left out" in printed:
+        sys.exit(f"{command[0]} ended with {process.returncode}: {printed}")
+    return usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
+
+
+def measure(*commands: list[str | Path]) -> list[tuple[float, float]]:
+    """The best run of each command. They take turns, so that a busy moment affects all alike."""
+    rounds = [[run_once(command) for command in commands] for _ in range(RUNS)]
+    return [min(runs) for runs in zip(*rounds, strict=True)]
 
 
 def reading_rows(binaries: Path, dump: Path, name: str, peer: str, limit: float) -> None:
-    seconds, peak = measure(binaries / "scoutctl", "where", "shop/vm-0", "--from", dump)
-    peer_seconds, peer_peak = measure(binaries / "dump_peer", peer, dump)
+    (seconds, peak), (peer_seconds, _) = measure([binaries / "scoutctl", "where", "shop/vm-0", "--from", dump],
+                                                 [binaries / "dump_peer", peer, dump])
+    size = dump.stat().st_size / 2**20
     what = f"{dump.stat().st_size / 1e6:.0f} MB of {name}"
     row(f"where one VM can go, from {what}", f"{seconds:.2f} s", f"{peer}: {peer_seconds:.2f} s",
         f"{seconds / peer_seconds:.2f} x", f"<= {limit} x", seconds <= limit * peer_seconds)
-    row(f"peak memory, {what}", f"{peak:.0f} MiB", f"{peer}: {peer_peak:.0f} MiB",
-        f"{peak / peer_peak:.1f} x", f"<= {PEAK_MIB} MiB", peak <= PEAK_MIB)
+    row(f"peak memory, {what}", f"{peak:.0f} MiB", f"the file: {size:.0f} MiB",
+        f"{peak / size:.1f} x", f"<= {PEAK_MIB} MiB", peak <= PEAK_MIB)
 
 
 def growth_row(binaries: Path, small: Path, large: Path) -> None:
-    few, many = (measure(binaries / "scoutctl", "where", "--all", "--from", dump)[0] for dump in (small, large))
+    where: list[str | Path] = [binaries / "scoutctl", "where", "--all", "--from"]
+    (few, _), (many, _) = measure([*where, small], [*where, large])
     row(f"where --all, {NODES} nodes, {NODES * VMS_PER_NODE} VMs", f"{many:.2f} s", f"a tenth of both: {few:.3f} s",
         f"{many / few:.1f} x", "<= 15 x", many <= 15 * few)
 
