@@ -3,7 +3,7 @@ scout_library(migration
     SOURCES
         core/feature_set.cpp core/interner.cpp core/label_syntax.cpp core/quantity.cpp core/verdict.cpp
         cpu/baseline.cpp cpu/cpu_map.cpp cpu/cpu_truth.cpp cpu/effective_set.cpp cpu/guest.cpp cpu/profile.cpp
-        cpu/upgrade_impact.cpp
+        cpu/libvirt_refusal.cpp cpu/upgrade_impact.cpp
         diagnosis/cause.cpp diagnosis/cause_order.cpp diagnosis/cause_votes.cpp diagnosis/cause_words.cpp
         diagnosis/requester.cpp diagnosis/stuck.cpp diagnosis/stuck_back_off.cpp diagnosis/stuck_marks.cpp
         diagnosis/stuck_twice.cpp diagnosis/stuck_words.cpp
