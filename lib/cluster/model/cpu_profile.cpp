@@ -146,6 +146,7 @@ Result<CpuProfile> decode_unchecked(kube::JsonObject& object) {
     auto done = object.read(
         kube::Nested{"metadata", kube::Field{"name", out.meta.name},
                      kube::Field{"uid", out.meta.uid},
+                     kube::Field{"creationTimestamp", out.creation},
                      kube::Field{"resourceVersion", out.meta.version},
                      kube::Nested{"annotations", kube::Field{unused_annotation, out.unused_since}}},
         spec);

@@ -28,6 +28,7 @@ struct CpuProfile {
     kube::ObjectMeta meta;
     std::string unused_since;  ///< unused_annotation as it is written; empty: none
     migration::Profile profile;
+    std::optional<WallTime> creation = std::nullopt;
 
     bool operator==(const CpuProfile&) const = default;
 };

@@ -15,6 +15,15 @@ struct Migrations {
     KubeVirt& kubevirt;
 };
 
+struct BindingOverheads {
+    Labels& target;
+};
+
+/// status.conditions, of which the end of the last rollout is kept.
+struct RolloutEnd {
+    std::optional<WallTime>& target;
+};
+
 struct OptionalKeys {
     std::optional<std::vector<SharedText>>& target;
 };
@@ -45,6 +54,41 @@ Status read_json(JsonValue value, QuantityText& target) {
     });
 }
 
+[[nodiscard]] static Status read_json(JsonValue value, SupportResources& target) {
+    QuantityText cpu{target.cpu};
+    QuantityText memory{target.memory};
+    QuantityText cpu_limit{target.cpu_limit};
+    QuantityText memory_limit{target.memory_limit};
+    return read_members(
+        value, Field{"type", target.type},
+        Nested{"resources", Nested{"requests", Field{"cpu", cpu}, Field{"memory", memory}},
+               Nested{"limits", Field{"cpu", cpu_limit}, Field{"memory", memory_limit}}});
+}
+
+[[nodiscard]] static Status read_json(JsonValue value, BindingOverheads& target) {
+    std::vector<Labels::Entry> entries;
+    auto status = read_map(value, [&entries](std::string_view key, JsonValue item) -> Status {
+        if (item.is_null().value_or(false)) {
+            return {};
+        }
+        QuantityText memory{entries.emplace_back(SharedText{key}, SharedText{}).second};
+        return read_members(
+            item, Nested{"computeResourceOverhead", Nested{"requests", Field{"memory", memory}}});
+    });
+    target.target = Labels{std::move(entries)};
+    return status;
+}
+
+[[nodiscard]] static Status read_json(JsonValue value, RolloutEnd& target) {
+    std::vector<Condition> conditions;
+    auto status = read_json(value, conditions);
+    const auto* rollout = find_condition(conditions, "Progressing");
+    if (rollout != nullptr && rollout->status == "False") {
+        target.target = rollout->since;
+    }
+    return status;
+}
+
 [[nodiscard]] static Status read_json(JsonValue value, OptionalKeys& target) {
     Keys keys{target.target.emplace()};
     return read_json(value, keys);
@@ -59,9 +103,20 @@ Status read_json(JsonValue value, QuantityText& target) {
         Field{"progressTimeout", settings.progress_seconds}, Field{"network", settings.network},
         Field{"nodeDrainTaintKey", settings.node_drain_taint},
         Field{"disableTLS", settings.disable_tls},
+        Field{"unsafeMigrationOverride", target.kubevirt.unsafe_migrations},
         Field{"requireHostModelMigratabilityLevel", levels.required},
         Field{"preferedHostModelMigratabilityLevel", levels.prefered},
         Field{"preferredHostModelMigratabilityLevel", levels.preferred});
+}
+
+static auto developer_into(KubeVirt& kubevirt) {
+    return Nested{"developerConfiguration",
+                  Field{"featureGates", kubevirt.feature_gates},
+                  Field{"disabledFeatureGates", kubevirt.disabled_feature_gates},
+                  Field{"nodeSelectors", kubevirt.node_selectors},
+                  Field{"memoryOvercommit", kubevirt.launcher.memory_overcommit},
+                  Field{"cpuAllocationRatio", kubevirt.launcher.cpu_allocation_ratio},
+                  Field{"useEmulation", kubevirt.launcher.emulation}};
 }
 
 Result<KubeVirt> decode_kubevirt(JsonObject& object) {
@@ -69,11 +124,19 @@ Result<KubeVirt> decode_kubevirt(JsonObject& object) {
     ArchitectureMachines machines{kubevirt.architecture_machines};
     OptionalKeys obsolete{kubevirt.obsolete_cpu_models};
     Migrations migrations{kubevirt};
-    const Nested developer{"developerConfiguration", Field{"featureGates", kubevirt.feature_gates},
-                           Field{"disabledFeatureGates", kubevirt.disabled_feature_gates},
-                           Field{"nodeSelectors", kubevirt.node_selectors}};
+    auto& launcher = kubevirt.launcher;
+    QuantityText ratio{launcher.overhead_ratio};
+    BindingOverheads bindings{launcher.binding_overhead};
+    PresentMember no_log{launcher.no_console_log};
+    RolloutEnd deployed{kubevirt.deployed};
+    const Nested options{"virtualMachineOptions", Field{"disableSerialConsoleLog", no_log}};
     const Nested configuration{"configuration",
-                               developer,
+                               developer_into(kubevirt),
+                               options,
+                               Field{"additionalGuestMemoryOverheadRatio", ratio},
+                               Field{"supportContainerResources", launcher.support},
+                               Field{"defaultRuntimeClass", launcher.runtime_class},
+                               Nested{"network", Field{"binding", bindings}},
                                Field{"evictionStrategy", kubevirt.eviction_strategy},
                                Field{"cpuModel", kubevirt.cpu_model},
                                Field{"machineType", kubevirt.machine},
@@ -83,6 +146,7 @@ Result<KubeVirt> decode_kubevirt(JsonObject& object) {
                                Field{"migrations", migrations}};
     const Nested state{"status",
                        Field{"phase", kubevirt.phase},
+                       Field{"conditions", deployed},
                        Field{"observedKubeVirtVersion", kubevirt.observed_version},
                        Field{"targetKubeVirtVersion", kubevirt.target_version},
                        Field{"operatorVersion", kubevirt.operator_version},

@@ -40,6 +40,31 @@ struct ArchitectureMachine {
     bool operator==(const ArchitectureMachine&) const = default;
 };
 
+/// One entry of spec.configuration.supportContainerResources. The amounts are quantities.
+struct SupportResources {
+    SharedText type;  ///< "guest-console-log", "container-disk", "virtiofs", "sidecar", …
+    SharedText cpu;
+    SharedText memory;
+    SharedText cpu_limit;
+    SharedText memory_limit;
+
+    bool operator==(const SupportResources&) const = default;
+};
+
+/// The settings that decide what a new launcher pod requests. Absent ones have KubeVirt's default.
+struct LauncherSettings {
+    SharedText overhead_ratio;  ///< additionalGuestMemoryOverheadRatio
+    std::optional<std::int64_t> memory_overcommit;
+    std::optional<std::int64_t> cpu_allocation_ratio;
+    std::vector<SupportResources> support;
+    Labels binding_overhead;  ///< memory, by the name of the network binding plugin
+    SharedText runtime_class;
+    bool emulation = false;
+    bool no_console_log = false;
+
+    bool operator==(const LauncherSettings&) const = default;
+};
+
 /// What we use of the kubevirt.io/v1 KubeVirt object (dossier §10).
 struct KubeVirt {
     ObjectMeta meta;
@@ -54,6 +79,8 @@ struct KubeVirt {
     std::vector<SharedText> feature_gates;
     std::vector<SharedText> disabled_feature_gates;
     Labels node_selectors;
+    LauncherSettings launcher;
+    bool unsafe_migrations = false;  ///< migrations.unsafeMigrationOverride
     MigrationSettings migrations;
 
     /// Of spec.configuration.migrations, where the served schema has these fields.
@@ -64,6 +91,7 @@ struct KubeVirt {
     SharedText target_version;  ///< another one while it is being updated
     SharedText operator_version;
     SharedText default_architecture;
+    std::optional<WallTime> deployed;  ///< when the last installation or update ended
     std::optional<WallTime> deletion;
 
     bool operator==(const KubeVirt&) const = default;

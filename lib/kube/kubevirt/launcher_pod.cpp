@@ -65,6 +65,8 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
                Field{"containerStatuses", states}});
     pod.requests.containers = std::move(containers.requests);
     pod.storage_limit = containers.storage_limit;
+    pod.image = containers.image;
+    pod.allows_emulation = containers.allows_emulation;
     pod.holds_shares = !containers.guest.empty();
     for (const auto& container : containers.guest) {
         pod.stop_hook = container.is_compute ? container.hook : pod.stop_hook;

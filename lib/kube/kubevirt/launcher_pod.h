@@ -50,6 +50,8 @@ struct LauncherPod {
     /// The migration whose target it was made for. It stays after the migration.
     std::string migration_uid;
     Labels node_selector;
+    SharedText image;               ///< of the container compute
+    bool allows_emulation = false;  ///< it was rendered while useEmulation was set
     std::int64_t priority = 0;
     PodRequests requests;
     std::optional<WallTime> deletion;  ///< when the kubelet's patience ends

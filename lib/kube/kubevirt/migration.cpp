@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "kube/kubevirt/migration.h"
 
+#include "kube/kubevirt/read_vmi.h"
 #include "kube/objects/read_meta.h"
 
 namespace scout::kube {
@@ -11,7 +12,15 @@ struct Annotations {
     Migration& migration;
 };
 
+struct StateOfMigration {
+    std::optional<MigrationState>& target;
+};
+
 }  // namespace
+
+[[nodiscard]] static Status read_json(JsonValue value, StateOfMigration& state) {
+    return read_migration_state(value, state.target.emplace());
+}
 
 [[nodiscard]] static Status read_json(JsonValue value, Annotations& target) {
     auto& migration = target.migration;
@@ -30,6 +39,7 @@ bool Migration::is_final() const noexcept {
 Result<Migration> decode_migration(JsonObject& object) {
     Migration migration;
     Annotations annotations{migration};
+    StateOfMigration state{migration.state};
     std::vector<PhaseTime> phases;
     auto status = object.read(
         metadata(migration.meta, Field{"annotations", annotations},
@@ -38,11 +48,17 @@ Result<Migration> decode_migration(JsonObject& object) {
         Nested{"spec", Field{"vmiName", migration.vmi_name}, Field{"priority", migration.priority},
                Field{"addedNodeSelector", migration.added_node_selector}},
         Nested{"status", Field{"phase", migration.phase}, Field{"conditions", migration.conditions},
-               Field{"phaseTransitionTimestamps", phases}});
+               Field{"migrationState", state}, Field{"phaseTransitionTimestamps", phases}});
     for (const auto& each : phases) {
         if (each.phase == "Failed" && !migration.failed_at) {
             migration.failed_at = each.at;
         }
+    }
+    // The state is a copy of the VMI's, which may have been taken before the end.
+    if (auto& copy = migration.state;
+        copy && migration.is_final() && (copy->uid.empty() || copy->uid == migration.meta.uid)) {
+        copy->completed = true;
+        copy->failed = migration.phase == "Failed";
     }
     return decoded(std::move(migration), std::move(status));
 }

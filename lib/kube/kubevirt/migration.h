@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "kube/kubevirt/vmi.h"
 #include "kube/objects/meta.h"
 
 namespace scout::kube {
@@ -24,6 +25,7 @@ struct Migration {
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
     std::optional<WallTime> failed_at;
+    std::optional<MigrationState> state;  ///< status.migrationState, without its settings
     /// Annotated as of an evacuation or of a launcher update: KubeVirt waits after failures of such
     /// (dossier §6.5).
     bool backs_off = false;

@@ -29,6 +29,7 @@ struct Container {
     ContainerSpec spec;
     ContainerRequests requests;
     SharedText storage_limit;
+    SharedText image;
     std::vector<std::string> command;
     std::vector<std::string> args;
     std::optional<Lifecycle> lifecycle;
@@ -91,8 +92,9 @@ std::optional<LauncherGrace> grace_in(const std::vector<std::string>& command) {
 [[nodiscard]] static Status read_json(JsonValue value, Container& target) {
     auto& spec = target.spec;
     QuantityText storage_limit{target.storage_limit};
-    return read_members(value, Field{"name", spec.name}, Field{"command", target.command},
-                        Field{"args", target.args}, Field{"lifecycle", target.lifecycle},
+    return read_members(value, Field{"name", spec.name}, Field{"image", target.image},
+                        Field{"command", target.command}, Field{"args", target.args},
+                        Field{"lifecycle", target.lifecycle},
                         Nested{"resources",
                                Nested{"limits", Field{"memory", spec.memory_limit},
                                       Field{"ephemeral-storage", storage_limit}},
@@ -146,6 +148,10 @@ Status read_json(JsonValue value, LauncherContainers& target) {
         }
         if (name == "compute") {
             target.storage_limit = containers[at].storage_limit;
+            target.image = containers[at].image;
+            for (const auto* words : {&containers[at].command, &containers[at].args}) {
+                target.allows_emulation |= std::ranges::count(*words, "--allow-emulation") > 0;
+            }
             const auto in_args = grace_in(containers[at].args);
             target.target = in_args ? in_args : grace_in(containers[at].command);
             if (target.target) {

@@ -22,6 +22,8 @@ struct LauncherContainers {
     std::vector<ContainerRequests> requests = {};  ///< of those that request something
     std::vector<GuestContainer> guest = {};
     SharedText storage_limit = {};  ///< the ephemeral-storage limit of compute
+    SharedText image = {};          ///< of compute
+    bool allows_emulation = false;
 };
 [[nodiscard]] Status read_json(JsonValue value, LauncherContainers& target);
 

@@ -266,7 +266,7 @@ auto status_into(Vmi& vmi, ActivePods& active_pods, QuantityText& memory, DiskTe
 
 auto metadata_into(Vmi& vmi, Controlled& controlled) {
     return metadata(vmi.meta, Field{"labels", vmi.labels}, Field{"deletionTimestamp", vmi.deletion},
-                    Field{"ownerReferences", controlled},
+                    Field{"creationTimestamp", vmi.creation}, Field{"ownerReferences", controlled},
                     Nested{"annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source},
                            Field{grace_key, vmi.wanted_grace}});
 }

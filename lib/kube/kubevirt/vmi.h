@@ -104,6 +104,7 @@ struct Vmi {
     std::vector<std::string> other_demands;
     bool controlled =
         false;  ///< by a VirtualMachine or a replica set: an owner with controller: true
+    std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
     std::optional<WallTime> ended;  ///< when it came to Succeeded or Failed
 

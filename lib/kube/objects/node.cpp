@@ -34,6 +34,7 @@ Result<Node> decode_node(JsonObject& object) {
     OurAnnotations annotations{node.annotations};
     auto status = object.read(
         metadata(node.meta, Field{"labels", node.labels}, Field{"annotations", annotations},
+                 Field{"creationTimestamp", node.creation},
                  Field{"deletionTimestamp", node.deletion}),
         Nested{"spec", Field{"unschedulable", node.unschedulable}, Field{"taints", node.taints}},
         Nested{"status", Field{"conditions", node.conditions}});

@@ -29,6 +29,7 @@ struct Node {
     std::vector<Taint> taints;
     /// Ready and …Pressure, without messages but that of a Ready which is not True.
     std::vector<Condition> conditions;
+    std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
 
     bool operator==(const Node&) const = default;
