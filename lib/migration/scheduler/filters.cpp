@@ -13,9 +13,12 @@ struct Filters::Index {
     std::vector<PlacedNode> nodes = place(cluster);
     PodIndex pods{nodes};
     Findings open = open_by_others(cluster);
+    NodeTables tables{cluster, nodes};
+
+    explicit Index(const Cluster& of) : cluster(of) {}
 };
 
-Filters::Filters(const Cluster& cluster) : index_(std::make_unique<const Index>(Index{cluster})) {}
+Filters::Filters(const Cluster& cluster) : index_(std::make_unique<const Index>(cluster)) {}
 Filters::~Filters() = default;
 
 std::int64_t Filters::unrequested(std::size_t node, std::string_view resource) const {
@@ -24,23 +27,28 @@ std::int64_t Filters::unrequested(std::size_t node, std::string_view resource) c
     return all - amount_of(use.requested, resource);
 }
 
+const NodeTables& Filters::tables() const noexcept {
+    return index_->tables;
+}
+
 PodFilters Filters::prepare(const Pod& pod) const {
     return {*this, pod};
 }
 
 struct PodFilters::Prepared {
     const std::vector<PlacedNode>& nodes;
+    const NodeTables& tables;
     const Pod& pod;
     PodAffinity affinity;
-    TopologySpread spread;
     PodVolumes volumes;
+    /// It looks at every pod, so it is made only when a node is judged.
+    mutable std::optional<TopologySpread> spread = std::nullopt;
 };
 
 PodFilters::PodFilters(const Filters& filters, const Pod& pod)
     : prepared_(std::make_unique<const Prepared>(Prepared{
-          filters.index_->nodes, pod,
+          filters.index_->nodes, filters.index_->tables, pod,
           PodAffinity(filters.index_->cluster, filters.index_->pods, filters.index_->open, pod),
-          TopologySpread(filters.index_->nodes, pod),
           PodVolumes(filters.index_->cluster, filters.index_->nodes, pod)})) {}
 PodFilters::~PodFilters() = default;
 
@@ -56,11 +64,37 @@ Findings PodFilters::judge(std::size_t node, NodeSelector selector) const {
     judge_ports(pod, placed, out);
     judge_resources(pod, placed, out);
     prepared_->volumes.judge(placed, out);
-    prepared_->spread.judge(*placed.node, out);
+    auto& spread = prepared_->spread;
+    (spread ? *spread : spread.emplace(prepared_->nodes, pod)).judge(*placed.node, out);
     prepared_->affinity.judge(*placed.node, out);
     for (const auto& field : pod.not_judged) {
         leave_open(out, "it asks for what is not judged here: " + field, {field});
     }
+    return out;
+}
+
+std::string PodFilters::shape() const {
+    const auto& pod = prepared_->pod;
+    std::string out = pod.not_judged.empty() ? "-" : "n";
+    add_to_shape(out, pod.node_terms);
+    add_to_shape(out, pod.tolerations);
+    for (const auto& port : pod.ports) {
+        add_to_shape(out, port.address);
+        add_to_shape(out, port.protocol + "/" + std::to_string(port.port));
+    }
+    out += ';';
+    prepared_->volumes.add_shape(out);
+    TopologySpread::add_shape(pod, out);
+    prepared_->affinity.add_shape(out);
+    return out;
+}
+
+NodeMarks PodFilters::marks() const {
+    const auto& tables = prepared_->tables;
+    NodeMarks out(prepared_->nodes.size());
+    tables.mark_short(prepared_->pod.requests, mark::no_room, out);
+    tables.mark_volume_limits(prepared_->pod.claims.size(), out);
+    prepared_->affinity.add_marks(tables, out);
     return out;
 }
 

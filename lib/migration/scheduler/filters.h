@@ -8,6 +8,7 @@
 
 #include "migration/scheduler/cluster.h"
 #include "migration/scheduler/findings.h"
+#include "migration/scheduler/node_marks.h"
 
 /// Where kube-scheduler could put a pod: what its default filters (1.36) would say of every node,
 /// all of them, so that every reason is found and not only the first. Pure; one thread.
@@ -37,6 +38,8 @@ public:
     /// less than nothing where they ask for more than is there, or where that was not told.
     [[nodiscard]] std::int64_t unrequested(std::size_t node, std::string_view resource) const;
 
+    [[nodiscard]] const NodeTables& tables() const noexcept;
+
     /// One pod made ready for all nodes. Refers to both.
     [[nodiscard]] PodFilters prepare(const Pod& pod) const;
     PodFilters prepare(const Pod&& pod) const = delete;
@@ -59,6 +62,10 @@ public:
     /// Of the node at that place in Cluster::nodes. Nothing found: the pod can go there.
     [[nodiscard]] Findings judge(std::size_t node,
                                  NodeSelector selector = NodeSelector::judged) const;
+
+    /// See node_marks.h.
+    [[nodiscard]] std::string shape() const;
+    [[nodiscard]] NodeMarks marks() const;
 
 private:
     struct Prepared;

@@ -147,6 +147,39 @@ void PodAffinity::judge_affinity(const Node& node, Findings& out) const {
     }
 }
 
+void PodAffinity::add_shape(std::string& shape) const {
+    for (const auto& term : pod_.affinity) {
+        add_to_shape(shape, term.topology);
+    }
+    shape += wanted_.empty() && chosen_by_all(pod_) ? 'f' : '-';
+    shape += open_.empty() ? '-' : 'o';
+}
+
+void PodAffinity::add_marks(const NodeTables& tables, NodeMarks& marks) const {
+    for (const auto* places : {&avoided_, &avoiding_}) {
+        for (const auto& [key, values] : *places) {
+            for (const auto& each : values) {
+                for (const auto node : tables.nodes_with(key, each.first)) {
+                    marks[node] |= mark::avoided;
+                }
+            }
+        }
+    }
+    for (const auto& term : pod_.affinity) {
+        NodeMarks unwanted(marks.size(), mark::unwanted);
+        if (const auto values = wanted_.find(term.topology); values != wanted_.end()) {
+            for (const auto& each : values->second) {
+                for (const auto node : tables.nodes_with(term.topology, each.first)) {
+                    unwanted[node] = 0;
+                }
+            }
+        }
+        for (std::size_t i = 0; i < marks.size(); ++i) {
+            marks[i] |= unwanted[i];
+        }
+    }
+}
+
 void PodAffinity::judge(const Node& node, Findings& out) const {
     for (const auto& each : open_) {
         add(out, each);

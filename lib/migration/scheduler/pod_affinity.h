@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "migration/scheduler/findings.h"
+#include "migration/scheduler/node_marks.h"
 #include "migration/scheduler/pod_index.h"
 
 namespace scout::migration::scheduling {
@@ -24,6 +25,10 @@ public:
                 const Pod& pod);
 
     void judge(const Node& node, Findings& out) const;
+
+    /// See node_marks.h.
+    void add_shape(std::string& shape) const;
+    void add_marks(const NodeTables& tables, NodeMarks& marks) const;
 
 private:
     /// How many pods, by key and value of a label of their nodes.

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "migration/scheduler/node_filters.h"
+#include "migration/scheduler/node_marks.h"
 
 namespace scout::migration::scheduling {
 namespace {
@@ -50,6 +51,23 @@ TopologySpread::TopologySpread(const std::vector<PlacedNode>& nodes, const Pod& 
             domains.least = 0;
         }
     }
+}
+
+void TopologySpread::add_shape(const Pod& pod, std::string& shape) {
+    for (const auto& constraint : pod.spread) {
+        const auto selector = selector_of(constraint, pod);
+        add_to_shape(shape, pod.space);
+        add_to_shape(shape, constraint.topology);
+        add_to_shape(shape, std::to_string(constraint.max_skew));
+        add_to_shape(shape, std::to_string(constraint.min_domains));
+        add_to_shape(shape, selector.labels);
+        add_to_shape(shape, selector.expressions);
+        for (const bool flag : {constraint.pods.has_value(), constraint.honors_affinity,
+                                constraint.honors_taints, matches(selector, pod.labels)}) {
+            shape += flag ? 'y' : 'n';
+        }
+    }
+    shape += ';';
 }
 
 bool TopologySpread::has_all_keys(const Node& node) const {

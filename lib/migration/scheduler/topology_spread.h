@@ -18,6 +18,9 @@ public:
 
     void judge(const Node& node, Findings& out) const;
 
+    /// See node_marks.h.
+    static void add_shape(const Pod& pod, std::string& shape);
+
 private:
     struct Domains {
         const SpreadConstraint* constraint = nullptr;

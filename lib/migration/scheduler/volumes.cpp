@@ -3,10 +3,13 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
+
+#include "migration/scheduler/node_marks.h"
 
 namespace scout::migration::scheduling {
 namespace {
@@ -206,6 +209,43 @@ void PodVolumes::judge_limits(const PlacedNode& placed, Findings& out) const {
                    {std::string{driver}});
         }
     }
+}
+
+std::int64_t PodVolumes::free_slots(const PlacedNode& placed) const {
+    auto free = std::numeric_limits<std::int64_t>::max();
+    if (placed.node->volume_limits.empty()) {
+        return free;
+    }
+    Handles there;
+    for (const auto* pod : placed.use.pods) {
+        add_handles(*pod, there);
+    }
+    auto attached = only_attached(*placed.node, there);
+    for (const auto& [driver, limit] : placed.node->volume_limits) {
+        const auto now = static_cast<std::int64_t>(there[driver].size() + attached[driver].size());
+        free = std::min(free, std::max(limit, now) - now);
+    }
+    return free;
+}
+
+void PodVolumes::add_shape(std::string& shape) const {
+    for (const auto& each : everywhere_) {
+        add_to_shape(shape, to_string(each.verdict));
+    }
+    std::set<std::string> places;
+    for (const auto& bound : bound_) {
+        std::string place;
+        add_to_shape(place, bound.volume->node_terms);
+        for (const auto& each : zone_labels) {
+            const auto label = bound.volume->labels.find(each.first);
+            add_to_shape(place, label == bound.volume->labels.end() ? "-" : "=" + label->second);
+        }
+        places.insert(std::move(place));
+    }
+    for (const auto& place : places) {
+        add_to_shape(shape, place);
+    }
+    shape += ';';
 }
 
 void PodVolumes::add_handles(const Pod& pod, Handles& handles) const {

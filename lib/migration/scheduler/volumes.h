@@ -22,6 +22,11 @@ public:
 
     void judge(const PlacedNode& node, Findings& out) const;
 
+    /// How many more volumes the node takes of the driver that is nearest to its limit.
+    [[nodiscard]] std::int64_t free_slots(const PlacedNode& node) const;
+    /// See node_marks.h.
+    void add_shape(std::string& shape) const;
+
 private:
     struct Bound {
         std::string_view claim;

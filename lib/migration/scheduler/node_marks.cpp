@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "migration/scheduler/node_marks.h"
+
+#include <limits>
+
+#include "migration/scheduler/volumes.h"
+
+namespace scout::migration::scheduling {
+
+void add_to_shape(std::string& shape, std::string_view text) {
+    shape += std::to_string(text.size());
+    shape += ':';
+    shape += text;
+}
+
+void add_to_shape(std::string& shape, const std::vector<NodeRequirement>& requirements) {
+    for (const auto& each : requirements) {
+        add_to_shape(shape, each.key);
+        add_to_shape(shape, each.op);
+        for (const auto& value : each.values) {
+            add_to_shape(shape, value);
+        }
+        shape += ',';
+    }
+    shape += ';';
+}
+
+void add_to_shape(std::string& shape, const std::optional<std::vector<NodeSelectorTerm>>& terms) {
+    if (!terms) {
+        shape += '-';
+        return;
+    }
+    for (const auto& term : *terms) {
+        add_to_shape(shape, term.expressions);
+        add_to_shape(shape, term.fields);
+    }
+    shape += '.';
+}
+
+void add_to_shape(std::string& shape, const std::vector<Toleration>& tolerations) {
+    for (const auto& each : tolerations) {
+        for (const auto* text : {&each.key, &each.op, &each.value, &each.effect}) {
+            add_to_shape(shape, *text);
+        }
+    }
+    shape += ';';
+}
+
+void add_to_shape(std::string& shape, const Labels& labels) {
+    for (const auto& [key, value] : labels) {
+        add_to_shape(shape, key);
+        add_to_shape(shape, value);
+    }
+    shape += ';';
+}
+
+namespace {
+
+void mark_below(const std::vector<std::int64_t>& free, std::int64_t needed, std::uint8_t bit,
+                NodeMarks& marks) {
+    auto* mark = marks.data();
+    for (const auto *each = free.data(), *end = each + free.size(); each != end; ++each, ++mark) {
+        if (*each < needed) {
+            *mark |= bit;
+        }
+    }
+}
+
+}  // namespace
+
+void NodeTables::mark_short(const Resources& requests, std::uint8_t bit, NodeMarks& marks) const {
+    for (const auto& [name, asked] : requests) {
+        if (asked <= 0 || name == "pods") {
+            continue;
+        }
+        auto& free = free_[name];
+        for (auto i = free.size(); i < nodes_.size(); ++i) {
+            const auto& [node, use] = nodes_[i];
+            free.push_back(node->allocatable ? amount_of(*node->allocatable, name) -
+                                                   amount_of(use.requested, name)
+                                             : std::numeric_limits<std::int64_t>::max());
+        }
+        mark_below(free, asked, bit, marks);
+    }
+}
+
+void NodeTables::mark_volume_limits(std::size_t volumes, NodeMarks& marks) const {
+    if (volumes == 0) {
+        return;
+    }
+    if (free_volumes_.empty()) {
+        const Pod nobody;
+        const PodVolumes counter(cluster_, nodes_, nobody);
+        for (const auto& node : nodes_) {
+            free_volumes_.push_back(counter.free_slots(node));
+        }
+    }
+    mark_below(free_volumes_, static_cast<std::int64_t>(volumes), mark::individual, marks);
+}
+
+const std::vector<std::size_t>& NodeTables::nodes_with(std::string_view key,
+                                                       std::string_view value) const {
+    const auto [entry, is_new] = by_label_.try_emplace(std::string{key});
+    for (std::size_t i = 0; is_new && i < nodes_.size(); ++i) {
+        if (const auto found = nodes_[i].node->labels.find(key)) {
+            entry->second[*found].push_back(i);
+        }
+    }
+    static const std::vector<std::size_t> none;
+    const auto found = entry->second.find(value);
+    return found == entry->second.end() ? none : found->second;
+}
+
+}  // namespace scout::migration::scheduling

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "migration/scheduler/node_use.h"
+
+/// Lets a question about many pods skip most runs of the filters. A pod's *shape* is what it has in
+/// common with many others, such as its tolerations. Its *marks* are the results of the filters
+/// that differ from pod to pod, one byte for each node. Two pods with the same node selector, shape
+/// and mark on a node get findings with the same verdicts and codes there.
+namespace scout::migration::scheduling {
+
+using NodeMarks = std::vector<std::uint8_t>;
+
+namespace mark {
+inline constexpr std::uint8_t no_room = 1;
+inline constexpr std::uint8_t avoided = 2;      ///< by pod anti-affinity, either way
+inline constexpr std::uint8_t unwanted = 4;     ///< by pod affinity
+inline constexpr std::uint8_t of_caller = 8;    ///< not set by the filters
+inline constexpr std::uint8_t individual = 16;  ///< the filters must run for this pod and node
+}  // namespace mark
+
+/// Appends to a shape so that different sequences give different shapes.
+void add_to_shape(std::string& shape, std::string_view text);
+void add_to_shape(std::string& shape, const std::vector<NodeRequirement>& requirements);
+void add_to_shape(std::string& shape, const std::optional<std::vector<NodeSelectorTerm>>& terms);
+void add_to_shape(std::string& shape, const std::vector<Toleration>& tolerations);
+void add_to_shape(std::string& shape, const Labels& labels);
+
+/// Per-node figures, each computed when it is first needed. Refers to its arguments. One thread.
+class NodeTables {
+public:
+    NodeTables(const Cluster& cluster, const std::vector<PlacedNode>& nodes)
+        : cluster_(cluster), nodes_(nodes) {}
+
+    /// Sets `bit` for the nodes on which the requests do not fit.
+    void mark_short(const Resources& requests, std::uint8_t bit, NodeMarks& marks) const;
+    /// Marks the nodes that may reach a CSI driver's limit with so many more volumes.
+    void mark_volume_limits(std::size_t volumes, NodeMarks& marks) const;
+    [[nodiscard]] const std::vector<std::size_t>& nodes_with(std::string_view key,
+                                                             std::string_view value) const;
+
+private:
+    using ByValue = std::unordered_map<std::string_view, std::vector<std::size_t>>;
+
+    const Cluster& cluster_;
+    const std::vector<PlacedNode>& nodes_;
+    mutable std::map<std::string, std::vector<std::int64_t>, std::less<>> free_;
+    mutable std::vector<std::int64_t> free_volumes_;
+    mutable std::map<std::string, ByValue, std::less<>> by_label_;
+};
+
+}  // namespace scout::migration::scheduling
