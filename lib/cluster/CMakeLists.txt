@@ -18,11 +18,14 @@ scout_library(cluster
         model/name_list.cpp model/node_profile.cpp model/node_state.cpp model/object_references.cpp model/objects.cpp
         model/told_events.cpp model/vmi_calls.cpp
         placement/move_hindrances.cpp placement/upgrade_answer.cpp placement/vm_placement.cpp placement/vm_reach.cpp
+        placement/failed_migrations.cpp placement/migration_history.cpp placement/pending_vmi.cpp
         placement/vm_search.cpp
         policy/migration_numbers.cpp policy/move_policy.cpp policy/policy_answer.cpp policy/policy_body.cpp
         policy/policy_lint.cpp policy/policy_manifest.cpp policy/policy_review.cpp policy/tune_calls.cpp
         policy/tune_plan.cpp policy/tuned_policy.cpp
         pressure/launcher_standing.cpp pressure/relief_facts.cpp pressure/relief_rules.cpp
+        scheduler/launcher_amounts.cpp scheduler/missing_launchers.cpp scheduler/object_index.cpp
+        scheduler/read_guest_spec.cpp
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp

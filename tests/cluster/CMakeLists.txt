@@ -15,7 +15,7 @@ scout_test(cluster
         model/cpu_profile_test.cpp model/evacuation_rules_test.cpp model/kubevirt_version_test.cpp
         model/node_profile_test.cpp model/node_state_test.cpp
         placement/move_hindrances_test.cpp placement/upgrade_answer_test.cpp placement/vm_placement_test.cpp
-        placement/vm_reach_test.cpp
+        placement/migration_history_test.cpp placement/vm_reach_test.cpp
         policy/migration_numbers_test.cpp policy/policy_lint_test.cpp policy/policy_review_test.cpp
         policy/tune_calls_test.cpp policy/tune_plan_test.cpp policy/tuned_policy_test.cpp
         pressure/launcher_standing_test.cpp pressure/relief_facts_test.cpp

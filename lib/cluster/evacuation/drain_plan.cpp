@@ -16,6 +16,7 @@
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/policy/migration_numbers.h"
+#include "cluster/scheduler/launcher_amounts.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/scheduler/vm_scheduling.h"
 #include "migration/evacuation/eviction.h"
@@ -63,6 +64,19 @@ std::string why_not(const Placement& placement) {
     return text;
 }
 
+/// An exhausted quota keeps it from every node, whatever else the nearest node lacks.
+void add_quota(const Placement& placement, DrainStep& step) {
+    if (placement.nodes.empty()) {
+        return;
+    }
+    for (const auto& reason : placement.nodes.front().comparison.reasons) {
+        if (reason.text.starts_with("ResourceQuota") &&
+            step.why.find(reason.text) == std::string::npos) {
+            step.why = reason.text + "; " + step.why;
+        }
+    }
+}
+
 /// A drain aims at no node.
 void add_gaps(const Placement& placement, DrainStep& step) {
     std::vector<std::string> gaps;
@@ -81,6 +95,13 @@ void add_gaps(const Placement& placement, DrainStep& step) {
 std::string moving_to(const kube::Vmi& vmi) {
     const auto& move = vmi.migration;
     return move && !move->completed ? move->target_node.str() : std::string{};
+}
+
+/// libvirt there will refuse the guest, though KubeVirt may be trying it.
+bool is_refused_by(const Placement& placement, std::string_view node) {
+    return std::ranges::any_of(placement.nodes, [node](const auto& each) {
+        return each.node == node && each.comparison.truth == Verdict::cannot;
+    });
 }
 
 /// Memory of nodes that no pod has asked for, by their names.
@@ -111,8 +132,9 @@ public:
 
     /// Gives it a place, if there is one. One that moves has its own, and its launcher is there.
     void plan(Leaving& one) {
-        one.step.target = moving_to(*one.vmi);
-        if (!one.step.target.empty()) {
+        if (const auto target = moving_to(*one.vmi);
+            !target.empty() && !is_refused_by(one.placement, target)) {
+            one.step.target = target;
             one.step.verdict = Verdict::can;
             return;
         }
@@ -132,6 +154,7 @@ public:
                 (one.step.candidates > 0 ? std::string{"VMs that go before it take its places: "}
                                          : std::string{}) +
                 why_not(placement);
+            add_quota(placement, one.step);
             return;
         }
         one.step.verdict = Verdict::can;
@@ -153,12 +176,20 @@ private:
                        owner->second == vmi.meta.uid && pod.pod.node == vmi.node.view();
             });
         if (launcher == told->pods.end()) {
-            return;
+            own(vmi).node = kube::SharedText{node};  // The view renders its launcher there.
+        } else {
+            const auto* present = launcher_of(objects_, vmi);
+            launcher->pod.node = node;
+            launcher->pod.requests = present == nullptr
+                                         ? launcher->when_new
+                                         : launcher_amounts(view_->index(), vmi, present).most;
         }
-        launcher->pod.node = node;
-        launcher->pod.requests = launcher->when_new;
         objects_.scheduling = std::move(told);
         view_ = std::make_unique<SchedulingView>(objects_);
+    }
+
+    kube::Vmi& own(const kube::Vmi& vmi) {
+        return *std::ranges::find(objects_.vmis, vmi.meta, &kube::Vmi::meta);
     }
 
     Objects objects_;
@@ -274,7 +305,7 @@ void plan_all(const DrainPlan& plan, Planner& planner, std::vector<Leaving>& all
         if (one.step.verdict == Verdict::can && one.protection != nullptr) {
             add_forecast(*one.protection, one.step);
         }
-        if (one.step.verdict == Verdict::can && !moving_to(*one.vmi).empty()) {
+        if (one.step.verdict == Verdict::can && moving_to(*one.vmi) == one.step.target) {
             one.step.why = "it moves there already";
             if (one.step.in_drain == InDrain::awaited) {
                 one.step.in_drain = InDrain::moved;  // whoever has begun it

@@ -13,6 +13,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/pending_vmi.h"
 #include "cluster/placement/vm_search.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/labels/frozen_selectors.h"
@@ -118,6 +119,18 @@ std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
     return notes;
 }
 
+/// It can be migrated nowhere. Each node's further reasons tell why it does not start there.
+migration::Placement place_not_started(const Objects& objects, const kube::Vmi& vmi,
+                                       migration::MovingVm vm) {
+    auto placement = place_pending_vmi(objects, vmi, std::move(vm));
+    if (const auto stopped = why_not_movable(vmi)) {
+        for (auto& each : placement.nodes) {
+            migration::refuse(each.comparison, *stopped);
+        }
+    }
+    return placement;
+}
+
 }  // namespace
 
 migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
@@ -176,11 +189,16 @@ migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
     const auto own = find_node(objects, vmi.node.view());
     const auto* launcher = launcher_of(objects, vmi);
     auto vm = moving_vm(objects, vmi, launcher, own ? *own : nullptr);
+    if (waits_for_node(vmi) && objects.scheduling != nullptr) {
+        return place_not_started(objects, vmi, std::move(vm));
+    }
     vm.added = wish.added;
     vm.term = wish.term;
     const NodeClasses classes(objects, map, tsc_labels_for(vm));
     const CpuDemand demand(vm, classes, map);
-    const VmSearch search(objects, vmi, launcher, demand, view);
+    VmSearch search(objects, vmi, launcher, demand, view);
+    const auto failures = FailedMigrations(objects).against(vmi, demand.cpu);
+    search.consider(failures);
     const auto& blocked = search.blocked();
     const bool runs = !blocked || blocked->code != ReasonCode::not_running;
     migration::Placement placement;
@@ -197,6 +215,7 @@ migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
         placement.notes = hindrance_notes(objects, vmi, placement);
         std::ranges::move(notes_of(objects, vmi, vm, demand, search),
                           std::back_inserter(placement.notes));
+        std::ranges::copy(failures.notes, std::back_inserter(placement.notes));
     }
     return placement;
 }

@@ -31,7 +31,8 @@ class SchedulingView;
 /// its node; a note says so. What kube-scheduler goes by is judged where the objects have their
 /// `scheduling`; else a note says that it is not. `map` may be null. The placement's subject is
 /// "NAMESPACE/NAME". `wish`: what its migration asks for besides. `view`: of these objects, where
-/// many VMIs are asked about; null: one is made.
+/// many VMIs are asked about; null: one is made. Failed migrations count (failed_migrations.h). A
+/// VMI that waits for its first node gets `not_running` and the reasons of place_pending_vmi().
 [[nodiscard]] migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                              const migration::CpuMap* map,
                                              const migration::MoveWish& wish = {},

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <unordered_map>
@@ -32,17 +33,40 @@ struct Sort {
 /// By the class of their nodes; none: it is not known.
 using Sorts = std::map<std::optional<std::size_t>, std::vector<Sort>>;
 
+using LaunchersByUid = std::unordered_multimap<std::string_view, const kube::LauncherPod*>;
+
+/// As launcher_of(), without a scan.
+const kube::LauncherPod* find_launcher(const Objects& objects, const LaunchersByUid& launchers,
+                                       const kube::Vmi& vmi) {
+    if (vmi.meta.uid.empty()) {
+        return launcher_of(objects, vmi);
+    }
+    std::set<const kube::LauncherPod*> in_order;
+    for (auto [each, end] = launchers.equal_range(vmi.meta.uid); each != end; ++each) {
+        in_order.insert(each->second);
+    }
+    const kube::LauncherPod* found = nullptr;
+    for (const auto* pod : in_order) {
+        found = runs(*pod, vmi) ? preferred_launcher(found, *pod) : found;
+    }
+    return found;
+}
+
 Sorts sorts_of(const Objects& objects, const NodeClasses& classes) {
     std::unordered_map<std::string_view, std::size_t> nodes;
     for (std::size_t i = 0; i < objects.nodes.size(); ++i) {
         nodes.emplace(objects.nodes[i].meta.name, i);
+    }
+    LaunchersByUid launchers;
+    for (const auto& pod : objects.launchers) {
+        launchers.emplace(pod.vmi_uid, &pod);
     }
     Sorts out;
     for (const auto& vmi : objects.vmis) {
         if (vmi.phase != "Running") {
             continue;
         }
-        Guest guest{.vmi = &vmi, .launcher = launcher_of(objects, vmi)};
+        Guest guest{.vmi = &vmi, .launcher = find_launcher(objects, launchers, vmi)};
         std::optional<std::size_t> node_class;
         if (const auto own = nodes.find(vmi.node.view()); own != nodes.end()) {
             guest.node = &objects.nodes[own->second];
@@ -50,6 +74,9 @@ Sorts sorts_of(const Objects& objects, const NodeClasses& classes) {
         }
         auto vm = moving_vm(objects, vmi, guest.launcher, nullptr);
         vm.node.clear();
+        if (vm.pod) {
+            vm.pod->erase(std::string{migration::hostname_label});  // not in the next target pod
+        }
         auto& sorts = out[node_class];
         auto sort = std::ranges::find(sorts, vm, &Sort::without_node);
         if (sort == sorts.end()) {
@@ -93,8 +120,9 @@ public:
                 const auto& first = sort.guests.front();
                 const auto vm = moving_vm(objects_, *first.vmi, first.launcher, first.node);
                 const CpuDemand demand(vm, classes_for(vm), map_);
+                SharedOutcomes shared;
                 for (const auto& guest : sort.guests) {
-                    add(guest, demand);
+                    add(guest, demand, shared);
                 }
             }
         }
@@ -109,15 +137,16 @@ private:
         return by_tsc_ ? *by_tsc_ : by_tsc_.emplace(objects_, map_, TscLabels::told_apart);
     }
 
-    void add(const Guest& guest, const CpuDemand& demand) {
-        const VmSearch search(objects_, *guest.vmi, guest.launcher, demand,
-                              view_ ? &*view_ : nullptr);
+    void add(const Guest& guest, const CpuDemand& demand, SharedOutcomes& shared) {
+        VmSearch search(objects_, *guest.vmi, guest.launcher, demand, view_ ? &*view_ : nullptr);
+        search.consider(failures_.against(*guest.vmi, demand.cpu));
+        const auto outcomes = search.outcomes(shared);
         VmReach reach{.vmi = full_name(guest.vmi->meta), .node = guest.vmi->node.str()};
         for (std::size_t i = 0; i < objects_.nodes.size(); ++i) {
             if (&objects_.nodes[i] == guest.node) {
                 continue;
             }
-            const auto [verdict, reason, gap] = search.outcome(i);
+            const auto [verdict, reason, gap] = outcomes[i];
             reach.gaps += gap ? 1U : 0U;
             if (verdict == Verdict::cannot) {
                 ++reach.cannot[reason];
@@ -139,6 +168,7 @@ private:
     std::optional<NodeClasses> by_tsc_;
     std::optional<SchedulingView> view_;
     std::vector<VmReach> vms_;
+    FailedMigrations failures_{objects_};
     std::map<std::string, std::size_t> notes_;  ///< with the number of their VMs
 };
 

@@ -33,7 +33,7 @@ struct ClusterReach {
 };
 
 /// CPUs are compared once for each sort of VM and class of nodes; what kube-scheduler goes by is
-/// judged for each VM on the nodes that are left. `map` may be null.
+/// judged once for each shape of VM and node (VmSearch::outcomes()). `map` may be null.
 [[nodiscard]] ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map);
 
 /// "4 of 6 running VMs can go to another node; …"

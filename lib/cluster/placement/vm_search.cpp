@@ -104,6 +104,38 @@ Outcome VmSearch::outcome(std::size_t node) const {
     return out;
 }
 
+std::vector<Outcome> VmSearch::outcomes(SharedOutcomes& shared) const {
+    namespace mark = migration::scheduling::mark;
+    constexpr std::size_t most_shapes = 256;
+    const auto nodes = objects_.nodes.size();
+    std::vector<Outcome> out(nodes);
+    if (blocked_ || own_view_ || failures_.elsewhere) {
+        for (std::size_t i = 0; i < nodes; ++i) {
+            out[i] = outcome(i);
+        }
+        return out;
+    }
+    auto marks = scheduling_ ? scheduling_->marks() : migration::scheduling::NodeMarks(nodes);
+    for (const auto& each : failures_.by_node) {
+        marks[each.first] |= mark::individual;
+    }
+    if (shared.size() > most_shapes) {
+        shared.clear();
+    }
+    auto& known = shared[std::to_string(priority_) + (not_judged_.empty() ? "-" : "n") +
+                         (scheduling_ ? scheduling_->shape() : "")];
+    known.resize(nodes * mark::individual);
+    for (std::size_t i = 0; i < nodes; ++i) {
+        if (marks[i] >= mark::individual) {
+            out[i] = outcome(i);
+            continue;
+        }
+        auto& slot = known[(marks[i] * nodes) + i];
+        out[i] = slot ? *slot : slot.emplace(outcome(i));
+    }
+    return out;
+}
+
 /// All that nodes of a class do not have in common.
 void VmSearch::judge_node(std::size_t at, Comparison& answer) const {
     if (!demand_.classes.is_of_kubevirt(at)) {
@@ -131,9 +163,13 @@ void VmSearch::judge_node(std::size_t at, Comparison& answer) const {
                                                migration::join(not_judged_),
                                        .keys = not_judged_});
     }
+    failures_.judge(at, answer);
 }
 
 std::vector<std::string> VmSearch::notes() const {
+    if (blocked_) {
+        return {};  // Nothing else would change the answer.
+    }
     if (scheduling_) {
         return scheduling_->notes();
     }

@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "cluster/levels/node_classes.h"
 #include "cluster/model/objects.h"
+#include "cluster/placement/failed_migrations.h"
 #include "cluster/scheduler/vm_scheduling.h"
 #include "migration/placement/comparison.h"
 #include "migration/placement/target_pod.h"
@@ -42,6 +45,10 @@ struct Outcome {
     bool gap = false;  ///< fails_there()
 };
 
+/// Outcomes that VMs with one CpuDemand and one view share: by shape, then by node and mark
+/// (migration/scheduler/node_marks.h).
+using SharedOutcomes = std::unordered_map<std::string, std::vector<std::optional<Outcome>>>;
+
 /// Nodes are given by their places in Objects::nodes. Refers to all that it is given. One thread.
 class VmSearch {
 public:
@@ -55,10 +62,15 @@ public:
     VmSearch& operator=(VmSearch&&) = delete;
     ~VmSearch() = default;
 
+    /// Makes the answers take failed migrations into account.
+    void consider(FailureEvidence failures) { failures_ = std::move(failures); }
+
     /// With every reason.
     [[nodiscard]] migration::Comparison answer(std::size_t node) const;
     /// The same verdict, sooner.
     [[nodiscard]] Outcome outcome(std::size_t node) const;
+    /// outcome() of all nodes. A node is judged only if no VM of the same shape was judged there.
+    [[nodiscard]] std::vector<Outcome> outcomes(SharedOutcomes& shared) const;
 
     /// What keeps it from every node.
     [[nodiscard]] const std::optional<migration::Reason>& blocked() const noexcept {
@@ -77,6 +89,7 @@ private:
     std::optional<SchedulingView> own_view_;
     std::optional<VmScheduling> scheduling_;
     std::vector<std::string> not_judged_;  ///< of its specification
+    FailureEvidence failures_;
 };
 
 }  // namespace scout::cluster

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/scheduler/guest_spec.h"
 #include "kube/json/json.h"
 #include "migration/scheduler/cluster.h"
 #include "migration/scheduler/requests.h"
@@ -45,5 +46,17 @@ struct Amounts {
     migration::scheduling::Resources& target;
 };
 [[nodiscard]] Status read_json(kube::JsonValue value, Amounts& target);
+
+/// A VMI's spec.domain. If it cannot be read, the GuestSpec has no memory.
+struct DomainOf {
+    GuestSpec& guest;
+};
+[[nodiscard]] Status read_json(kube::JsonValue value, DomainOf& target);
+
+/// A quantity of bytes; 0 if it cannot be read.
+struct ByteCount {
+    std::int64_t bytes = 0;
+};
+[[nodiscard]] Status read_json(kube::JsonValue value, ByteCount& target);
 
 }  // namespace scout::cluster

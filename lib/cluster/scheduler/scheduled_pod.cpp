@@ -251,6 +251,37 @@ void take_spec(const Spec& spec, scheduling::Pod& pod) {
     }
 }
 
+/// KubeVirt's containers are known by their names.
+void take_container(const Container& container, ScheduledPod& out) {
+    using Role = LauncherContainer::Role;
+    static constexpr std::array<std::pair<std::string_view, Role>, 5> roles{
+        {{"compute", Role::compute},
+         {"guest-console-log", Role::console_log},
+         {"volume", Role::container_disk},
+         {"virtiofs-", Role::virtiofs},
+         {"hook-sidecar-", Role::sidecar}}};
+    const auto& [ask, limits] = container.resources;
+    for (const auto& [prefix, role] : roles) {
+        if (role == Role::compute ? container.name == prefix : container.name.starts_with(prefix)) {
+            out.containers.push_back({.role = role,
+                                      .cpu = scheduling::amount_of(ask.requests, "cpu"),
+                                      .memory = scheduling::amount_of(ask.requests, "memory"),
+                                      .cpu_limit = scheduling::amount_of(limits, "cpu"),
+                                      .memory_limit = scheduling::amount_of(limits, "memory")});
+        }
+    }
+}
+
+/// What a VMI adds to its launcher outside spec.domain.
+void take_guest_extras(const Spec& spec, std::int64_t exec_probes, GuestSpec& guest) {
+    std::int64_t mebibytes = exec_probes > 0 ? 100 + (10 * exec_probes) : 0;
+    for (const auto& volume : spec.volumes) {
+        guest.container_disks += has_kind(volume.kinds, "containerDisk") ? 1 : 0;
+        mebibytes += has_kind(volume.kinds, "downwardMetrics") ? 1 : 0;
+    }
+    guest.device_overhead += mebibytes << 20U;
+}
+
 void take_amounts(Amounted amounted, ScheduledPod& out) {
     take_ports(amounted.containers, false, out.pod);
     take_ports(amounted.init_containers, true, out.pod);
@@ -258,6 +289,14 @@ void take_amounts(Amounted amounted, ScheduledPod& out) {
     out.pod.requests = scheduling::requests_of(asked);
     out.when_new = scheduling::requests_when_new(std::move(asked));
     if (out.launcher) {
+        for (const auto& container : amounted.containers) {
+            take_container(container, out);
+        }
+        for (const auto& container : amounted.init_containers) {
+            if (container.stays()) {
+                take_container(container, out);
+            }
+        }
         out.limits = pod_limits(std::move(amounted));
     }
 }
@@ -287,7 +326,7 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
             Field{"schedulerName", spec.scheduler}, Field{"priorityClassName", out.priority_class},
             Field{"resourceClaims", spec.resource_claims}, Field{"containers", amounted.containers},
             Field{"initContainers", amounted.init_containers}, Field{"resources", amounted.whole},
-            Field{"overhead", overhead}},
+            Field{"overhead", overhead}, Field{"runtimeClassName", out.runtime_class}},
         Nested{"status", Field{"phase", phase}, Field{"conditions", amounted.conditions},
                Field{"containerStatuses", amounted.states},
                Field{"initContainerStatuses", amounted.init_states},
@@ -319,13 +358,25 @@ Result<VmiWishes> decode_vmi_wishes(JsonObject& object) {
     AffinityOf affinity{pod};
     SpreadOf spread{pod};
     TolerationsOf tolerations{pod};
+    DomainOf domain{out.guest};
+    std::optional<Something> liveness;
+    std::optional<Something> readiness;
+    ByteCount overhead;
     auto status =
         object.read(metadata(out.meta, Field{"labels", labels}),
                     Nested{"spec", Field{"affinity", affinity}, Field{"tolerations", tolerations},
                            Field{"topologySpreadConstraints", spread},
                            Field{"volumes", spec.volumes}, Field{"schedulerName", spec.scheduler},
-                           Field{"resourceClaims", spec.resource_claims}},
-                    Nested{"status", Field{"migratedVolumes", moved}});
+                           Field{"resourceClaims", spec.resource_claims}, Field{"domain", domain},
+                           Field{"priorityClassName", out.guest.priority_class},
+                           Nested{"livenessProbe", Field{"exec", liveness}},
+                           Nested{"readinessProbe", Field{"exec", readiness}}},
+                    Nested{"status", Field{"migratedVolumes", moved},
+                           Nested{"memory", Field{"memoryOverhead", overhead}}});
+    take_guest_extras(spec, (liveness ? 1 : 0) + (readiness ? 1 : 0), out.guest);
+    if (overhead.bytes > 0) {
+        out.guest.reported_overhead = overhead.bytes;
+    }
     name_pod(out.meta, pod);
     take_spec(spec, pod);
     for (auto& each : moved) {

@@ -159,7 +159,8 @@ Result<VolumeAttachment> decode_volume_attachment(JsonObject& object) {
     VolumeAttachment out;
     auto status = object.read(metadata(out.meta),
                               Nested{"spec", Field{"nodeName", out.node},
-                                     Nested{"source", Field{"persistentVolumeName", out.volume}}});
+                                     Nested{"source", Field{"persistentVolumeName", out.volume}}},
+                              Nested{"status", Nested{"attachError", Field{"message", out.error}}});
     return kube::decoded(std::move(out), std::move(status));
 }
 

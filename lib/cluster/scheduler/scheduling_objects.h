@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/scheduler/guest_spec.h"
 #include "kube/objects/labelled.h"
 #include "kube/objects/meta.h"
 #include "kube/objects/node.h"
@@ -22,6 +23,17 @@ class JsonObject;
 /// the path of what is wrong.
 namespace scout::cluster {
 
+/// A container that runs as long as its launcher. CPUs are in millicores; 0 means not set.
+struct LauncherContainer {
+    enum class Role : std::uint8_t { compute, console_log, container_disk, virtiofs, sidecar };
+
+    Role role = Role::compute;
+    std::int64_t cpu = 0;
+    std::int64_t memory = 0;
+    std::int64_t cpu_limit = 0;
+    std::int64_t memory_limit = 0;
+};
+
 /// A v1 Pod as the scheduler sees it.
 struct ScheduledPod {
     kube::ObjectMeta meta;
@@ -32,15 +44,18 @@ struct ScheduledPod {
     bool launcher = false;                         ///< of a VMI
     migration::scheduling::Resources limits = {};  ///< of launchers only
     std::string priority_class = {};
+    std::vector<LauncherContainer> containers = {};  ///< of launchers only: those KubeVirt renders
+    kube::SharedText runtime_class = {};
 };
 [[nodiscard]] Result<ScheduledPod> decode_scheduled_pod(kube::JsonObject& object);
 
 /// What a VMI's specification says of where its launchers may run; node selectors, which KubeVirt
-/// renders (migration/placement/target_pod.h), and amounts are not among it.
+/// renders (migration/placement/target_pod.h), are not among it.
 struct VmiWishes {
     kube::ObjectMeta meta;
     migration::scheduling::Pod pod;
     std::vector<std::string> moved_away;  ///< claims that its volumes leave by the next migration
+    GuestSpec guest = {};
 };
 [[nodiscard]] Result<VmiWishes> decode_vmi_wishes(kube::JsonObject& object);
 
@@ -82,7 +97,8 @@ struct StorageClass {
 struct VolumeAttachment {
     kube::ObjectMeta meta;
     std::string node;
-    std::string volume;  ///< of a PersistentVolume; empty: of another
+    std::string volume;      ///< of a PersistentVolume; empty: of another
+    std::string error = {};  ///< status.attachError.message
 };
 [[nodiscard]] Result<VolumeAttachment> decode_volume_attachment(kube::JsonObject& object);
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/text/byte_text.h"
+#include "cluster/scheduler/launcher_amounts.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/scheduler/vm_scheduling.h"
 #include "migration/scheduler/node_use.h"
@@ -59,8 +60,8 @@ std::string quota_amount_text(std::string_view name, std::int64_t amount) {
     return std::to_string(amount) + (name == "cpu" || name.ends_with(".cpu") ? "m" : "");
 }
 
-std::optional<migration::Reason> quota_refusal(const ResourceQuota& quota,
-                                               const ScheduledPod& pod) {
+std::optional<migration::Reason> quota_refusal(const ResourceQuota& quota, const ScheduledPod& pod,
+                                               bool first) {
     if (!std::ranges::all_of(quota.scopes,
                              [&pod](const auto& scope) { return in_quota_scope(scope, pod); })) {
         return std::nullopt;
@@ -81,12 +82,70 @@ std::optional<migration::Reason> quota_refusal(const ResourceQuota& quota,
     if (keys.empty()) {
         return std::nullopt;
     }
-    return migration::Reason{.code = migration::ReasonCode::resources,
-                             .layer = migration::Layer::stock,
-                             .text = "ResourceQuota " + quota.meta.name +
-                                     " has no room for the target pod: " + amounts +
-                                     "the migration would wait without a time-out",
-                             .keys = std::move(keys)};
+    return migration::Reason{
+        .code = migration::ReasonCode::resources,
+        .layer = migration::Layer::stock,
+        .text = "ResourceQuota " + quota.meta.name + " has no room for the " +
+                (first ? "launcher" : "target") + " pod: " + amounts +
+                (first ? "the VMI waits for it" : "the migration would wait without a time-out"),
+        .keys = std::move(keys)};
+}
+
+/// The next launcher, with the fields that quotas go by.
+ScheduledPod pod_for_quota(const ObjectIndex& index, const kube::Vmi& vmi,
+                           const kube::LauncherPod* launcher, bool most) {
+    ScheduledPod pod;
+    if (const auto* present = index.pod_of(launcher)) {
+        pod = *present;
+    } else if (const auto* wishes = index.wishes_of(vmi)) {
+        pod.pod = wishes->pod;
+        pod.priority_class = wishes->guest.priority_class;
+    }
+    auto amounts = launcher_amounts(index, vmi, launcher);
+    pod.when_new = std::move(most ? amounts.most : amounts.least);
+    pod.limits = std::move(amounts.limits);
+    return pod;
+}
+
+/// KubeVirt's own word, for when the quotas were not read.
+std::optional<migration::Reason> reported_quota_refusal(const ObjectIndex& index,
+                                                        const kube::Vmi& vmi) {
+    for (const auto* move : index.migrations_of(vmi)) {
+        if (move->phase == "Pending" &&
+            kube::is_true(
+                kube::find_condition(move->conditions, "migrationRejectedByResourceQuota"))) {
+            return migration::Reason{.code = migration::ReasonCode::resources,
+                                     .layer = migration::Layer::stock,
+                                     .text = "ResourceQuota of namespace " + vmi.meta.space.str() +
+                                             " has refused the target pod of migration " +
+                                             move->meta.name,
+                                     .keys = {}};
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<migration::Reason> first_quota_refusal(const ObjectIndex& index, const kube::Vmi& vmi,
+                                                     const kube::LauncherPod* launcher, bool most) {
+    auto quotas = index.quotas_of(vmi);
+    std::erase_if(quotas, [](const auto* quota) { return quota->hard.empty(); });
+    if (quotas.empty()) {
+        return reported_quota_refusal(index, vmi);
+    }
+    const auto is_target = [&index, &vmi](const ScheduledPod* pod) {
+        return is_target_of(pod->pod, vmi, index.objects());
+    };
+    if ((vmi.migration && vmi.migration->is_under_way()) ||
+        std::ranges::any_of(index.pods_of(vmi), is_target)) {
+        return std::nullopt;
+    }
+    const auto pod = pod_for_quota(index, vmi, launcher, most);
+    for (const auto* quota : quotas) {
+        if (auto reason = quota_refusal(*quota, pod, vmi.phase != "Running")) {
+            return reason;
+        }
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -98,29 +157,22 @@ bool knows_quotas(const Objects& objects, const kube::Vmi& vmi) {
            });
 }
 
+std::optional<migration::Reason> exceeded_quota(const ObjectIndex& index, const kube::Vmi& vmi,
+                                                const kube::LauncherPod* launcher) {
+    return first_quota_refusal(index, vmi, launcher, false);
+}
+
+bool may_exceed_quota(const ObjectIndex& index, const kube::Vmi& vmi,
+                      const kube::LauncherPod* launcher) {
+    return first_quota_refusal(index, vmi, launcher, true).has_value();
+}
+
 std::optional<migration::Reason> exceeded_quota(const Objects& objects, const kube::Vmi& vmi,
                                                 const kube::LauncherPod* launcher) {
-    if (launcher == nullptr || !knows_quotas(objects, vmi)) {
+    if (objects.scheduling == nullptr) {
         return std::nullopt;
     }
-    const ScheduledPod* source = nullptr;
-    for (const auto& pod : objects.scheduling->pods) {
-        if (pod.final || pod.meta.space != vmi.meta.space) {
-            continue;
-        }
-        if (is_target_of(pod.pod, vmi, objects)) {
-            return std::nullopt;
-        }
-        source = pod.meta.name == launcher->meta.name ? &pod : source;
-    }
-    for (const auto& quota : objects.scheduling->quotas) {
-        if (source != nullptr && quota.meta.space == vmi.meta.space) {
-            if (auto reason = quota_refusal(quota, *source)) {
-                return reason;
-            }
-        }
-    }
-    return std::nullopt;
+    return exceeded_quota(ObjectIndex(objects), vmi, launcher);
 }
 
 }  // namespace scout::cluster

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "cluster/model/objects.h"
+#include "cluster/scheduler/object_index.h"
 #include "migration/core/verdict.h"
 
 /// Checks the target pod of a VMI's next migration against its namespace's ResourceQuotas. Pure.
@@ -12,10 +13,17 @@ namespace scout::cluster {
 /// Whether a quota of the VMI's namespace was read with its status.
 [[nodiscard]] bool knows_quotas(const Objects& objects, const kube::Vmi& vmi);
 
-/// Why the API server would refuse a second pod like `launcher`. None if it fits, if a target pod
-/// exists already, or if the quotas or the launcher are not known.
+/// Why the API server would refuse the VMI's next launcher. None if it fits, if a target pod exists
+/// already, or if the quotas are not known. `launcher` is the present one and may be null.
+[[nodiscard]] std::optional<migration::Reason> exceeded_quota(const ObjectIndex& index,
+                                                              const kube::Vmi& vmi,
+                                                              const kube::LauncherPod* launcher);
 [[nodiscard]] std::optional<migration::Reason> exceeded_quota(const Objects& objects,
                                                               const kube::Vmi& vmi,
                                                               const kube::LauncherPod* launcher);
+
+/// The same for the most that the next launcher may request, where that is not certain.
+[[nodiscard]] bool may_exceed_quota(const ObjectIndex& index, const kube::Vmi& vmi,
+                                    const kube::LauncherPod* launcher);
 
 }  // namespace scout::cluster

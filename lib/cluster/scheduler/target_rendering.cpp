@@ -7,6 +7,9 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/model/kubevirt_version.h"
+#include "cluster/scheduler/launcher_amounts.h"
+#include "cluster/scheduler/missing_launchers.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "migration/placement/node_selector.h"
 
@@ -24,14 +27,6 @@ constexpr std::string_view reservations = "pr.kubevirt.io/";
 constexpr std::string_view persistent_state = "persistent-state-for";
 /// More than people write. Each term is compared with every pod, or with every node.
 constexpr std::size_t most_terms = 200;
-
-template <class Object>
-const Object* find(const std::vector<Object>& objects, const kube::ObjectMeta& meta) {
-    const auto found = std::find_if(objects.begin(), objects.end(), [&meta](const Object& each) {
-        return each.meta.space == meta.space && each.meta.name == meta.name;
-    });
-    return found == objects.end() ? nullptr : &*found;
-}
 
 bool is_of_kubevirt_label(std::string_view key) {
     return key == "kubevirt.io" || key.find("kubevirt.io/") != std::string_view::npos ||
@@ -125,10 +120,7 @@ void render_affinity(const migration::TargetPod& selectors, const kube::Vmi& vmi
 }
 
 void render_labels(const ScheduledPod* launcher, const kube::Vmi& vmi, scheduling::Pod& pod) {
-    pod.labels["kubevirt.io"] = "virt-launcher";
-    pod.labels.insert_or_assign(std::string{created_by}, vmi.meta.uid);
-    pod.labels.insert_or_assign("vm.kubevirt.io/name", vmi.meta.name);
-    pod.labels.insert_or_assign("vmi.kubevirt.io/id", vmi.meta.name);
+    add_launcher_labels(vmi, pod.labels);
     pod.labels.insert_or_assign("kubevirt.io/migrationJobUID", "of the next");
     if (launcher == nullptr) {
         return;
@@ -211,10 +203,52 @@ void take_selectors(const ScheduledPod& launcher, RenderedTarget& out) {
     }
 }
 
+/// A migration's addedNodeSelector is in its target pod, but not in the next one. If the migration
+/// is gone, only a host name is certain to come from it.
+void drop_added_selectors(const ObjectIndex& index, const kube::Vmi& vmi,
+                          const ScheduledPod& launcher, RenderedTarget& out) {
+    const auto uid = launcher.pod.labels.find("kubevirt.io/migrationJobUID");
+    if (uid == launcher.pod.labels.end() || out.perhaps_asked.empty()) {
+        return;
+    }
+    out.perhaps_asked.erase(std::string{migration::hostname_label});
+    for (const auto* move : index.migrations_of(vmi)) {
+        if (move->meta.uid == uid->second) {
+            std::erase_if(out.perhaps_asked, [move](const auto& each) {
+                return move->added_node_selector.find(each.first) == each.second;
+            });
+        }
+    }
+}
+
+/// Settings of the KubeVirt object that have an effect besides the requests.
+void take_settings(const ObjectIndex& index, const VmiWishes* wishes, const ScheduledPod* launcher,
+                   RenderedTarget& out) {
+    const auto* kubevirt = index.kubevirt();
+    if (kubevirt == nullptr) {
+        return;
+    }
+    const auto& runtime = kubevirt->launcher.runtime_class;
+    const bool differs = launcher == nullptr ||
+                         (!launcher->containers.empty() && launcher->runtime_class != runtime);
+    if (!runtime.empty() && differs) {
+        out.open.push_back("its next launcher gets the RuntimeClass " + runtime.str() +
+                           ", whose overhead and node selector are not known");
+    }
+    if (wishes == nullptr || !gate_enabled(kubevirt, "HypervStrictCheck")) {
+        return;
+    }
+    for (const auto& name : wishes->guest.hyperv) {
+        auto key = std::string{migration::label::hyperv} + name;
+        if (!out.pod.node_selector.contains(key)) {
+            out.also_asked.emplace(std::move(key), "true");
+        }
+    }
+}
+
 void take_launcher(const ScheduledPod& launcher, RenderedTarget& out) {
     auto& pod = out.pod;
     out.amounts_known = true;
-    pod.requests = launcher.when_new;
     pod.ports = launcher.pod.ports;
     for (const auto& field : launcher.pod.not_judged) {
         if (!has(pod.not_judged, field)) {
@@ -239,7 +273,6 @@ void drop_terms_of_pods(const SchedulingObjects& told, RenderedTarget& out) {
             "its affinity or topology spread goes by other pods, and those are not known");
     }
     pod.affinity.clear();
-    pod.anti_affinity.clear();
     pod.spread.clear();
 }
 
@@ -258,40 +291,62 @@ void add_doubts(const Objects& objects, const kube::Vmi& vmi, RenderedTarget& ou
     }
 }
 
-}  // namespace
-
-RenderedTarget render_target(const Objects& objects, const kube::Vmi& vmi,
-                             const kube::LauncherPod* launcher,
-                             const migration::TargetPod& selectors,
-                             const scheduling::Cluster& cluster) {
+/// What the first launcher and every target pod have in common. `launcher` may be null.
+RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
+                               const kube::LauncherPod* launcher,
+                               const migration::TargetPod& selectors) {
     RenderedTarget out;
-    const auto* wishes = find(objects.scheduling->wishes, vmi.meta);
+    const auto* wishes = index.wishes_of(vmi);
+    const auto* running = index.pod_of(launcher);
     if (wishes != nullptr) {
         out.pod = wishes->pod;
-    } else if (!objects.scheduling->all_wishes) {
+    } else if (!index.objects().scheduling->all_wishes) {
         out.open.emplace_back("what it says of places cannot be read");
     }
     auto& pod = out.pod;
     pod.space = vmi.meta.space.str();
     pod.name = vmi.meta.name;
     pod.node_selector = migration::selectors_of(selectors);
-    const auto* running =
-        launcher == nullptr ? nullptr : find(objects.scheduling->pods, launcher->meta);
     render_labels(running, vmi, pod);
     render_affinity(selectors, vmi, out);
+    auto amounts = launcher_amounts(index, vmi, launcher);
+    pod.requests = std::move(amounts.most);
+    out.least = std::move(amounts.least);
+    take_settings(index, wishes, running, out);
     if (running != nullptr) {
         take_launcher(*running, out);
-        take_claims(*running, wishes, cluster, out);
+        drop_added_selectors(index, vmi, *running, out);
     } else {
         for (auto& each : given_tolerations()) {
             pod.tolerations.push_back(std::move(each));
         }
     }
-    drop_terms_of_pods(*objects.scheduling, out);
+    drop_terms_of_pods(*index.objects().scheduling, out);
     merge_label_keys(pod.labels, pod.affinity);
     merge_label_keys(pod.labels, pod.anti_affinity);
+    return out;
+}
+
+}  // namespace
+
+RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
+                             const kube::LauncherPod* launcher,
+                             const migration::TargetPod& selectors,
+                             const scheduling::Cluster& cluster) {
+    auto out = render_launcher(index, vmi, launcher, selectors);
+    if (const auto* running = index.pod_of(launcher)) {
+        take_claims(*running, index.wishes_of(vmi), cluster, out);
+    }
     drop_untold_claims(cluster, out);
-    add_doubts(objects, vmi, out);
+    add_doubts(index.objects(), vmi, out);
+    return out;
+}
+
+RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
+                                     const migration::TargetPod& selectors) {
+    auto out = render_launcher(index, vmi, nullptr, selectors);
+    out.pod.labels.erase("kubevirt.io/migrationJobUID");
+    out.pod.node_selector.merge(out.also_asked);
     return out;
 }
 

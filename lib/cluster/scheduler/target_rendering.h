@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/model/objects.h"
+#include "cluster/scheduler/object_index.h"
 #include "migration/labels/labels.h"
 #include "migration/placement/target_pod.h"
 #include "migration/scheduler/cluster.h"
@@ -15,7 +16,10 @@ namespace scout::cluster {
 /// The target pod of a VMI's next migration as kube-scheduler will see it.
 struct RenderedTarget {
     migration::scheduling::Pod pod;
-    bool amounts_known = false;  ///< what it takes of a node
+    bool amounts_known = false;  ///< from its present launcher
+    /// The least that it requests; `pod` has the most.
+    migration::scheduling::Resources least;
+    migration::Labels also_asked;  ///< node labels that its present launcher does not ask for
     /// The VMI's own node affinity; none where KubeVirt's rendering leaves it without meaning.
     std::optional<std::vector<migration::NodeSelectorTerm>> own_terms;
     /// What its launcher tolerates and nobody says why: admission may have added it, and may again,
@@ -26,12 +30,16 @@ struct RenderedTarget {
 };
 
 /// As virt-controller renders it (dossier §5.4, §6.3; template.go, RenderMigrationManifest() and
-/// createTargetPod()): labels, affinity, tolerations and volumes of the VMI; what it takes of a
-/// node from `launcher`, which was rendered from the same, as what admission has added. `launcher`:
-/// runs it now; null if it is not known. `claims`, `volumes`: what was told of them. Pure.
-[[nodiscard]] RenderedTarget render_target(const Objects& objects, const kube::Vmi& vmi,
+/// createTargetPod()): labels, affinity, tolerations and volumes of the VMI; its requests by
+/// launcher_amounts(); from `launcher` what admission has added. `launcher`: runs it now; null if
+/// it is not known. Pure.
+[[nodiscard]] RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
                                            const kube::LauncherPod* launcher,
                                            const migration::TargetPod& selectors,
                                            const migration::scheduling::Cluster& cluster);
+
+/// The first launcher of a VMI that has no pod yet. Pure.
+[[nodiscard]] RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
+                                                   const migration::TargetPod& selectors);
 
 }  // namespace scout::cluster

@@ -2,9 +2,11 @@
 #include "cluster/scheduler/vm_scheduling.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "cluster/model/name_list.h"
+#include "cluster/scheduler/missing_launchers.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/scheduler/target_quota.h"
 #include "migration/scheduler/node_filters.h"
@@ -27,12 +29,21 @@ std::string_view label_of(const scheduling::Pod& pod, const char* key) {
     return found == pod.labels.end() ? std::string_view{} : std::string_view{found->second};
 }
 
-scheduling::Cluster without_targets_of(const kube::Vmi& vmi, const Objects& objects) {
-    auto cluster = scheduling_cluster(*objects.scheduling, objects.nodes, objects.namespaces);
-    std::erase_if(cluster.pods, [&vmi, &objects](const scheduling::Pod& pod) {
-        return is_target_of(pod, vmi, objects);
-    });
-    return cluster;
+/// Volumes of the pod that a CSI driver fails to attach, by node.
+std::map<std::string_view, std::string> failing_attachments(const SchedulingView& view,
+                                                            const scheduling::Pod& pod) {
+    std::map<std::string_view, std::string> out;
+    for (const auto& name : pod.claims) {
+        const auto* claim = view.cluster().find_claim(pod.space, name);
+        if (claim == nullptr || claim->volume.empty()) {
+            continue;
+        }
+        for (const auto* each : view.index().attach_errors(claim->volume)) {
+            out.emplace(each->node, "attaching the volume of its claim " + name +
+                                        " to the node has failed so far: " + each->error);
+        }
+    }
+    return out;
 }
 
 }  // namespace
@@ -52,15 +63,13 @@ bool is_target_of(const scheduling::Pod& pod, const kube::Vmi& vmi, const Object
     });
 }
 
-SchedulingView::SchedulingView(const Objects& objects)
-    : SchedulingView(objects,
-                     scheduling_cluster(*objects.scheduling, objects.nodes, objects.namespaces)) {}
+SchedulingView::SchedulingView(const Objects& objects) : SchedulingView(objects, nullptr) {}
 
 SchedulingView::SchedulingView(const Objects& objects, const kube::Vmi& vmi)
-    : SchedulingView(objects, without_targets_of(vmi, objects)) {}
+    : SchedulingView(objects, &vmi) {}
 
-SchedulingView::SchedulingView(const Objects& objects, scheduling::Cluster cluster)
-    : objects_(objects), cluster_(std::move(cluster)), filters_(cluster_) {
+SchedulingView::SchedulingView(const Objects& objects, const kube::Vmi* without)
+    : index_(objects), cluster_(make_cluster(without)), filters_(cluster_) {
     for (const auto& pod : cluster_.pods) {
         if (const auto owner = label_of(pod, "kubevirt.io/created-by"); !owner.empty()) {
             launchers_.emplace(owner, &pod);
@@ -68,24 +77,95 @@ SchedulingView::SchedulingView(const Objects& objects, scheduling::Cluster clust
     }
 }
 
+scheduling::Cluster SchedulingView::make_cluster(const kube::Vmi* without) {
+    const auto& all = objects();
+    auto cluster = scheduling_cluster(*all.scheduling, all.nodes, all.namespaces);
+    auto missing = missing_launchers(index_);
+    if (index_.knows_room() && !missing.pods.empty()) {
+        std::set<std::string> names;
+        for (const auto& pod : missing.pods) {
+            names.insert(pod.space + "/" + pod.name);
+        }
+        note_ = "launcher pods of " + first_names({names.begin(), names.end()}, 3) +
+                " are missing: what they take is computed from the VMIs";
+        unmeasured_nodes_ = std::move(missing.unmeasured_nodes);
+    }
+    std::ranges::move(missing.pods, std::back_inserter(cluster.pods));
+    if (without != nullptr) {
+        std::erase_if(cluster.pods, [without, &all](const scheduling::Pod& pod) {
+            const auto& uid = without->meta.uid;
+            return without->node.empty() && !uid.empty()
+                       ? label_of(pod, "kubevirt.io/created-by") == uid
+                       : is_target_of(pod, *without, all);
+        });
+    }
+    return cluster;
+}
+
+std::string_view SchedulingView::why_use_unknown(std::string_view node) const {
+    if (objects().scheduling->with_unread_pods.contains(node)) {
+        return "what one of the node's pods takes cannot be read";
+    }
+    return unmeasured_nodes_.contains(node)
+               ? "the launcher pod of a VMI on the node is missing, and its memory is not known"
+               : "";
+}
+
 bool SchedulingView::has_target_of(const kube::Vmi& vmi) const {
     const auto [begin, end] = launchers_.equal_range(vmi.meta.uid);
     return std::any_of(begin, end, [this, &vmi](const auto& launcher) {
-        return is_target_of(*launcher.second, vmi, objects_);
+        return is_target_of(*launcher.second, vmi, objects());
     });
 }
 
 VmScheduling::VmScheduling(const SchedulingView& view, const kube::Vmi& vmi,
                            const kube::LauncherPod* launcher, const migration::TargetPod& target)
     : view_(view),
-      target_(render_target(view.objects(), vmi, launcher, target, view.cluster())),
+      target_(render_target(view.index(), vmi, launcher, target, view.cluster())),
       ready_(view.filters(), target_.pod),
       gate_judges_(!target.stock.impossible),
-      knows_resources_(
-          target_.amounts_known &&
-          std::ranges::any_of(view.cluster().nodes,
-                              [](const auto& node) { return node.allocatable.has_value(); })),
-      quota_(exceeded_quota(view.objects(), vmi, launcher)) {}
+      knows_resources_(target_.amounts_known && view.index().knows_room()),
+      quota_(exceeded_quota(view.index(), vmi, launcher)),
+      attach_errors_(failing_attachments(view, target_.pod)) {
+    if (target_.least != target_.pod.requests && may_exceed_quota(view.index(), vmi, launcher)) {
+        target_.open.emplace_back(
+            "whether the target pod fits a ResourceQuota is not known: the KubeVirt object and the "
+            "present launcher disagree on its requests");
+    }
+}
+
+std::string VmScheduling::shape() const {
+    auto out = ready_.shape();
+    scheduling::add_to_shape(out, target_.own_terms);
+    scheduling::add_to_shape(out, target_.perhaps_tolerated);
+    scheduling::add_to_shape(out, target_.also_asked);
+    scheduling::add_to_shape(out, target_.perhaps_asked);
+    for (const bool flag : {target_.open.empty(), knows_resources_, quota_.has_value()}) {
+        out += flag ? 'y' : 'n';
+    }
+    return out;
+}
+
+scheduling::NodeMarks VmScheduling::marks() const {
+    auto out = ready_.marks();
+    view_.filters().tables().mark_short(target_.least, scheduling::mark::of_caller, out);
+    for (std::size_t i = 0; !attach_errors_.empty() && i < out.size(); ++i) {
+        if (attach_errors_.contains(view_.cluster().nodes[i].name)) {
+            out[i] |= scheduling::mark::individual;
+        }
+    }
+    return out;
+}
+
+/// The node has no room for the most that the target pod may request, but for the least.
+bool VmScheduling::may_fit(const migration::Reason& reason, std::size_t node) const {
+    if (reason.code != ReasonCode::resources || reason.keys.empty()) {
+        return false;
+    }
+    const auto least = target_.least.find(reason.keys.front());
+    return least != target_.least.end() && least->first != "pods" &&
+           least->second <= view_.filters().unrequested(node, least->first);
+}
 
 bool VmScheduling::tolerates_cordons() const {
     return scheduling::tolerates_cordon(target_.pod);
@@ -127,17 +207,33 @@ void VmScheduling::judge(std::size_t at, bool carries, migration::Comparison& an
             migration::leave_open(answer,
                                   doubt(reason.text + " by the VM, but by its present launcher",
                                         std::move(reason.keys)));
+        } else if (may_fit(reason, at)) {
+            migration::leave_open(
+                answer, doubt(reason.text + "; the target pod may request less, because the "
+                                            "KubeVirt object and the present launcher disagree",
+                              std::move(reason.keys)));
         } else if (finding.verdict == Verdict::cannot) {
             migration::refuse(answer, std::move(reason));
         } else {
             migration::leave_open(answer, std::move(reason));
         }
     }
-    if (quota_) {
-        migration::refuse(answer, *quota_);
-    }
+    add_refusals(node, answer);
     if (answer.gate != Verdict::cannot) {
         add_doubts(node, answer);
+    }
+}
+
+void VmScheduling::add_refusals(const scheduling::Node& node, migration::Comparison& answer) const {
+    for (const auto& [key, value] : target_.also_asked) {
+        if (node.labels.find(key) != value) {
+            migration::refuse(
+                answer,
+                {ReasonCode::selector, Layer::stock, "the target node has no label " + key, {key}});
+        }
+    }
+    if (quota_) {
+        migration::refuse(answer, *quota_);
     }
 }
 
@@ -153,9 +249,11 @@ void VmScheduling::add_doubts(const scheduling::Node& node, migration::Compariso
     for (const auto& why : target_.open) {
         migration::leave_open(answer, doubt(why, {}));
     }
-    if (view_.objects().scheduling->with_unread_pods.contains(node.name)) {
-        migration::leave_open(answer,
-                              doubt("what one of the node's pods takes cannot be read", {}));
+    if (const auto why = view_.why_use_unknown(node.name); !why.empty()) {
+        migration::leave_open(answer, doubt(std::string{why}, {}));
+    }
+    if (const auto found = attach_errors_.find(node.name); found != attach_errors_.end()) {
+        migration::leave_open(answer, doubt(found->second, {}));
     }
     if (knows_resources() && !node.allocatable) {
         migration::leave_open(
@@ -168,16 +266,21 @@ std::vector<std::string> VmScheduling::notes() const {
     const auto& told = *view_.objects().scheduling;
     const auto& claims = target_.pod.claims;
     const auto& cluster = view_.cluster();
-    if (told.pods.empty() || !told.all_pods) {
+    const auto& missing = view_.missing_launchers_note();
+    if (told.pods.empty() && !missing.empty()) {
+        out.emplace_back("no other pods are known: only what VMIs take or keep away is counted");
+    } else if (told.pods.empty() || !told.all_pods) {
         out.emplace_back(
             "no other pods are known: whether what it asks for is free, and what others keep "
             "away, is not judged");
     } else if (target_.amounts_known && !knows_resources()) {
         out.emplace_back("no node tells what it has for pods: free resources are not judged");
-    } else if (std::all_of(told.pods.begin(), told.pods.end(),
-                           [](const ScheduledPod& pod) { return pod.launcher; })) {
+    } else if (view_.index().has_only_launchers()) {
         out.emplace_back(
             "of all pods only launchers are known: what others take or keep away is not counted");
+    }
+    if (!told.pods.empty() && !missing.empty()) {
+        out.push_back(missing);
     }
     if (!claims.empty() && (!cluster.claims || !cluster.volumes)) {
         out.push_back("from where its volumes can be reached is not judged: " +

@@ -2,13 +2,16 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
 #include "cluster/model/objects.h"
+#include "cluster/scheduler/object_index.h"
 #include "cluster/scheduler/target_rendering.h"
 #include "migration/placement/comparison.h"
 #include "migration/scheduler/filters.h"
@@ -27,7 +30,7 @@ public:
     explicit SchedulingView(const Objects& objects);
     explicit SchedulingView(const Objects&& objects) = delete;
     /// Without the targets of migrations of that VMI that are under way: where it could go is asked
-    /// as if they were not there.
+    /// as if they were not there. For a VMI that has no node: without any of its pods.
     SchedulingView(const Objects& objects, const kube::Vmi& vmi);
     SchedulingView(const Objects&& objects, const kube::Vmi& vmi) = delete;
     SchedulingView(const SchedulingView&) = delete;
@@ -36,7 +39,8 @@ public:
     SchedulingView& operator=(SchedulingView&&) = delete;
     ~SchedulingView() = default;
 
-    [[nodiscard]] const Objects& objects() const noexcept { return objects_; }
+    [[nodiscard]] const Objects& objects() const noexcept { return index_.objects(); }
+    [[nodiscard]] const ObjectIndex& index() const noexcept { return index_; }
     [[nodiscard]] const migration::scheduling::Cluster& cluster() const noexcept {
         return cluster_;
     }
@@ -47,10 +51,18 @@ public:
     /// Whether it has the target of a migration of that VMI.
     [[nodiscard]] bool has_target_of(const kube::Vmi& vmi) const;
 
-private:
-    SchedulingView(const Objects& objects, migration::scheduling::Cluster cluster);
+    /// Why what is taken on the node is not known; empty if it is known.
+    [[nodiscard]] std::string_view why_use_unknown(std::string_view node) const;
+    /// One sentence on the launchers that were rendered from their VMIs; empty if there are none.
+    [[nodiscard]] const std::string& missing_launchers_note() const noexcept { return note_; }
 
-    const Objects& objects_;
+private:
+    SchedulingView(const Objects& objects, const kube::Vmi* without);
+    [[nodiscard]] migration::scheduling::Cluster make_cluster(const kube::Vmi* without);
+
+    ObjectIndex index_;
+    std::set<std::string, std::less<>> unmeasured_nodes_;
+    std::string note_;
     migration::scheduling::Cluster cluster_;
     migration::scheduling::Filters filters_;
     /// By the UIDs of their VMIs.
@@ -75,6 +87,10 @@ public:
     /// the node selector that the stock gate reads.
     void judge(std::size_t node, bool carries, migration::Comparison& answer) const;
 
+    /// See migration/scheduler/node_marks.h.
+    [[nodiscard]] std::string shape() const;
+    [[nodiscard]] migration::scheduling::NodeMarks marks() const;
+
     /// It may go to nodes that are cordoned.
     [[nodiscard]] bool tolerates_cordons() const;
     /// What it asks for is known, and what nodes have.
@@ -87,6 +103,8 @@ private:
     [[nodiscard]] bool is_told(const migration::Reason& reason, bool labels_refuse,
                                const migration::scheduling::Node& node) const;
     [[nodiscard]] bool is_tolerated_perhaps(const migration::scheduling::Node& node) const;
+    [[nodiscard]] bool may_fit(const migration::Reason& reason, std::size_t node) const;
+    void add_refusals(const migration::scheduling::Node& node, migration::Comparison& answer) const;
     void add_doubts(const migration::scheduling::Node& node, migration::Comparison& answer) const;
 
     const SchedulingView& view_;
@@ -94,7 +112,8 @@ private:
     migration::scheduling::PodFilters ready_;
     bool gate_judges_;  ///< it looks at no label where those of the source are inconsistent
     bool knows_resources_;
-    std::optional<migration::Reason> quota_;  ///< holds for every node
+    std::optional<migration::Reason> quota_;                 ///< holds for every node
+    std::map<std::string_view, std::string> attach_errors_;  ///< one clause, by node
 };
 
 }  // namespace scout::cluster

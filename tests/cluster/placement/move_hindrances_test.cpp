@@ -25,6 +25,7 @@ protected:
         objects.migrations.push_back(
             {.meta = other.meta, .vmi_name = text(other.meta.name), .phase = text(phase)});
         objects.vmis.push_back(other);
+        add(other.meta.name, from).pod.labels = {{"kubevirt.io/created-by", other.meta.uid}};
     }
     void press(std::size_t node, const char* condition) {
         objects.nodes[node].conditions.push_back({.type = text(condition), .status = text("True")});

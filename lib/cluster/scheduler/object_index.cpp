@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/scheduler/object_index.h"
+
+#include <algorithm>
+
+namespace scout::cluster {
+namespace {
+
+/// The objects under this key that are in this namespace, in their original order.
+template <class Object>
+std::vector<const Object*> indexed_in(
+    const std::unordered_multimap<std::string_view, const Object*>& index, std::string_view key,
+    std::string_view space) {
+    std::vector<const Object*> out;
+    const auto [begin, end] = index.equal_range(key);
+    for (auto each = begin; each != end; ++each) {
+        if (each->second->meta.space == space) {
+            out.push_back(each->second);
+        }
+    }
+    std::ranges::sort(out);
+    return out;
+}
+
+}  // namespace
+
+ObjectIndex::ObjectIndex(const Objects& objects)
+    : objects_(objects), kubevirt_(kubevirt_in_force(objects.kubevirts)) {
+    const auto& told = *objects.scheduling;
+    for (const auto& each : told.wishes) {
+        wishes_.emplace(each.meta.name, &each);
+    }
+    for (const auto& pod : told.pods) {
+        pods_.emplace(pod.meta.name, &pod);
+        only_launchers_ = only_launchers_ && pod.launcher;
+        const auto& labels = pod.pod.labels;
+        auto owner = labels.find("kubevirt.io/created-by");
+        owner = owner == labels.end() && pod.launcher ? labels.find("vm.kubevirt.io/name") : owner;
+        if (owner != labels.end() && !pod.final) {
+            launchers_.emplace(owner->second, &pod);
+        }
+    }
+    for (const auto& each : objects.migrations) {
+        migrations_.emplace(each.vmi_name.view(), &each);
+    }
+    for (const auto& each : told.quotas) {
+        quotas_.emplace(each.meta.space.view(), &each);
+    }
+    for (const auto& each : told.attachments) {
+        if (!each.error.empty()) {
+            attach_errors_.emplace(each.volume, &each);
+        }
+    }
+    for (const auto& room : told.rooms) {
+        if (room.allocatable) {
+            for (const auto& each : *room.allocatable) {
+                offered_.insert(each.first);
+            }
+        }
+    }
+}
+
+const VmiWishes* ObjectIndex::wishes_of(const kube::Vmi& vmi) const {
+    const auto found = indexed_in(wishes_, vmi.meta.name, vmi.meta.space.view());
+    return found.empty() ? nullptr : found.front();
+}
+
+const ScheduledPod* ObjectIndex::pod_of(const kube::LauncherPod* launcher) const {
+    if (launcher == nullptr) {
+        return nullptr;
+    }
+    const auto found = indexed_in(pods_, launcher->meta.name, launcher->meta.space.view());
+    return found.empty() ? nullptr : found.front();
+}
+
+std::vector<const ScheduledPod*> ObjectIndex::pods_of(const kube::Vmi& vmi) const {
+    auto found = indexed_in(launchers_, vmi.meta.uid, vmi.meta.space.view());
+    return found.empty() ? indexed_in(launchers_, vmi.meta.name, vmi.meta.space.view()) : found;
+}
+
+std::vector<const kube::Migration*> ObjectIndex::migrations_of(const kube::Vmi& vmi) const {
+    return indexed_in(migrations_, vmi.meta.name, vmi.meta.space.view());
+}
+
+std::vector<const ResourceQuota*> ObjectIndex::quotas_of(const kube::Vmi& vmi) const {
+    return indexed_in(quotas_, vmi.meta.space.view(), vmi.meta.space.view());
+}
+
+std::vector<const VolumeAttachment*> ObjectIndex::attach_errors(std::string_view volume) const {
+    return indexed_in(attach_errors_, volume, {});
+}
+
+}  // namespace scout::cluster
