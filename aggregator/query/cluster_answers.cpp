@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/logging.h"
+#include "cluster/placement/failed_migrations.h"
 #include "fleet/dump_fleet.h"
 #include "wire/messages/convert.h"
 #include "wire/messages/fleet_messages.h"
@@ -68,12 +69,21 @@ void hide_names(cluster::Objects& objects) {
         const auto found = numbers.find(name.view());
         name = kube::SharedText(found == numbers.end() ? std::string_view{} : found->second);
     };
+    const auto hide_route = [&hide](std::optional<kube::MigrationState>& state) {
+        if (state) {
+            hide(state->source_node);
+            hide(state->target_node);
+            // Other failures are quoted, and may name a node.
+            state->failure =
+                cluster::is_lasting_failure(*state) ? state->failure : kube::SharedText{};
+        }
+    };
     for (auto& vmi : objects.vmis) {
         hide(vmi.node);
-        if (vmi.migration) {
-            hide(vmi.migration->source_node);
-            hide(vmi.migration->target_node);
-        }
+        hide_route(vmi.migration);
+    }
+    for (auto& move : objects.migrations) {
+        hide_route(move.state);
     }
     for (auto& pod : objects.launchers) {
         hide(pod.node);

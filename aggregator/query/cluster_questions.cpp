@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -16,6 +17,7 @@
 #include "aggregator/runtime/kubevirts.h"
 #include "base/logging.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/placement/failed_migrations.h"
 #include "cluster/policy/migration_numbers.h"
 #include "wire/messages/fleet_messages.h"
 #include "wire/messages/json.h"
@@ -37,6 +39,39 @@ void gather_all(const kube::Informer<T>& informer, std::vector<std::shared_ptr<c
         }
     });
 }
+
+/// The migrations that were refused, and those that may disprove a refusal.
+class Refusals {
+public:
+    template <class Sources>
+    explicit Refusals(const Sources& objects) {
+        objects.migrations.each([this](const auto& move) { see(move->state); });
+        objects.vmis.each([this](const auto& vmi) { see(vmi->migration); });
+    }
+
+    [[nodiscard]] bool bear_on(const std::optional<kube::MigrationState>& state) const {
+        return state && state->completed &&
+               (state->failed ? uids_.contains(state->uid)
+                              : nodes_.contains(state->target_node.view()) ||
+                                    sources_.contains(state->target_node.view()));
+    }
+    [[nodiscard]] bool has_target(const kube::LauncherPod& pod) const {
+        return !pod.migration_uid.empty() && uids_.contains(pod.migration_uid);
+    }
+
+private:
+    void see(const std::optional<kube::MigrationState>& state) {
+        if (state && cluster::is_lasting_failure(*state)) {
+            uids_.insert(state->uid);
+            nodes_.insert(state->target_node.view());
+            sources_.insert(state->source_node.view());
+        }
+    }
+
+    std::set<std::string_view> uids_;
+    std::set<std::string_view> nodes_;
+    std::set<std::string_view> sources_;  ///< a guest that came there may have another CPU
+};
 
 /// Only the agent of a VMI's own node is believed, and only while its reports are fresh.
 std::map<std::string, Guest> reported_guests(const Registry& registry,
@@ -210,7 +245,7 @@ void ClusterQuestions::gather_guests(ClusterQuestion& asked) const {
     }
 }
 
-/// The VMI first, and behind it those whose migrations it may have to wait for.
+/// The VMI first, and behind it those whose migrations it may have to wait for or learn from.
 void ClusterQuestions::gather_guest(ClusterQuestion& asked) const {
     const auto& space = asked.question.space;
     const auto& name = asked.question.name;
@@ -222,17 +257,24 @@ void ClusterQuestions::gather_guest(ClusterQuestion& asked) const {
     const auto of_guest = [&space, &name](const auto& object) {
         return object.vmi_name == name && object.meta.space == space;
     };
-    gather_all(sources_.objects.migrations, asked.migrations, [&of_guest](const auto& move) {
-        return of_guest(move) || cluster::takes_place(move.phase.view());
-    });
+    const Refusals refusals(sources_.objects);
+    gather_all(sources_.objects.migrations, asked.migrations,
+               [&of_guest, &refusals](const auto& move) {
+                   return of_guest(move) || cluster::takes_place(move.phase.view()) ||
+                          refusals.bear_on(move.state);
+               });
+    std::set<std::pair<std::string_view, std::string_view>> moved;
     for (const auto& move : asked.migrations) {
-        const auto other =
-            sources_.objects.vmis.find(move->meta.space.view(), move->vmi_name.view());
-        if (other && std::ranges::count(asked.vmis, other) == 0) {
-            asked.vmis.push_back(other);
-        }
+        moved.emplace(move->meta.space.view(), move->vmi_name.view());
     }
-    gather_all(sources_.objects.launchers, asked.launchers, of_guest);
+    gather_all(sources_.objects.vmis, asked.vmis, [&vmi, &moved, &refusals](const auto& other) {
+        return &other != vmi.get() && (moved.contains({other.meta.space.view(), other.meta.name}) ||
+                                       refusals.bear_on(other.migration));
+    });
+    gather_all(sources_.objects.launchers, asked.launchers,
+               [&of_guest, &refusals](const auto& pod) {
+                   return of_guest(pod) || refusals.has_target(pod);
+               });
 }
 
 /// Null where it cannot be read; the answer says then what it does not judge. To who may not see

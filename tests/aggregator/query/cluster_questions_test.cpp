@@ -111,6 +111,26 @@ TEST_F(ClusterQuestionsTest, TellsWhereAVmiCanGo) {
               "where?grouped=true");
 }
 
+TEST_F(ClusterQuestionsTest, TheRefusalOfAnotherVmCountsWithoutItsName) {
+    shop.store("virtualmachineinstancemigrations", {R"({
+        "metadata":{"name":"secret","namespace":"bank","uid":"m","resourceVersion":"5"},
+        "spec":{"vmiName":"vault"},
+        "status":{"phase":"Failed","migrationState":{
+            "migrationUid":"m","sourceNode":"east","targetNode":"north","failed":true,
+            "failureReason":"guest CPU doesn't match specification: missing features: hle"}}})"});
+    read_all();
+    for (const bool may_see_nodes : {true, false}) {
+        const auto text = ask({.kind = Question::Kind::vmi_where,
+                               .space = "shop",
+                               .name = "web",
+                               .options = {},
+                               .may_see_nodes = may_see_nodes});
+        ASSERT_TRUE(text) << text.error().message;
+        EXPECT_THAT(*text, testing::HasSubstr("the target lacks the CPU feature hle"));
+        EXPECT_THAT(*text, testing::Not(testing::ContainsRegex("secret|vault")));
+    }
+}
+
 TEST_F(ClusterQuestionsTest, TellsEqualAnswersOnceToWhoAsksForGroups) {
     shop.store("nodes", {node("east", "x"), node("a", "x"), node("b", "y"), node("c", "x")});
     read_all();
