@@ -51,6 +51,8 @@ struct LauncherPod {
     std::string migration_uid;
     Labels node_selector;
     SharedText without_digest;  ///< a containerDisk container whose imageID has no digest
+    SharedText image;               ///< of the container compute
+    bool allows_emulation = false;  ///< it was rendered while useEmulation was set
     std::int64_t priority = 0;
     PodRequests requests;
     std::optional<WallTime> deletion;  ///< when the kubelet's patience ends

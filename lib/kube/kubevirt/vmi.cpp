@@ -393,7 +393,7 @@ auto status_into(Vmi& vmi, ActivePods& active_pods, QuantityText& memory, DiskTe
 
 auto metadata_into(Vmi& vmi, Controlled& controlled, TraitFields& fields) {
     return metadata(vmi.meta, Field{"labels", vmi.labels}, Field{"deletionTimestamp", vmi.deletion},
-                    Field{"ownerReferences", controlled},
+                    Field{"creationTimestamp", vmi.creation}, Field{"ownerReferences", controlled},
                     Nested{"annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source},
                            Field{grace_key, vmi.wanted_grace},
                            Field{"kubevirt.io/allow-pod-bridge-network-live-migration",
