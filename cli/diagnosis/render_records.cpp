@@ -110,9 +110,10 @@ json::object json_act(const cluster::OwnAct& act) {
 }
 
 /// "shop/web, VMI Running"
-std::string vm_text(const cluster::CauseStory& story) {
-    return story.vmi +
-           (story.vmi_phase.empty() ? ", whose VMI is gone" : ", VMI " + story.vmi_phase) +
+std::string vm_text(const cluster::CauseStory& story, const TableStyle& style) {
+    const auto* absent =
+        style.incomplete ? ", whose VMI is not in the input" : ", whose VMI is gone";
+    return story.vmi + (story.vmi_phase.empty() ? absent : ", VMI " + story.vmi_phase) +
            (story.mark.empty() ? ""
                                : ", marked to leave " + story.mark +
                                      ", and no migration of it runs: see scoutctl stuck --live");
@@ -264,7 +265,7 @@ json::value to_json(const cluster::CauseStory& answer) {
 }
 
 std::string to_table(const cluster::CauseStory& answer, const TableStyle& style) {
-    auto out = field("VM", vm_text(answer), style) +
+    auto out = field("VM", vm_text(answer, style), style) +
                field("Launcher", launcher_text(answer), style) +
                field("Cause", cause_text(answer.answer), style);
     return out + (style.wide ? all_lines(answer, style) : short_lines(answer, style));

@@ -115,7 +115,7 @@ int forecast_exit_code(const cluster::MoveForecast& forecast) {
 Result<cluster::MoveForecast> judged(Session& session, const Request& request,
                                      const cluster::Dump& dump, const migration::CpuMap* map,
                                      MoveRequest& asked) {
-    if (dump.objects.nodes.empty()) {
+    if (dump.objects.nodes.empty() && dump.objects.vmis.empty()) {
         return fail(Errc::invalid, "expected Node objects (kubectl get nodes -o yaml), found none");
     }
     if (request.move.manifest.empty()) {

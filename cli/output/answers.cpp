@@ -29,6 +29,9 @@ Verdict overall(const migration::Placement& placement) noexcept {
     if (any(Verdict::can)) {
         return Verdict::can;
     }
+    if (placement.blocked) {
+        return Verdict::cannot;
+    }
     // Where nobody was asked, nothing is known.
     return any(Verdict::unknown) || nodes.empty() ? Verdict::unknown : Verdict::cannot;
 }

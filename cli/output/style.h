@@ -16,7 +16,8 @@ enum class Tone : std::uint8_t { plain, good, bad, doubtful, strong, faint };
 /// How tables look.
 struct TableStyle {
     bool colour = false;
-    bool wide = false;  ///< all columns and full lists
+    bool wide = false;        ///< all columns and full lists
+    bool incomplete = false;  ///< an object that is absent from the input may still exist
 };
 
 /// The text with terminal colours around it, if they are wanted. The text must be printable().

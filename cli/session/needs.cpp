@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "cli/policy/tune.h"
 #include "cli/session/request.h"
 
 namespace scout::cli {
@@ -69,7 +68,7 @@ CommandNeeds needs_of_where(const Request& request) {
 }
 
 CommandNeeds needs_of_policy(const Request& request) {
-    if (request.subject == tune_word) {
+    if (request.subject == "tune") {
         return {};  // It refuses to work on incomplete input.
     }
     if (request.subject == "lint") {

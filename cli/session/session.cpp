@@ -7,8 +7,10 @@
 #include "base/logging.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
+#include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/output/write_levels.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/source/live.h"
 #include "documents/cpu_map_files.h"
 #include "fleet/dump_fleet.h"
@@ -18,6 +20,14 @@ namespace {
 
 /// For the largest clusters over a slow line.
 constexpr auto live_limit = std::chrono::minutes{5};
+
+const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::Dump& dump) {
+    return dump.objects.kubevirts;
+}
+
+const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::RecordDump& dump) {
+    return dump.records.kubevirts;
+}
 
 }  // namespace
 
@@ -124,6 +134,10 @@ Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     // A command that reads twice answers from its first input.
     if (dump && !gaps_) {
         gaps_ = cluster::find_gaps(*dump, dump_.needs.objects);
+        if (dump_.needs.is_question) {
+            version_note_ =
+                cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts_of(*dump)));
+        }
     }
     return dump;
 }
@@ -174,10 +188,30 @@ int Session::show(const AnyMatrix& answer) {
 
 int Session::show_text(std::string_view text, int code) {
     const auto gaps = gaps_for(code);
+    std::string footer;
+    if (for_people()) {
+        footer = version_note_.empty() ? "" : note_lines({version_note_});
+        footer += gap_lines(gaps, style());
+    }
     const bool written =
-        surroundings_.write(text) &&
-        (gaps.empty() || !for_people() || surroundings_.write(gap_lines(gaps, style())));
+        surroundings_.write(text) && (footer.empty() || surroundings_.write(footer));
     return told_all(written, !gaps.empty() && dump_.needs.is_question ? exit_code::unknown : code);
+}
+
+std::string Session::serialize(boost::json::value answer, const Gaps& gaps,
+                               IncompleteForm form) const {
+    if (!version_note_.empty()) {
+        auto* notes = answer.is_object() ? answer.as_object().if_contains("notes") : nullptr;
+        if (notes != nullptr && notes->is_array()) {
+            notes->as_array().push_back(json_text(version_note_));
+        } else {
+            tell(version_note_);
+        }
+    }
+    if (!gaps.empty()) {
+        add_gaps(answer, gaps, std::move(form));
+    }
+    return format_ == Format::json ? to_json_text(answer) : to_yaml_text(answer);
 }
 
 Gaps Session::gaps_for(int code) const {
@@ -210,11 +244,7 @@ int Session::fail_with(const Error& error) const {
     if (gaps.empty() || !dump_.needs.is_question) {
         return exit_code::error;
     }
-    boost::json::value json = json_answer();
-    add_gaps(json, gaps, {});
-    const auto text = for_people()              ? gap_lines(gaps, style())
-                      : format_ == Format::json ? to_json_text(json)
-                                                : to_yaml_text(json);
+    const auto text = for_people() ? gap_lines(gaps, style()) : serialize(json_answer(), gaps, {});
     return told_all(surroundings_.write(text), exit_code::unknown);
 }
 

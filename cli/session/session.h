@@ -73,7 +73,9 @@ public:
         return format_ == Format::table || format_ == Format::wide;
     }
     [[nodiscard]] TableStyle style() const noexcept {
-        return {.colour = surroundings_.colour, .wide = format_ == Format::wide};
+        return {.colour = surroundings_.colour,
+                .wide = format_ == Format::wide,
+                .incomplete = gaps_ && !gaps_->empty()};
     }
     [[nodiscard]] bool progress() const noexcept { return surroundings_.progress; }
     /// The same for answers that are written piece by piece.
@@ -154,12 +156,11 @@ private:
         if (for_people()) {
             return form.instead.empty() ? to_table(answer, style()) : form.instead + "\n";
         }
-        boost::json::value json = to_json(answer);
-        if (!gaps.empty()) {
-            add_gaps(json, gaps, std::move(form));
-        }
-        return format_ == Format::json ? to_json_text(json) : to_yaml_text(json);
+        return serialize(to_json(answer), gaps, std::move(form));
     }
+    /// JSON or YAML, with the gaps and the note about KubeVirt's version.
+    [[nodiscard]] std::string serialize(boost::json::value answer, const Gaps& gaps,
+                                        IncompleteForm form) const;
 
     /// The gaps that could change an answer with this exit code.
     [[nodiscard]] Gaps gaps_for(int code) const;
@@ -188,6 +189,7 @@ private:
     Surroundings surroundings_;
     DumpRequest dump_;
     std::optional<Gaps> gaps_;
+    std::string version_note_;
     std::optional<migration::CpuMap> map_;
     bool map_looked_for_ = false;
 };

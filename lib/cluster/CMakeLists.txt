@@ -35,6 +35,6 @@ scout_library(cluster
         source/byte_source.cpp source/dump_archive.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp
         source/live_placing.cpp source/live_records.cpp source/records.cpp source/twofold.cpp
-        source/distributions.cpp source/gaps.cpp
+        source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp
     PUBLIC scout::base scout::migration scout::kube
     PRIVATE Boost::json simdjson::simdjson PkgConfig::LIBYAML ZLIB::ZLIB ${CMAKE_DL_LIBS})

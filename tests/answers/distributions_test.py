@@ -5,7 +5,9 @@ import json
 import re
 import unittest
 
-from harness import AnswerTest, load, without
+from harness import AnswerTest, find, load, without
+
+SETTINGS = {"liveMigrationConfig": {"completionTimeoutPerGiB": 777}}
 
 
 def as_deckhouse(objects):
@@ -24,8 +26,6 @@ def hyperconverged(version, spec, annotations=None):
 
 
 class DistributionsTest(AnswerTest):
-    SETTINGS = {"liveMigrationConfig": {"completionTimeoutPerGiB": 777}}
-
     def setUp(self):
         super().setUp()
         self.objects = load("complete/dump.yaml")
@@ -43,17 +43,37 @@ class DistributionsTest(AnswerTest):
                 self.assertEqual(self.answer(*command, "--from", renamed, exit_code=0), expected)
 
     def test_hyperconverged_stands_in_for_the_kubevirt_object(self):
-        for hco in (hyperconverged("v1beta1", self.SETTINGS), hyperconverged("v1", {"virtualization": self.SETTINGS})):
+        for hco in (hyperconverged("v1beta1", SETTINGS), hyperconverged("v1", {"virtualization": SETTINGS})):
             with self.subTest(hco["apiVersion"]):
                 self.assertRegex(self.policy([*without(self.objects, "KubeVirt"), hco]), "completionTimeoutPerGiB +777")
 
     def test_the_kubevirt_object_wins(self):
-        table = self.policy([hyperconverged("v1beta1", self.SETTINGS), *self.objects])
+        table = self.policy([hyperconverged("v1beta1", SETTINGS), *self.objects])
         self.assertRegex(table, "completionTimeoutPerGiB +150")
 
     def test_a_json_patch_leaves_the_settings_open(self):
-        hco = hyperconverged("v1beta1", self.SETTINGS, {"kubevirt.kubevirt.io/jsonpatch": "[]"})
+        hco = hyperconverged("v1beta1", SETTINGS, {"kubevirt.kubevirt.io/jsonpatch": "[]"})
         self.assertIn("add the KubeVirt object", self.policy([*without(self.objects, "KubeVirt"), hco], exit_code=3))
+
+    def test_a_support_bundle_without_a_namespace_gives_no_all_clear(self):
+        def stuck(names, exit_code):
+            listed = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}} for name in names]
+            self.dump(listed, "yamls/cluster/namespaces.json")
+            return self.scoutctl("stuck", "--from", self.folder, exit_code=exit_code).stdout
+
+        (self.folder / "yamls/cluster").mkdir(parents=True)
+        (self.folder / "yamls/namespaced/prod").mkdir(parents=True)
+        self.dump(self.objects, "yamls/namespaced/prod/objects.json")
+        self.assertIn("nothing is stuck", stuck(["prod", "kube-public"], 0))
+        self.assertIn("no objects of the namespaces shop", stuck(["prod", "shop"], 3))
+
+    def test_a_newer_kubevirt_gets_a_note(self):
+        find(self.objects, "KubeVirt")["status"].update(observedKubeVirtVersion="v1.42.0", targetKubeVirtVersion="v1.42.0")
+        dump = self.dump(self.objects)
+        self.assertIn("v1.42.0", " ".join(self.answer("where", "prod/app", "--from", dump, exit_code=0)["notes"]))
+        for command in (["where", "prod/app"], ["stuck"]):
+            self.assertIn("v1.42.0", self.scoutctl(*command, "--from", dump, exit_code=0).stdout)
+        self.assertIn("v1.42.0", self.scoutctl("stuck", "--from", dump, "-o", "json", exit_code=0).stderr)
 
 
 if __name__ == "__main__":

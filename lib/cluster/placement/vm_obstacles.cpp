@@ -195,7 +195,8 @@ void apply_obstacles(const std::vector<Obstacle>& obstacles, migration::Placemen
     std::vector<migration::Reason> blocking;
     std::vector<migration::Reason> doubts;
     for (const auto& obstacle : obstacles) {
-        if (obstacle.effect == Effect::note) {
+        placement.blocked = placement.blocked || obstacle.effect == Effect::blocks;
+        if (obstacle.effect == Effect::note || placement.nodes.empty()) {
             placement.notes.push_back(obstacle.text);
         } else {
             (obstacle.effect == Effect::blocks ? blocking : doubts)

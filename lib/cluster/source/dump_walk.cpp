@@ -75,8 +75,9 @@ Status DumpWalk::read(const std::vector<std::filesystem::path>& paths,
                       const DumpProgress& progress) {
     auto read = read_dump_files(paths, limits_, progress,
                                 [this](const DumpFile& file) { read_file(file); });
-    if (read) {
-        read_hyperconverged();
+    read_hyperconverged();
+    if (auto uncollected = bundle_.left_out()) {
+        leave_out(*std::move(uncollected));
     }
     return read;
 }
@@ -208,6 +209,7 @@ void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std:
         read_list(place, kube::split_list(text),
                   of_kind.substr(0, of_kind.size() - list_suffix.size()));
     } else {
+        bundle_.add(place, of_kind, name);
         read_item(place, text, group_of(api_version), of_kind);
     }
 }

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/source/bundle_coverage.h"
 #include "cluster/source/distributions.h"
 #include "cluster/source/dump.h"
 #include "kube/client/resource_version.h"
@@ -85,6 +86,7 @@ private:
     std::unique_ptr<kube::JsonReader> reader_;
     std::vector<LeftOut> left_out_;
     KindNames kinds_;
+    BundleCoverage bundle_;
     std::optional<std::pair<std::string, DerivedKubeVirt>> hyperconverged_;  ///< with its place
     std::size_t files_ = 0;
     std::size_t other_kinds_ = 0;

@@ -174,7 +174,7 @@ bool uses_claims(const Objects& objects, const GapFinder& finder) {
             with_claims.insert(full_name(vmi.meta));
         }
     }
-    return std::ranges::any_of(objects.vmis, [&](const kube::Vmi& vmi) {
+    return std::ranges::any_of(objects.vmis, [&finder, &with_claims](const kube::Vmi& vmi) {
         return finder.is_asked(vmi) && with_claims.contains(full_name(vmi.meta));
     });
 }

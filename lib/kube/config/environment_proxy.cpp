@@ -47,7 +47,8 @@ bool bypasses_proxy(const ServerAddress& server, const std::string& no_proxy) {
     boost::algorithm::split(entries, boost::algorithm::to_lower_copy(no_proxy),
                             [](char c) { return c == ',' || c == ' '; });
     const auto port = ":" + std::to_string(server.port);
-    return std::ranges::any_of(entries, [&](const std::string& entry) {
+    return std::ranges::any_of(entries, [&server, &host, &address, &is_name,
+                                         &port](const std::string& entry) {
         if (entry == "*" || entry == host || entry == server.authority()) {
             return true;
         }

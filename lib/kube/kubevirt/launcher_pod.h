@@ -50,7 +50,7 @@ struct LauncherPod {
     /// The migration whose target it was made for. It stays after the migration.
     std::string migration_uid;
     Labels node_selector;
-    SharedText without_digest;  ///< a containerDisk container whose imageID has no digest
+    SharedText without_digest;      ///< a containerDisk container whose imageID has no digest
     SharedText image;               ///< of the container compute
     bool allows_emulation = false;  ///< it was rendered while useEmulation was set
     std::int64_t priority = 0;

@@ -85,6 +85,7 @@ struct Placement {
     std::string source;   ///< node on which the guest runs now; not among `nodes`; may be empty
     std::vector<NodeAnswer> nodes;   ///< sorted by name
     std::vector<std::string> notes;  ///< what to know of the answer as a whole, one sentence each
+    bool blocked = false;            ///< the guest cannot migrate, whichever nodes there are
 };
 
 /// The note on what no answer about this guest judges; empty if everything is judged, or each

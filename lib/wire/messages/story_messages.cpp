@@ -88,10 +88,22 @@ void write_move(const cluster::PastMove& move, v1::WhyResponse::Move& out) {
     }
 }
 
+void write_cause(migration::Cause cause, v1::WhyResponse& out) {
+    using migration::Cause;
+    const bool added = cause > Cause::guest_shutdown && cause != Cause::unknown;
+    out.set_cause(std::string{to_string(added ? Cause::unknown : cause)});
+    if (added) {
+        out.set_added_cause(std::string{to_string(cause)});
+    }
+}
+
 void take_cause(const v1::WhyResponse& response, migration::CauseAnswer& answer, Checks& checks) {
     answer.cause = migration::cause_named(response.cause());
     if (!answer.cause && !response.cause().empty()) {
         checks.fault("cause", "a known word or none", response.cause());
+    }
+    if (const auto added = migration::cause_named(response.added_cause())) {
+        answer.cause = added;
     }
     answer.resource = cut(response.resource(), text_limit);
     if (checks.count("evidence", response.evidence_size())) {
@@ -138,8 +150,8 @@ v1::WhyResponse to_wire(const cluster::CauseStory& story) {
     if (story.ended) {
         out.set_ended_unix_ms(unix_ms(*story.ended));
     }
-    if (story.answer.cause) {
-        out.set_cause(std::string{to_string(*story.answer.cause)});
+    if (const auto cause = story.answer.cause) {
+        write_cause(*cause, out);
     }
     out.set_resource(story.answer.resource);
     assign(out.mutable_evidence(), story.answer.evidence);

@@ -92,7 +92,8 @@ TEST_F(DumpTest, OnlyWhatIsAskedAboutIsKept) {
 
     const auto dump = read();
 
-    EXPECT_TRUE(dump.left_out.empty());
+    ASSERT_EQ(dump.left_out.size(), 1U);
+    EXPECT_EQ(dump.left_out[0].loss, Loss::unknown_group);
     ASSERT_EQ(dump.objects.launchers.size(), 1U);
     EXPECT_EQ(dump.objects.launchers[0].node, "n1");
     ASSERT_EQ(dump.objects.vmis.size(), 1U);

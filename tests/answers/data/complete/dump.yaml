@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # A healthy cluster with two nodes and one VM. No object is missing.
 apiVersion: kubevirt.io/v1
 kind: KubeVirt

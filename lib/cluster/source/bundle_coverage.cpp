@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/source/bundle_coverage.h"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "cluster/model/name_list.h"
+
+namespace scout::cluster {
+namespace {
+
+/// Kubernetes, Rancher and Harvester create these, and run no VMs in them.
+bool is_platform_namespace(std::string_view name) {
+    static constexpr std::array prefixes{"kube-",      "cattle-",   "fleet-", "cluster-fleet-",
+                                         "harvester-", "longhorn-", "p-",     "local-p-",
+                                         "u-",         "user-"};
+    return name == "local" ||
+           std::ranges::any_of(prefixes, [name](const char* p) { return name.starts_with(p); });
+}
+
+}  // namespace
+
+void BundleCoverage::add(std::string_view place, std::string_view kind, std::string_view name) {
+    constexpr std::string_view folder = "yamls/namespaced/";
+    if (const auto start = place.find(folder); start != std::string_view::npos) {
+        place.remove_prefix(start + folder.size());
+        collected_.emplace(place.substr(0, place.find('/')));
+    } else if (kind == "Namespace" && place.find("yamls/cluster/") != std::string_view::npos) {
+        listed_.emplace(name);
+    }
+}
+
+std::optional<LeftOut> BundleCoverage::left_out() const {
+    std::vector<std::string> absent;
+    for (const auto& name : listed_) {
+        if (!collected_.contains(name) && !is_platform_namespace(name)) {
+            absent.push_back(name);
+        }
+    }
+    if (absent.empty()) {
+        return std::nullopt;
+    }
+    return LeftOut{.place = "support bundle",
+                   .reason = "it has no objects of the namespaces " + first_names(absent) +
+                             "; add them to the setting support-bundle-namespaces",
+                   .kind = "VirtualMachineInstance",
+                   .loss = Loss::missing};
+}
+
+}  // namespace scout::cluster
