@@ -394,6 +394,10 @@ class TargetPodTest(PlacementTest):
         self.assertEqual(self.codes("f2"), ["resources"])
         self.assert_requests("memory", self.real_target)
 
+    def test_a_specification_that_cannot_be_read(self):
+        self.vmi["spec"]["domain"]["resources"] = {"requests": {"cpu": "many"}}
+        self.assertEqual(self.verdicts()["f2"], "unknown")
+
     def test_unchanged_settings(self):
         self.defaults()
         self.assert_requests("memory", self.present)

@@ -235,6 +235,14 @@ void take_settings(const ObjectIndex& index, const VmiWishes* wishes, const Sche
         out.open.push_back("its next launcher gets the RuntimeClass " + runtime.str() +
                            ", whose overhead and node selector are not known");
     }
+    const auto& settings = kubevirt->launcher;
+    if (wishes != nullptr && !wishes->guest.has_memory() &&
+        (!settings.overhead_ratio.empty() || settings.memory_overcommit ||
+         settings.cpu_allocation_ratio)) {
+        out.open.emplace_back(
+            "its memory or CPUs cannot be read, so the effect of the KubeVirt object's ratios on "
+            "its next launcher is not known");
+    }
     if (wishes == nullptr || !gate_enabled(kubevirt, "HypervStrictCheck")) {
         return;
     }
