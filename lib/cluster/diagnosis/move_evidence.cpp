@@ -121,7 +121,7 @@ bool is_overcome(const kube::SeenEvent& warning, const MoveEvidence::Events& eve
     const auto reason = warning.reason.view();
     const bool of_setup = reason == "FailedAttachVolume" || reason == "FailedMount" ||
                           reason == "FailedMapVolume" || reason == "FailedCreatePodSandBox";
-    return std::ranges::any_of(events, [&](const kube::SeenEvent* later) {
+    return std::ranges::any_of(events, [&warning, reason, of_setup](const kube::SeenEvent* later) {
         const auto step = later->reason.view();
         if (later->at < warning.at) {
             return false;

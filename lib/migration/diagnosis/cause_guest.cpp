@@ -20,8 +20,8 @@ constexpr std::chrono::seconds guest_report_window{300};
 /// causes SyncFailed while it delays a stop, which is no failure.
 const CauseEvent* last_report(const CauseFacts& facts, EventOn on, std::string_view reason,
                               std::string_view text = {}) {
-    const auto found =
-        std::find_if(facts.events.rbegin(), facts.events.rend(), [&](const CauseEvent& event) {
+    const auto found = std::find_if(
+        facts.events.rbegin(), facts.events.rend(), [on, reason, text](const CauseEvent& event) {
             return event.on == on && event.reason == reason &&
                    event.message.find(text) != std::string::npos &&
                    event.message.find("plugin virt-scout") == std::string::npos;

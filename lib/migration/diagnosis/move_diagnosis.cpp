@@ -151,10 +151,11 @@ constexpr auto lost_targets = std::to_array<ClueRule>({
 
 const MoveClue* find_clue(const MoveInputs& move, ClueAbout about, std::string_view reason,
                           std::string_view phrase = {}) {
-    const auto found = std::ranges::find_if(move.clues, [&](const MoveClue& clue) {
-        return clue.about == about && clue.reason.starts_with(reason) &&
-               mentions(clue.message, {phrase});
-    });
+    const auto found =
+        std::ranges::find_if(move.clues, [about, reason, phrase](const MoveClue& clue) {
+            return clue.about == about && clue.reason.starts_with(reason) &&
+                   mentions(clue.message, {phrase});
+        });
     return found == move.clues.end() ? nullptr : &*found;
 }
 
