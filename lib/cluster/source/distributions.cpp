@@ -57,9 +57,9 @@ const boost::json::value& value_at(const boost::json::value& root, std::string_v
     return found == nullptr ? none : *found;
 }
 
-template <std::size_t size>
+template <std::size_t Size>
 boost::json::object copy_fields(const boost::json::value& from,
-                                const std::array<TextPair, size>& fields) {
+                                const std::array<TextPair, Size>& fields) {
     boost::json::object to;
     for (const auto& [name, pointer] : fields) {
         if (const auto& value = value_at(from, pointer); !value.is_null()) {

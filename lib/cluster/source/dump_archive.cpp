@@ -30,9 +30,10 @@ class Libarchive {
 public:
     [[nodiscard]] bool is_complete() const noexcept { return complete_; }
 
-// NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a member's name
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a member's name
 #define SCOUT_ARCHIVE(name) \
     decltype(&::archive_##name) name = find<decltype(::archive_##name)>("archive_" #name)
+    // NOLINTEND(bugprone-macro-parentheses)
     SCOUT_ARCHIVE(entry_filetype);
     SCOUT_ARCHIVE(entry_hardlink);
     SCOUT_ARCHIVE(entry_pathname);
