@@ -80,7 +80,8 @@ void TargetAdmission::judge_move(const kube::AdmissionRequest& request,
 /// What will keep it from going anywhere, as things are now; empty: nothing that is seen here. Not
 /// refused: the migration is made, and fails as others do (proposal added-node-selector-term).
 std::string TargetAdmission::outlook(const cluster::CarriedMove& move) const {
-    const auto& [added, term] = move.request.wish;
+    const auto& added = move.request.wish.added;
+    const auto& term = move.request.wish.term;
     if (!sources_.nodes.readable() || !term) {
         return {};
     }

@@ -79,6 +79,23 @@ NodeReasons reasons_by_node(Session& session, const std::string& vm, const std::
     return cluster::place_vmi(dump->objects, **vmi, *map, wish).nodes;
 }
 
+/// A pending migration without a known cause gets the reasons of `where`, if no node takes the VM.
+NodeReasons reasons_for_move(Session& session, const std::string& vm,
+                             const cluster::PastMove& move) {
+    if (lacks_node(move.diagnosis)) {
+        return reasons_by_node(session, vm, move.name);
+    }
+    if (move.phase != "Pending" || !move.diagnosis ||
+        move.diagnosis->cause != migration::MoveCause::unknown) {
+        return {};
+    }
+    auto nodes = reasons_by_node(session, vm, move.name);
+    const bool refused = std::ranges::all_of(nodes, [](const auto& each) {
+        return each.comparison.verdict == migration::Verdict::cannot;
+    });
+    return refused ? std::move(nodes) : NodeReasons{};
+}
+
 Result<std::vector<kube::MoveRecord>> list_moves(Session& session, const Request& request,
                                                  const cluster::MoveName& name) {
     const auto access = access_to_change(request.dump.access);
@@ -112,16 +129,14 @@ VmWhy with_node_reasons(Session& session, VmWhy answer) {
     const auto* move = answer.troubled_move();
     if (lacks_node(answer.not_started)) {
         answer.nodes = for_first_launcher(reasons_by_node(session, answer.story.vmi, {}));
-    } else if (!answer.not_started && move != nullptr && lacks_node(move->diagnosis)) {
-        answer.nodes = reasons_by_node(session, answer.story.vmi, move->name);
+    } else if (!answer.not_started && move != nullptr) {
+        answer.nodes = reasons_for_move(session, answer.story.vmi, *move);
     }
     return answer;
 }
 
 MoveWhy with_node_reasons(Session& session, MoveWhy answer) {
-    if (lacks_node(answer.story.move.diagnosis)) {
-        answer.nodes = reasons_by_node(session, answer.story.vmi, answer.story.move.name);
-    }
+    answer.nodes = reasons_for_move(session, answer.story.vmi, answer.story.move);
     return answer;
 }
 

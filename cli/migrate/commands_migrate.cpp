@@ -156,6 +156,9 @@ int run_migrate(Session& session, const Request& request) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
     const int code = forecast_exit_code(*forecast);
+    if (forecast->verdict == cluster::MoveVerdict::refused) {
+        session.ignore_missing_nodes();
+    }
     if (move.dry_run || code != exit_code::can) {
         return session.show(*forecast, code);
     }

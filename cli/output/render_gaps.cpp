@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/output/render_gaps.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <boost/json/array.hpp>
@@ -15,6 +16,10 @@ namespace scout::cli {
 namespace {
 
 constexpr const char* incomplete_input = "the input is incomplete";
+constexpr const char* complete_dump_command =
+    "kubectl get "
+    "nodes,kubevirts,vms,vmis,vmims,pods,events,pvc,pv,csinodes,resourcequotas,namespaces,"
+    "migrationpolicies -A -o yaml";
 
 const char* cause_code(cluster::Loss cause) {
     if (cause == cluster::Loss::unknown_group) {
@@ -70,6 +75,10 @@ void add_gaps(boost::json::value& answer, const Gaps& gaps, IncompleteForm form)
     if (!form.instead.empty() && object.contains("summary")) {
         object["summary"] = json_text(form.instead);
     }
+    if (auto* uncertain = object.if_contains("uncertain");
+        uncertain != nullptr && uncertain->is_bool()) {
+        *uncertain = true;
+    }
     object["missing"] = std::move(missing);
 }
 
@@ -77,6 +86,9 @@ std::string gap_lines(const Gaps& gaps, const TableStyle& style) {
     std::string lines;
     for (const auto& gap : gaps) {
         lines += paint("incomplete: ", Tone::doubtful, style.colour) + shown(gap.text) + "\n";
+    }
+    if (std::ranges::count(gaps, cluster::Loss::missing, &cluster::Gap::cause) > 0) {
+        lines += std::string{"to make a complete dump: "} + complete_dump_command + "\n";
     }
     return lines;
 }

@@ -37,6 +37,9 @@ Result<Subject> resolve(const std::string& text, bool in_cluster) {
 /// `why-not` tells the whole story to people, and to scripts what `where` does.
 int show_placement(Session& session, const migration::Placement& placement, bool story) {
     const auto code = exit_code_of(overall(placement));
+    if (placement.blocked) {
+        session.ignore_missing_nodes();
+    }
     if (story && session.for_people()) {
         return session.show_text(explain(placement, session.style()), code);
     }

@@ -72,7 +72,7 @@ CommandNeeds needs_of_policy(const Request& request) {
         return {};  // It refuses to work on incomplete input.
     }
     if (request.subject == "lint") {
-        return question({{.kind = "MigrationPolicy", .required = true}});
+        return question({any_policies});
     }
     return question({any_vmis, kubevirt_object, any_policies}, request.subject);
 }

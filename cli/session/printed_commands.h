@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -26,11 +27,15 @@ namespace scout::cli {
 /// Makes printed commands address the dump or cluster of this command line.
 [[nodiscard]] inline migration::PrintedCommands printed_commands(const DumpRequest& request) {
     migration::PrintedCommands commands;
-    if (!request.paths.empty()) {
+    // A pipe cannot be read again, so the commands keep --live.
+    const auto is_pipe = [](const std::string& path) {
+        return path == "-" || path.starts_with("/dev/") || path.starts_with("/proc/");
+    };
+    if (!request.paths.empty() && std::ranges::none_of(request.paths, is_pipe)) {
         commands.source.clear();
-    }
-    for (const auto& path : request.paths) {
-        commands.source += " --from " + quoted_argument(path);
+        for (const auto& path : request.paths) {
+            commands.source += " --from " + quoted_argument(path);
+        }
     }
     if (!request.access.kubeconfig.empty()) {
         commands.access += " --kubeconfig " + quoted_argument(request.access.kubeconfig);

@@ -214,6 +214,12 @@ std::string Session::serialize(boost::json::value answer, const Gaps& gaps,
     return format_ == Format::json ? to_json_text(answer) : to_yaml_text(answer);
 }
 
+void Session::ignore_missing_nodes() {
+    if (gaps_) {
+        std::erase_if(*gaps_, [](const cluster::Gap& gap) { return gap.kind == "Node"; });
+    }
+}
+
 Gaps Session::gaps_for(int code) const {
     auto gaps = gaps_.value_or(Gaps{});
     std::erase_if(gaps, [code](const cluster::Gap& gap) {
@@ -239,7 +245,8 @@ int Session::fail_with(const Error& error) const {
     // The subject of the question may be among the objects that could not be read.
     auto gaps = error.code == Errc::not_found ? gaps_.value_or(Gaps{}) : Gaps{};
     std::erase_if(gaps, [](const cluster::Gap& gap) {
-        return gap.kind != "VirtualMachineInstance" || gap.cause == cluster::Loss::missing;
+        return !gap.kind.starts_with("VirtualMachineInstance") ||
+               gap.cause == cluster::Loss::missing;
     });
     if (gaps.empty() || !dump_.needs.is_question) {
         return exit_code::error;

@@ -144,6 +144,9 @@ public:
         return show_text(to_table(event, style()) + "\n");
     }
 
+    /// For an answer that holds whichever nodes there are.
+    void ignore_missing_nodes();
+
     /// A line on stderr.
     void tell(std::string_view line) const;
     /// Says the error on stderr; always exit_code::error.

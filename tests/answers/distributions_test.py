@@ -70,10 +70,10 @@ class DistributionsTest(AnswerTest):
     def test_a_newer_kubevirt_gets_a_note(self):
         find(self.objects, "KubeVirt")["status"].update(observedKubeVirtVersion="v1.42.0", targetKubeVirtVersion="v1.42.0")
         dump = self.dump(self.objects)
-        self.assertIn("v1.42.0", " ".join(self.answer("where", "prod/app", "--from", dump, exit_code=0)["notes"]))
+        self.assertIn("1.42 is newer", " ".join(self.answer("where", "prod/app", "--from", dump, exit_code=0)["notes"]))
         for command in (["where", "prod/app"], ["stuck"]):
-            self.assertIn("v1.42.0", self.scoutctl(*command, "--from", dump, exit_code=0).stdout)
-        self.assertIn("v1.42.0", self.scoutctl("stuck", "--from", dump, "-o", "json", exit_code=0).stderr)
+            self.assertIn("1.42 is newer", self.scoutctl(*command, "--from", dump, exit_code=0).stdout)
+        self.assertIn("1.42 is newer", self.scoutctl("stuck", "--from", dump, "-o", "json", exit_code=0).stderr)
 
 
 if __name__ == "__main__":

@@ -92,7 +92,10 @@ class FormTest(AnswerTest):
         for question in questions:
             wanted = self.scoutctl(*question, "--from", plain, "-o", "json")
             found = self.scoutctl(*question, "--from", source, "-o", "json", stdin=stdin, exit_code=wanted.returncode)
-            self.assertEqual(json.loads(found.stdout), json.loads(wanted.stdout))
+            # Printed commands repeat the source, unless it cannot be read again.
+            again = "--live" if str(source).startswith(("-", "/dev/")) else f"--from {source}"
+            expected = wanted.stdout.replace(f"--from {plain}", again)
+            self.assertEqual(json.loads(found.stdout), json.loads(expected))
             self.assertEqual(found.stderr.count("left out"), wanted.stderr.count("left out"), found.stderr)
 
     def assert_all_same(self, forms):
@@ -126,7 +129,10 @@ class SupportBundleTest(FormTest):
             spec |= {"tolerations": tolerations, "priority": 2000001000}
             spec.setdefault("nodeSelector", {})["fast"] = ""
         for kind in {o["kind"] for o in self.objects}:
-            self.write(f"b/yamls/cluster/{kind}.yaml", support_bundle_yaml([o for o in self.objects if o["kind"] == kind]))
+            objects = [o for o in self.objects if o["kind"] == kind]
+            namespace = objects[0]["metadata"].get("namespace")
+            folder = f"namespaced/{namespace}" if namespace else "cluster"
+            self.write(f"b/yamls/{folder}/{kind}.yaml", support_bundle_yaml(objects))
         self.assert_same("b")
         nodes = self.answer("where", "prod/app", "--from", "b")["nodes"]
         self.assertEqual([n["node"] for n in nodes if "fast" in json.dumps(n["reasons"])], ["n3"])

@@ -105,6 +105,28 @@ class IncompleteInputTest(AnswerTest):
         find(self.objects, VMI)["status"]["migrationState"] = {"migrationUid": "m", "targetNode": "n2"}
         self.assertEqual(self.gaps(["stuck"], self.dump(self.objects), exit_code=3), [(VMI + "Migration", "missing")])
 
+    def test_a_target_pod_needs_its_migration(self):
+        pod = copy.deepcopy(find(self.objects, "Pod"))
+        pod["metadata"].update(name="virt-launcher-app-target", uid="target")
+        pod["metadata"]["labels"]["kubevirt.io/migrationJobUID"] = "m"
+        del pod["spec"]["nodeName"]
+        pod["status"] = {"phase": "Pending"}
+        dump = self.dump([*self.objects, pod])
+        for command in (["stuck"], ["why", "prod/app"], ["where", "prod/app"], ["drain-plan", "n1"]):
+            self.assertEqual(self.gaps(command, dump, exit_code=3), [(VMI + "Migration", "missing")])
+
+    def test_an_unfinished_migration_needs_its_vmi(self):
+        migration = {
+            "apiVersion": "kubevirt.io/v1",
+            "kind": VMI + "Migration",
+            "metadata": {"name": "m", "namespace": "prod", "uid": "m"},
+            "spec": {"vmiName": "other"},
+            "status": {"phase": "Running"},
+        }
+        dump = self.dump([*self.objects, migration])
+        self.assertEqual(self.gaps(["why", "vmim/m"], dump, exit_code=3), [(VMI, "missing")])
+        self.assertEqual(self.gaps(["why", "prod/app"], dump, exit_code=0), [])
+
     def test_an_unreadable_object_of_an_unneeded_kind_is_no_gap(self):
         quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "status": 7}
         dump = self.dump([*self.objects, quota])

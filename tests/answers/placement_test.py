@@ -136,6 +136,8 @@ class FailedMigrationsTest(PlacementTest):
             ("guest CPU doesn't match specification: extra features: ht, missing features: pku",
              "feature", ["pku"], "can"),
             ("guest CPU doesn't match specification: extra features: ht", "feature", ["ht"], "unknown"),
+            ("Target CPU feature count 28 does not match source 26", "feature", [], "can"),
+            ("0000:3b:00.1: VFIO migration is not supported in kernel", "machine-type", [], "unknown"),
             ("internal error: Unknown CPU model EPYC-Genoa", "model", ["EPYC-Genoa"], "can"),
             ("CPU model Icelake-Server is not supported by hypervisor", "model", ["Icelake-Server"], "can"),
             ("host CPU vendor does not match required CPU vendor Intel", "vendor", ["Intel"], "can"),
@@ -224,12 +226,24 @@ class FailedMigrationsTest(PlacementTest):
             change()
             self.assertEqual(self.verdicts()["n2"], verdict)
 
-    def test_labels_count_again_after_a_reboot(self):
+    def test_labels_do_not_clear_a_refusal(self):
         node = find(self.objects, "Node", "n2")
         node["metadata"]["labels"] |= {f"cpu-feature.node.kubevirt.io/{name}": "true" for name in FEATURES}
         self.assertEqual(self.verdicts()["n2"], "cannot")
         node["status"]["conditions"][0]["lastTransitionTime"] = AFTERWARDS
-        self.assertEqual(self.verdicts()["n2"], "can")
+        self.assertEqual(self.verdicts()["n2"], "unknown")
+
+    def test_the_reason_may_be_in_the_vmi_alone(self):
+        for each in self.objects:
+            if each["kind"] == MIGRATION:
+                del each["status"]["migrationState"]["failureReason"]
+        self.assertEqual(self.verdicts()["n2"], "cannot")
+
+    def test_a_later_failure_does_not_hide_an_unsafe_migration(self):
+        self.fail_with("Live migration has been aborted")
+        first = next(each for each in self.objects if each["kind"] == MIGRATION)
+        first["status"]["migrationState"]["failureReason"] = "Unsafe migration: no shared storage"
+        self.assertEqual(self.verdicts(), {"n2": "cannot", "n3": "cannot"})
 
     def test_a_profile_change_of_unknown_time(self):
         names = {"virt-scout.io/cpu-profile": "cpu-" + "a" * 40, "virt-scout.io/cpu-profile-before": "cpu-" + "b" * 40}

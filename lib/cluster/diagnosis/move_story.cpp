@@ -155,7 +155,8 @@ private:
         }
         if (found.cause == MoveCause::unknown || *cause == MoveCause::cancelled) {
             found.cause = *cause;
-            found.summary = "the migration is stuck: " + std::string{to_string(stuck->state)};
+            found.summary =
+                "the migration is stuck in the state " + std::string{to_string(stuck->state)};
             found.evidence.insert(found.evidence.begin(), "it waits for " + stuck->waiting_for);
             found.next_step = stuck->advice;
         }

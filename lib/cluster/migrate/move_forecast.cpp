@@ -249,6 +249,7 @@ private:
                  "the VMI is being deleted: KubeVirt takes the migration and does "
                  "not begin it");
         } else if (request_.crosses()) {
+            out_.uncertain = true;
             tell("other-cluster",
                  std::string{"the target pod is made in the cluster that receives the VM"} +
                      (request_.receive ? ", as far as this one is it: when, its peer decides"

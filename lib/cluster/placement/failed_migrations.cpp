@@ -47,12 +47,6 @@ migration::FeatureSet lacking_features(const migration::LibvirtRefusal& refusal)
                : migration::FeatureSet{};
 }
 
-bool lists_features(const kube::Node& node, const migration::FeatureSet& features) {
-    return !features.empty() && std::ranges::all_of(features, [&node](const std::string& name) {
-        return node.labels.contains(std::string{migration::label::cpu_feature} + name);
-    });
-}
-
 std::string migration_title(const EndedMigration& move) {
     return move.name.empty() ? "its last migration" : "migration " + std::string{move.name};
 }
@@ -125,10 +119,6 @@ void FailedMigrations::add_refusal(const EndedMigration& move, migration::Libvir
                     .what = std::move(what),
                     .node = node,
                     .change = change_since(objects_, move, objects_.nodes[node])};
-    if (refusal.change && !refusal.change->certain &&
-        lists_features(objects_.nodes[node], lacking_features(refusal.what))) {
-        refusal.change = TargetChange{true, refusal.change->text + ", and it lists the features"};
-    }
     const auto kind = refusal.what.kind;
     refusal.likeness = likeness(move.vmi, state.source_node.view(), kind);
     // A guest that has moved before may have the CPU of another node, so its success says nothing.
@@ -263,7 +253,14 @@ void FailedMigrations::add_last_failure(const kube::Vmi& vmi, FailureEvidence& o
     if (own == by_vmi_.end()) {
         return;
     }
-    const auto& move = ended_[own->second.back()];
+    // An unsafe migration stays unsafe, whatever ended the attempts after it.
+    const auto decisive = std::find_if(own->second.rbegin(), own->second.rend(), [this](auto at) {
+        const auto& state = *ended_[at].state;
+        return !state.failed ||
+               state.failure.view().find(unsafe_migration) != std::string_view::npos;
+    });
+    const bool was_unsafe = decisive != own->second.rend() && ended_[*decisive].state->failed;
+    const auto& move = ended_[was_unsafe ? *decisive : own->second.back()];
     const auto text = move.state->failure.view();
     if (!move.state->failed || migration::find_libvirt_refusal(text)) {
         return;

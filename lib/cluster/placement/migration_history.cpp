@@ -72,8 +72,11 @@ std::vector<EndedMigration> ended_migrations(const Objects& objects) {
         const auto ended =
             move.state->end.value_or(move.failed_at.value_or(move.creation.value_or(WallTime{})));
         const bool restarted = vmi != nullptr && ended != WallTime{} && vmi->creation > ended;
-        out.push_back(
-            {&*move.state, move.meta.space.view(), move.meta.name, vmi, restarted, ended});
+        // The VMI's copy of the state may be the only one with the reason.
+        const bool copied = vmi != nullptr && vmi->migration && vmi->migration->completed &&
+                            vmi->migration->uid == move.state->uid && move.state->failure.empty();
+        out.push_back({copied ? &*vmi->migration : &*move.state, move.meta.space.view(),
+                       move.meta.name, vmi, restarted, ended});
     }
     for (const auto& vmi : objects.vmis) {
         if (const auto& last = vmi.migration; last && is_new(*last)) {

@@ -140,17 +140,23 @@ void Obstacles::check_launchers(const kube::Vmi& vmi, const kube::LauncherPod* c
         return;
     }
     std::vector<std::string> names;
+    bool certain = false;
     const auto [begin, end] = launchers_.equal_range(vmi.meta.uid);
     for (auto each = begin; each != end; ++each) {
         const auto& pod = *each->second;
         if (&pod != current && pod.meta.space == vmi.meta.space &&
             !unfinished_.contains(pod.migration_uid)) {
+            // Otherwise it may be the target of a migration that is missing from the input.
+            certain = certain || pod.deletion || pod.migration_uid.empty() ||
+                      std::ranges::any_of(objects_.migrations, [&pod](const auto& migration) {
+                          return migration.meta.uid == pod.migration_uid;
+                      });
             names.push_back(pod.meta.name + (pod.deletion ? ", terminating" : ""));
         }
     }
     if (!names.empty()) {
         std::ranges::sort(names);
-        out.push_back({Effect::blocks, "other-launcher",
+        out.push_back({certain ? Effect::blocks : Effect::doubt, "other-launcher",
                        "the VMI has another launcher pod that has not ended (" +
                            first_names(names) + "): KubeVirt creates no target pod until it ends"});
     }

@@ -39,7 +39,8 @@ bool is_dump_name(std::string file) {
         name.remove_suffix(3);
     }
     return name.ends_with(".yaml") || name.ends_with(".yml") || name.ends_with(".json") ||
-           name.ends_with(".zip") || name.ends_with(".tar") || name.ends_with(".tgz");
+           name.ends_with(".zip") || name.ends_with(".tar") || name.ends_with(".tgz") ||
+           name.ends_with(".tar.xz") || name.ends_with(".tar.zst") || name.ends_with(".tar.bz2");
 }
 
 tl::unexpected<Error> unreadable(const fs::path& path, const std::error_code& error) {

@@ -73,6 +73,53 @@ public:
         add_referenced("Node", "running VMIs", absent_nodes);
     }
 
+    /// Reports the migrations that target pods were created for.
+    template <class Vmi, class Pod, class Migration>
+    void check_target_pods(const std::vector<Vmi>& vmis, const std::vector<Pod>& launchers,
+                           const std::vector<Migration>& migrations) {
+        std::map<std::string_view, const Vmi*> running;
+        for (const auto& vmi : vmis) {
+            if (vmi.phase == "Running" && is_asked(vmi)) {
+                running.emplace(vmi.meta.uid, &vmi);
+            }
+        }
+        std::set<std::string_view> known;
+        for (const auto& migration : migrations) {
+            known.insert(migration.meta.uid);
+        }
+        NameSet absent;
+        for (const auto& pod : launchers) {
+            const auto vmi = running.find(pod.vmi_uid);
+            if (vmi != running.end() && pod.node != vmi->second->node && !pod.is_final() &&
+                !pod.deletion && !pod.migration_uid.empty() && !known.contains(pod.migration_uid)) {
+                absent.insert("that of " + full_name(vmi->second->meta));
+            }
+        }
+        add_referenced("VirtualMachineInstanceMigration", "target pods", absent);
+    }
+
+    /// Reports the VMIs and target pods of unfinished migrations.
+    void check_migrations(const Records& records) {
+        const auto vmis = full_names(records.vmis);
+        NameSet absent_vmis;
+        NameSet absent_pods;
+        for (const auto& migration : records.moves) {
+            const auto vmi = migration.meta.space.str() + "/" + migration.vmi_name.str();
+            if (migration.is_final() || migration.receives ||
+                !(is_asked({}, vmi) || needs_.vm.ends_with("/" + migration.meta.name))) {
+                continue;
+            }
+            if (!vmis.contains(vmi)) {
+                absent_vmis.insert(vmi);
+            }
+            if (records.launchers.empty() && migration.phase == "Scheduling") {
+                absent_pods.insert("the target of " + full_name(migration.meta));
+            }
+        }
+        add_referenced("VirtualMachineInstance", "unfinished migrations", absent_vmis);
+        add_referenced("Pod", "unfinished migrations", absent_pods);
+    }
+
     /// Reports the claims of the VMs in question, and the volumes that they are bound to.
     void check_storage(const Objects& objects) {
         NameSet asked;
@@ -188,6 +235,7 @@ std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
     // An API server's lists are complete, and they are not of exactly the same moment.
     if (dump.files > 0) {
         finder.check_references(objects.vmis, objects.launchers, objects.nodes);
+        finder.check_target_pods(objects.vmis, objects.launchers, objects.migrations);
     }
     if (objects.scheduling && !uses_claims(objects, finder)) {
         for (const auto* kind : {"PersistentVolumeClaim", "PersistentVolume", "CSINode"}) {
@@ -207,6 +255,8 @@ std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
         return finder.take();
     }
     finder.check_references(records.vmis, records.launchers, records.nodes);
+    finder.check_target_pods(records.vmis, records.launchers, records.moves);
+    finder.check_migrations(records);
     NameSet with_migration;
     for (const auto& migration : records.moves) {
         with_migration.insert(migration.meta.space.str() + "/" + migration.vmi_name.str());

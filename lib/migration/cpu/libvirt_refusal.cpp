@@ -45,6 +45,7 @@ constexpr auto refusal_messages = std::to_array<RefusalMessage>({
     {"the CPU is incompatible with host CPU", RefusalKind::cpu},
     {"guest and host CPU are not compatible", RefusalKind::cpu},
     {"t match specification", RefusalKind::cpu, RefusalTail::nothing, "guest CPU doesn"},
+    {"Target CPU ", RefusalKind::cpu, RefusalTail::nothing, "does not match source"},
     // QEMU: target/i386, target/s390x, system/vl.c, migration/
     {"unable to find CPU model ", RefusalKind::model, RefusalTail::name},
     {"t support requested features", RefusalKind::missing_features},
@@ -62,6 +63,8 @@ constexpr auto refusal_messages = std::to_array<RefusalMessage>({
     {"Unknown ramblock ", RefusalKind::device, RefusalTail::name},
     {"Length mismatch: ", RefusalKind::device, RefusalTail::name},
     {"Size mismatch: ", RefusalKind::device, RefusalTail::name},
+    {"VFIO migration is not supported", RefusalKind::device},
+    {"t support migration", RefusalKind::device, RefusalTail::nothing, "VFIO device doesn"},
     {"savevm: unsupported version", RefusalKind::device},
     // A broken connection also fails to load a device, so these need the device's own complaint.
     {" of device ", RefusalKind::device, RefusalTail::name, "Bad config data"},

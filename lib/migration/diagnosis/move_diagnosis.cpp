@@ -189,7 +189,7 @@ MaybeDiagnosis stated_failure(const MoveInputs& move) {
     if (mentions(move.failure,
                  {"Volume migration cannot be performed", "Cannot access storage file",
                   "Cannot access backing file", "Unsafe migration", "\" lock", "migration of disk ",
-                  "Cannot migrate empty or read-only disk", "No space left on device"})) {
+                  "Cannot migrate empty or read-only disk"})) {
         return by_failure(move, MoveCause::volume, "libvirt could not migrate a disk of the VM");
     }
     if (mentions(move.failure, {"TLS handshake", "x509:", "tls: "})) {
