@@ -327,8 +327,11 @@ Task<migration::MoveDiagnosis> MigrationCauses::diagnose(cluster::Records* recor
                                                          const kube::VmiRecord* vmi) {
     const auto ns = move->meta.space.str();
     std::vector<cluster::EventSubject> subjects;
-    subjects.push_back({"VirtualMachineInstanceMigration", ns, move->meta.name});
-    subjects.push_back({"VirtualMachineInstance", ns, move->vmi_name.str()});
+    // Events add nothing about a migration that was cancelled after its hand-over.
+    if (!move->state || !(move->deletion || move->state->abort_requested)) {
+        subjects.push_back({"VirtualMachineInstanceMigration", ns, move->meta.name});
+        subjects.push_back({"VirtualMachineInstance", ns, move->vmi_name.str()});
+    }
     for (std::size_t i = 0; i < subjects.size(); ++i) {
         auto subject = subjects[i];
         auto events = co_await told_.about(std::move(subject), read_limit);

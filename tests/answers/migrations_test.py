@@ -341,8 +341,9 @@ class DrainTest(Case):
         find(objects, "KubeVirt")["spec"]["configuration"]["migrations"] = {"parallelMigrationsPerCluster": 1}
         other = find(cluster("Running", failed=False, began="09:59:30"), VMIM)
         other["spec"]["vmiName"] = "other"
+        objects.append({"apiVersion": "kubevirt.io/v1", "kind": VMI, "metadata": {"name": "other", "namespace": "prod"}})
         self.assertEqual(self.states([*objects, other]), [("prod/app", "queued")])
-        find(objects, VMI)["status"]["evacuationNodeName"] = "n1"
+        find(objects, VMI, "app")["status"]["evacuationNodeName"] = "n1"
         self.assertEqual(self.states([*objects, other]), [("prod/app", "queued")])
 
 

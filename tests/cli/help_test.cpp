@@ -106,7 +106,7 @@ TEST(HelpTest, TheWholeIsShownWithItsExitCodes) {
     for (const auto& command : commands) {
         EXPECT_NE(outcome.out.find("\n  " + command), std::string::npos) << command;
     }
-    EXPECT_NE(outcome.out.find("cannot be compared"), std::string::npos);
+    EXPECT_NE(outcome.out.find("3  unknown"), std::string::npos);
 }
 
 TEST(HelpTest, TheVersionNamesTheCommit) {

@@ -117,7 +117,7 @@ private:
             return skip_all(printable, line_.text, 0) == line_.text.size();
         }
         if (line_.column == 0 && (line_.text.starts_with("---") || line_.text.starts_with("..."))) {
-            return line_.text == "---" && end_document();
+            return line_.text == "---" && end_document() && emit(YAML_DOCUMENT_START_EVENT);
         }
         // An entry of a list may start another list or a map on the same line.
         while (enter_block()) {

@@ -98,6 +98,9 @@ private:
             case YAML_SEQUENCE_END_EVENT:
             case YAML_MAPPING_END_EVENT:
                 return close();
+            case YAML_DOCUMENT_START_EVENT:
+                line_ = mark_.line + options_.first_line;
+                return;
             case YAML_DOCUMENT_END_EVENT:
                 anchors_.clear();
                 return end_document();
@@ -156,7 +159,8 @@ private:
     /// Writes what precedes the next node.
     void separate() {
         if (levels_.empty()) {
-            line_ = mark_.line + options_.first_line;
+            // The first document may have no marker.
+            line_ = line_ == 0 ? mark_.line + options_.first_line : line_;
             return;
         }
         auto& level = levels_.back();

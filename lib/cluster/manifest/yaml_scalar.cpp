@@ -104,9 +104,15 @@ std::string resolve_yaml_scalar(std::string_view scalar) {
 }
 
 bool is_string_map(std::string_view key) {
-    static constexpr std::array<std::string_view, 8> keys{
-        "labels",     "annotations",      "nodeSelector",      "matchLabels",
-        "parameters", "volumeAttributes", "namespaceSelector", "virtualMachineInstanceSelector"};
+    static constexpr std::array<std::string_view, 9> keys{"nodeInfo",
+                                                          "labels",
+                                                          "annotations",
+                                                          "nodeSelector",
+                                                          "matchLabels",
+                                                          "parameters",
+                                                          "volumeAttributes",
+                                                          "namespaceSelector",
+                                                          "virtualMachineInstanceSelector"};
     return std::ranges::find(keys, key) != keys.end();
 }
 

@@ -174,7 +174,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsThePressureThatAgentsAndKubeletsTold) {
 const Question of_move{.kind = Question::Kind::vmi_move, .space = "shop", .name = "web"};
 
 migration::MoveJob job_of(const std::string& vmi) {
-    return {.vmi_uid = "uid of " + vmi,
+    return {.vmi_uid = "uid-of-" + vmi,
             .move_uid = "m",
             .total = 800,
             .remaining = 300,
@@ -230,7 +230,7 @@ TEST_F(ClusterOutlookQuestionsTest, WhatNoAgentConfirmsIsNotTold) {
     ASSERT_TRUE(registry.report_moves("east", {job_of("web")}, then));
     kube::Vmi vmi;
     vmi.meta.name = "web";
-    vmi.meta.uid = "uid of web";
+    vmi.meta.uid = "uid-of-web";
     vmi.node = kube::SharedText("east");
 
     EXPECT_EQ(move_of(vmi, &registry, then + 14s).age, 14s);

@@ -36,7 +36,7 @@ using scout::test::Peer;
 using scout::test::SeenRequest;
 
 inline std::string object_text(json::object metadata, json::object rest) {
-    metadata["uid"] = "uid of " + std::string(metadata["name"].as_string());
+    metadata["uid"] = "uid-of-" + std::string(metadata["name"].as_string());
     metadata["resourceVersion"] = "5";
     rest["metadata"] = std::move(metadata);
     return json::serialize(rest);

@@ -112,12 +112,12 @@ TEST_F(ClusterQuestionsTest, TellsWhereAVmiCanGo) {
 }
 
 TEST_F(ClusterQuestionsTest, TheRefusalOfAnotherVmCountsWithoutItsName) {
-    shop.store("virtualmachineinstancemigrations", {R"({
+    shop.store("virtualmachineinstancemigrations", {json::serialize(json::parse(R"({
         "metadata":{"name":"secret","namespace":"bank","uid":"m","resourceVersion":"5"},
         "spec":{"vmiName":"vault"},
         "status":{"phase":"Failed","migrationState":{
             "migrationUid":"m","sourceNode":"east","targetNode":"north","failed":true,
-            "failureReason":"guest CPU doesn't match specification: missing features: hle"}}})"});
+            "failureReason":"guest CPU doesn't match specification: missing features: hle"}}})"))});
     read_all();
     for (const bool may_see_nodes : {true, false}) {
         const auto text = ask({.kind = Question::Kind::vmi_where,
@@ -169,7 +169,7 @@ protected:
         shop.serve("/api/v1/namespaces/shop/pods/virt-launcher-web", launcher);
     }
     /// With these members of its specification.
-    void serve_vmi(json::object spec, const std::string& uid = "uid of web") {
+    void serve_vmi(json::object spec, const std::string& uid = "uid-of-web") {
         auto object = json::parse(vmi("web", "east", "Running")).as_object();
         for (auto& [key, value] : spec) {
             object["spec"].as_object()[key] = value;
@@ -194,7 +194,7 @@ protected:
     static constexpr const char* launcher_text =
         R"({"metadata":{"name":"virt-launcher-web","namespace":"shop","uid":"pod of web",
         "resourceVersion":"5","labels":{"kubevirt.io":"virt-launcher",
-        "kubevirt.io/created-by":"uid of web"},"annotations":{"kubevirt.io/domain":"web"}},
+        "kubevirt.io/created-by":"uid-of-web"},"annotations":{"kubevirt.io/domain":"web"}},
         "spec":{"nodeName":"east","containers":[{"name":"compute",
         "resources":{"requests":{"memory":"1Gi"}}}]},"status":{"phase":"Running"}})";
 };
@@ -209,7 +209,8 @@ TEST_F(GuestWishesTest, ATaintThatTheVmDoesNotTolerateKeepsItAway) {
 
 TEST_F(GuestWishesTest, AVmThatToleratesItMayGoThere) {
     serve_vmi({{"tolerations", {{{"key", "dedicated"}, {"operator", "Exists"}}}}});
-    EXPECT_EQ(verdict(where()), "CAN");
+    const auto answer = where();
+    EXPECT_EQ(verdict(answer), "CAN") << answer;
 }
 
 TEST_F(GuestWishesTest, ItsOwnAffinityIsObeyed) {

@@ -58,6 +58,7 @@ TEST(StuckCommandTest, PeopleGetTheCommandThatCancels) {
 
 TEST(StuckCommandTest, NamesThatAShellWouldReadOtherwiseAreInNoCommand) {
     const scout::test::TemporaryFolder folder;
+    folder.write("n.yaml", "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n");
     folder.write("a.json",
                  R"({"apiVersion":"kubevirt.io/v1","kind":"VirtualMachineInstance","metadata":
         {"name":"a;reboot","namespace":"ns"},"spec":{"evictionStrategy":"LiveMigrate"},
@@ -72,6 +73,7 @@ TEST(StuckCommandTest, NamesThatAShellWouldReadOtherwiseAreInNoCommand) {
 
 TEST(StuckCommandTest, OfADumpWithoutMigrationsNoneIsSaidToBeMissing) {
     const scout::test::TemporaryFolder folder;
+    folder.write("n.yaml", "apiVersion: v1\nkind: Node\nmetadata: {name: n1}\n");
     folder.write(
         "a.yaml",
         "apiVersion: kubevirt.io/v1\nkind: VirtualMachineInstance\n"

@@ -160,7 +160,7 @@ TEST(MigrateCommandTest, RefusesWhatCannotBeAnswered) {
         {{"-f", "no-such-file", "--dry-run", "--from", "cluster"}, "no-such-file"},
         {{"-f", "cluster/nodes.yaml", "--dry-run", "--from", "cluster"}, "found kind 'List'"},
         {{"-f", "cluster", "--dry-run", "--from", "cluster"}, "regular file"},
-        {{"web-2", "--dry-run", "--from", "cluster/kubevirt.yaml"}, "expected Node objects"}};
+        {{"web-2", "--dry-run", "--from", "moves/aimed.yaml"}, "expected Node objects"}};
     for (const auto& [words, expected] : cases) {
         auto all = words;
         all.insert(all.begin(), "migrate");
@@ -188,10 +188,11 @@ TEST(MigrateCommandTest, HostileManifestsEndInFewWords) {
                  head + "spec: {vmiName: " + megabytes + "}");
     EXPECT_EQ(text.code, 2);
     EXPECT_LT(text.err.size(), 1000U);
-    EXPECT_EQ(
-        answer({"-f", "-"}, 1, head + "spec: {vmiName: '\x1b[31m', addedNodeSelector: {'\x07': x}}")
-            .is_null(),
-        false);
+    EXPECT_FALSE(
+        answer({"-f", "-"}, 1, head + R"(spec: {vmiName: "\e[31m", addedNodeSelector: {"\a": x}})")
+            .is_null());
+    // Like kubectl, the reader refuses control characters that are not escaped.
+    EXPECT_TRUE(answer({"-f", "-"}, 2, head + "spec: {vmiName: '\x1b[31m'}").is_null());
 }
 
 }  // namespace

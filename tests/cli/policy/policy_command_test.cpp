@@ -60,6 +60,10 @@ TEST(PolicyCommandTest, SaysWhatThePolicySaysInVain) {
 kind: VirtualMachineInstance
 metadata: {name: a, namespace: ns}
 ---
+apiVersion: kubevirt.io/v1
+kind: KubeVirt
+metadata: {name: kubevirt, namespace: kubevirt}
+---
 apiVersion: migrations.kubevirt.io/v1alpha1
 kind: MigrationPolicy
 metadata: {name: p}

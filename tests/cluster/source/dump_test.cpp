@@ -103,7 +103,7 @@ TEST_F(DumpTest, OnlyWhatIsAskedAboutIsKept) {
     // Of a pod that is no launcher the scheduler's part is kept: it takes room.
     ASSERT_NE(dump.objects.scheduling, nullptr);
     EXPECT_EQ(dump.objects.scheduling->pods.size(), 2U);
-    EXPECT_EQ(dump.other_kinds, 2U);
+    EXPECT_EQ(dump.other_kinds, 1U);
 }
 
 TEST_F(DumpTest, WhatOnlyTheSchedulerNeedsLosesNoObject) {

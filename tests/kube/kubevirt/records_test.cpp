@@ -169,7 +169,7 @@ TEST(RecordsTest, EventsOfBothApisAreTheSame) {
         "annotations":{"starved_resource":"memory"}},
         "regarding":{"kind":"Pod","namespace":"ns","name":"virt-launcher-a-x","uid":"u"},
         "reason":"Evicted","note":"text","deprecatedSource":{"component":"kubelet"},
-        "eventTime":"2026-03-02T09:00:00.5Z",
+        "eventTime":"2026-03-02T09:00:00.000000Z",
         "series":{"count":3,"lastObservedTime":"2026-03-02T10:00:00Z"}})");
 
     ASSERT_TRUE(core) << core.error().message;

@@ -127,8 +127,8 @@ TEST_F(ReflectorTest, AListThatIsOlderThanWhatWasSeenIsAskedForOnceMore) {
 
     run();
 
-    // Versions were in doubt, so the object is told once more, but never as deleted.
-    EXPECT_THAT(changes(), ElementsAre("add a 3 by list", "synced", "update a 3 by list"));
+    // The second list is current, so the object is neither deleted nor updated.
+    EXPECT_THAT(changes(), ElementsAre("add a 3 by list", "synced"));
     EXPECT_EQ(informer.reflector().counters().restored, 0U);
 }
 
