@@ -10,7 +10,9 @@ scout_program(where_bench GRPC SOURCES where_bench.cpp fleet.cpp
     LINK scout::aggregator scout::cli scout::wire_fleet scout_bench_report)
 scout_program(documents_bench SOURCES documents_bench.cpp
     LINK scout::documents scout_bench_report pugixml::pugixml)
-scout_program(dump_peer SOURCES dump_peer.cpp LINK simdjson::simdjson PkgConfig::LIBYAML)
+# Without the precompiled headers, so that the peer loads no library of ours.
+add_executable(dump_peer dump_peer.cpp)
+target_link_libraries(dump_peer PRIVATE scout_flags simdjson::simdjson PkgConfig::LIBYAML)
 add_subdirectory(informers)
 if(BUILD_TESTING)  # certificates and launchers as the tests have them
     add_subdirectory(agent_streams)

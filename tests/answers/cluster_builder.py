@@ -148,7 +148,7 @@ class Cluster:
         for kind in ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready"):
             set_condition(node, kind, kind == "Ready", 30 * DAY, lastHeartbeatTime=ago(0))
         self.add("storage.k8s.io/v1", "CSINode", name, None, spec={"drivers": [{"name": DRIVER, "nodeID": name}]})
-        container = {"name": "virt-handler", "image": f"quay.io/kubevirt/virt-handler:{self.version}"}
+        container = {"name": "virt-handler", "image": f"images.example/kubevirt/virt-handler:{self.version}"}
         handler = self.add("v1", "Pod", f"virt-handler-{name}", "kubevirt", spec={"containers": [container]}, status={})
         handler["metadata"]["labels"] = {"kubevirt.io": "virt-handler"}
         self.run(handler, name, 2 * DAY)
@@ -222,7 +222,7 @@ class Cluster:
         devices = dict.fromkeys(DEVICES, "1")
         resources = {"requests": {"cpu": "200m", "ephemeral-storage": "50M"} | memory | devices}
         resources["limits"] = devices | (memory if "limits" in domain["resources"] else {})
-        image = f"quay.io/kubevirt/virt-launcher:{self.version}"
+        image = f"images.example/kubevirt/virt-launcher:{self.version}"
         console = {"name": "guest-console-log", "image": image, "restartPolicy": "Always"}
         console["resources"] = {"requests": {"cpu": "5m", "memory": "35M"}, "limits": {"cpu": "15m", "memory": "60M"}}
         selector = {"kubernetes.io/arch": "amd64", "kubevirt.io/schedulable": "true"} | labels("machine-type", ["q35"])

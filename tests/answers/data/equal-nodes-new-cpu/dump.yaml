@@ -199,7 +199,7 @@ items:
       lastTransitionTime: '2026-11-30T11:46:40Z'
       status: 'True'
       type: StorageLiveMigratable
-    launcherContainerImageVersion: quay.io/kubevirt/virt-launcher:v1.7.0
+    launcherContainerImageVersion: images.example/kubevirt/virt-launcher:v1.7.0
     machine:
       type: pc-q35-rhel9.6.0
     memory:
@@ -240,7 +240,7 @@ items:
     uid: 356f2386-5963-5a02-9bea-3a6eb191da9b
   spec:
     containers:
-    - image: quay.io/kubevirt/virt-launcher:v1.7.0
+    - image: images.example/kubevirt/virt-launcher:v1.7.0
       name: compute
       resources:
         limits:

@@ -26,7 +26,7 @@ items:
     uid: 356f2386-5963-5a02-9bea-3a6eb191da9b
   spec:
     containers:
-    - image: quay.io/kubevirt/virt-launcher:v1.9.0
+    - image: images.example/kubevirt/virt-launcher:v1.9.0
       name: compute
       resources:
         limits:
@@ -99,7 +99,7 @@ items:
     uid: c60ef578-3131-5f71-a28c-fc8d80019a44
   spec:
     containers:
-    - image: quay.io/kubevirt/virt-launcher:v1.9.0
+    - image: images.example/kubevirt/virt-launcher:v1.9.0
       name: compute
       resources:
         limits:

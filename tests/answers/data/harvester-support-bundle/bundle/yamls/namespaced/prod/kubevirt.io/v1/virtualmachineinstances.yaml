@@ -54,7 +54,7 @@ items:
       status: 'True'
       type: StorageLiveMigratable
     evacuationNodeName: n1
-    launcherContainerImageVersion: quay.io/kubevirt/virt-launcher:v1.9.0
+    launcherContainerImageVersion: images.example/kubevirt/virt-launcher:v1.9.0
     machine:
       type: pc-q35-rhel9.6.0
     memory:
