@@ -3,18 +3,29 @@
 
 #include <memory>
 
+#include "cli/session/commands.h"
 #include "cli/session/session.h"
-
-namespace CLI {  // NOLINT(readability-identifier-naming): the library's own
-class App;
-}
 
 namespace scout::cli {
 
-struct Request;
+/// The grammar of scoutctl, with the values that parsing fills in.
+class CommandLine {
+public:
+    CommandLine();
+    ~CommandLine();
+    CommandLine(const CommandLine&) = delete;
+    CommandLine& operator=(const CommandLine&) = delete;
+    CommandLine(CommandLine&&) = delete;
+    CommandLine& operator=(CommandLine&&) = delete;
 
-/// The command line's grammar, filling `request`, which must outlive it.
-[[nodiscard]] std::unique_ptr<CLI::App> make_app(Request& request);
+    [[nodiscard]] CLI::App& app() const { return *app_; }
+    [[nodiscard]] const Commands& commands() const { return commands_; }
+
+private:
+    CommonOptions common_;
+    std::unique_ptr<CLI::App> app_;
+    Commands commands_;
+};
 
 /// The whole program: parses, reads the settings, runs the command. Answers the exit code; what it
 /// has to say goes through `surroundings` only.

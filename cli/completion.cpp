@@ -8,7 +8,8 @@
 
 #include "cli/app.h"
 #include "cli/output/text.h"
-#include "cli/session/request.h"
+#include "cli/session/command_list.h"
+#include "cli/session/commands.h"
 
 namespace scout::cli {
 namespace {
@@ -293,10 +294,24 @@ Result<std::string> completion_script(const CLI::App& app, std::string_view shel
                 "completion: expected bash, zsh or fish; found '" + shown(shell) + "'");
 }
 
-int run_completion(Session& session, const Request& request) {
-    Request unused;
-    const auto script = completion_script(*make_app(unused), request.subject);
+namespace {
+
+int run_completion(Session& session, const std::string& shell) {
+    const CommandLine command_line;
+    const auto script = completion_script(command_line.app(), shell);
     return script ? session.show_text(*script) : session.fail_with(script.error());
+}
+
+}  // namespace
+
+void add_completion_command(Commands& commands) {
+    auto [command, shell] = commands.add(
+        {.name = "completion",
+         .group = Group::other,
+         .summary = "Print a shell completion script",
+         .examples = "  source <(scoutctl completion bash)\n  scoutctl completion fish | source\n"},
+        run_completion);
+    command.add_option("SHELL", shell, "the shell")->required()->type_name("bash|zsh|fish");
 }
 
 }  // namespace scout::cli

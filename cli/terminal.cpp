@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "cli/app.h"
@@ -30,6 +31,20 @@ bool wants_colour() {
            variable("TERM") != "dumb";
 }
 
+/// COLUMNS, or the width of the terminal. Piped output has no limit, so a row stays one line.
+std::size_t terminal_columns() {
+    if (::isatty(STDOUT_FILENO) != 1) {
+        return 0;
+    }
+    const char* chosen = std::getenv("COLUMNS");  // NOLINT(concurrency-mt-unsafe): one thread yet
+    if (const auto columns = chosen == nullptr ? 0 : std::strtoul(chosen, nullptr, 10);
+        columns > 0) {
+        return columns;
+    }
+    winsize size{};
+    return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
 bool write_out(std::string_view text) {
     return std::fwrite(text.data(), 1, text.size(), stdout) == text.size() &&
            std::fflush(stdout) == 0;
@@ -47,6 +62,7 @@ int run_on_terminal(int argc, char** argv, const Clock& clock, OpenFleet open_fl
                    {.colour = wants_colour(),
                     .progress = ::isatty(STDERR_FILENO) == 1,
                     .watched = ::isatty(STDOUT_FILENO) == 1,
+                    .columns = terminal_columns(),
                     .open_fleet = std::move(open_fleet),
                     .clock = &clock,
                     .write = write_out,

@@ -114,15 +114,20 @@ int watch_guests(Session& session, const std::string& node) {
 }  // namespace
 
 int run_nodes(Session& session, const Request& /*request*/) {
+    session.expect(needs::listing({needs::all_nodes}));
     return ask(session, [](Fleet& fleet) { return fleet.nodes(); });
 }
 
 int run_node(Session& session, const Request& request) {
+    session.expect(needs::listing({needs::all_vmis}, request.subject));
     return ask_about(session, "node", request.subject,
                      [&request](Fleet& fleet) { return fleet.node(request.subject); });
 }
 
 int run_guests(Session& session, const Request& request) {
+    auto wanted = needs::listing({needs::all_vmis}, request.node);
+    wanted.works_without_nodes = true;
+    session.expect(wanted);
     if (!request.node.empty()) {
         if (const auto checked = check_node_name("--node", request.node); !checked) {
             return session.fail_with(checked.error());
@@ -154,6 +159,7 @@ int run_matrix(Session& session, const Request& request) {
 }
 
 int run_baseline(Session& session, const Request& request) {
+    session.expect(needs::listing({needs::all_nodes}));
     const auto& items = request.items;
     if (session.asks_dump()) {
         return ask(session, [&items](Fleet& fleet) { return fleet.baseline(items); });
@@ -199,6 +205,7 @@ int run_upgrade_impact(Session& session, const Request& request) {
 }
 
 int run_pressure(Session& session, const Request& request) {
+    session.expect(needs::listing({needs::all_nodes}));
     for (const auto& name : request.items) {
         if (const auto checked = check_node_name("pressure", name); !checked) {
             return session.fail_with(checked.error());
@@ -208,6 +215,9 @@ int run_pressure(Session& session, const Request& request) {
 }
 
 int run_protection(Session& session, const Request& request) {
+    session.expect(needs::question(
+        {needs::all_vmis, needs::all_pods, needs::kubevirt_object, needs::any_policies},
+        request.items.size() == 1 ? request.items.front() : "", request.node));
     if (!request.items.empty() && !request.node.empty()) {
         return session.fail_with(
             {Errc::invalid, "protection: expected names of VMs, or --node, found both"});

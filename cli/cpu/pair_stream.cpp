@@ -44,6 +44,8 @@ std::string PairStream::head(const std::vector<DocumentState>& documents) const 
             return json_head(documents);
         case Format::yaml:
             return yaml_head(documents);
+        case Format::name:
+        case Format::junit:
         case Format::table:
         case Format::wide:
             break;
@@ -60,6 +62,8 @@ std::string PairStream::pair(const PairAnswer& answer) {
             return (first ? "\n    " : ",\n    ") + to_json_line(to_json(answer));
         case Format::yaml:
             return (first ? "\n" : "") + to_yaml_text(json::array{to_json(answer)});
+        case Format::name:
+        case Format::junit:
         case Format::table:
         case Format::wide:
             break;
@@ -73,6 +77,8 @@ std::string PairStream::tail() const {
             return pairs_ == 0 ? "]\n}\n" : "\n  ]\n}\n";
         case Format::yaml:
             return pairs_ == 0 ? " []\n" : "";
+        case Format::name:
+        case Format::junit:
         case Format::table:
         case Format::wide:
             break;

@@ -89,7 +89,7 @@ std::string to_table(const LabelCheckAnswer& answer, const TableStyle& style) {
     const auto all = answer.nodes.size();
     const auto summary =
         "without findings: " + std::to_string(fine) + " of " + std::to_string(all) + " nodes\n";
-    return fine == all ? summary : table.text(style.colour) + "\n" + summary;
+    return fine == all ? summary : table.text(style) + "\n" + summary;
 }
 
 std::string to_table(const WatchLine& line, const TableStyle& style) {

@@ -103,7 +103,7 @@ std::string to_table(const NodesAnswer& answer, const TableStyle& style) {
     for (const auto& node : answer.nodes) {
         table.add(node_row(node, style.wide));
     }
-    return table.text(style.colour);
+    return table.text(style);
 }
 
 std::string to_table(const NodeDetail& answer, const TableStyle& style) {
@@ -141,7 +141,7 @@ std::string guest_table(const std::vector<GuestLine>& guests, const TableStyle& 
     for (const auto& guest : guests) {
         table.add(guest_row(guest, style.wide));
     }
-    return table.text(style.colour);
+    return table.text(style);
 }
 
 std::string to_table(const GuestsAnswer& answer, const TableStyle& style) {

@@ -182,7 +182,7 @@ int run_debug(Session& session, const Request& request) {
     if (!subject) {
         return session.fail_with(subject.error());
     }
-    const auto access = find_access(request.watch_of.access);
+    const auto access = find_access(session.input().access);
     if (!access) {
         return session.fail_with(access.error());
     }

@@ -51,7 +51,7 @@ int why_by_aggregator(Session& session, const Request& request) {
             return session.fail_with(story.error());
         }
     }
-    const auto story = ask_about_move(session, request, *move);
+    const auto story = ask_about_move(session, *move);
     return story ? show_move(session, *story)
                  : session.fail_with(Error{story.error()}.within("why"));
 }
@@ -71,6 +71,8 @@ Result<std::optional<WallTime>> moment_of(const std::string& at) {
 }
 
 int run_stuck(Session& session, const Request& request) {
+    session.expect(needs::question({needs::all_nodes, needs::all_vmis, needs::any_migrations,
+                                    needs::any_pods, needs::any_events, needs::any_kubevirt}));
     const auto asked = moment_of(request.at);
     if (!asked) {
         return session.fail_with(asked.error());
@@ -81,17 +83,21 @@ int run_stuck(Session& session, const Request& request) {
     }
     const auto at = asked->value_or(dump->moment);
     const bool moves_known = has_read_moves(*dump, session.asks_live());
-    return session.show(StuckListing{.stuck = cluster::stuck_moves(dump->records, at, moves_known,
-                                                                   printed_commands(request.dump)),
-                                     .at = at});
+    return session.show(StuckListing{
+        .stuck =
+            cluster::stuck_moves(dump->records, at, moves_known, printed_commands(session.input())),
+        .at = at});
 }
 
 int run_why(Session& session, const Request& request) {
+    session.expect(needs::question(
+        {needs::any_vmis, needs::any_migrations, needs::any_pods, needs::any_events},
+        request.subject));
     const auto asked = moment_of(request.at);
     if (!asked) {
         return session.fail_with(asked.error());
     }
-    if (!session.asks_dump()) {
+    if (!session.reads_objects()) {
         return why_by_aggregator(session, request);
     }
     const auto dump = session.records();
@@ -99,7 +105,7 @@ int run_why(Session& session, const Request& request) {
         return session.fail_with(Error{dump.error()}.within("why"));
     }
     const auto at = asked->value_or(dump->moment);
-    const auto commands = printed_commands(request.dump);
+    const auto commands = printed_commands(session.input());
     auto story = cluster::find_story(dump->records, request.subject);
     if (story) {
         cluster::diagnose_moves(*story, dump->records, at, commands);

@@ -303,8 +303,7 @@ std::string to_table(const StuckListing& answer, const TableStyle& style) {
                    {.text = shortened(stuck.waiting_for)}});
         help += help_lines(stuck, style);
     }
-    return table.text(style.colour) + "\n" + help + "\n" +
-           field("Judged at", rfc3339(answer.at), style);
+    return table.text(style) + "\n" + help + "\n" + field("Judged at", rfc3339(answer.at), style);
 }
 
 }  // namespace scout::cli

@@ -58,7 +58,7 @@ NodeReasons reasons_by_node(Session& session, const std::string& vm, const std::
     if (vm.empty()) {
         return {};
     }
-    if (!session.asks_dump()) {
+    if (!session.reads_objects()) {
         return reasons_of_aggregator(session, vm);
     }
     const auto map = session.map();
@@ -96,9 +96,8 @@ NodeReasons reasons_for_move(Session& session, const std::string& vm,
     return refused ? std::move(nodes) : NodeReasons{};
 }
 
-Result<std::vector<kube::MoveRecord>> list_moves(Session& session, const Request& request,
-                                                 const cluster::MoveName& name) {
-    const auto access = access_to_change(request.dump.access);
+Result<std::vector<kube::MoveRecord>> list_moves(Session& session, const cluster::MoveName& name) {
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return fail(access.error());
     }
@@ -140,13 +139,12 @@ MoveWhy with_node_reasons(Session& session, MoveWhy answer) {
     return answer;
 }
 
-Result<cluster::MoveStory> ask_about_move(Session& session, const Request& request,
-                                          const cluster::MoveName& name) {
+Result<cluster::MoveStory> ask_about_move(Session& session, const cluster::MoveName& name) {
     if (!session.asks_cluster()) {
         return fail(Errc::invalid, "a migration needs --live, --from or --aggregator kube:");
     }
     cluster::Records records;
-    auto moves = list_moves(session, request, name);
+    auto moves = list_moves(session, name);
     if (!moves) {
         return fail(std::move(moves.error()));
     }

@@ -17,7 +17,7 @@ namespace scout::cli {
 
 /// Asks the aggregator about a migration. The aggregator keeps migrations by VM, so this first
 /// reads the VM's name from the API server.
-[[nodiscard]] Result<cluster::MoveStory> ask_about_move(Session& session, const Request& request,
+[[nodiscard]] Result<cluster::MoveStory> ask_about_move(Session& session,
                                                         const cluster::MoveName& name);
 
 }  // namespace scout::cli

@@ -155,7 +155,7 @@ std::string to_table(const ProtectionListing& answer, const TableStyle& style) {
                    {.text = std::string(to_string(vm.mechanism))},
                    {.text = why_text(vm)}});
     }
-    auto out = table.text(style.colour) + "\n" + advice_lines(answer.vms, style);
+    auto out = table.text(style) + "\n" + advice_lines(answer.vms, style);
     return out + note_lines(answer.notes);
 }
 

@@ -305,7 +305,7 @@ std::string to_table(const PressureListing& answer, const TableStyle& style) {
         add_rows(node, table);
         below += node_lines(node, style);
     }
-    auto out = table.text(style.colour) + (below.empty() ? "" : "\n") + below;
+    auto out = table.text(style) + (below.empty() ? "" : "\n") + below;
     auto notes = answer.notes;
     if (std::ranges::any_of(answer.nodes, has_filesystem_order)) {
         notes.emplace_back(migration::filesystem_order_caveat);

@@ -28,13 +28,13 @@ struct Expectation {
     const char* otherwise = "";
 };
 
-Status check(const Request& request) {
+Status check(const Session& session, const Request& request) {
     const auto& move = request.move;
     const bool named = !request.subject.empty();
     const bool of_manifest = !move.manifest.empty();
     const bool to = !move.to.empty();
     const bool where = !move.where.empty();
-    const bool dump = !request.dump.paths.empty();
+    const bool dump = !session.input().paths.empty();
     const bool alone =
         named && !of_manifest && !to && !where && !move.dry_run && !move.wait && !dump;
     const std::array<Expectation, 7> expectations{
@@ -131,7 +131,11 @@ Result<cluster::MoveForecast> judged(Session& session, const Request& request,
 }  // namespace
 
 int run_migrate(Session& session, const Request& request) {
-    if (auto checked = check(request); !checked) {
+    if (request.move.dry_run) {
+        session.expect(
+            needs::question(needs::placement_kinds(needs::target_nodes), request.subject));
+    }
+    if (auto checked = check(session, request); !checked) {
         return session.fail_with(checked.error());
     }
     const auto& move = request.move;

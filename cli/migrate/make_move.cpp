@@ -87,7 +87,7 @@ int make_move(Session& session, const Request& request, const cluster::Objects& 
     const auto space =
         asked.space.empty() ? forecast.vmi.substr(0, forecast.vmi.find('/')) : asked.space;
     auto sent = object_of(std::move(asked), manifest, objects);
-    const auto access = access_to_change(request.dump.access);
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return session.fail_with(Error{access.error()}.within("migrate"));
     }
@@ -107,7 +107,7 @@ int make_move(Session& session, const Request& request, const cluster::Objects& 
     MadeMove answer{.forecast = std::move(forecast),
                     .name = made->meta.space.str() + "/" + made->meta.name,
                     .end = std::nullopt,
-                    .commands = printed_commands(request.dump)};
+                    .commands = printed_commands(session.input())};
     if (request.move.wait) {
         if (session.for_people()) {
             static_cast<void>(session.show_text("made " + shown(answer.name) + "\n"));
@@ -124,7 +124,7 @@ int cancel_moves(Session& session, const Request& request) {
             {Errc::invalid,
              "migrate --cancel: expected NAMESPACE/NAME, found '" + shown(request.subject) + "'"});
     }
-    const auto access = access_to_change(request.dump.access);
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return session.fail_with(access.error());
     }

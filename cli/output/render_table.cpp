@@ -243,7 +243,7 @@ std::string to_table(const migration::Placement& answer, const TableStyle& style
     if (!answer.source.empty()) {
         out += field("Source", answer.source, style);
     }
-    return out + table.text(style.colour) + "\n" + shown(summary(answer)) + "\n" +
+    return out + table.text(style) + "\n" + shown(summary(answer)) + "\n" +
            note_lines(answer.notes, style) + grounds_lines(answer, style);
 }
 
@@ -274,7 +274,7 @@ std::string to_table(const migration::Baseline& answer, const TableStyle& style)
                          .tone = loss.features ? Tone::plain : Tone::doubtful},
                         {.text = loss.features ? listed(*loss.features, style) : loss.why}});
         }
-        out += "\n" + losses.text(style.colour);
+        out += "\n" + losses.text(style);
     }
     return out + custom_lines(answer, style);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,8 @@ struct TableStyle {
     bool colour = false;
     bool wide = false;        ///< all columns and full lists
     bool incomplete = false;  ///< an object that is absent from the input may still exist
+    bool headers = true;
+    std::size_t columns = 0;  ///< width of the terminal; 0: no limit
 };
 
 /// The text with terminal colours around it, if they are wanted. The text must be printable().
@@ -29,17 +32,24 @@ struct Cell {
 };
 
 /// Left-aligned columns under a header, two spaces between; the last column is never padded.
+/// A table that is wider than the terminal wraps its longest cells at spaces and loses no text.
 class Table {
 public:
     explicit Table(std::vector<std::string> headers);
     void add(std::vector<Cell> row);
-    [[nodiscard]] std::string text(bool colour) const;
+    [[nodiscard]] std::string text(const TableStyle& style) const;
     /// The same, line by line: long tables are not held twice.
-    void write(bool colour, TextSink& sink) const;
+    void write(const TableStyle& style, TextSink& sink) const;
 
 private:
+    void each_row(const TableStyle& style,
+                  const std::function<void(const std::string&)>& take) const;
+
     std::vector<std::vector<Cell>> rows_;
 };
+
+/// Breaks printable text at spaces into lines of at most `columns`. A longer word stays whole.
+[[nodiscard]] std::vector<std::string> wrapped(std::string_view text, std::size_t columns);
 
 /// "a, b, c … (+5)" for narrow tables: lists are cut after `most` names.
 [[nodiscard]] std::string short_list(const std::vector<std::string>& names, std::size_t most);

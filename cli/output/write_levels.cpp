@@ -129,7 +129,7 @@ public:
                        {.text = std::string(layer)},
                        {.text = shortened(text), .tone = Tone::bad}});
         }
-        table.write(style.colour, sink);
+        table.write(style, sink);
     }
 
 private:
@@ -188,7 +188,7 @@ Table nodes_table(const Levels& levels, const TableStyle& style) {
 
 void write_tables(const LevelsAnswer& answer, const TableStyle& style, TextSink& sink) {
     const auto& levels = answer.levels;
-    nodes_table(levels, style).write(style.colour, sink);
+    nodes_table(levels, style).write(style, sink);
     if (std::any_of(levels.nodes.begin(), levels.nodes.end(),
                     [](const auto& node) { return node.refusals > 0; })) {
         sink.add("\n");
@@ -212,6 +212,8 @@ void write_levels(const LevelsAnswer& answer, Format format, const TableStyle& s
         case Format::yaml:
             write_object(answer, format, sink);
             return;
+        case Format::name:
+        case Format::junit:
         case Format::table:
         case Format::wide:
             write_tables(answer, style, sink);

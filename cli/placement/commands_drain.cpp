@@ -10,6 +10,7 @@
 namespace scout::cli {
 
 int run_drain_plan(Session& session, const Request& request) {
+    session.expect(needs::question(needs::placement_kinds(needs::all_nodes), {}, request.subject));
     const auto map = session.map();
     if (!map) {
         return session.fail_with(map.error());

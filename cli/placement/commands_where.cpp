@@ -127,9 +127,31 @@ int where_all(Session& session) {
     return session.show(reach);
 }
 
+CommandNeeds needs_of_where(const Request& request) {
+    if (request.all_vms) {
+        return needs::question(needs::placement_kinds(needs::all_nodes));
+    }
+    const bool one_target = !request.target.empty();
+    if (request.subject.starts_with("host-model@")) {
+        return one_target ? needs::question({needs::any_kubevirt})
+                          : needs::question({needs::target_nodes, needs::any_kubevirt});
+    }
+    std::string_view vm = request.subject;
+    if (vm.starts_with("guest/")) {
+        vm.remove_prefix(vm.find('/') + 1);
+    }
+    auto all = needs::question(needs::placement_kinds(needs::target_nodes),
+                               std::string{vm.substr(0, vm.find('@'))});
+    if (one_target) {
+        std::erase_if(all.objects.kinds, [](const auto& need) { return need.kind == "Node"; });
+    }
+    return all;
+}
+
 }  // namespace
 
 int run_where(Session& session, const Request& request) {
+    session.expect(needs_of_where(request));
     if (request.all_vms) {
         return where_all(session);
     }
@@ -158,6 +180,7 @@ int run_where(Session& session, const Request& request) {
 }
 
 int run_why_not(Session& session, const Request& request) {
+    session.expect(needs_of_where(request));
     const auto subject = resolve(request.subject, session.asks_cluster());
     if (!subject) {
         return session.fail_with(subject.error());

@@ -73,7 +73,7 @@ std::string to_table(const cluster::DrainPlan& answer, const TableStyle& style) 
                  {.text = time_text(step.takes)},
                  {.text = step.why.empty() ? "-" : step.why}});
         }
-        out += table.text(style.colour);
+        out += table.text(style);
     }
     return out + "\n" + shown(summary(answer)) + "\n" + note_lines(answer.notes);
 }

@@ -56,7 +56,7 @@ std::string to_table(const cluster::ClusterReach& answer, const TableStyle& styl
              {.text = std::to_string(reach.gaps)},
              {.text = cannot.empty() ? "0" : migration::join(cannot)}});
     }
-    return table.text(style.colour) + "\n" + summary(answer) + "\n" + note_lines(answer.notes);
+    return table.text(style) + "\n" + summary(answer) + "\n" + note_lines(answer.notes);
 }
 
 }  // namespace scout::cli

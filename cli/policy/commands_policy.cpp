@@ -72,6 +72,12 @@ int run_lint(Session& session, const Request& request) {
 }  // namespace
 
 int run_policy(Session& session, const Request& request) {
+    if (request.subject == "lint") {
+        session.expect(needs::question({needs::any_policies}));
+    } else if (request.subject != "tune") {
+        session.expect(needs::question(
+            {needs::any_vmis, needs::kubevirt_object, needs::any_policies}, request.subject));
+    }
     if (request.subject == tune_word) {
         return run_tune(session, request);
     }

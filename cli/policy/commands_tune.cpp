@@ -194,7 +194,7 @@ Status ensure_ended(ApiServer& server, cluster::TuneCalls& calls) {
 
 int make_tune(Session& session, const Request& request, TuneAnswer answer) {
     const auto& tune = request.tune;
-    const auto access = access_to_change(request.dump.access);
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return session.fail_with(Error{access.error()}.within(command));
     }
@@ -218,7 +218,7 @@ int make_tune(Session& session, const Request& request, TuneAnswer answer) {
 }
 
 int end_tune(Session& session, const Request& request) {
-    const auto access = access_to_change(request.dump.access);
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return session.fail_with(Error{access.error()}.within(command));
     }
@@ -231,9 +231,9 @@ int end_tune(Session& session, const Request& request) {
     return session.show(EndedTune{.policy = request.tune.end});
 }
 
-Status check(const Request& request) {
+Status check(const Session& session, const Request& request) {
     const auto& tune = request.tune;
-    const bool dump = !request.dump.paths.empty();
+    const bool dump = !session.input().paths.empty();
     if (!tune.end.empty() || tune.list) {
         auto alone = tune;
         alone.end.clear();
@@ -268,7 +268,7 @@ int make_planned(Session& session, const Request& request, const cluster::Dump& 
     }
     TuneAnswer answer{.plan = *std::move(planned),
                       .ends = now + lasts,
-                      .commands = printed_commands(request.dump)};
+                      .commands = printed_commands(session.input())};
     if (answer.plan.vms.empty()) {
         return session.show(answer, exit_code::cannot);
     }
@@ -279,7 +279,7 @@ int make_planned(Session& session, const Request& request, const cluster::Dump& 
 }  // namespace
 
 int run_tune(Session& session, const Request& request) {
-    if (auto checked = check(request); !checked) {
+    if (auto checked = check(session, request); !checked) {
         return session.fail_with(checked.error());
     }
     const auto& tune = request.tune;

@@ -101,7 +101,7 @@ std::string to_table(const cluster::PolicyAnswer& answer, const TableStyle& styl
                             : plain ? "KubeVirt's default"
                                     : "the KubeVirt object"}});
     }
-    out += "\n" + table.text(style.colour);
+    out += "\n" + table.text(style);
     return out + note_lines(answer.notes);
 }
 

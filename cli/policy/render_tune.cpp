@@ -123,7 +123,7 @@ std::string displaced_table(const std::vector<DisplacedPolicy>& displaced,
                        {.text = value_text(after), .tone = Tone::strong}});
         }
     }
-    return "\n" + table.text(style.colour);
+    return "\n" + table.text(style);
 }
 
 std::string vms_text(const cluster::TunePlan& plan, const TableStyle& style) {
@@ -226,7 +226,7 @@ std::string to_table(const TunedListing& answer, const TableStyle& style) {
                     .tone = over ? Tone::doubtful : Tone::plain},
                    {.text = policy.selectors ? to_text(*policy.selectors) : "nothing"}});
     }
-    return table.text(style.colour);
+    return table.text(style);
 }
 
 json::value to_json(const EndedTune& answer) {

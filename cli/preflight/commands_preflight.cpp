@@ -31,7 +31,7 @@ template <class Answer>
 Result<Answer> ask(const Session& session, const Request& request, const std::string& path,
                    kube::Query query) {
     constexpr std::chrono::seconds limit{65};
-    const auto access = access_to_change(request.dump.access);
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return fail(access.error());
     }
@@ -108,7 +108,7 @@ Result<Report> judge_dumps(Session& session, const Request& request, const prefl
     const auto map = at ? session.map() : fail(at.error());
     const auto observed = map ? read_observed(request.preflight.observed) : fail(map.error());
     const auto source =
-        observed ? read_snapshot(session, "--from", request.dump.paths) : fail(observed.error());
+        observed ? read_snapshot(session, "--from", session.input().paths) : fail(observed.error());
     const auto target =
         source ? read_snapshot(session, "--target-from", request.preflight.target_paths)
                : fail(source.error());
@@ -121,10 +121,6 @@ Result<Report> judge_dumps(Session& session, const Request& request, const prefl
 }
 
 }  // namespace
-
-bool Request::wants_junit() const {
-    return handler == run_preflight && flags.output == "junit";
-}
 
 int run_preflight(Session& session, const Request& request) {
     if (request.subject.empty() && !request.all_vms) {
@@ -145,7 +141,7 @@ int run_preflight(Session& session, const Request& request) {
     }
     constexpr std::array codes{exit_code::can, exit_code::unknown, exit_code::cannot};
     const int code = codes.at(static_cast<std::size_t>(report->overall_result));
-    return request.wants_junit()
+    return session.format() == Format::junit
                ? session.show_text(to_junit(*report), code)
                : session.show(PreflightListing{*std::move(report), request.all_vms}, code);
 }

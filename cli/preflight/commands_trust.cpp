@@ -137,7 +137,7 @@ Result<int> trust(Session& session, const Request& request) {
                         "expected HOST, HOST:PORT or ADDRESS/BITS as --host, found " + host);
         }
     }
-    const auto access = access_to_change(request.dump.access);
+    const auto access = access_to_change(session.input().access);
     if (!access) {
         return fail(access.error());
     }

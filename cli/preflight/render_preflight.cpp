@@ -53,7 +53,7 @@ std::string table_of(const preflight::VmReport& vm, const TableStyle& style) {
     return field("VM", vm.vmi, style) + field("To", result.target_connection_url, style) +
            field("Result", to_string(result.overall_result), style) +
            (result.error.empty() ? "" : field("Error", result.error, style)) + "\n" +
-           table.text(style.colour);
+           table.text(style);
 }
 
 void add_case(pugi::xml_node suite, const preflight::Check& check) {
@@ -114,7 +114,7 @@ std::string to_table(const PreflightListing& listing, const TableStyle& style) {
                    {result.message}});
         each += style.wide ? table_of(vm, style) + "\n" : "";
     }
-    return each + table.text(style.colour) + "\n" + shown(report.message) +
+    return each + table.text(style) + "\n" + shown(report.message) +
            (report.expected_seconds
                 ? fmt::format("; those that do not fail move in {} s\n", *report.expected_seconds)
                 : "\n");
@@ -168,7 +168,7 @@ std::string to_table(const ProbeListing& listing, const TableStyle& style) {
            field("MTU back", mtu_text(path.mtu_back), style) +
            field("Clock", path.clock_ahead_ms ? fmt::format("{:+} ms", *path.clock_ahead_ms) : "",
                  style) +
-           (path.throughput.empty() ? "" : "\n" + runs.text(style.colour)) +
+           (path.throughput.empty() ? "" : "\n" + runs.text(style)) +
            (path.cut_short.empty() ? "" : note_lines({path.cut_short}));
 }
 
@@ -205,7 +205,7 @@ std::string to_table(const PeerListing& listing, const TableStyle& style) {
                        {each.fingerprint}});
         }
     }
-    return table.text(style.colour);
+    return table.text(style);
 }
 
 }  // namespace scout::cli

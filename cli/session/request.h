@@ -12,14 +12,8 @@
 
 namespace scout::cli {
 
-struct Request;
-
-/// One command; answers the exit code.
-using Handler = int (*)(Session& session, const Request& request);
-
 /// `debug watch`: which cluster, and which of its objects.
 struct WatchRequest {
-    AccessRequest access;
     std::string space;   ///< namespace; empty: all
     std::string labels;  ///< label selector
     std::string fields;  ///< field selector
@@ -80,11 +74,6 @@ struct TrustRequest {
 
 /// What the command line says, as it stands there; empty where it says nothing.
 struct Request {
-    Settings flags;
-    std::optional<std::string> config;
-    Handler handler = nullptr;
-
-    DumpRequest dump;       ///< --from or --live, and how it is judged
     WatchRequest watch_of;  ///< debug watch
     MigrateRequest move;    ///< migrate
     TuneRequest tune;       ///< policy tune
@@ -105,8 +94,6 @@ struct Request {
     bool all_vms = false;                      ///< where --all
     bool watch = false;                        ///< guests --watch
     bool check = false;                        ///< labels --check
-
-    [[nodiscard]] bool wants_junit() const;
 };
 
 /// The moment that --at names; none: it names none. Errors: invalid.
@@ -134,6 +121,5 @@ int run_compare(Session& session, const Request& request);
 int run_profile(Session& session, const Request& request);
 int run_labels(Session& session, const Request& request);
 int run_debug(Session& session, const Request& request);
-int run_completion(Session& session, const Request& request);
 
 }  // namespace scout::cli

@@ -4,16 +4,20 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "base/logging.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/output/write_levels.h"
+#include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/source/live.h"
 #include "documents/cpu_map_files.h"
 #include "fleet/dump_fleet.h"
+#include "migration/placement/selector_syntax.h"
 
 namespace scout::cli {
 namespace {
@@ -31,11 +35,95 @@ const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::RecordDump& dump)
 
 }  // namespace
 
-Session::Session(Settings settings, Format format, Surroundings surroundings, DumpRequest dump)
-    : settings_(std::move(settings)),
-      format_(format),
+Session::Session(SessionOptions options, Surroundings surroundings)
+    : settings_(std::move(options.settings)),
+      format_(options.format),
       surroundings_(std::move(surroundings)),
-      dump_(std::move(dump)) {}
+      dump_(std::move(options.input)),
+      no_headers_(options.no_headers) {
+    const bool names_cluster =
+        options.is_plugin || !dump_.access.kubeconfig.empty() || !dump_.access.context.empty();
+    constexpr std::string_view scheme = "unix:";
+    std::error_code error;
+    if (!settings_.aggregator && !names_cluster &&
+        std::filesystem::is_socket(default_aggregator + scheme.size(), error)) {
+        settings_.aggregator = default_aggregator;
+    }
+}
+
+Result<std::string> Session::vm(std::string_view text) const {
+    return vm_name(text, dump_.selection.ns, default_ns_,
+                   [this](std::string_view name) { return known_vms_.contains(name); });
+}
+
+Result<NameFilter> Session::vm_filter() {
+    if (auto read = read_labels(); !read) {
+        return fail(std::move(read.error()));
+    }
+    const auto& selection = dump_.selection;
+    // 0.6.0 listed every namespace with --live.
+    const auto& implied = dump_.live ? selection.ns : default_ns_;
+    const auto& ns = selection.ns.empty() ? implied : selection.ns;
+    return NameFilter{.ns = selection.all_namespaces ? "" : ns, .names = selected_vms_};
+}
+
+Result<NameFilter> Session::node_filter() {
+    if (auto read = read_labels(); !read) {
+        return fail(std::move(read.error()));
+    }
+    return selected_vms_ ? NameFilter{.ns = {}, .names = selected_nodes_} : NameFilter{};
+}
+
+Status Session::read_labels() {
+    if (dump_.selection.selector.empty() || selected_vms_) {
+        return {};
+    }
+    if (auto term = migration::parse_selector(dump_.selection.selector); !term) {
+        return fail(std::move(term.error()).within("--selector"));
+    }
+    auto dump = read_objects<cluster::Dump>(&cluster::read_dump, &cluster::read_cluster);
+    if (!dump) {
+        return fail(std::move(dump.error()));
+    }
+    remember(*dump);
+    return {};
+}
+
+void Session::remember(const cluster::Dump& dump) {
+    const auto term = migration::parse_selector(dump_.selection.selector);
+    const bool selects = term && !dump_.selection.selector.empty();
+    if (selects) {
+        selected_vms_.emplace();
+        for (const auto& node : dump.objects.nodes) {
+            if (migration::matches(*term, node.labels, node.meta.name)) {
+                selected_nodes_.insert(node.meta.name);
+            }
+        }
+    }
+    for (const auto& vmi : dump.objects.vmis) {
+        known_vms_.insert(cluster::full_name(vmi.meta));
+        if (selects && migration::matches(*term, vmi.labels, vmi.meta.name)) {
+            selected_vms_->insert(cluster::full_name(vmi.meta));
+        }
+    }
+}
+
+void Session::remember(const cluster::RecordDump& dump) {
+    for (const auto& vm : dump.records.vms) {
+        known_vms_.insert(cluster::full_name(vm.meta));
+    }
+    for (const auto& vmi : dump.records.vmis) {
+        known_vms_.insert(cluster::full_name(vmi.meta));
+    }
+}
+
+int Session::show_names(std::string_view kind, const std::vector<std::string>& names) {
+    std::string text;
+    for (const auto& name : names) {
+        text += fmt::format("{}/{}\n", kind, shown(name));
+    }
+    return show_text(text);
+}
 
 Result<const migration::CpuMap*> Session::map() {
     if (!map_looked_for_) {
@@ -50,21 +138,21 @@ Result<const migration::CpuMap*> Session::map() {
 }
 
 Result<std::unique_ptr<Fleet>> Session::fleet() {
-    if (asks_dump()) {
+    if (reads_objects()) {
         return dump();
     }
     return surroundings_.open_fleet(settings_, dump_.access);
 }
 
 Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
-    if (asks_dump()) {
+    if (reads_objects()) {
         return dump(&cluster::read_protected_cluster);
     }
     return surroundings_.open_fleet(settings_, dump_.access);
 }
 
 Result<std::unique_ptr<Fleet>> Session::placing_fleet() {
-    if (asks_dump()) {
+    if (reads_objects()) {
         return dump(&cluster::read_placing_cluster);
     }
     return surroundings_.open_fleet(settings_, dump_.access);
@@ -87,7 +175,7 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> 
     const fleet::DumpWishes wishes{.machine_type = dump_.machine_type,
                                    .layer = layer,
                                    .map = *judged,
-                                   .needs_nodes = !dump_.needs.works_without_nodes};
+                                   .needs_nodes = !needs_.works_without_nodes};
     auto objects = read_checked<cluster::Dump>(&cluster::read_dump, live);
     if (!objects) {
         return fail(std::move(objects.error()));
@@ -118,9 +206,6 @@ Result<cluster::RecordDump> Session::records() {
 
 template <class Dump>
 Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
-    if (!asks_dump()) {
-        return fail(Errc::invalid, "expected --from with a dump of a cluster, or --live");
-    }
     auto dump = read_checked<Dump>(of_files, of_server);
     if (dump) {
         fleet::tell_left_out(dump->left_out, [this](std::string_view line) { tell(line); });
@@ -133,8 +218,12 @@ Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     auto dump = read_objects<Dump>(of_files, of_server);
     // A command that reads twice answers from its first input.
     if (dump && !gaps_) {
-        gaps_ = cluster::find_gaps(*dump, dump_.needs.objects);
-        if (dump_.needs.is_question) {
+        remember(*dump);
+        if (!needs_.objects.vm.empty()) {
+            needs_.objects.vm = vm(needs_.objects.vm).value_or(needs_.objects.vm);
+        }
+        gaps_ = cluster::find_gaps(*dump, needs_.objects);
+        if (needs_.is_question) {
             version_note_ =
                 cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts_of(*dump)));
         }
@@ -147,7 +236,7 @@ Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     if (dump_.live && !dump_.paths.empty()) {
         return fail(Errc::invalid, "expected --from or --live, found both");
     }
-    if (!dump_.live) {
+    if (!dump_.paths.empty()) {
         Progress progress("reading the dump", surroundings_.progress);
         const auto show = [&progress](std::size_t file, std::size_t files, std::size_t bytes) {
             progress.say("reading the dump: file " + std::to_string(file) + " of " +
@@ -165,6 +254,7 @@ Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     if (!access) {
         return fail(access.error());
     }
+    default_ns_ = access->space;
     // What is wrong is in the answer; the client's own words are for daemons.
     if (auto logging = set_up_logging({.level = "off"}, true); !logging) {
         return fail(std::move(logging.error()));
@@ -195,7 +285,7 @@ int Session::show_text(std::string_view text, int code) {
     }
     const bool written =
         surroundings_.write(text) && (footer.empty() || surroundings_.write(footer));
-    return told_all(written, !gaps.empty() && dump_.needs.is_question ? exit_code::unknown : code);
+    return told_all(written, !gaps.empty() && needs_.is_question ? exit_code::unknown : code);
 }
 
 std::string Session::serialize(boost::json::value answer, const Gaps& gaps,
@@ -248,7 +338,7 @@ int Session::fail_with(const Error& error) const {
         return !gap.kind.starts_with("VirtualMachineInstance") ||
                gap.cause == cluster::Loss::missing;
     });
-    if (gaps.empty() || !dump_.needs.is_question) {
+    if (gaps.empty() || !needs_.is_question) {
         return exit_code::error;
     }
     const auto text = for_people() ? gap_lines(gaps, style()) : serialize(json_answer(), gaps, {});

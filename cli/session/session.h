@@ -23,6 +23,7 @@
 #include "cli/output/render_table.h"
 #include "cli/output/settings.h"
 #include "cli/session/needs.h"
+#include "cli/session/selection.h"
 #include "cluster/source/dump.h"
 #include "cluster/source/records.h"
 #include "migration/cpu/cpu_map.h"
@@ -43,9 +44,10 @@ using OpenFleet =
 
 /// What the process is attached to.
 struct Surroundings {
-    bool colour = false;    ///< stdout takes colours
-    bool progress = false;  ///< stderr is a terminal
-    bool watched = false;   ///< stdout is a terminal: what is written there shows the progress
+    bool colour = false;      ///< stdout takes colours
+    bool progress = false;    ///< stderr is a terminal
+    bool watched = false;     ///< stdout is a terminal: what is written there shows the progress
+    std::size_t columns = 0;  ///< width of the terminal; 0: no limit
     OpenFleet open_fleet;
     const Clock* clock = nullptr;                 ///< for `debug watch`; outlives the run
     std::function<bool(std::string_view)> write;  ///< to stdout; false: it is full or gone
@@ -59,13 +61,33 @@ struct DumpRequest {
     AccessRequest access;            ///< with --live, and for the cluster's own aggregator
     std::string machine_type;        ///< --machine-type
     std::string layer;               ///< --layer: stock or truth; empty: the cluster's
-    CommandNeeds needs = {};
+    Selection selection;
+};
+
+struct SessionOptions {
+    Settings settings;
+    Format format = Format::table;
+    bool no_headers = false;
+    DumpRequest input;
+    bool is_plugin = false;  ///< the program runs as `kubectl scout`
 };
 
 /// One run of a command: settings, where answers go, and what is opened once when first needed.
 class Session {
 public:
-    Session(Settings settings, Format format, Surroundings surroundings, DumpRequest dump = {});
+    Session(SessionOptions options, Surroundings surroundings);
+
+    /// The source, access and selection flags of the command line.
+    [[nodiscard]] const DumpRequest& input() const noexcept { return dump_; }
+    /// States which objects the answer depends on. Call it before reading any.
+    void expect(CommandNeeds needs) { needs_ = std::move(needs); }
+
+    /// Resolves a VM's name with -n and the context's namespace; see cli::vm_name(). Call it after
+    /// reading the input.
+    [[nodiscard]] Result<std::string> vm(std::string_view text) const;
+    /// The VMs or nodes that a list shows, by -n, -A and -l. Call it after reading the input.
+    [[nodiscard]] Result<NameFilter> vm_filter();
+    [[nodiscard]] Result<NameFilter> node_filter();
 
     [[nodiscard]] Format format() const noexcept { return format_; }
     /// What is written is read along, and not parsed.
@@ -75,7 +97,9 @@ public:
     [[nodiscard]] TableStyle style() const noexcept {
         return {.colour = surroundings_.colour,
                 .wide = format_ == Format::wide,
-                .incomplete = gaps_ && !gaps_->empty()};
+                .incomplete = gaps_ && !gaps_->empty(),
+                .headers = !no_headers_,
+                .columns = surroundings_.columns};
     }
     [[nodiscard]] bool progress() const noexcept { return surroundings_.progress; }
     /// The same for answers that are written piece by piece.
@@ -107,16 +131,22 @@ public:
     /// invalid, if neither a dump nor the API server is asked.
     [[nodiscard]] Result<cluster::RecordDump> records();
     [[nodiscard]] const Clock& clock() const noexcept { return *surroundings_.clock; }
+    /// The command line has --from or --live.
     [[nodiscard]] bool asks_dump() const noexcept { return dump_.live || !dump_.paths.empty(); }
-    [[nodiscard]] bool asks_live() const noexcept { return dump_.live; }
+    /// Objects come from the API server, not from a dump.
+    [[nodiscard]] bool asks_live() const noexcept { return dump_.paths.empty(); }
+    /// fleet() answers from the cluster's objects, not from an aggregator alone.
+    [[nodiscard]] bool reads_objects() const noexcept {
+        return asks_dump() || !settings_.aggregator;
+    }
     /// The answer comes of the objects of a cluster, here or with the cluster's own aggregator: VMs
     /// are VMIs then, and have namespaces.
     [[nodiscard]] bool asks_cluster() const {
-        return asks_dump() || settings_.aggregator == cluster_aggregator;
+        return reads_objects() || settings_.aggregator == cluster_aggregator;
     }
     /// What takes the time of an answer.
     [[nodiscard]] const char* waits_for() const noexcept {
-        return asks_dump() ? "judging the cluster" : "asking the aggregator";
+        return reads_objects() ? "evaluating the cluster" : "asking the aggregator";
     }
 
     /// Writes the answer in the chosen format; `code` unless it cannot be written.
@@ -129,6 +159,9 @@ public:
     /// Also names the gaps of the input that could change an answer with this exit code.
     [[nodiscard]] int show_text(std::string_view text, int code = exit_code::can);
 
+    /// For -o name: one line "KIND/NAME" for each name.
+    [[nodiscard]] int show_names(std::string_view kind, const std::vector<std::string>& names);
+
     /// One event, one line: compact JSON, a YAML document, or a line for people.
     template <class Event>
     [[nodiscard]] int show_event(const Event& event) {
@@ -137,6 +170,8 @@ public:
                 return show_text(to_json_line(to_json(event)) + "\n");
             case Format::yaml:
                 return show_text("---\n" + to_yaml_text(to_json(event)));
+            case Format::name:
+            case Format::junit:
             case Format::table:
             case Format::wide:
                 break;
@@ -187,10 +222,21 @@ private:
     template <class Dump>
     [[nodiscard]] Result<Dump> told(ReadFiles<Dump> files, ReadLive<Dump> live);
 
+    /// Keeps the names that vm() and the filters need.
+    void remember(const cluster::Dump& dump);
+    void remember(const cluster::RecordDump& dump);
+    [[nodiscard]] Status read_labels();
+
     Settings settings_;
     Format format_;
     Surroundings surroundings_;
     DumpRequest dump_;
+    bool no_headers_;
+    CommandNeeds needs_;
+    std::string default_ns_;
+    NameSet known_vms_;
+    std::optional<NameSet> selected_vms_;
+    NameSet selected_nodes_;
     std::optional<Gaps> gaps_;
     std::string version_note_;
     std::optional<migration::CpuMap> map_;

@@ -63,8 +63,8 @@ TEST(TextTest, TablesAlignByCharactersAndEscape) {
     table.add({{.text = "grün"}, {.text = "x\x1b"}});
     table.add({{.text = "b"}, {.text = ""}});
 
-    EXPECT_EQ(table.text(false), "A     B\ngrün  x\\x1b\nb     -\n");
-    EXPECT_NE(table.text(true).find("\x1b[1mA\x1b[0m"), std::string::npos);
+    EXPECT_EQ(table.text({}), "A     B\ngrün  x\\x1b\nb     -\n");
+    EXPECT_NE(table.text({.colour = true}).find("\x1b[1mA\x1b[0m"), std::string::npos);
 }
 
 TEST(TextTest, ShortListsSayHowManyAreLeftOut) {

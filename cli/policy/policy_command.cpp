@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <cstdint>
-#include <optional>
-
 #include <CLI/CLI.hpp>
 
-#include "cli/policy/tune.h"
-#include "cli/session/add_commands.h"
+#include "cli/session/command_list.h"
+#include "cli/session/commands.h"
+#include "cli/session/request.h"
 
 namespace scout::cli {
 namespace {
@@ -60,19 +58,21 @@ void add_tune_options(CLI::App& policy, TuneRequest& tune) {
 
 }  // namespace
 
-void add_policy_command(CLI::App& app, Request& request) {
-    auto& policy = add_command(
-        app, request,
-        {"policy",
-         "say by which MigrationPolicy and numbers a VM would be migrated, what is wrong with "
-         "policies (lint), or change them for a while (tune)",
-         run_policy,
-         "  scoutctl policy shop/web-2 --live\n  scoutctl policy web-2 --from must-gather/ -o "
-         "json\n"
-         "  scoutctl policy lint policies/\n  scoutctl policy lint --cluster\n"
-         "  scoutctl policy tune shop/web-2 --for 2h --post-copy --dry-run\n"
-         "  scoutctl policy tune --namespace shop --for 8h --bandwidth 512Mi\n"
-         "  scoutctl policy tune --list\n"});
+void add_policy_command(Commands& commands) {
+    auto [policy, request] = commands.add(
+        {.name = "policy",
+         .group = Group::migration,
+         .summary =
+             "say by which MigrationPolicy and numbers a VM would be migrated, what is wrong with "
+             "policies (lint), or change them for a while (tune)",
+         .examples =
+             "  scoutctl policy shop/web-2 --live\n  scoutctl policy web-2 --from must-gather/ -o "
+             "json\n"
+             "  scoutctl policy lint policies/\n  scoutctl policy lint --cluster\n"
+             "  scoutctl policy tune shop/web-2 --for 2h --post-copy --dry-run\n"
+             "  scoutctl policy tune --namespace shop --for 8h --bandwidth 512Mi\n"
+             "  scoutctl policy tune --list\n"},
+        run_policy);
     policy
         .add_option("VM", request.subject,
                     "a VM, NAMESPACE/NAME or a name that only one has; or the word lint or tune")
@@ -80,15 +80,10 @@ void add_policy_command(CLI::App& app, Request& request) {
     policy
         .add_option("MANIFESTS", request.items, "lint: files and folders of manifests; tune: a VM")
         ->type_name("FILE|DIR");
-    add_dump_options(policy, request);
-    policy.add_flag("--cluster", request.dump.live,
+    commands.add_source_options(policy);
+    policy.add_flag("--cluster", commands.common().input.live,
                     "lint: the policies that the cluster has, as --live");
     add_tune_options(policy, request.tune);
-    policy.parse_complete_callback([&request] {
-        // Only the API server makes policies.
-        request.dump.live =
-            request.dump.live || (request.subject == tune_word && request.dump.paths.empty());
-    });
 }
 
 }  // namespace scout::cli
