@@ -47,7 +47,7 @@ Agent::Agent(AgentOptions options, AgentParts parts)
       certificate_(parts_.clock,
                    [this](const auto& pair, WallTime until) { return use(pair, until); }),
       scope_(parts_.loop) {
-    health_.set("probe", "the first probe is still going on");
+    health_.set("probe", "the first probe is still running");
     if (options_.pressure) {
         look_at_kubelet(*options_.pressure);
     }
@@ -133,7 +133,7 @@ Result<std::unique_ptr<daemon::HttpServer>> Agent::serve(std::string_view addres
         **server, health_,
         {registry_, std::make_shared<daemon::ProcessMetrics>(parts_.clock.wall())});
     (*server)->start();
-    spdlog::info("health and metrics address={} tls={}", (*server)->address(),
+    spdlog::info("serving health and metrics address={} tls={}", (*server)->address(),
                  security == daemon::HttpSecurity::tls);
     return server;
 }
@@ -190,7 +190,7 @@ void Agent::spawn_all(std::string host_identity) {
         probes_->spawn(scope_);
     }
     if (parts_.link == nullptr) {
-        spdlog::warn("no aggregator-address is set: this agent reports to nobody");
+        spdlog::warn("aggregator-address is not set; this agent sends no reports");
         return;
     }
     report(std::move(host_identity));
@@ -299,7 +299,7 @@ Task<> Agent::watch_pool() {
         health_.set("pool", full_looks < looks_until_exhausted
                                 ? std::string{}
                                 : "all " + std::to_string(parts_.pool.size()) +
-                                      " threads are stuck in calls that do not return");
+                                      " threads are blocked in calls that have not returned");
         metrics_.abandoned_calls.Set(static_cast<double>(parts_.pool.abandoned()));
         count_hypervisor();
         if (protection_) {
@@ -326,7 +326,7 @@ void Agent::refresh() {
     auto host = prober_.host();
     host.guests_error = guests_error();
     if (prober_.probed()) {
-        health_.note("this host's hypervisor gave no usable answer", host.probe_error);
+        health_.note("failed to probe this host's hypervisor", host.probe_error);
     }
     bool changed = snapshot_.set_host(std::move(host));
     if (auto guests = parts_.watched.guests()) {
@@ -358,7 +358,8 @@ std::string Agent::guests_error() const {
             return options_.guests_from + " has not been reached yet" +
                    (connection.reason.empty() ? "" : ": " + connection.reason);
         case hypervisor::Reach::unreachable:
-            return options_.guests_from + " is away since " + since + ": " + connection.reason;
+            return options_.guests_from + " has been unreachable since " + since + ": " +
+                   connection.reason;
     }
     return {};
 }

@@ -48,9 +48,9 @@ void check_protection(const AgentConfig& config, Faults& faults) {
         faults.push_back({"hook-socket", fits.error().message});
     }
     if (config.pods_dir.empty()) {
-        faults.push_back({"hook-socket",
-                          "expected also pods-dir: without launchers nobody knows which VM is "
-                          "told to stop"});
+        faults.push_back(
+            {"hook-socket",
+             "requires pods-dir, which the agent needs to detect VMs that are being stopped"});
     }
 }
 
@@ -70,9 +70,7 @@ void check_kubelet(const AgentConfig& config, Faults& faults) {
         }
         check_folder(key, *path, faults);
         if (config.kubelet_root.empty()) {
-            faults.push_back({key,
-                              "expected also kubelet-root, without which no kubelet is looked "
-                              "at"});
+            faults.push_back({key, "requires kubelet-root, which enables kubelet monitoring"});
         }
     }
 }
@@ -89,10 +87,10 @@ void check_kubelet_endpoint(const AgentConfig& config, Faults& faults) {
         faults.push_back({"kubelet-address", server.error().message});
     }
     if (config.kubelet_root.empty() || config.kubelet_token_file.empty()) {
-        faults.push_back({"kubelet-address", "expected also kubelet-root and kubelet-token-file"});
+        faults.push_back({"kubelet-address", "requires kubelet-root and kubelet-token-file"});
     }
     if (config.kubelet_ca.empty() && !config.kubelet_insecure_tls) {
-        faults.push_back({"kubelet-address", "expected also kubelet-ca or kubelet-insecure-tls"});
+        faults.push_back({"kubelet-address", "requires kubelet-ca or kubelet-insecure-tls"});
     }
 }
 
@@ -110,20 +108,20 @@ std::optional<KubeletEndpoint> kubelet_endpoint_of(const AgentConfig& config) {
 /// same: it goes to a server that has proven itself, and to nobody on the way.
 std::string token_fault(const AgentConfig& config, const wire::Endpoint& endpoint) {
     if (endpoint.is_unix()) {
-        return "a token goes over TLS only, and a unix socket has none: leave token-file out, or "
-               "set aggregator-address to host:port";
+        return "a token requires TLS, which a unix socket does not use: remove token-file, or set "
+               "aggregator-address to host:port";
     }
     if (config.plaintext) {
-        return "a token goes over TLS only, and plaintext is set: set tls-ca in its place, or "
-               "leave token-file out";
+        return "a token requires TLS, but plaintext is set: set tls-ca instead, or remove "
+               "token-file";
     }
     if (!config.tls_cert.empty() || !config.tls_key.empty()) {
-        return "expected one proof of who this agent is, found a token and a certificate: leave "
-               "out token-file, or tls-cert and tls-key";
+        return "expected one credential, found both a token and a certificate: remove either "
+               "token-file, or tls-cert and tls-key";
     }
     if (config.tls_ca.empty()) {
-        return "expected also tls-ca, the CA that signed the aggregator's certificate: a token "
-               "goes to a server that has proven itself";
+        return "requires tls-ca, the CA that signed the aggregator's certificate: a token is only "
+               "sent to a verified server";
     }
     return {};
 }
@@ -165,28 +163,27 @@ void add_node(SettingList& list, AgentConfig& config) {
         list.end(),
         {
             text_setting("node-name", "name of this node in the fleet", config.node_name),
-            text_setting("libvirt-uri", "libvirt that is asked what this host can run",
+            text_setting("libvirt-uri", "libvirt URI used to probe what this host can run",
                          config.libvirt_uri),
-            text_setting("guests-uri", "libvirt whose guests are watched; empty: libvirt-uri",
+            text_setting("guests-uri", "libvirt URI whose guests are watched; empty: libvirt-uri",
                          config.guests_uri),
             path_setting(
                 "pods-dir",
-                "the kubelet's folder of pods, whose VMs are watched; empty: no KubeVirt here",
+                "the kubelet's pods directory, used to watch VMs; empty: no KubeVirt on this host",
                 config.pods_dir),
-            path_setting(
-                "hook-socket",
-                "socket at which virt-handler asks before it stops a VM, as the Plugin names "
-                "it; needs pods-dir; empty: none",
-                config.hook_socket),
-            text_setting(
-                "migration-bandwidth",
-                "bytes per second that a live migration gets at best, where no policy limits "
-                "it",
-                config.migration_bandwidth),
-            path_setting("state-dir", "where the agent keeps what must survive a restart",
+            path_setting("hook-socket",
+                         "socket that virt-handler calls before it stops a VM, as set in the "
+                         "Plugin; requires pods-dir; empty: none",
+                         config.hook_socket),
+            text_setting("migration-bandwidth",
+                         "maximum bytes per second of a live migration that no policy limits",
+                         config.migration_bandwidth),
+            path_setting("state-dir", "directory for state that must survive a restart",
                          config.state_dir),
-            path_setting("labeller-dir", "KubeVirt's labeller files; the yardstick where they are",
-                         config.labeller_dir),
+            path_setting(
+                "labeller-dir",
+                "directory of KubeVirt's node-labeller files, used as the reference if present",
+                config.labeller_dir),
             path_setting("host-root", "where the host's root is mounted", config.host_root),
         });
 }
@@ -197,21 +194,21 @@ void add_kubelet(SettingList& list, AgentConfig& config) {
         {
             path_setting(
                 "kubelet-root",
-                "the kubelet's root folder, whose evictions are seen coming; empty: no kubelet",
+                "the kubelet's root directory, used to forecast evictions; empty: no kubelet",
                 config.kubelet_root),
             path_setting("kubelet-config",
                          "the kubelet's --config; empty: config.yaml in kubelet-root",
                          config.kubelet_config),
             path_setting("kubelet-config-dir", "the kubelet's --config-dir; empty: none",
                          config.kubelet_config_dir),
-            path_setting(
-                "images-dir",
-                "the container runtime's folder; empty: images are on the disk of kubelet-root",
-                config.images_dir),
+            path_setting("images-dir",
+                         "the container runtime's directory; empty: images are on the same disk as "
+                         "kubelet-root",
+                         config.images_dir),
             path_setting("cgroup-root", "where the host's cgroups are mounted", config.cgroup_root),
             path_setting("system-bus",
-                         "socket of the host's D-Bus, where logind tells of shutdowns; needs "
-                         "kubelet-root; empty: the usual one in host-root",
+                         "the host's D-Bus socket, where logind reports shutdowns; requires "
+                         "kubelet-root; empty: the default socket under host-root",
                          config.system_bus),
         });
 }
@@ -223,12 +220,13 @@ void add_kubelet_endpoint(SettingList& list, AgentConfig& config) {
                       "HOST[:PORT] of this node's kubelet, whose /configz is preferred to its "
                       "files; empty: none",
                       config.kubelet_address),
-         path_setting("kubelet-token-file", "token that may get nodes/configz and nodes/statusz",
+         path_setting("kubelet-token-file",
+                      "token with permission to get nodes/configz and nodes/statusz",
                       config.kubelet_token_file),
          path_setting("kubelet-ca", "CA that signed the kubelet's certificate (PEM)",
                       config.kubelet_ca),
          bool_setting("kubelet-insecure-tls",
-                      "accept any certificate of the kubelet unless kubelet-ca is set",
+                      "accept any kubelet certificate unless kubelet-ca is set",
                       config.kubelet_insecure_tls),
          text_setting("kubelet-version", "the kubelet's version, if its /statusz cannot be read",
                       config.kubelet_version)});
@@ -239,16 +237,18 @@ void add_aggregator(SettingList& list, AgentConfig& config) {
         list.end(),
         {
             text_setting("aggregator-address",
-                         "host:port or unix:/path that is reported to; empty: nobody",
+                         "aggregator to report to, host:port or unix:/path; empty: do not report",
                          config.aggregator_address),
             path_setting("tls-ca", "CA that signed the aggregator's certificate (PEM)",
                          config.tls_ca),
             path_setting("tls-cert", "certificate of this agent (PEM)", config.tls_cert),
-            path_setting("tls-key", "its private key (PEM)", config.tls_key),
-            text_setting("tls-server-name", "name in the aggregator's certificate, if not its host",
+            path_setting("tls-key", "private key for tls-cert (PEM)", config.tls_key),
+            text_setting("tls-server-name",
+                         "name in the aggregator's certificate, if it differs from the host name",
                          config.tls_server_name),
             path_setting("token-file",
-                         "service-account token that tells who this agent is; needs tls-ca alone",
+                         "service account token that identifies this agent; requires tls-ca and no "
+                         "other TLS file",
                          config.token_file),
             bool_setting("plaintext", "no TLS; only for a local aggregator", config.plaintext),
         });
@@ -258,45 +258,42 @@ void add_own(SettingList& list, AgentConfig& config) {
     list.insert(
         list.end(),
         {
-            text_setting("listen-http", "address of health and metrics; empty: none",
+            text_setting("listen-http", "listen address for health and metrics; empty: none",
                          config.listen_http),
-            text_setting(
-                "listen-https",
-                "the same with TLS and a certificate that the aggregator's leader signs; needs "
-                "token-file; empty: none",
-                config.listen_https),
-            duration_setting("probe-interval", "how often the hypervisor is asked again",
+            text_setting("listen-https",
+                         "listen address for health and metrics over TLS, with a certificate "
+                         "signed by the aggregator leader; requires token-file; empty: none",
+                         config.listen_https),
+            duration_setting("probe-interval", "interval between hypervisor probes",
                              config.probe_interval, {1s, 24h}),
             bool_setting("confine",
-                         "in a container: unmount the volumes below pods-dir, then run as nobody "
-                         "with CAP_DAC_OVERRIDE alone",
+                         "in a container: unmount the volumes under pods-dir, then run as user "
+                         "nobody with only CAP_DAC_OVERRIDE",
                          config.confine),
         });
 }
 
 void add_probes(SettingList& list, AgentConfig& config) {
-    list.insert(
-        list.end(),
-        {text_setting("listen-grpc",
-                      "where the aggregator orders probes of the migration network; needs "
-                      "token-file; empty: none",
-                      config.listen_grpc),
-         text_setting(
-             "throughput-bytes",
-             "most bytes of each of the eight runs of a probe of throughput; 0: there are none",
-             config.throughput_bytes),
-         duration_setting("throughput-time", "longest time of each of them", config.throughput_time,
-                          {100ms, 3s})});
+    list.insert(list.end(), {text_setting("listen-grpc",
+                                          "listen address for the aggregator's requests to probe "
+                                          "the migration network; requires token-file; empty: none",
+                                          config.listen_grpc),
+                             text_setting("throughput-bytes",
+                                          "maximum bytes for each of the eight runs of a "
+                                          "throughput probe; 0: no throughput probes",
+                                          config.throughput_bytes),
+                             duration_setting("throughput-time",
+                                              "maximum duration of each run of a throughput probe",
+                                              config.throughput_time, {100ms, 3s})});
 }
 
 void check_certified(const char* key, const std::string& address, const AgentConfig& config,
                      Faults& faults) {
     check_listen(key, address, faults);
     if (!address.empty() && (config.token_file.empty() || config.aggregator_address.empty())) {
-        faults.push_back(
-            {key,
-             "expected also aggregator-address and token-file: only the aggregator of a cluster, "
-             "to which a token tells who this agent is, signs certificates"});
+        faults.push_back({key,
+                          "requires aggregator-address and token-file: only an aggregator in a "
+                          "cluster signs certificates, and it identifies the agent by its token"});
     }
 }
 
@@ -328,9 +325,7 @@ daemon::Faults validate(const AgentConfig& config) {
         check_folder("pods-dir", config.pods_dir, faults);
     }
     if (!config.pods_dir.empty() && !config.guests_uri.empty()) {
-        faults.push_back({"pods-dir",
-                          "expected one place where guests are watched, found guests-uri too: "
-                          "leave one of them out"});
+        faults.push_back({"pods-dir", "cannot be combined with guests-uri: remove one of them"});
     }
     check_protection(config, faults);
     check_kubelet(config, faults);

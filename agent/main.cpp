@@ -29,7 +29,7 @@ constexpr std::size_t pool_threads = 4;
 
 const daemon::Program program{
     .name = "virt-scout-agent",
-    .summary = "Tells what this host's hypervisor can run, and reports it to an aggregator.",
+    .summary = "Probes what this host's hypervisor can run and reports it to an aggregator.",
     .examples =
         "  virt-scout-agent --aggregator-address 127.0.0.1:9286 --plaintext\n"
         "  virt-scout-agent --libvirt-uri qemu:///system --aggregator-address \\\n"

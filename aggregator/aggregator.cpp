@@ -89,7 +89,7 @@ Task<Status> Aggregator::load_fleet() {
                      map->models().size());
     } else {
         spdlog::warn(
-            "no cpu_map: models can be compared only where documents are expanded "
+            "no cpu_map found; models can only be compared in documents that list their features "
             "looked_in={}",
             documents::installed_cpu_map);
     }
@@ -118,7 +118,7 @@ Task<> Aggregator::load_documents(std::string path, std::string source) {
     auto read = [path] { return read_document_nodes(path); };
     const auto nodes = co_await offload(pool_, documents_limit, std::move(read));
     if (!nodes) {
-        spdlog::error("documents are left out path={} reason={}", log_value(path),
+        spdlog::error("skipping documents path={} reason={}", log_value(path),
                       log_value(nodes.error().message));
         co_return;
     }
@@ -131,7 +131,7 @@ Task<> Aggregator::load_documents(std::string path, std::string source) {
         }
         auto added = add_document_node(node, source, clock_.steady(), fleet_->registry());
         if (!added) {
-            spdlog::error("document is left out reason={}", log_value(added.error().message));
+            spdlog::error("skipping a document reason={}", log_value(added.error().message));
         }
     }
     spdlog::info("documents read path={} nodes={} unusable={}", log_value(path), nodes->size(),
@@ -166,10 +166,11 @@ Task<Status> Aggregator::join_cluster() {
     }
     auto space = config_.cluster_namespace.empty() ? access->space : config_.cluster_namespace;
     if (space.empty()) {
-        co_return fail(Errc::invalid, "expected cluster-namespace, the namespace of the Lease: " +
-                                          access->origin + " names none");
+        co_return fail(Errc::invalid,
+                       "cluster-namespace (the namespace of the Lease) is required: " +
+                           access->origin + " does not set a namespace");
     }
-    spdlog::info("following a cluster server={} namespace={} labels={}", access->server.url,
+    spdlog::info("watching the cluster server={} namespace={} labels={}", access->server.url,
                  log_value(space), config_.level_labels);
     auto settings = cluster_settings(std::move(*access), std::move(space));
     cluster_ = std::make_unique<ClusterSide>(loop_.get_executor(), std::move(settings), clock_);

@@ -146,9 +146,10 @@ void ClusterSide::keep_what_was_asked_for() {
         keep("evacuations", [mover] { return mover->desk.run(); });
         keep("node hook", [mover] { return mover->hook.run(); });
     } else {
-        parts_->live.tell_protection({.state = cluster::Protection::State::no,
-                                      .reason = "NoAgents",
-                                      .message = "this aggregator takes no orders of agents"});
+        parts_->live.tell_protection(
+            {.state = cluster::Protection::State::no,
+             .reason = "NoAgents",
+             .message = "this aggregator does not accept commands from agents"});
     }
     if (auto* const relief = parts_->relief.get()) {
         keep("relief of nodes", [relief] { return relief->run(); });
@@ -212,7 +213,7 @@ Status ClusterSide::serve_https() {
         serve_queries();
     }
     parts_->https->start();
-    spdlog::info("answering the API server https={}", parts_->https->address());
+    spdlog::info("serving API server requests https={}", parts_->https->address());
     return {};
 }
 
@@ -225,7 +226,7 @@ void ClusterSide::serve_queries() {
     }
     parts_->front_proxy.on_authorities([this](const std::string& pem) {
         if (const auto used = parts_->https->use_client_authorities(pem); !used) {
-            spdlog::error("no front proxy can be believed reason={}",
+            spdlog::error("failed to load the front proxy CA reason={}",
                           log_value(used.error().message));
         }
     });
@@ -235,7 +236,7 @@ void ClusterSide::serve_queries() {
 void ClusterSide::use(const CertifiedKey& pair) {
     if (parts_->https != nullptr) {
         if (const auto used = parts_->https->use(pair); !used) {
-            spdlog::error("the serving certificate cannot be used reason={}",
+            spdlog::error("failed to load the serving certificate reason={}",
                           log_value(used.error().message));
             return;
         }

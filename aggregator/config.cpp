@@ -24,84 +24,88 @@ void add_modes(daemon::SettingList& list, Config& config) {
     list.push_back(
         daemon::bool_setting("standalone", "serve a fleet without a cluster", config.standalone));
     list.push_back(daemon::bool_setting(
-        "cluster", "follow a cluster, and as its leader keep the level labels of its nodes",
+        "cluster", "watch a cluster and, as leader, maintain the level labels of its nodes",
         config.cluster));
     list.push_back(daemon::path_setting(
         "kubeconfig",
-        "how to reach the cluster; empty: KUBECONFIG, ~/.kube/config, the account of this pod",
+        "kubeconfig file; empty: KUBECONFIG, ~/.kube/config, then the pod's service account",
         config.kubeconfig));
-    list.push_back(daemon::text_setting("context", "of the kubeconfig; empty: its current one",
+    list.push_back(daemon::text_setting("context", "kubeconfig context; empty: the current context",
                                         config.context));
     list.push_back(daemon::text_setting(
-        "cluster-namespace", "where the Lease lies; empty: the context's or the pod's own",
+        "cluster-namespace",
+        "namespace of the Lease; empty: the namespace of the context or the pod",
         config.cluster_namespace));
-    list.push_back(daemon::choice_setting(
-        "level-labels",
-        "layer that nodes' level labels show: stock is what KubeVirt will allow, truth what the "
-        "hypervisors can do as well",
-        config.level_labels, {"stock", "truth"}));
+    list.push_back(
+        daemon::choice_setting("level-labels",
+                               "layer shown by the nodes' level labels: stock is what KubeVirt "
+                               "allows, truth also checks what the hypervisors support",
+                               config.level_labels, {"stock", "truth"}));
 }
 
 void add_places(daemon::SettingList& list, Config& config) {
     list.push_back(daemon::text_setting(
-        "listen-grpc", "where agents report and users ask: host:port, or unix:/path",
+        "listen-grpc", "listen address for agent reports and user queries: host:port or unix:/path",
         config.listen_grpc));
     list.push_back(daemon::path_setting(
-        "query-socket", "unix socket for questions, mode 0660; empty: none", config.query_socket));
-    list.push_back(daemon::text_setting("listen-http", "health and metrics: address:port",
-                                        config.listen_http));
+        "query-socket", "unix socket for queries, mode 0660; empty: none", config.query_socket));
+    list.push_back(daemon::text_setting(
+        "listen-http", "listen address for health and metrics: address:port", config.listen_http));
     list.push_back(daemon::text_setting(
         "listen-https",
-        "in a cluster: where the API server asks about new pods, address:port; empty: nowhere",
+        "in a cluster: listen address for admission webhooks, address:port; empty: none",
         config.listen_https));
-    list.push_back(daemon::text_setting(
-        "listen-peers",
-        "in a cluster: where other clusters ask, address:port; empty: no pre-flight",
-        config.listen_peers));
-    list.push_back(daemon::list_setting(
-        "https-names",
-        "in a cluster: further names and addresses of the certificate there, for a webhook by URL",
-        config.https_names));
-    list.push_back(daemon::path_setting(
-        "tls-ca", "PEM file of the authority that agents' certificates come from", config.tls_ca));
+    list.push_back(daemon::text_setting("listen-peers",
+                                        "in a cluster: listen address for pre-flight requests from "
+                                        "other clusters, address:port; empty: no pre-flight",
+                                        config.listen_peers));
+    list.push_back(daemon::list_setting("https-names",
+                                        "in a cluster: additional names and addresses for the "
+                                        "listen-https certificate, for a webhook configured by URL",
+                                        config.https_names));
+    list.push_back(daemon::path_setting("tls-ca", "CA that signed the agents' certificates (PEM)",
+                                        config.tls_ca));
+    list.push_back(daemon::path_setting("tls-cert", "certificate chain of this aggregator (PEM)",
+                                        config.tls_cert));
     list.push_back(
-        daemon::path_setting("tls-cert", "PEM file of our certificate chain", config.tls_cert));
-    list.push_back(daemon::path_setting("tls-key", "PEM file of its key", config.tls_key));
+        daemon::path_setting("tls-key", "private key for tls-cert (PEM)", config.tls_key));
     list.push_back(daemon::bool_setting(
         "plaintext", "no TLS on listen-grpc; refused unless that address is local",
         config.plaintext));
 }
 
 void add_knowledge(daemon::SettingList& list, Config& config) {
-    list.push_back(daemon::list_setting(
-        "documents",
-        "files of domain capabilities, labeller folders, or folders of both: each is one more node",
-        config.documents));
+    list.push_back(daemon::list_setting("documents",
+                                        "domain capabilities files, node-labeller directories, or "
+                                        "directories of both; each adds one node",
+                                        config.documents));
     list.push_back(daemon::path_setting("sample-documents",
-                                        "the same, for nodes that are marked as samples",
+                                        "like documents, but the nodes are marked as samples",
                                         config.sample_documents));
     list.push_back(daemon::path_setting(
-        "cpu-map", "folder of a libvirt cpu_map, in place of the installed one", config.cpu_map));
+        "cpu-map", "libvirt cpu_map directory to use instead of the installed one",
+        config.cpu_map));
     list.push_back(daemon::text_setting(
-        "machine-type", "machine type that the matrix asks of every target; empty: not judged",
+        "machine-type", "machine type that the matrix requires of every target; empty: not checked",
         config.machine_type));
 }
 
 void add_times(daemon::SettingList& list, Config& config) {
-    list.push_back(
-        daemon::path_setting("state-dir", "folder for what survives a restart", config.state_dir));
+    list.push_back(daemon::path_setting(
+        "state-dir", "directory for state that must survive a restart", config.state_dir));
     list.push_back(daemon::path_setting(
         "snapshot-file", "snapshot of the fleet, in state-dir; empty: none", config.snapshot_file));
-    list.push_back(daemon::duration_setting("snapshot-every", "least time between two snapshots",
+    list.push_back(daemon::duration_setting("snapshot-every", "minimum interval between snapshots",
                                             config.snapshot_every, {.least = 1s, .most = 1h}));
     list.push_back(daemon::duration_setting(
-        "stale-after", "a node not heard of for so long is stale; heartbeats come every 10s",
+        "stale-after",
+        "time without a report after which a node is stale; agents send a heartbeat every 10s",
         config.stale_after, {.least = agent_silence_limit, .most = 24h}));
     list.push_back(daemon::duration_setting(
-        "gone-after", "a node not heard of for so long is gone: no answer counts on it",
+        "gone-after", "time without a report after which a node is gone and no result relies on it",
         config.gone_after, {.least = 1s, .most = 24h * 365}));
     list.push_back(daemon::duration_setting("forget-after",
-                                            "a node not heard of for so long is forgotten",
+                                            "time without a report after which a node is removed",
                                             config.forget_after, {.least = 1s, .most = 24h * 365}));
 }
 
@@ -125,8 +129,8 @@ void check_https(const Config& config, daemon::Faults& faults) {
     }
     if (!config.cluster) {
         faults.push_back({"listen-https",
-                          "expected nothing without cluster, for only its API "
-                          "server asks there, found " +
+                          "must be empty unless cluster is set, because only the API server "
+                          "connects to it; found " +
                               log_value(config.listen_https)});
     } else if (auto https = daemon::parse_listen_address(config.listen_https); !https) {
         faults.push_back({"listen-https", std::move(https.error().message)});
@@ -139,8 +143,8 @@ void check_peers(const Config& config, daemon::Faults& faults) {
     }
     if (config.listen_https.empty() || !config.tls_cert.empty()) {
         faults.push_back({"listen-peers",
-                          "expected also listen-https, and no tls-cert: clusters know each other "
-                          "by the authorities that their aggregators keep"});
+                          "requires listen-https and cannot be combined with tls-cert: clusters "
+                          "authenticate each other with the CAs that their aggregators manage"});
     } else if (auto address = daemon::parse_listen_address(config.listen_peers); !address) {
         faults.push_back({"listen-peers", std::move(address.error().message)});
     }
@@ -173,7 +177,7 @@ void check_state(const Config& config, daemon::Faults& faults) {
     if (name.find('/') != std::string::npos || name == "." || name == "..") {
         faults.push_back({"snapshot-file", "expected the name of a file in state-dir, found " +
                                                log_value(name) +
-                                               ": name its folder with state-dir"});
+                                               ": set the directory with state-dir"});
     } else if (name.size() > longest_file_name) {
         faults.push_back({"snapshot-file", "expected at most " + std::to_string(longest_file_name) +
                                                " bytes, found " + std::to_string(name.size())});
@@ -186,7 +190,7 @@ void check_is_there(const char* key, const std::filesystem::path& path, bool fol
     const auto status = std::filesystem::status(path, error);
     if (!std::filesystem::exists(status) || (folder && !std::filesystem::is_directory(status))) {
         faults.push_back(
-            {key, std::string{folder ? "expected a folder" : "expected a file or folder"} +
+            {key, std::string{folder ? "expected a directory" : "expected a file or directory"} +
                       ", found " +
                       (std::filesystem::exists(status) ? "something else" : "nothing") + " at " +
                       log_value(path.string())});

@@ -23,7 +23,7 @@ namespace {
 
 const daemon::Program program{
     .name = "virt-scout-aggregator",
-    .summary = "Collects what the agents report of their hosts and answers where guests can go.",
+    .summary = "Collects host reports from the agents and determines where VMs can migrate.",
     .examples =
         "  virt-scout-aggregator --standalone --plaintext --query-socket= --snapshot-file=\n"
         "  virt-scout-aggregator --standalone --listen-grpc 0.0.0.0:9286 \\\n"

@@ -56,29 +56,27 @@ void add_admissions(const char* name, const char* help, const AdmissionCounters&
 }
 
 void add_https(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
-    add_admissions("virt_scout_admissions_total",
-                   "Questions of the API server about new pods, by what came of them.",
+    add_admissions("virt_scout_admissions_total", "Admission requests for new pods, by result.",
                    facts.placement, out);
     add_admissions("virt_scout_grace_admissions_total",
-                   "Questions of the API server about launchers that shall have more time.",
-                   facts.grace, out);
+                   "Admission requests to extend the grace period of launcher pods.", facts.grace,
+                   out);
     add_admissions("virt_scout_prestop_admissions_total",
                    "Admission requests for the preStop hook of new launchers, by result.",
                    facts.stop_hooks, out);
     add_admissions("virt_scout_target_admissions_total",
-                   "Questions of the API server about migrations that carry a term.",
-                   facts.target_moves, out);
+                   "Admission requests for targeted migrations.", facts.target_moves, out);
     add_admissions("virt_scout_target_pod_admissions_total",
-                   "Questions of the API server about target pods of such migrations.",
+                   "Admission requests for the target pods of targeted migrations.",
                    facts.target_pods, out);
     add_admissions("virt_scout_policy_admissions_total",
-                   "Questions of the API server about migration policies.", facts.policy_lint, out);
+                   "Admission requests for migration policies.", facts.policy_lint, out);
     out.push_back(counter(
-        "virt_scout_admission_warnings_total", "Answers to all of these that had a warning.",
+        "virt_scout_admission_warnings_total", "Admission responses that included a warning.",
         facts.placement.warned + facts.grace.warned + facts.stop_hooks.warned +
             facts.target_moves.warned + facts.target_pods.warned + facts.policy_lint.warned));
     out.push_back(family("virt_scout_queries_total",
-                         "Questions of users by way of the API server, by what came of them.",
+                         "User queries received through the API server, by result.",
                          MetricType::Counter,
                          {{"result", "answered", facts.queries.answered},
                           {"result", "forbidden", facts.queries.forbidden},
@@ -86,13 +84,14 @@ void add_https(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
                           {"result", "busy", facts.queries.busy},
                           {"result", "failed", facts.queries.failed}}));
     out.push_back(counter("virt_scout_https_crowded_out_total",
-                          "Requests for whose bodies there was no room.", facts.crowded_out));
+                          "Requests rejected because there was no capacity for their bodies.",
+                          facts.crowded_out));
 }
 
 MetricFamily orders(const OrderCounters& counters) {
     MetricFamily out;
     out.name = "virt_scout_evacuation_orders_total";
-    out.help = "Steps that agents ordered for VMs on their nodes, by how they ended.";
+    out.help = "Evacuation steps that agents requested for VMs on their nodes, by result.";
     out.type = MetricType::Counter;
     for (std::size_t step = 0; step < counters.size(); ++step) {
         for (std::size_t outcome = 0; outcome < counters[step].size(); ++outcome) {
@@ -123,28 +122,31 @@ void add_evacuations(const ClusterFacts& facts, std::vector<MetricFamily>& out) 
              evacuations.states[state]});
     }
     out.push_back(family("virt_scout_evacuations",
-                         "VMs whose launchers were told to stop, by what becomes of them.",
-                         MetricType::Gauge, states));
+                         "VMs whose launcher pods were asked to stop, by state.", MetricType::Gauge,
+                         states));
     out.push_back(orders(evacuations.orders));
-    out.push_back(counter("virt_scout_evacuation_orders_foreign_total",
-                          "Orders of agents that were refused: they were not about theirs.",
-                          evacuations.foreign));
-    out.push_back(counter("virt_scout_evacuation_facts_total",
-                          "Messages to agents about VMs that are to be moved.", evacuations.facts));
     out.push_back(
-        gauge("virt_scout_evacuation_agents", "Agents that follow launchers.", evacuations.agents));
-    out.push_back(gauge("virt_scout_node_hook",
-                        "1 while virt-handler is told to ask agents before it stops a VM.",
-                        facts.hook.in_place ? 1 : 0));
+        counter("virt_scout_evacuation_orders_foreign_total",
+                "Agent commands rejected because they did not concern the agent's own VMs.",
+                evacuations.foreign));
+    out.push_back(counter("virt_scout_evacuation_facts_total",
+                          "Messages sent to agents about VMs that need to migrate.",
+                          evacuations.facts));
+    out.push_back(gauge("virt_scout_evacuation_agents", "Agents that watch launcher pods.",
+                        evacuations.agents));
+    out.push_back(
+        gauge("virt_scout_node_hook",
+              "1 while virt-handler is configured to call the agent before it stops a VM.",
+              facts.hook.in_place ? 1 : 0));
     out.push_back(gauge("virt_scout_node_hook_left_out",
-                        "Nodes on which it asks nobody, for their agents are silent.",
+                        "Nodes excluded from the node hook because their agents are not reporting.",
                         facts.hook.left_out));
     out.push_back(family(
-        "virt_scout_node_hook_writes_total",
-        "Writes of the node hook's object, by what came of them.", MetricType::Counter,
+        "virt_scout_node_hook_writes_total", "Writes of the node hook's Plugin, by result.",
+        MetricType::Counter,
         {{"result", "accepted", facts.hook.written}, {"result", "failed", facts.hook.failed}}));
     out.push_back(counter("virt_scout_node_hook_released_total",
-                          "VMs whose stop went on because their agent was silent.",
+                          "VMs that were allowed to stop because their agent was not reporting.",
                           facts.hook.released));
 }
 
@@ -155,14 +157,14 @@ MetricFamily launcher_ends(const EndCounters& counters) {
         samples.push_back({"cause", std::string{end_word(cause)}, counters.at(cause)});
     }
     return family("virt_scout_launcher_ends_total",
-                  "Launchers that ended while this process led, by what ended them.",
+                  "Launcher pods that terminated while this process was leader, by cause.",
                   MetricType::Counter, samples);
 }
 
 MetricFamily migrations(const MoveCounters& counters) {
     MetricFamily out;
     out.name = "virt_scout_migrations_total";
-    out.help = "Migrations that ended while this process led, by who wanted them.";
+    out.help = "Migrations that ended while this process was leader, by requester.";
     out.type = MetricType::Counter;
     for (std::size_t cause = 0; cause < counters.size(); ++cause) {
         for (std::size_t mode = 0; mode < counters[cause].size(); ++mode) {
@@ -189,27 +191,27 @@ void add_cause_metrics(const ClusterFacts& facts, std::vector<MetricFamily>& out
     out.push_back(launcher_ends(facts.launcher_ends));
     out.push_back(migrations(facts.migrations));
     out.push_back(family("virt_scout_policy_choices_total",
-                         "Migrations handed off while this process led, by whether KubeVirt chose "
-                         "the policy that the rule known here gives.",
+                         "Migrations handed off while this process was leader, by whether KubeVirt "
+                         "chose the policy that virt-scout predicted.",
                          MetricType::Counter,
                          {{"result", "same", facts.policies.same},
                           {"result", "differs", facts.policies.differs},
                           {"result", "unclear", facts.policies.unclear}}));
-    out.push_back(
-        family("virt_scout_move_landings_total",
-               "Migrations that asked for certain nodes and ended while this process led, "
-               "by whether they led to one.",
-               MetricType::Counter,
-               {{"result", "as-asked", facts.landings.as_asked},
-                {"result", "elsewhere", facts.landings.elsewhere},
-                {"result", "unclear", facts.landings.unclear}}));
+    out.push_back(family("virt_scout_move_landings_total",
+                         "Targeted migrations that ended while this process was leader, by whether "
+                         "the VM reached a requested node.",
+                         MetricType::Counter,
+                         {{"result", "as-asked", facts.landings.as_asked},
+                          {"result", "elsewhere", facts.landings.elsewhere},
+                          {"result", "unclear", facts.landings.unclear}}));
     out.push_back(counter("virt_scout_migration_causes_unwritten_total",
-                          "Migrations on which who wanted them could not be written.",
+                          "Migrations that could not be annotated with their requester.",
                           facts.causes_unwritten));
     out.push_back(gauge("virt_scout_history_entries",
-                        "Launchers and migrations of which it is kept what became of them.",
+                        "Launcher pods and migrations recorded in the history.",
                         facts.history_entries));
-    out.push_back(gauge("virt_scout_history_bytes", "What that takes.", facts.history_bytes));
+    out.push_back(
+        gauge("virt_scout_history_bytes", "Size of the history in bytes.", facts.history_bytes));
 }
 
 void add_relief(const ReliefCounters& relief, std::vector<MetricFamily>& out) {
@@ -219,22 +221,24 @@ void add_relief(const ReliefCounters& relief, std::vector<MetricFamily>& out) {
         results.push_back(
             {"result", std::string{to_string(static_cast<ReliefResult>(i))}, relief.results.at(i)});
     }
-    out.push_back(family("virt_scout_relief_moves_total",
-                         "Moves of VMs away from nodes that were expected to run short, by what "
-                         "came of making them.",
-                         MetricType::Counter, results));
+    out.push_back(family(
+        "virt_scout_relief_moves_total",
+        "Proactive migrations from nodes with expected pressure, by result of creating them.",
+        MetricType::Counter, results));
     std::vector<Sample> held;
     held.reserve(relief.held.size());
     for (std::size_t i = 0; i < relief.held.size(); ++i) {
         held.push_back({"reason", std::string{to_string(static_cast<migration::ReliefHold>(i))},
                         relief.held.at(i)});
     }
-    out.push_back(family("virt_scout_relief_held",
-                         "Nodes that need relief, and VMs of them, that nothing is done for now.",
-                         MetricType::Gauge, held));
-    out.push_back(gauge("virt_scout_relief_pressed_nodes",
-                        "Nodes to which nothing is moved, while one is expected to run short.",
-                        relief.pressed));
+    out.push_back(family(
+        "virt_scout_relief_held",
+        "Nodes with expected pressure, and VMs on them, for which no action is currently taken.",
+        MetricType::Gauge, held));
+    out.push_back(
+        gauge("virt_scout_relief_pressed_nodes",
+              "Nodes excluded as migration targets while pressure is expected on some node.",
+              relief.pressed));
 }
 
 void add_protection(const std::optional<ProtectionCount::Counts>& counts,
@@ -250,15 +254,17 @@ void add_protection(const std::optional<ProtectionCount::Counts>& counts,
             reasons.push_back({"reason", std::string{to_string(verdict)}, counts->at(i)});
         }
     }
-    out.push_back(family("virt_scout_unprotected_vms",
-                         "VMs that would not be moved if their node told their launchers to stop.",
-                         MetricType::Gauge, reasons));
-    out.push_back(gauge("virt_scout_protected_vms", "VMs that would be moved then.",
+    out.push_back(
+        family("virt_scout_unprotected_vms",
+               "VMs that would not be migrated if their node stopped their launcher pods.",
+               MetricType::Gauge, reasons));
+    out.push_back(gauge("virt_scout_protected_vms",
+                        "VMs that would be migrated if their node stopped their launcher pods.",
                         counts->at(static_cast<std::size_t>(ProtectionVerdict::guarded))));
 }
 
 void add_events(const kube::EventRecorderCounters& events, std::vector<MetricFamily>& out) {
-    out.push_back(family("virt_scout_events_total", "Events about objects, by what came of them.",
+    out.push_back(family("virt_scout_events_total", "Kubernetes Events, by result of writing them.",
                          MetricType::Counter,
                          {{"result", "written", events.written},
                           {"result", "failed", events.failed},
@@ -272,25 +278,25 @@ MetricFamily followed(const ClusterFacts& facts) {
         samples.push_back({"kind", plural, trouble.empty() ? 1U : 0U});
     }
     return family("virt_scout_cluster_kind_followed",
-                  "1 while nothing keeps us from following the objects of a kind.",
-                  MetricType::Gauge, samples);
+                  "1 while objects of this kind can be watched.", MetricType::Gauge, samples);
 }
 
 void add_nodes(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
-    out.push_back(gauge("virt_scout_cluster_nodes", "Nodes of the cluster.", facts.nodes));
+    out.push_back(gauge("virt_scout_cluster_nodes", "Nodes in the cluster.", facts.nodes));
     out.push_back(gauge("virt_scout_cluster_nodes_by_profile",
-                        "Nodes that are known by the CPUProfile that they name.",
+                        "Nodes whose CPU is known from the CPUProfile that they reference.",
                         facts.nodes_by_profile));
-    out.push_back(gauge("virt_scout_cluster_nodes_profile_unused",
-                        "Nodes that name a CPUProfile which is not there, or not as their labels.",
-                        facts.nodes_profile_unused));
+    out.push_back(
+        gauge("virt_scout_cluster_nodes_profile_unused",
+              "Nodes that reference a CPUProfile that is missing or does not match their labels.",
+              facts.nodes_profile_unused));
     out.push_back(family("virt_scout_cpu_profile_writes_total",
-                         "Writes of CPUProfile objects, by what came of them.", MetricType::Counter,
+                         "Writes of CPUProfile objects, by result.", MetricType::Counter,
                          {{"result", "made", facts.profiles.made},
                           {"result", "removed", facts.profiles.removed},
                           {"result", "failed", facts.profiles.failed}}));
     out.push_back(gauge("virt_scout_level_labels_out_of_step",
-                        "Nodes whose level label, or profile annotation, is not what it should be.",
+                        "Nodes whose level label or profile annotation is out of date.",
                         facts.labels_out_of_step));
     out.push_back(family(
         "virt_scout_level_label_writes_total", "Level labels written.", MetricType::Counter,
@@ -306,18 +312,19 @@ void add_certificates(const ClusterFacts& facts, std::vector<MetricFamily>& out)
     };
     if (facts.serving.serving_until) {
         out.push_back(gauge("virt_scout_serving_certificate_expires_seconds",
-                            "When the certificate that is served ends, in Unix time.",
+                            "Expiry of the serving certificate, in Unix time.",
                             seconds(*facts.serving.serving_until)));
     }
     if (facts.serving.authority_until) {
         out.push_back(gauge("virt_scout_authority_expires_seconds",
-                            "When our certificate authority ends, in Unix time.",
+                            "Expiry of virt-scout's certificate authority, in Unix time.",
                             seconds(*facts.serving.authority_until)));
     }
 }
 
 void add_cluster(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
-    out.push_back(gauge("virt_scout_leader", "1 while this process leads.", facts.leads ? 1 : 0));
+    out.push_back(
+        gauge("virt_scout_leader", "1 while this process is the leader.", facts.leads ? 1 : 0));
     out.push_back(gauge("virt_scout_cluster_synced",
                         "1 once the cluster's objects have been listed.", facts.synced ? 1 : 0));
     out.push_back(followed(facts));
@@ -357,18 +364,18 @@ MetricFacts facts_of(const Fleet& fleet) {
 std::vector<MetricFamily> FleetMetrics::Collect() const {
     const auto facts = ask_();
     std::vector<MetricFamily> families{
-        family("virt_scout_nodes", "Nodes by how long ago they were heard of.", MetricType::Gauge,
+        family("virt_scout_nodes", "Nodes by time since their last report.", MetricType::Gauge,
                {{"freshness", "fresh", facts.fresh},
                 {"freshness", "stale", facts.stale},
                 {"freshness", "gone", facts.gone}}),
         gauge("virt_scout_guests", "Guests on all nodes.", facts.guests),
-        gauge("virt_scout_profiles", "Different CPU profiles.", facts.profiles),
+        gauge("virt_scout_profiles", "Distinct CPU profiles.", facts.profiles),
         gauge("virt_scout_matrix_classes", "Classes of equal nodes in the matrix.", facts.classes),
         gauge("virt_scout_agent_streams", "Agents that are connected.", facts.agent_streams),
         gauge("virt_scout_watchers", "Watch streams that are open.", facts.watchers),
-        counter("virt_scout_watchers_too_slow_total", "Watchers ended for not keeping up.",
-                facts.watchers_too_slow),
-        family("virt_scout_reports_total", "Messages of agents.", MetricType::Counter,
+        counter("virt_scout_watchers_too_slow_total",
+                "Watch streams closed because the client was too slow.", facts.watchers_too_slow),
+        family("virt_scout_reports_total", "Messages received from agents.", MetricType::Counter,
                {{"kind", "full", facts.reports.full},
                 {"kind", "delta", facts.reports.deltas},
                 {"kind", "heartbeat", facts.reports.heartbeats},

@@ -18,22 +18,23 @@ constexpr std::array<const char*, 3> outcomes{"allowed", "vetoed", "not-understo
 EvacuationMetrics::EvacuationMetrics(prometheus::Registry& registry)
     : ends_(prometheus::BuildCounter()
                 .Name("virt_scout_agent_evacuations_ended_total")
-                .Help("Launchers that were told to stop, by what became of their VMs.")
+                .Help("Launcher pods that were asked to stop, by VM outcome.")
                 .Register(registry)),
       seconds_(prometheus::BuildHistogram()
                    .Name("virt_scout_agent_hook_seconds")
-                   .Help("How long virt-handler waited for an answer.")
+                   .Help("How long virt-handler waited for a response.")
                    .Register(registry)
                    .Add({}, prometheus::Histogram::BucketBoundaries{0.0001, 0.0005, 0.001, 0.005,
                                                                     0.02, 0.1, 0.5, 2})),
       aborts_(prometheus::BuildHistogram()
                   .Name("virt_scout_agent_migration_abort_seconds")
-                  .Help("How long migrations ran on after they were cancelled for their guests.")
+                  .Help("How long migrations kept running after they were cancelled to let the "
+                        "guest shut down.")
                   .Register(registry)
                   .Add({}, prometheus::Histogram::BucketBoundaries{1, 2, 3, 5, 8, 12, 20, 30})) {
     auto& states = prometheus::BuildGauge()
                        .Name("virt_scout_agent_evacuations")
-                       .Help("Launchers of this node that were told to stop, by state.")
+                       .Help("Launcher pods on this node that were asked to stop, by state.")
                        .Register(registry);
     for (std::size_t i = 0; i < states_.size(); ++i) {
         const auto state = static_cast<EvacuationState>(i);
@@ -41,7 +42,7 @@ EvacuationMetrics::EvacuationMetrics(prometheus::Registry& registry)
     }
     auto& calls = prometheus::BuildCounter()
                       .Name("virt_scout_agent_hook_calls_total")
-                      .Help("Calls of virt-handler before it takes a step, by answer.")
+                      .Help("Node hook calls from virt-handler, by response.")
                       .Register(registry);
     for (std::size_t i = 0; i < calls_.size(); ++i) {
         calls_[i] = &calls.Add({{"answer", outcomes[i]}});

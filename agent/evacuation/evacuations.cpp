@@ -305,7 +305,7 @@ void Evacuations::note(const std::string& pod_uid, FollowedLauncher& launcher) {
     }
     lines_changed_ = true;
     const auto line = launcher.line(clock_);
-    spdlog::info("launcher told to stop state={} vmi={} pod={} reason={}",
+    spdlog::info("launcher pod is stopping state={} vmi={} pod={} reason={}",
                  migration::to_string(line.state), log_value(line.space + "/" + line.vmi),
                  log_value(pod_uid), log_value(line.reason));
     if (launcher.is_over() && !was_over) {

@@ -47,8 +47,10 @@ FollowedLauncher* Evacuations::asked_about(const StopQuestion& question,
             ++each;
             continue;
         }
-        spdlog::warn("a launcher is passed over, virt-handler names others here pod={} vmi_uid={}",
-                     log_value(each->first), log_value(question.vmi.uid));
+        spdlog::warn(
+            "ignoring a launcher pod because virt-handler reports other pods on this node pod={} "
+            "vmi_uid={}",
+            log_value(each->first), log_value(question.vmi.uid));
         disowned_.insert(each->first);
         each = followed_.erase(each);
         members_changed_ = true;
@@ -107,11 +109,10 @@ migration::HookAnswer Evacuations::answer_unheard(const StopQuestion& question,
     if (now - since->second >= silent_limit) {
         return {};
     }
-    return {.allow = false,
-            .why =
-                "deciding: its launcher has not said whether it was told to stop, which is "
-                "waited for for " +
-                std::to_string(silent_limit.count()) + " s at most"};
+    return {
+        .allow = false,
+        .why = "deciding: the launcher has not reported whether it is stopping; waiting up to " +
+               std::to_string(silent_limit.count()) + " s"};
 }
 
 void Evacuations::saw_stop_hooks(RunningStopHooks hooks) {

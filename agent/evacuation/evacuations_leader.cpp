@@ -88,11 +88,12 @@ void Evacuations::take(const EvacuationFacts& facts) {
 void Evacuations::take(EvacuationResult result) {
     const auto open = orders_.close(result.id);
     if (!open) {
-        spdlog::debug("the leader answers an order that is not open id={}", result.id);
+        spdlog::debug("ignoring the leader's response to a command that is not pending id={}",
+                      result.id);
         return;
     }
     if (!result.text.empty()) {
-        spdlog::info("order answered step={} vmi_uid={} text={}",
+        spdlog::info("command completed step={} vmi_uid={} text={}",
                      migration::to_string(open->order.step), log_value(open->vmi_uid),
                      log_value(result.text));
     }
@@ -137,15 +138,16 @@ EvacuationsMessage Evacuations::lines() const {
 
 std::string Evacuations::text() const {
     if (!rules_) {
-        return "nothing is held: no leader of the aggregators has told the rules yet";
+        return "VM stops are not delayed: no aggregator leader has sent the rules yet";
     }
     if (!is_mode(EvacuationMode::act)) {
-        return "nothing is held: evacuation.mode is " + std::string{to_string(rules_->mode)};
+        return "VM stops are not delayed: evacuation.mode is " +
+               std::string{to_string(rules_->mode)};
     }
     if (!there_ && (!heard_ || clock_.steady() - *heard_ >= rules_->patience)) {
-        return "nothing is held: no leader of the aggregators is heard";
+        return "VM stops are not delayed: no aggregator leader is reachable";
     }
-    return "VMs whose launchers are told to stop are moved";
+    return "VMs are migrated when their launcher pods are asked to stop";
 }
 
 }  // namespace scout::agent

@@ -118,7 +118,7 @@ Task<> Evacuator::remember() {
         };
         auto marks = co_await offload(parts_.pool, file_limit, std::move(work));
         if (!marks) {
-            spdlog::warn("since when launchers are told to stop is not known reason={}",
+            spdlog::warn("failed to read the saved launcher stop times reason={}",
                          log_value(marks.error().message));
         }
         evacuations_.remember(std::move(marks).value_or(KeptMarks{}));
@@ -141,8 +141,7 @@ Task<> Evacuator::keep_marks() {
         }
         auto fault = written ? std::string{} : written.error().message;
         if (!fault.empty() && fault != told) {
-            spdlog::warn("since when launchers are told to stop cannot be kept reason={}",
-                         log_value(fault));
+            spdlog::warn("failed to save the launcher stop times reason={}", log_value(fault));
         }
         told = std::move(fault);
         const auto next = parts_.clock.steady() + alive_every;
@@ -160,8 +159,8 @@ Task<std::optional<launcher::DomainStats>> Evacuator::numbers_of(std::string pod
     }
     auto stats = co_await parts_.launchers.stats(pod_uid);
     if (!stats) {
-        spdlog::debug("launcher tells no numbers pod={} error={}", log_value(pod_uid),
-                      log_value(stats.error().message));
+        spdlog::debug("failed to get statistics from the launcher pod={} error={}",
+                      log_value(pod_uid), log_value(stats.error().message));
         co_return std::nullopt;
     }
     co_return *std::move(stats);

@@ -331,7 +331,7 @@ void FollowedLauncher::set_queued(bool in_time, SteadyTime now) {
     const bool was_held = held();
     machine_.saw_outlook(outlook_, now);
     if (observed_ && verdict_.empty() && was_held && held() && !outlook_.awaits_numbers(now)) {
-        verdict_ = "only observed: it would be held and moved";
+        verdict_ = "observed only: the stop would be delayed and the VM migrated";
     }
     settle();
 }
@@ -428,7 +428,7 @@ migration::HookAnswer FollowedLauncher::answer(SteadyTime now) {
 void FollowedLauncher::settle() {
     const bool let_go = machine_.is_over() || machine_.state() == EvacuationState::given_up;
     if (observed_ && verdict_.empty() && let_go) {
-        verdict_ = "only observed: it would not be held: " + machine_.reason();
+        verdict_ = "observed only: the stop would not be delayed: " + machine_.reason();
     }
 }
 

@@ -55,7 +55,7 @@ bool HookServer::start() {
 
 Task<> HookServer::run() {
     if (!start()) {
-        say("gRPC cannot serve it: its own lines are in the log at level debug");
+        say("gRPC failed to serve the socket; set log-level to debug to see gRPC's messages");
         co_return;
     }
     asio::steady_timer timer(loop_);
@@ -127,11 +127,11 @@ void HookServer::say(std::string trouble) {
         changed_(trouble_.empty());
     }
     if (trouble_.empty()) {
-        spdlog::info("node hook served socket={}", log_value(path_));
+        spdlog::info("serving the node hook socket={}", log_value(path_));
     } else {
         spdlog::error(
-            "the node hook cannot be served, trying again: virt-handler stops no VM here meanwhile "
-            "if a Plugin names it reason={}",
+            "failed to serve the node hook; retrying. If a Plugin refers to the hook, virt-handler "
+            "cannot stop VMs on this node until it is served reason={}",
             log_value(trouble_));
     }
 }
@@ -148,7 +148,7 @@ Task<> HookServer::stop(BlockingPool* pool) {
     };
     const auto done = co_await offload(*pool, end_limit + let_go_limit, std::move(shut));
     if (!done) {
-        spdlog::warn("gRPC did not let go of the node hook in time reason={}",
+        spdlog::warn("timed out waiting for gRPC to release the node hook reason={}",
                      log_value(done.error().message));
     }
 }

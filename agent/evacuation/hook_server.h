@@ -73,7 +73,7 @@ private:
     std::optional<TaskScope> accepting_;
     std::uint64_t device_ = 0;  ///< with `inode_`: which socket is ours
     std::uint64_t inode_ = 0;
-    std::string trouble_ = "it is not served yet";
+    std::string trouble_ = "not started yet";
     std::function<void(bool)> changed_;
 };
 

@@ -39,7 +39,7 @@ public:
             return;
         }
         told_at_ = now;
-        spdlog::warn("virt-handler's call is not understood, and so allowed calls={} reason={}",
+        spdlog::warn("failed to interpret a call from virt-handler; allowing it calls={} reason={}",
                      std::exchange(untold_, 0), log_value(why));
     }
 
@@ -56,7 +56,8 @@ public:
     Call(grpc::ServerUnaryReactor& reactor, const Clock& clock, EvacuationMetrics& metrics)
         : reactor_(&reactor), clock_(clock), metrics_(metrics), begun_(clock.steady()) {}
     ~Call() {
-        finish(HookOutcome::vetoed, {grpc::StatusCode::UNAVAILABLE, "virt-scout's agent stops"});
+        finish(HookOutcome::vetoed,
+               {grpc::StatusCode::UNAVAILABLE, "the virt-scout agent is stopping"});
     }
     Call(const Call&) = delete;
     Call& operator=(const Call&) = delete;
@@ -69,7 +70,7 @@ public:
             allow();
         } else {
             finish(HookOutcome::vetoed, {grpc::StatusCode::FAILED_PRECONDITION,
-                                         "virt-scout moves this VM first: " + answer.why});
+                                         "virt-scout is migrating this VM first: " + answer.why});
         }
     }
 

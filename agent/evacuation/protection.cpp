@@ -77,11 +77,12 @@ Task<> Protection::stop() {
 void Protection::tell(daemon::Health& health) const {
     const auto what = evacuator_.evacuations().text();
     if (!server_) {
-        health.note("evacuation", "nothing is held: no hook-socket is set");
+        health.note("evacuation", "VM stops are not delayed: hook-socket is not set");
         return;
     }
     const bool served = server_->trouble().empty();
-    health.note("evacuation", served ? what : "nothing is held: the node hook is not served");
+    health.note("evacuation",
+                served ? what : "VM stops are not delayed: the node hook is not running");
     health.set("node hook", server_->trouble());
 }
 

@@ -57,7 +57,8 @@ Result<std::string> host_identity(const std::filesystem::path& root,
     }
     const auto made = random_id();
     if (const auto written = write_file_atomically(kept, made + "\n"); !written) {
-        return fail(Error{written.error()}.within("no machine-id, and an own one cannot be kept"));
+        return fail(Error{written.error()}.within(
+            "the host has no machine-id, and a generated ID cannot be saved"));
     }
     return hashed(made);
 }

@@ -56,7 +56,7 @@ Result<NodeReading> read_probe(const hypervisor::HostDocuments& documents,
     auto host = hypervisor::read_host_fingerprint(root);
     auto reading = reading_of(std::move(*parsed), host);
     reading.source = source_of(documents.uri);
-    reading.yardstick = software_of(documents) + ", asked at " + documents.uri;
+    reading.yardstick = software_of(documents) + ", probed at " + documents.uri;
     if (!documents.kvm_note.empty()) {
         reading.yardstick += "; " + documents.kvm_note;
     }
@@ -68,11 +68,11 @@ Result<NodeReading> read_probe(const hypervisor::HostDocuments& documents,
     reading.changes = std::move(recorded.changes);
     reading.warnings = documents.notes;
     if (!recorded.stored) {
-        reading.warnings.push_back("changes of this host will not be seen after a restart: " +
+        reading.warnings.push_back("changes to this host will not be detected after a restart: " +
                                    recorded.stored.error().message);
     }
     if (!recorded.set_aside.empty()) {
-        reading.warnings.push_back("the record of the last probe was damaged: " +
+        reading.warnings.push_back("the record of the last probe was corrupt: " +
                                    recorded.set_aside);
     }
     return reading;

@@ -31,10 +31,10 @@ void tell_profile(const HostPart& now, const HostPart& before) {
         return;
     }
     const auto& profile = *now.profile;
-    spdlog::info("this node can run source={} arch={} virt_type={} host_model={} digest={}",
-                 now.source, log_value(profile.arch), log_value(profile.virt_type),
-                 log_value(profile.host_model ? profile.host_model->name : "none"),
-                 now.profile_digest);
+    spdlog::info(
+        "node capabilities detected source={} arch={} virt_type={} host_model={} digest={}",
+        now.source, log_value(profile.arch), log_value(profile.virt_type),
+        log_value(profile.host_model ? profile.host_model->name : "none"), now.profile_digest);
 }
 
 }  // namespace
@@ -124,7 +124,7 @@ Task<> Prober::look_at_labeller() {
 
 void Prober::take_own(Result<NodeReading> reading) {
     if (!reading) {
-        tell_failure("the hypervisor gave no usable answer", reading.error().message, own_error_);
+        tell_failure("failed to probe the hypervisor", reading.error().message, own_error_);
         own_error_ = std::move(reading.error().message);
         return;
     }
@@ -141,7 +141,7 @@ void Prober::take_own(Result<NodeReading> reading) {
 
 void Prober::take_labeller(Result<std::optional<NodeReading>> reading) {
     if (!reading) {
-        tell_failure("the labeller's files are of no use", reading.error().message,
+        tell_failure("failed to use the node-labeller files", reading.error().message,
                      labeller_error_);
         labeller_error_ = std::move(reading.error().message);
         return;

@@ -204,7 +204,7 @@ Task<> ProbeService::keep_trust() {
         if (authorities) {
             port_.use(certificate_, *std::move(authorities));
         } else {
-            spdlog::warn("tls-ca cannot be read for probes reason={}",
+            spdlog::warn("failed to read tls-ca for network probes reason={}",
                          log_value(authorities.error().message));
         }
     }

@@ -43,8 +43,8 @@ std::string configz_refusal(unsigned status) {
             return text + ": the kubelet does not accept service-account tokens";
         case 403:
             return text +
-                   ": the right to get nodes/configz is missing, or the kubelet is older "
-                   "than 1.33";
+                   ": permission to get nodes/configz is missing, or the kubelet is older than "
+                   "1.33";
         case 404:
         case 405:
             return text + ": the kubelet's enableDebuggingHandlers is off";

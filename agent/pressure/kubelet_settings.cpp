@@ -12,10 +12,10 @@ constexpr unsigned hugepage_aware_since = 37;
 std::string no_kubelet_files(const pressure::KubeletConfigPlaces& places) {
     const auto& place = places.file.empty() ? places.folder : places.file;
     return (place.empty()
-                ? std::string{"no configuration file is named"}
+                ? std::string{"no configuration file is set"}
                 : "expected the kubelet's configuration at " + place.string() + ", found no file") +
-           ": apply the overlay for your distribution, or set kubelet-config to what the kubelet "
-           "has as --config, or kubelet-config-dir to what it has as --config-dir";
+           ": apply the overlay for your distribution, or set kubelet-config to the kubelet's "
+           "--config, or kubelet-config-dir to its --config-dir";
 }
 
 }  // namespace

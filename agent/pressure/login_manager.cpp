@@ -38,7 +38,7 @@ Error bus_error(std::string_view what, int result) {
 Result<Bus> open_bus(const std::filesystem::path& socket) {
     sd_bus* made = nullptr;
     if (const int result = sd_bus_new(&made); result < 0) {
-        return fail(bus_error("a connection to the bus", result));
+        return fail(bus_error("failed to connect to D-Bus", result));
     }
     Bus bus(made);
     // What has a meaning in an address stands there as %XX.
@@ -109,7 +109,7 @@ struct LoginManagerWatch::Replies {
         return true;
     }
     static void not_understood(void* data, const char* what) {
-        answers(data).fault = std::string{"its answer is not understood: "} + what;
+        answers(data).fault = std::string{"invalid response: "} + what;
     }
 
     static int signal(sd_bus_message* message, void* data, sd_bus_error* /*error*/) {
@@ -204,19 +204,19 @@ Task<Error> LoginManagerWatch::follow() {
     }
     // Watched before it is asked, so that no change falls between both.
     if (const int result = Replies::watch(bus->get(), this); result < 0) {
-        co_return bus_error("logind cannot be watched", result);
+        co_return bus_error("failed to watch logind", result);
     }
     auto ask_at = SteadyTime::clock::now();
     for (unsigned handled = 0;; ++handled) {
         if (SteadyTime::clock::now() >= ask_at) {
             ask_at = SteadyTime::clock::now() + parts_.again;
             if (const int result = Replies::ask(bus->get(), this); result < 0) {
-                co_return bus_error("logind cannot be asked", result);
+                co_return bus_error("failed to query logind", result);
             }
         }
         const int result = sd_bus_process(bus->get(), nullptr);
         if (result < 0) {
-            co_return bus_error("the bus is gone", result);
+            co_return bus_error("lost the D-Bus connection", result);
         }
         take();
         if (result == 0 || handled % most_at_once == 0) {

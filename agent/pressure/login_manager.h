@@ -61,7 +61,7 @@ private:
     Parts parts_;
     Answers answers_;
     std::optional<migration::LoginManager> state_;
-    std::string trouble_ = "it was not asked yet";
+    std::string trouble_ = "logind has not been queried yet";
 };
 
 }  // namespace scout::agent

@@ -53,30 +53,33 @@ void GaugeSet::take(const Values& values) {
 }
 
 PressureMetrics::PressureMetrics(prometheus::Registry& registry)
-    : looks(counter(registry, "virt_scout_pressure_looks_total", "Looks at the node's pressure.")),
+    : looks(counter(registry, "virt_scout_pressure_looks_total",
+                    "Polls of the node's resource pressure.")),
       failed_looks(counter(registry, "virt_scout_pressure_failed_looks_total",
-                           "Looks of which something could not be read.")),
+                           "Polls in which some data could not be read.")),
       config_source(registry, "virt_scout_kubelet_config_source",
                     "1 for the source of the kubelet's thresholds: configz, files or assumed."),
       available_(registry, "virt_scout_pressure_available",
-                 "What is left, as the kubelet counts it: bytes, inodes, process numbers."),
-      capacity_(registry, "virt_scout_pressure_capacity", "What there is in all."),
+                 "Available amount as the kubelet calculates it: bytes, inodes or process IDs."),
+      capacity_(registry, "virt_scout_pressure_capacity", "Total capacity of the resource."),
       threshold_(registry, "virt_scout_pressure_threshold",
-                 "What must be left, or the kubelet evicts pods."),
+                 "Available amount below which the kubelet evicts pods."),
       seconds_(registry, "virt_scout_pressure_seconds_to_threshold",
-               "When the threshold is expected to be passed; not there while it is not."),
+               "Seconds until the threshold is expected to be crossed; absent if no crossing is "
+               "expected."),
       confidence_(registry, "virt_scout_pressure_confidence",
-                  "How steady the fall is, 0 to 1; there with the seconds."),
+                  "How steady the decline is, from 0 to 1; present only with a forecast."),
       warning_(registry, "virt_scout_pressure_warning",
-               "1 while an eviction is expected within ten minutes, or goes on."),
+               "1 while an eviction is in progress or expected within ten minutes."),
       stall_(registry, "virt_scout_pressure_stall_ratio",
              "Share of the last ten seconds in which some or all tasks waited for a resource."),
       swap_(registry, "virt_scout_pressure_swap_used_bytes", "Swap that is in use."),
       shutdown_grace_(registry, "virt_scout_kubelet_shutdown_grace_seconds",
-                      "What the kubelet gives ordinary pods when the node shuts down; not there "
-                      "where it does not wait."),
-      short_guests_(registry, "virt_scout_kubelet_shutdown_short_guests",
-                    "Guests that ask for more time than that to shut down.") {}
+                      "Time that the kubelet gives regular pods at node shutdown; absent if the "
+                      "kubelet does not wait."),
+      short_guests_(
+          registry, "virt_scout_kubelet_shutdown_short_guests",
+          "Guests that request more time to shut down than the kubelet gives at node shutdown.") {}
 
 void PressureMetrics::take(const std::vector<migration::ThresholdOutlook>& outlooks,
                            const pressure::NodeSample& sample) {

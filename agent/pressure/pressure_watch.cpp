@@ -112,7 +112,7 @@ Task<> PressureWatch::poll_kubelet() {
 Task<> PressureWatch::look() {
     metrics_.looks.Increment();
     if (looking_->exchange(true)) {
-        take_fault("a look that began before still hangs: is a mount dead?");
+        take_fault("an earlier poll is still blocked; check for an unresponsive mount");
         co_return;
     }
     const auto now = parts_.clock.steady();
@@ -273,14 +273,14 @@ void PressureWatch::use_settings() {
         pressure_.use(kubelet_.eviction);
     }
     if (news && settings_.is_known()) {
-        spdlog::info("kubelet's thresholds read thresholds={} max_pod_grace={}s source={}",
-                     kubelet_.eviction.thresholds.size(), kubelet_.eviction.max_pod_grace.count(),
-                     source_);
+        spdlog::info(
+            "loaded the kubelet's eviction thresholds thresholds={} max_pod_grace={}s source={}",
+            kubelet_.eviction.thresholds.size(), kubelet_.eviction.max_pod_grace.count(), source_);
     }
     auto fault = settings_.error();
     if (!fault.empty() && fault != kubelet_fault_) {
-        spdlog::warn("kubelet's configuration is of no use, {} in force here error={}",
-                     settings_.is_known() ? "the one before is" : "kubelet's defaults are",
+        spdlog::warn("failed to load the kubelet's configuration; using {} error={}",
+                     settings_.is_known() ? "the previous configuration" : "the kubelet's defaults",
                      log_value(fault));
     }
     kubelet_fault_ = std::move(fault);
@@ -289,7 +289,7 @@ void PressureWatch::use_settings() {
         spdlog::warn("{}", warning);
     }
     parts_.health.note("kubelet", warning);
-    parts_.health.note("the kubelet's files are used, which lack its flags",
+    parts_.health.note("using the kubelet's configuration files, which do not include its flags",
                        source_ == "files" ? settings_.configz_error() : std::string{});
     metrics_.config_source.take({{{{"source", std::string{source_}}}, 1}});
     if (news && parts_.kubelet_looked_at) {
@@ -323,10 +323,10 @@ void PressureWatch::count_huge_pages(pressure::NodeSample& node) const {
 void PressureWatch::take_fault(std::string fault) {
     metrics_.failed_looks.Increment(fault.empty() ? 0 : 1);
     if (!fault.empty() && fault != fault_) {
-        spdlog::warn("the node's pressure is not known in full error={}", log_value(fault));
+        spdlog::warn("node pressure data is incomplete error={}", log_value(fault));
     }
     fault_ = std::move(fault);
-    parts_.health.note("pressure is not known in full", trouble());
+    parts_.health.note("pressure data is incomplete", trouble());
 }
 
 std::string PressureWatch::trouble() const {

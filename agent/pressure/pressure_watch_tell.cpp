@@ -96,15 +96,14 @@ void PressureWatch::tell(const migration::PressureChange& change) const {
     const auto& outlook = pressure_.outlooks()[change.threshold];
     const auto& threshold = outlook.threshold;
     if (!change.began) {
-        spdlog::info("node pressure is over signal={} kind={}", to_string(threshold.signal),
+        spdlog::info("node pressure has cleared signal={} kind={}", to_string(threshold.signal),
                      kind_of(threshold));
         return;
     }
     const auto& kubelet = kubelet_.eviction;
     spdlog::warn(
-        "node pressure is coming signal={} kind={} available={} threshold={} in={} "
-        "confidence={:.2f} "
-        "evicts_in={} pods_get_at_most={}s first={} source={}{}",
+        "node pressure is expected signal={} kind={} available={} threshold={} in={} "
+        "confidence={:.2f} evicts_in={} pods_get_at_most={}s first={} source={}{}",
         to_string(threshold.signal), kind_of(threshold), outlook.room ? outlook.room->available : 0,
         outlook.at, whole_seconds(outlook.reached ? outlook.reached->in : seconds{0}),
         outlook.reached ? migration::confidence_percent(outlook.reached->confidence) / 100 : 0,
@@ -152,10 +151,10 @@ void PressureWatch::tell_shutdown(SteadyTime now) {
     short_guests_ = short_guests;
     shutdown_due_ = now + shutdown_tell;
     spdlog::warn(
-        "guests ask for more time than they get when this node shuts down: {} guests={} "
-        "longest={}s given={}",
+        "guests request more time than they get at node shutdown: {} guests={} longest={}s "
+        "given={}",
         how_to_give_more(kubelet_.shutdown), short_guests, longest.count(),
-        given ? std::to_string(given->count()) + "s" : "nothing, the kubelet does not wait");
+        given ? std::to_string(given->count()) + "s" : "none (the kubelet does not wait)");
 }
 
 void PressureWatch::note_warnings() {

@@ -20,7 +20,7 @@ ShutdownWatch::ShutdownWatch(Parts parts)
                 .changed = [this] { changed(); },
                 .again = parts_.again}),
       shutting_down_(parts_.registry, "virt_scout_node_shutting_down",
-                     "1 while the node shuts down; not there while that is not known.") {}
+                     "1 while the node is shutting down; absent if unknown.") {}
 
 std::optional<seconds> ShutdownWatch::grace() const {
     const auto& state = manager_.state();
@@ -47,8 +47,8 @@ std::string ShutdownWatch::doubt() const {
     const auto text = std::to_string(std::chrono::floor<seconds>(wanted).count()) + " s";
     if (!state->kubelet_delays) {
         return "the kubelet is set to delay a shutdown by " + text +
-               ", but holds no delay lock of logind: pods get no time; restart the kubelet, and "
-               "look into its log for \"Inhibit\"";
+               ", but holds no logind delay lock, so pods get no time; restart the kubelet and "
+               "search its log for \"Inhibit\"";
     }
     if (state->longest_delay < wanted) {
         return "the kubelet is set to delay a shutdown by " + text + ", but logind waits " +
@@ -62,8 +62,8 @@ std::string ShutdownWatch::left_text(std::optional<seconds> left) const {
     if (left) {
         return std::to_string(left->count()) + "s";
     }
-    return parts_.kubelet() ? "nothing, the kubelet does not wait"
-                            : "unknown, for the kubelet's configuration is not";
+    return parts_.kubelet() ? "none (the kubelet does not wait)"
+                            : "unknown (the kubelet's configuration is not available)";
 }
 
 void ShutdownWatch::changed() {
@@ -74,13 +74,16 @@ void ShutdownWatch::changed() {
     }
     shutting_down_.take(shown);
     const bool down = state && state->shutting_down;
-    parts_.health.note("node shutdown", down    ? "the node shuts down"
-                                        : state ? doubt()
-                                                : "it would not be seen: " + manager_.trouble());
+    parts_.health.note("node shutdown",
+                       down    ? "the node is shutting down"
+                       : state ? doubt()
+                               : "a shutdown cannot be detected: " + manager_.trouble());
     if (auto now = doubt(); told_ != now) {
         told_ = std::move(now);
         if (!told_.empty()) {
-            spdlog::warn("pods get less time than the kubelet says reason={}", log_value(told_));
+            spdlog::warn(
+                "pods get less shutdown time than the kubelet is configured to give reason={}",
+                log_value(told_));
         }
     }
     if (down == begun_at_.has_value()) {
@@ -89,10 +92,10 @@ void ShutdownWatch::changed() {
     begun_at_ = down ? std::optional{parts_.clock.steady()} : std::nullopt;
     const auto left = grace();
     if (down) {
-        spdlog::warn("the node shuts down, and its pods are told to stop pods_get={}",
+        spdlog::warn("the node is shutting down and stopping its pods pods_get={}",
                      left_text(left));
     } else {
-        spdlog::info("the node does not shut down any more");
+        spdlog::info("the node shutdown was cancelled");
     }
     if (parts_.turned) {
         parts_.turned(down, left);

@@ -62,7 +62,7 @@ Task<> MoveWatch::run() {
         for (const auto& source : moving) {
             const auto stats = co_await parts_.launchers.stats(source.pod_uid);
             if (!stats) {
-                spdlog::debug("launcher tells no progress pod={} error={}",
+                spdlog::debug("failed to get migration progress from the launcher pod={} error={}",
                               log_value(source.pod_uid), log_value(stats.error().message));
             } else if (const auto& told = *stats; told && told->job.data_remaining) {
                 jobs.push_back(with_numbers(source.job, told->job));

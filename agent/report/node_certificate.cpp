@@ -61,7 +61,7 @@ Result<CertifiedKey> NodeCertificate::certified(const SignedCertificate& answer)
         return fail(Errc::refused, answer.error);
     }
     if (!asked_) {
-        return fail(Errc::invalid, "a certificate came that nobody asked for");
+        return fail(Errc::invalid, "received a certificate that was not requested");
     }
     CertifiedKey pair{.chain = answer.chain, .key = asked_->key};
     if (const auto fits = check_key(pair); !fits) {
@@ -73,7 +73,7 @@ Result<CertifiedKey> NodeCertificate::certified(const SignedCertificate& answer)
 void NodeCertificate::say(const Error& trouble) {
     if (std::exchange(said_, trouble.message) != trouble.message) {
         spdlog::warn(
-            "the serving certificate cannot be had or renewed, asked again in a minute reason={}",
+            "failed to obtain or renew the serving certificate; retrying in a minute reason={}",
             log_value(trouble.message));
     }
 }

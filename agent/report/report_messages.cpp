@@ -180,8 +180,8 @@ Result<Request> from_wire(const v1::AggregatorMessage& message) {
             break;
     }
     return fail(Errc::invalid,
-                "the aggregator asks for something that this agent does not know; it is a newer "
-                "version: update the agent");
+                "the aggregator is a newer version and sent a request that this agent does not "
+                "support: update the agent");
 }
 
 }  // namespace scout::agent

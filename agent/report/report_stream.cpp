@@ -184,7 +184,7 @@ public:
             written = co_await side_.written.wait(send_limit);
         }
         if (!written) {
-            co_return fail(Errc::timed_out, "the aggregator took no message for " +
+            co_return fail(Errc::timed_out, "the aggregator accepted no message for " +
                                                 std::to_string(send_limit.count()) + " s");
         }
         if (*written) {
@@ -202,7 +202,7 @@ public:
             read = co_await side_.read.wait(forever);
         }
         if (!read) {
-            co_return fail(Errc::cancelled, "the stream was given up");
+            co_return fail(Errc::cancelled, "the stream was cancelled");
         }
         if (*read) {
             co_return from_wire(call_->incoming());
@@ -223,8 +223,8 @@ private:
         }
         if (side_.status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
             co_return Error{Errc::invalid,
-                            "report: this address takes no reports: expected an aggregator's "
-                            "listen-grpc (its query-socket takes questions only)"};
+                            "report: this address does not accept reports: expected an "
+                            "aggregator's listen-grpc (its query-socket only serves queries)"};
         }
         co_return wire::from_grpc(side_.status, "report");
     }
@@ -245,7 +245,7 @@ public:
     /// Every stream is gone and its call cancelled, so this takes a moment only.
     ~GrpcLink() override {
         if (!calls_->wait_for_none(drain_limit)) {
-            spdlog::warn("gRPC does not let go of a cancelled call");
+            spdlog::warn("gRPC has not released a cancelled call");
             static_cast<void>(new (std::nothrow) std::shared_ptr<grpc::Channel>(channel_));
         }
     }

@@ -40,7 +40,7 @@ struct Trouble {
 };
 
 constexpr Trouble trouble_here{spdlog::level::err, "this agent cannot report",
-                               "mend what the reason names; check this agent's "
+                               "fix the error given as the reason; check this agent's "
                                "aggregator-address, tls-ca, tls-cert, tls-key and token-file"};
 
 /// What an end of the stream by the aggregator means to the people who run this agent.
@@ -51,13 +51,15 @@ Trouble trouble_of(Errc code) {
         case Errc::unavailable:
         case Errc::timed_out:
         case Errc::cancelled:
-            return {spdlog::level::warn, "no reports are taken for now", "nothing unless it stays"};
+            return {spdlog::level::warn, "the aggregator is not accepting reports",
+                    "no action is needed unless this persists"};
         case Errc::refused:
-            return {err, refused, "mend what the reason names"};
+            return {err, refused, "fix the error given as the reason"};
         case Errc::invalid:
         case Errc::not_found:
             return {err, refused,
-                    "check aggregator-address, and run agent and aggregator of one version"};
+                    "check aggregator-address, and run the same version of the agent and the "
+                    "aggregator"};
         case Errc::internal:
             break;
     }
@@ -218,7 +220,7 @@ void Reporter::take(Request request) {
 
 void Reporter::set_connected(bool connected) {
     if (connected && !connected_) {
-        spdlog::info("the aggregator takes reports");
+        spdlog::info("the aggregator is accepting reports");
         if (told_) {
             told_->reason.clear();
         }
@@ -237,7 +239,7 @@ void Reporter::tell(const Ended& ended) {
     if (worth) {
         told_ = {.text = trouble.text, .reason = reason, .time = now};
     }
-    spdlog::log(worth ? trouble.level : spdlog::level::debug, "{}, trying again reason={} to_do={}",
+    spdlog::log(worth ? trouble.level : spdlog::level::debug, "{}; retrying reason={} to_do={}",
                 trouble.text, log_value(reason), log_value(trouble.what_to_do));
 }
 

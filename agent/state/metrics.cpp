@@ -26,13 +26,13 @@ void raise(prometheus::Counter& counter, std::uint64_t now) {
 
 HypervisorMetrics::HypervisorMetrics(prometheus::Registry& registry)
     : reconnects_(counter(registry, "virt_scout_agent_hypervisor_reconnects_total",
-                          "Connections to libvirt that were opened after the first.")),
+                          "Reconnections to libvirt.")),
       resyncs_(counter(registry, "virt_scout_agent_hypervisor_resyncs_total",
                        "Full lists of guests that were read.")),
       stuck_calls_(counter(registry, "virt_scout_agent_hypervisor_stuck_calls_total",
-                           "Calls to libvirt that were given up at their limit.")),
+                           "Calls to libvirt that timed out.")),
       lost_events_(counter(registry, "virt_scout_agent_hypervisor_lost_events_total",
-                           "Events of libvirt that were dropped; each causes a full list.")) {}
+                           "Dropped libvirt events; each triggers a full list of guests.")) {}
 
 void HypervisorMetrics::take(const hypervisor::Counters& now) {
     raise(reconnects_, now.reconnects);
@@ -44,29 +44,28 @@ void HypervisorMetrics::take(const hypervisor::Counters& now) {
 AgentMetrics::AgentMetrics(prometheus::Registry& registry)
     : probes(counter(registry, "virt_scout_agent_probes_total", "Probes of the hypervisor.")),
       probe_failures(counter(registry, "virt_scout_agent_probe_failures_total",
-                             "Probes without a usable answer.")),
+                             "Probes that returned no usable result.")),
       last_probe_seconds(
           gauge(registry, "virt_scout_agent_last_probe_seconds", "How long the last probe took.")),
       guests(gauge(registry, "virt_scout_agent_guests", "Guests that are known on this host.")),
       hypervisor_connected(prometheus::BuildGauge()
                                .Name("virt_scout_agent_hypervisor_connected")
-                               .Help("1 while the guests can be seen.")
+                               .Help("1 while guests can be listed.")
                                .Register(registry)),
       hypervisor(registry),
       aggregator_connected(gauge(registry, "virt_scout_agent_aggregator_connected",
-                                 "1 while the aggregator takes reports.")),
-      serving_certificate_expires(
-          prometheus::BuildGauge()
-              .Name("virt_scout_agent_serving_certificate_expires_seconds")
-              .Help("When the certificate that is served ends, in Unix time.")
-              .Register(registry)),
+                                 "1 while the aggregator accepts reports.")),
+      serving_certificate_expires(prometheus::BuildGauge()
+                                      .Name("virt_scout_agent_serving_certificate_expires_seconds")
+                                      .Help("Expiry of the serving certificate, in Unix time.")
+                                      .Register(registry)),
       reconnects(counter(registry, "virt_scout_agent_reconnects_total",
-                         "Attempts to reach the aggregator after the first.")),
+                         "Attempts to reconnect to the aggregator.")),
       messages_sent(counter(registry, "virt_scout_agent_messages_sent_total",
                             "Messages sent to the aggregator.")),
       abandoned_calls(gauge(registry, "virt_scout_agent_abandoned_calls",
-                            "Blocking calls that were given up since the start.")),
+                            "Blocking calls that were abandoned since the process started.")),
       loop_lag_seconds(gauge(registry, "virt_scout_agent_loop_lag_seconds",
-                             "How late the loop woke up last.")) {}
+                             "Most recent delay of the event loop.")) {}
 
 }  // namespace scout::agent

@@ -96,7 +96,7 @@ Status AgentStreams::guarded(SessionId id, Session& session, const v1::AgentMess
         return dispatch(id, session, message, now);
     } catch (const std::exception& error) {
         return fail(Errc::internal,
-                    std::string{"the aggregator failed at this message: "} + error.what());
+                    std::string{"the aggregator failed to process this message: "} + error.what());
     }
 }
 
@@ -106,12 +106,12 @@ Status AgentStreams::dispatch(SessionId id, Session& session, const v1::AgentMes
         return hello(id, session, message.hello(), now);
     }
     if (session.node.empty()) {
-        return fail(Errc::invalid, "expected hello as first message, found another one");
+        return fail(Errc::invalid, "expected hello as the first message, found another message");
     }
     if (registry_.find(session.node) == nullptr) {
         return fail(Errc::unavailable, "node " + session.node +
-                                           " was not heard of for so long that it was forgotten: "
-                                           "report it anew on another stream");
+                                           " was removed because it did not report for too long: "
+                                           "register it again on a new stream");
     }
     switch (message.kind_case()) {
         case v1::AgentMessage::kFull:
@@ -156,10 +156,10 @@ Status AgentStreams::check_rival(const Session& session, const v1::Hello& hello,
     }
     // Not refused: after the end of the first one by force this is what its successor hears.
     return fail(Errc::unavailable, "node " + hello.node() + " is reported by agent " +
-                                       log_value(rival.instance) + " of this host, heard of " +
+                                       log_value(rival.instance) + " on this host, last seen " +
                                        std::to_string(silent.count()) +
                                        " s ago; this one is agent " + log_value(session.instance) +
-                                       ": stop one of them (the number in front is its process)");
+                                       ": stop one of them (the leading number is the process ID)");
 }
 
 Status AgentStreams::hello(SessionId id, Session& session, const v1::Hello& hello, SteadyTime now) {
@@ -184,7 +184,8 @@ Status AgentStreams::hello(SessionId id, Session& session, const v1::Hello& hell
     }
     if (const auto other = by_node_.find(hello.node()); other != by_node_.end()) {
         end(other->second,
-            {Errc::unavailable, "a newer stream of node " + hello.node() + " took over"}, now);
+            {Errc::unavailable, "a newer stream of node " + hello.node() + " replaced this one"},
+            now);
     }
     session.node = hello.node();
     by_node_[session.node] = id;
@@ -212,7 +213,7 @@ void AgentStreams::certify(SessionId id, Session& session, const v1::SigningRequ
         answer.set_error(chain.error().message);
         spdlog::log(
             chain.error().code == Errc::unavailable ? spdlog::level::debug : spdlog::level::warn,
-            "no certificate for an agent node={} reason={}", session.node,
+            "failed to issue a certificate to an agent node={} reason={}", session.node,
             log_value(chain.error().message));
     }
     sink_.send(id, message);
@@ -221,15 +222,13 @@ void AgentStreams::certify(SessionId id, Session& session, const v1::SigningRequ
 Result<std::string> AgentStreams::signature(Session& session, const v1::SigningRequest& request,
                                             SteadyTime now) {
     if (certificates_ == nullptr) {
-        return fail(
-            Errc::unavailable,
-            "this aggregator signs no certificates: it is in no cluster; leave listen-https "
-            "of the agent out");
+        return fail(Errc::unavailable,
+                    "this aggregator does not sign certificates because it is not in a cluster; "
+                    "remove listen-https from the agent's configuration");
     }
     const auto last = std::exchange(session.certificate_asked, now);
     if (last && now - *last < between_certificates) {
-        return fail(Errc::unavailable,
-                    "the last signing request was a moment ago; ask again in a minute");
+        return fail(Errc::unavailable, "signing requests are too frequent; try again in a minute");
     }
     return certificates_->sign(session.node, request.pem());
 }

@@ -125,13 +125,13 @@ void AgentsPort::open() {
     trouble_.clear();
     reports_ = std::move(reports);
     server_ = std::move(*server);
-    spdlog::info("open to agents grpc={}", server_->endpoint().target());
+    spdlog::info("accepting agent connections grpc={}", server_->endpoint().target());
 }
 
 void AgentsPort::say(const Error& trouble) {
     if (trouble_ != trouble.message) {
         trouble_ = trouble.message;
-        spdlog::error("agents cannot report, tried again reason={}", log_value(trouble_));
+        spdlog::error("failed to listen for agents; retrying reason={}", log_value(trouble_));
     }
 }
 
@@ -145,7 +145,7 @@ Task<> AgentsPort::close() {
     }
     server_.reset();
     reports_.reset();
-    spdlog::info("closed to agents");
+    spdlog::info("no longer accepting agent connections");
 }
 
 void AgentsPort::tick() {

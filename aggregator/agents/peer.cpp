@@ -18,10 +18,10 @@ Status check_proof(const Peer& peer, const std::string& node) {
     return fail(Errc::refused,
                 "a report for node " + node + " is refused: " +
                     (peer.proof == Proof::token
-                         ? "the token is of pod " + log_value(peer.pod) + " on node " + names +
+                         ? "the token belongs to pod " + log_value(peer.pod) + " on node " + names +
                                ": node-name must be the name of the node that the pod runs on"
                          : "the certificate is for " + names +
-                               ": issue one with the node's name as common or DNS name"));
+                               ": issue one with the node's name as its common name or DNS name"));
 }
 
 }  // namespace scout::aggregator

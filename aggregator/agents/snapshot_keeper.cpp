@@ -112,20 +112,20 @@ Task<> SnapshotKeeper::read() {
 Task<> SnapshotKeeper::put_away(Error why) {
     const auto file = log_value(path_.string());
     if (!writes_) {
-        spdlog::error("the snapshot cannot be used, starting empty file={} reason={}", file,
+        spdlog::error("failed to load the snapshot; starting empty file={} reason={}", file,
                       log_value(why.message));
         co_return;
     }
     auto move = [path = path_, wall = fleet_.wall()] { return set_aside(path, wall); };
     const auto moved = co_await offload(pool_, file_limit, std::move(move));
     if (!moved) {
-        spdlog::error("the snapshot cannot be used, starting empty file={} reason={}", file,
+        spdlog::error("failed to load the snapshot; starting empty file={} reason={}", file,
                       log_value(why.message));
         keep_nothing(moved.error());
         co_return;
     }
     spdlog::error(
-        "the snapshot cannot be used, starting empty file={} reason={} set_aside={} "
+        "failed to load the snapshot; starting empty file={} reason={} set_aside={} "
         "kept_at_most={}",
         file, log_value(why.message), log_value(moved->string()), kept_aside);
 }
@@ -134,7 +134,7 @@ void SnapshotKeeper::keep_nothing(const Error& why) {
     writes_ = false;
     ++counters_.failed;
     spdlog::error(
-        "no snapshot is written in this run: a restart will know nothing file={} reason={}",
+        "snapshots are disabled for this run; all state will be lost on restart file={} reason={}",
         log_value(path_.string()), log_value(why.message));
 }
 
@@ -180,8 +180,9 @@ Task<> SnapshotKeeper::write(std::chrono::milliseconds limit) {
     changed_ = true;
     ++counters_.failed;
     if (!std::exchange(failing_, true)) {
-        spdlog::warn("the snapshot cannot be written, a restart will know less file={} reason={}",
-                     log_value(path_.string()), log_value(written.error().message));
+        spdlog::warn(
+            "failed to write the snapshot; recent state will be lost on restart file={} reason={}",
+            log_value(path_.string()), log_value(written.error().message));
     }
 }
 

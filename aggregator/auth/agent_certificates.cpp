@@ -45,22 +45,20 @@ Result<std::string> AgentCertificates::sign(const std::string& node, std::string
     const auto now = clock_.wall();
     if (!authority_) {
         return fail(Errc::unavailable,
-                    "the aggregator has no authority of its own to sign with: it has not read it "
-                    "yet, or serves with tls-cert and tls-key");
+                    "the aggregator has no CA to sign with: it has not loaded the CA yet, or it "
+                    "uses tls-cert and tls-key");
     }
     // The first one of all is the only one that anybody knows.
     if (!authority_->previous.empty() && !is_settled(*authority_, now, rules_)) {
-        return fail(Errc::unavailable,
-                    "the authority was renewed just now and peers may not know "
-                    "it yet");
+        return fail(Errc::unavailable, "the CA was just renewed, and peers may not trust it yet");
     }
     const bool ours = std::any_of(reserved_.begin(), reserved_.end(),
                                   [&node](const auto& name) { return covers(name, node); });
     if (ours) {
         return fail(Errc::refused,
                     "node " + node +
-                        " has a name of the aggregator itself, which only that may "
-                        "prove to have: rename the node, or the aggregator's https-names");
+                        " has a name that is reserved for the aggregator's own certificate: rename "
+                        "the node, or change the aggregator's https-names");
     }
     if (request.size() > longest_request) {
         return fail(Errc::invalid, "expected a signing request of at most " +

@@ -71,7 +71,7 @@ Task<Result<ClusterTokenOwners::Claim>> ClusterTokenOwners::check_here(std::stri
     }
     auto keys = co_await keys_.with(parsed->key_id);
     if (!keys) {
-        co_return fail(Errc::unavailable, "it cannot be checked: " + keys.error().message);
+        co_return fail(Errc::unavailable, "verification is unavailable: " + keys.error().message);
     }
     if (auto verified = (*keys)->verify(*parsed); !verified) {
         co_return fail(std::move(verified.error()));
@@ -84,14 +84,14 @@ Task<Result<ClusterTokenOwners::Claim>> ClusterTokenOwners::check_here(std::stri
 
 Status ClusterTokenOwners::check_holder(const kube::TokenClaims& claims) const {
     if (claims.space != rules_.space || claims.account != rules_.account) {
-        return fail(Errc::refused,
-                    "expected one of account " + account_name(rules_.space, rules_.account) +
-                        ", found one of " + log_value(account_name(claims.space, claims.account)) +
-                        ": run the agent under that account");
+        return fail(Errc::refused, "expected service account " +
+                                       account_name(rules_.space, rules_.account) + ", found " +
+                                       log_value(account_name(claims.space, claims.account)) +
+                                       ": run the agent under that account");
     }
     if (claims.pod.empty() || claims.node.empty()) {
         return fail(Errc::refused,
-                    "expected one that is bound to a pod on a node, found " +
+                    "expected a token bound to a pod on a node, found " +
                         std::string{claims.pod.empty() ? "no pod" : "no node"} +
                         " in it: project it into the agent's pod (serviceAccountToken), on "
                         "Kubernetes 1.30 or newer");
@@ -106,7 +106,7 @@ Task<Review> ClusterTokenOwners::review(std::string token, WallTime expires) {
     const auto owner = co_await api_.owner_of(std::move(token), std::move(audiences), options);
     if (!owner) {
         const auto trouble =
-            fail(Errc::unavailable, "it cannot be checked: " + owner.error().error.message);
+            fail(Errc::unavailable, "verification is unavailable: " + owner.error().error.message);
         tell(&trouble.value());
         co_return Review{.outcome = trouble};
     }
@@ -128,20 +128,20 @@ Status ClusterTokenOwners::judge(const kube::TokenOwner& owner) const {
     if (owner.authenticated && for_us && owner.subject.user == user) {
         return {};
     }
-    const auto reason = owner.error.empty() ? std::string{"it gives no reason"}
+    const auto reason = owner.error.empty() ? std::string{"no reason given"}
                                             : log_value(owner.error.substr(0, longest_reason));
     return fail(Errc::refused,
-                "the API server does not take it (" + reason +
-                    "): its pod or account may be gone; if the agent's pod is there, delete it, "
-                    "and its successor gets another token");
+                "rejected by the API server (" + reason +
+                    "): its pod or service account may have been deleted; if the agent's pod still "
+                    "exists, delete it so that its replacement gets a new token");
 }
 
 /// Once, and not for each agent; null: all is well.
 void ClusterTokenOwners::tell(const Error* trouble) {
     if (trouble != nullptr && !in_trouble_) {
-        spdlog::warn("tokens of agents cannot be checked reason={}", log_value(trouble->message));
+        spdlog::warn("failed to verify agent tokens reason={}", log_value(trouble->message));
     } else if (trouble == nullptr && in_trouble_) {
-        spdlog::info("tokens of agents can be checked again");
+        spdlog::info("agent token verification has recovered");
     }
     in_trouble_ = trouble != nullptr;
 }

@@ -53,7 +53,7 @@ Result<std::vector<std::string>> list_at(const Data& data, const std::string& ke
     }
     if (!readable) {
         return fail(Errc::invalid, std::string{config_map_description} + ": " + key +
-                                       ": expected a JSON array of texts, found " +
+                                       ": expected a JSON array of strings, found " +
                                        log_value(found->second));
     }
     std::erase(texts, std::string{});
@@ -134,8 +134,8 @@ Result<FrontProxySettings> front_proxy_settings(const Data& data) {
                     std::string{config_map_description} + ": expected " +
                         (settings.authorities.empty() ? "requestheader-client-ca-file"
                                                       : "requestheader-username-headers") +
-                        ", found none: the API server needs its aggregation layer, see its flags "
-                        "--requestheader-*");
+                        ", found none: enable the API server's aggregation layer with its "
+                        "--requestheader-* flags");
     }
     return settings;
 }
@@ -144,15 +144,14 @@ Result<kube::Subject> subject_of(const FrontProxySettings& settings,
                                  const daemon::HttpRequest& request) {
     if (request.client.empty()) {
         return fail(Errc::refused,
-                    "expected a certificate of the API server's front proxy, found none that is "
-                    "valid: ask through the API server");
+                    "expected a valid certificate of the API server's front proxy, found none: "
+                    "send the request through the API server");
     }
     if (!is_allowed(settings, request.client)) {
         return fail(Errc::refused,
-                    "expected a certificate of the API server's front proxy, found "
-                    "one of " +
+                    "expected a certificate of the API server's front proxy, found one for " +
                         log_value(request.client) +
-                        ": requestheader-allowed-names has other names");
+                        ": this name is not in requestheader-allowed-names");
     }
     kube::Subject subject;
     subject.user = first_of(settings.user_headers, request);
@@ -179,7 +178,7 @@ Result<FrontProxySettings> FrontProxy::read() const {
     const auto map = maps_.find(map_space, map_name);
     if (map == nullptr) {
         return fail(Errc::unavailable, std::string{"expected "} + config_map_description +
-                                           ", found none: the API server makes it");
+                                           ", found none: the API server creates it");
     }
     return front_proxy_settings(map->data);
 }
@@ -188,7 +187,7 @@ void FrontProxy::take_change() {
     const auto before = settings_ ? settings_->authorities : std::string{};
     settings_ = read();
     if (!settings_) {
-        spdlog::warn("users cannot be told, their questions are refused reason={}",
+        spdlog::warn("cannot authenticate users; rejecting their queries reason={}",
                      log_value(settings_.error().message));
     }
     const auto now = settings_ ? settings_->authorities : std::string{};

@@ -61,8 +61,8 @@ Result<Validity> serving_validity(const StoredAuthority& stored, WallTime now,
         return fail(authority.error());
     }
     if (now > authority->until) {
-        return fail(Errc::invalid, "the authority expired at " + rfc3339(authority->until) +
-                                       "; a leader renews it: is there one?");
+        return fail(Errc::invalid, "the CA expired at " + rfc3339(authority->until) +
+                                       "; the leader renews it, so check that there is a leader");
     }
     return Validity{.from = now - rules.backdated,
                     .until = std::min(now + rules.serving_life, authority->until)};

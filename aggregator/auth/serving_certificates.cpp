@@ -127,7 +127,7 @@ ServingFacts ServingCertificates::facts() const {
     }
     if (!facts.serving_until) {
         facts.missing = "no serving certificate yet: " +
-                        (facts.trouble.empty() ? "it is being looked for" : facts.trouble);
+                        (facts.trouble.empty() ? "still loading" : facts.trouble);
     }
     return facts;
 }
@@ -170,10 +170,10 @@ Task<Result<StoredAuthority>> ServingCertificates::authority() {
         co_return fail(std::move(secret.error()));
     }
     const auto& stored = secret->authority;
-    Status checked = fail(Errc::not_found, place + ": found none; the leader makes it");
+    Status checked = fail(Errc::not_found, place + ": not found; the leader creates it");
     if (!secret->version.empty()) {
         checked = check(stored).map_error([&place](Error&& error) {
-            return std::move(error).within(place + " is damaged; the leader makes it anew");
+            return std::move(error).within(place + " is corrupt; the leader recreates it");
         });
     }
     const auto now = clock_.wall();
@@ -190,7 +190,7 @@ Task<Result<StoredAuthority>> ServingCertificates::authority() {
         co_return fail(std::move(written.error()));
     }
     spdlog::log(damaged ? spdlog::level::warn : spdlog::level::info,
-                "certificate authority made anew place={} before={}", log_value(place),
+                "created a new certificate authority place={} before={}", log_value(place),
                 log_value(checked ? "due for renewal" : checked.error().message));
     co_return *std::move(next);
 }
@@ -283,7 +283,7 @@ Task<Status> ServingCertificates::inject(kube::Target target, Patch patch_for, s
     answer = co_await client_.json_patch(std::move(target), *std::move(patch), *options);
     if (answer) {
         ++facts_.written;
-        spdlog::info("certificate authority told to whom it serves object={}", log_value(name));
+        spdlog::info("updated the CA bundle object={}", log_value(name));
     }
     co_return plain(std::move(answer));
 }
@@ -347,14 +347,14 @@ Result<kube::CallOptions> ServingCertificates::writing() const {
 bool ServingCertificates::note(const std::string& step, const Status& done) {
     if (done) {
         if (troubles_.erase(step) > 0) {
-            spdlog::info("serving certificates: as it should be again step={}", log_value(step));
+            spdlog::info("serving certificate step recovered step={}", log_value(step));
         }
         return true;
     }
     auto& said = troubles_[step];
     if (done.error().code != Errc::cancelled && said != done.error().message) {
         said = done.error().message;
-        spdlog::warn("serving certificates: tried again step={} reason={}", log_value(step),
+        spdlog::warn("serving certificate step failed; retrying step={} reason={}", log_value(step),
                      log_value(said));
     }
     return false;

@@ -12,7 +12,7 @@ struct SharedReviews::Asked {
     explicit Asked(const asio::any_io_executor& loop) : ended(loop, SteadyTime::max()) {}
 
     asio::steady_timer ended;
-    Status outcome = fail(Errc::unavailable, "its check was given up");
+    Status outcome = fail(Errc::unavailable, "verification was cancelled");
 };
 
 /// Puts a question among those under way, and tells its end however it ends.
@@ -59,9 +59,9 @@ Task<Status> SharedReviews::outcome(std::string digest, std::function<Task<Revie
     UnderWay own(*this, std::move(digest));
     const auto place = co_await places_->enter(wait_);
     if (!place) {
-        const Status crowded =
-            fail(Errc::unavailable,
-                 "it was not checked in time, many come at once: " + place.error().message);
+        const Status crowded = fail(
+            Errc::unavailable, "verification timed out because of too many concurrent requests: " +
+                                   place.error().message);
         own.end(crowded);
         co_return crowded;
     }

@@ -90,7 +90,8 @@ void LauncherEnds::take_change(const Change& change) {
         }
         if (endings_.size() >= most_endings) {
             if (++left_out_ == 1) {
-                spdlog::warn("more launchers end than are looked into most={}", most_endings);
+                spdlog::warn("too many launcher terminations; some are not diagnosed most={}",
+                             most_endings);
             }
             return;
         }
@@ -196,8 +197,9 @@ Task<> LauncherEnds::judge(std::string uid, bool with_events) {
 Task<> LauncherEnds::add_events(cluster::Records* records) {
     const auto read = co_await read_cause_events(&told_, records, events_limit);
     if (!read && ++unread_ == 1) {
-        spdlog::warn("Events cannot be read, so that less is known of ends reason={}",
-                     log_value(read.error().message));
+        spdlog::warn(
+            "failed to read Events; launcher termination diagnoses may be incomplete reason={}",
+            log_value(read.error().message));
     }
 }
 

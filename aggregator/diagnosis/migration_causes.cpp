@@ -141,7 +141,8 @@ void MigrationCauses::take_ending(const kube::Informer<kube::LauncherPod>::Chang
 void MigrationCauses::push(const kube::Migration& move, bool ends) {
     if (jobs_.size() >= most_jobs) {
         if (++left_out_ == 1) {
-            spdlog::warn("more migrations than are looked into at once most={}", most_jobs);
+            spdlog::warn("too many concurrent migrations; some are not diagnosed most={}",
+                         most_jobs);
         }
         return;
     }
@@ -313,7 +314,7 @@ Task<> MigrationCauses::add_events(cluster::Records* records, const kube::MoveRe
     for (auto& subject : subjects) {
         auto events = co_await told_.about(std::move(subject), read_limit);
         if (!events) {
-            spdlog::debug("Events cannot be read reason={}", log_value(events.error().message));
+            spdlog::debug("failed to read Events reason={}", log_value(events.error().message));
             co_return;
         }
         std::move(events->begin(), events->end(), std::back_inserter(records->events));
@@ -336,7 +337,7 @@ Task<migration::MoveDiagnosis> MigrationCauses::diagnose(cluster::Records* recor
         auto subject = subjects[i];
         auto events = co_await told_.about(std::move(subject), read_limit);
         if (!events) {
-            spdlog::debug("Events cannot be read reason={}", log_value(events.error().message));
+            spdlog::debug("failed to read Events reason={}", log_value(events.error().message));
             break;
         }
         std::move(events->begin(), events->end(), std::back_inserter(records->events));
@@ -374,7 +375,7 @@ Task<> MigrationCauses::write(const kube::MoveRecord* move, const cluster::PastM
     }
     constexpr unsigned conflict = 409;
     if (answer.error().status != not_found && answer.error().status != conflict && ++failed_ == 1) {
-        spdlog::warn("who wanted a migration cannot be written on it, the rest goes on reason={}",
+        spdlog::warn("failed to annotate migration with its requester; continuing reason={}",
                      log_value(answer.error().error.message));
     }
 }
@@ -389,7 +390,7 @@ void MigrationCauses::tell(const kube::MoveRecord& move, const cluster::PastMove
          .warning = false,
          .reason = "MigrationRequested",
          .action = "Record",
-         .note = "migration " + move.meta.name + " was wanted by " +
+         .note = "migration " + move.meta.name + " was requested by " +
                  std::string{to_string(request.requester)} +
                  (request.user.empty() ? std::string{} : " (" + request.user + ")") +
                  (request.certain ? ": " : ", not certain: ") + request.why});

@@ -242,17 +242,18 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
     if (!entry.proven || (before && named.state == before->state) || !sources_.elector.leads()) {
         return;
     }
-    const auto stopped = "its launcher on " + session.node + " was told to stop, ";
+    const auto stopped = "the launcher pod on " + session.node + " was asked to stop, ";
     if (named.state == EvacuationState::moving) {
-        sources_.events.record(note_of(named, false, stopped + "so it is moved: " + named.reason));
+        sources_.events.record(
+            note_of(named, false, stopped + "so the VM is being migrated: " + named.reason));
         return;
     }
     const auto& earlier = entry.given_up_for;
     if (named.state == EvacuationState::released && before &&
         (!earlier.empty() || (is_held(before->state) && is_wanted(named)))) {
         const auto first = earlier.empty() || earlier == named.reason ? "" : earlier + "; ";
-        sources_.events.record(
-            note_of(named, true, stopped + "and it is not moved: " + first + named.reason));
+        sources_.events.record(note_of(
+            named, true, stopped + "and the VM is not being migrated: " + first + named.reason));
     }
 }
 

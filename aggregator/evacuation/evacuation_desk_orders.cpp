@@ -80,9 +80,8 @@ Status EvacuationDesk::order(SessionId id, const v1::EvacuationOrder& message) {
     }
     auto& session = found->second;
     if (session.results.size() >= most_results) {
-        return fail(Errc::refused,
-                    "expected an agent that reads the results of its orders, found " +
-                        std::to_string(most_results) + " that it did not read");
+        return fail(Errc::refused, "the agent is not reading its command results: " +
+                                       std::to_string(most_results) + " are unread");
     }
     const auto step = evacuation_step(message.step());
     OrderTicket ticket{.session = id,
@@ -93,7 +92,7 @@ Status EvacuationDesk::order(SessionId id, const v1::EvacuationOrder& message) {
     if (!session.orders.take(clock_.steady())) {
         answer(id, session,
                result_of(ticket.id, StepOutcome::unavailable,
-                         "too many orders: expected at most 50 a second in the long run"));
+                         "too many commands: the sustained limit is 50 per second"));
     } else if (!step) {
         answer(id, session,
                result_of(ticket.id, StepOutcome::refused,
@@ -110,17 +109,17 @@ void EvacuationDesk::carry_out(const OrderTicket& ticket, Session& session, Entr
     std::string why;
     if (entry == nullptr && session.kept) {
         why =
-            "too many messages of what is evacuated: the last one waits, expected at most 5 a "
-            "second in the long run";
+            "too many evacuation reports: the latest one is delayed; the sustained limit is 5 per "
+            "second";
     } else if (entry == nullptr) {
         auto leave = refuse(ticket, "VMI " + log_value(ticket.vmi_uid) +
-                                        " is not among the evacuations of node " + session.node);
+                                        " is not being evacuated from node " + session.node);
         return answer(ticket.session, session,
                       result_of(ticket.id, leave.outcome, std::move(leave.why)));
     } else if (entry->open_order) {
-        why = "another order of this VMI has not been answered yet";
+        why = "another command for this VMI is still pending";
     } else if (!orders_.push(ticket)) {
-        why = "too many orders of all nodes wait to be carried out";
+        why = "too many commands are queued across all nodes";
     } else {
         entry->open_order = true;
         return;
@@ -134,7 +133,7 @@ OrderLeave EvacuationDesk::refuse(const OrderTicket& ticket, std::string why) {
     const auto now = clock_.steady();
     if (!warned_at_ || now - *warned_at_ >= between_warnings) {
         warned_at_ = now;
-        spdlog::warn("an agent's order is refused node={} step={} refused={} reason={}",
+        spdlog::warn("rejected a command from an agent node={} step={} refused={} reason={}",
                      log_value(ticket.node), migration::to_string(ticket.order.step), foreign_,
                      log_value(why));
     }
@@ -143,20 +142,21 @@ OrderLeave EvacuationDesk::refuse(const OrderTicket& ticket, std::string why) {
 
 OrderLeave EvacuationDesk::check(const OrderTicket& ticket) {
     if (!sources_.elector.leads()) {
-        return not_now("this aggregator does not lead any more");
+        return not_now("this aggregator is no longer the leader");
     }
     auto* const entry = find(ticket.session, ticket.vmi_uid);
     if (entry == nullptr) {
-        return not_now("its agent does not name this VMI any more");
+        return not_now("the agent no longer reports this VMI");
     }
     const auto& named = entry->named;
     prove(*entry, ticket.node);
     const auto pod = view_.pod(named.pod_uid);
     if (!entry->proven && !pod) {
-        return not_now("pod " + log_value(named.pod_uid) + " is not seen at the API server yet");
+        return not_now("pod " + log_value(named.pod_uid) +
+                       " has not been observed in the API server yet");
     }
     if (!entry->proven) {
-        return refuse(ticket, "pod " + log_value(named.pod_uid) + " is no launcher of VMI " +
+        return refuse(ticket, "pod " + log_value(named.pod_uid) + " is not a launcher pod of VMI " +
                                   log_value(named.vmi_uid) + " on node " + ticket.node);
     }
     auto leave = is_read(ticket.order.step) ? OrderLeave{} : check_step(ticket, *entry);
@@ -187,7 +187,7 @@ OrderLeave EvacuationDesk::check_step(const OrderTicket& ticket, const Entry& en
     const auto vmi = view_.vmi(entry.named);
     if (!vmi) {
         return not_now("VMI " + entry.named.space + "/" + log_value(entry.named.vmi) +
-                       " of this uid is not seen at the API server");
+                       " with this UID was not found in the API server");
     }
     if (vmi->node != ticket.node) {
         return {.outcome = StepOutcome::refused,
@@ -198,21 +198,21 @@ OrderLeave EvacuationDesk::check_step(const OrderTicket& ticket, const Entry& en
     const auto mode = sources_.settings.current().evacuation.mode;
     if (begins_something(step) && mode != cluster::EvacuationMode::act) {
         return not_now("evacuation.mode is " + std::string{cluster::to_string(mode)} +
-                       ": nothing is begun");
+                       ": no new action is started");
     }
     if (begins_something(step) && view_.is_gone(ticket.node)) {
         return not_now("there is no Node object " + ticket.node +
-                       ": KubeVirt moves nothing from there");
+                       ": KubeVirt does not migrate VMs from such a node");
     }
     const bool under_way =
         step == EvacuationStep::escalate && entry.named.state == migration::EvacuationState::moving;
     if (begins_something(step) && !is_waiting(entry.named.state) && !under_way) {
-        return not_now("its agent has given it up meanwhile");
+        return not_now("the agent has since abandoned the evacuation");
     }
     const bool evicts = step == EvacuationStep::evict || step == EvacuationStep::dry_run;
     const auto pod = view_.pod(entry.named.pod_uid);
     if (evicts && (!pod || pod->is_final())) {
-        return not_now("its launcher's pod is gone, or has ended");
+        return not_now("the launcher pod is gone or has terminated");
     }
     return check_object(ticket, entry);
 }
@@ -224,11 +224,11 @@ OrderLeave EvacuationDesk::check_object(const OrderTicket& ticket, const Entry& 
         const bool its = move ? move->vmi_name == entry.named.vmi : entry.listed.contains(object);
         if (!its) {
             return move ? OrderLeave{.outcome = StepOutcome::refused,
-                                     .why = "migration " + log_value(object) + " is of VMI " +
+                                     .why = "migration " + log_value(object) + " belongs to VMI " +
                                             log_value(move->vmi_name.view()),
                                      .subject = {}}
                         : not_now("migration " + log_value(object) +
-                                  " is not seen at the API server");
+                                  " was not found in the API server");
         }
     }
     if (ticket.order.step == EvacuationStep::delete_target) {
@@ -239,7 +239,7 @@ OrderLeave EvacuationDesk::check_object(const OrderTicket& ticket, const Entry& 
             return {.outcome = StepOutcome::refused,
                     .why = "pod " + log_value(object) +
                            " is not the target of a migration of VMI " + entry.named.space + "/" +
-                           log_value(entry.named.vmi) + " that is under way",
+                           log_value(entry.named.vmi) + " that is in progress",
                     .subject = {}};
         }
     }
@@ -253,8 +253,8 @@ void EvacuationDesk::finished(const OrderTicket& ticket, StepOutcome outcome,
     }
     learn(ticket, outcome, result);
     if (ticket.order.step == EvacuationStep::escalate && outcome == StepOutcome::done) {
-        spdlog::info("a move has a policy of its own node={} vmi_uid={}", log_value(ticket.node),
-                     log_value(ticket.vmi_uid));
+        spdlog::info("using a dedicated policy for a migration node={} vmi_uid={}",
+                     log_value(ticket.node), log_value(ticket.vmi_uid));
     }
     const auto session = sessions_.find(ticket.session);
     if (session != sessions_.end()) {
@@ -266,7 +266,7 @@ void EvacuationDesk::learn(const OrderTicket& ticket, StepOutcome outcome,
                            const v1::EvacuationResult& result) {
     if (outcome == StepOutcome::undone && std::exchange(stamp_works_, false)) {
         version_ = view_.kubevirt_version();
-        spdlog::info("KubeVirt undoes status.evacuationNodeName, evictions take its place");
+        spdlog::info("KubeVirt reverts status.evacuationNodeName; using evictions instead");
         take_rules();
     }
     auto* const entry = find(ticket.session, ticket.vmi_uid);

@@ -38,7 +38,7 @@ OrderLeave EvacuationDesk::check_policy(const OrderTicket& ticket, const Entry& 
     }
     constexpr std::uint64_t latest = migration::latest_switch.count();
     if (!seconds || *seconds > latest || (switches && *seconds == 0)) {
-        leave.why = "expected 1 to " + std::to_string(latest) + " seconds for each GiB, found " +
+        leave.why = "expected 1 to " + std::to_string(latest) + " seconds per GiB, found " +
                     log_value(ticket.order.object);
         return leave;
     }
@@ -109,9 +109,9 @@ Task<> EvacuationDesk::remove_policy(EvacuationView::MoveWithPolicy move) {
     auto name = cluster::move_policy_name(move.vmi_uid);
     const auto outcome = co_await acts_.remove_policy(std::move(name), std::move(move.policy_uid));
     if (outcome == StepOutcome::done) {
-        spdlog::info("the policy of a move is removed vmi_uid={}", log_value(move.vmi_uid));
+        spdlog::info("deleted a migration's dedicated policy vmi_uid={}", log_value(move.vmi_uid));
     } else {
-        spdlog::warn("the policy of a move is not removed yet, and tried again vmi_uid={}",
+        spdlog::warn("failed to delete a migration's dedicated policy; retrying vmi_uid={}",
                      log_value(move.vmi_uid));
     }
 }

@@ -115,7 +115,8 @@ Task<StepOutcome> EvacuationOrders::act(OrderLeave leave, migration::EvacuationO
                            answer.facts->node == leave.subject.node &&
                            answer.waiting_target == order.object;
         if (answer.outcome != StepOutcome::done || !waits) {
-            result->set_text("the VMI is not read, or no migration of it waits for that pod");
+            result->set_text(
+                "the VMI has not been read, or none of its migrations is waiting for that pod");
             co_return answer.outcome == StepOutcome::done ? StepOutcome::unavailable
                                                           : answer.outcome;
         }
@@ -125,7 +126,7 @@ Task<StepOutcome> EvacuationOrders::act(OrderLeave leave, migration::EvacuationO
         auto subject = leave.subject;
         const auto outcome = co_await acts_.carry_out(std::move(subject), std::move(trial));
         if (outcome != StepOutcome::done) {
-            result->set_text("its dry run was not answered as one that marks the VMI");
+            result->set_text("the dry run did not confirm that the eviction would mark the VMI");
             co_return outcome == StepOutcome::would_evict ? StepOutcome::refused : outcome;
         }
     }

@@ -28,12 +28,14 @@ Result<cluster::MovePolicy> EvacuationView::move_policy(const NamedEvacuation& n
     const auto seen = vmi(named);
     const auto space = sources_.namespaces.find({}, named.space);
     if (!seen || !space || !sources_.policies.readable()) {
-        return fail(Errc::unavailable,
-                    "the VMI, its namespace or the policies are not seen at the API server");
+        return fail(
+            Errc::unavailable,
+            "the VMI, its namespace or the migration policies were not found in the API server");
     }
     if (const auto& last = seen->migration; last && last->is_under_way()) {
         return fail(Errc::refused,
-                    "a migration of it was handed off already: it keeps to the policies of then");
+                    "a migration of this VMI was already handed off and keeps the policies that "
+                    "applied then");
     }
     // One of an earlier move of it goes before the new one is made.
     const auto policies = lasting_policies_of(sources_.policies);

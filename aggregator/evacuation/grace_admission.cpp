@@ -10,7 +10,7 @@ namespace scout::aggregator {
 
 Task<daemon::HttpAnswer> GraceAdmission::serve(daemon::HttpRequest request) {
     co_return answer_about_pod(
-        std::move(request.body), "the launcher keeps its grace",
+        std::move(request.body), "the launcher pod's grace period is unchanged",
         [this](const auto& asked, const auto& pod, auto& answer) { judge(asked, pod, answer); },
         counters_);
 }
@@ -21,8 +21,9 @@ void GraceAdmission::judge(const kube::AdmissionRequest& request, const kube::Ne
     if (const auto space = namespaces_.find({}, request.space)) {
         of_namespace = space->labels.find(kube::grace_key).value_or("");
     } else if (pod.wanted_grace.empty()) {
-        answer.warnings.push_back("the launcher keeps its grace: namespace " + request.space +
-                                  " has not been read yet, /readyz of the aggregator tells why");
+        answer.warnings.push_back(
+            "the launcher pod's grace period is unchanged: namespace " + request.space +
+            " has not been read yet; see the aggregator's /readyz for the reason");
         return;
     }
     auto raise = cluster::raise_launcher_grace(pod, of_namespace);

@@ -49,8 +49,7 @@ cluster::Protection no(std::string reason, std::string message) {
 
 Result<cluster::HookOwner> read_owner(kube::ApiResult<std::string> answer) {
     if (!answer) {
-        return fail(
-            std::move(answer.error().error).within("the object that the hook's one is to go with"));
+        return fail(std::move(answer.error().error).within("owner of the node hook's Plugin"));
     }
     const auto role = kube::decode_text(*answer, &kube::decode_bare);
     if (!role) {
@@ -99,7 +98,8 @@ Task<> HookKeeper::run() {
         try {
             co_await turn();
         } catch (const std::exception& error) {
-            spdlog::error("the node hook is looked at again reason={}", log_value(error.what()));
+            spdlog::error("failed to reconcile the node hook; retrying reason={}",
+                          log_value(error.what()));
         }
         const bool goes_on = co_await alarm_.wait(hook_poll_interval);
         if (!goes_on) {
@@ -155,16 +155,17 @@ std::optional<cluster::Protection> HookKeeper::obstacle() const {
     const auto mode = sources_.settings.current().evacuation.mode;
     if (mode != cluster::EvacuationMode::act) {
         return no("NotActing", "evacuation.mode is " + std::string{cluster::to_string(mode)} +
-                                   ": no stop is held, and nothing is moved");
+                                   ": VM stops are not delayed, and no VMs are migrated");
     }
     const auto now = clock_.steady();
     if (cover_.agents(now) == 0 && (!plugin() || cover_.has_listened(now))) {
-        return no("NoAgent", "no agent follows launchers: no stop is held");
+        return no("NoAgent", "no agent is watching launcher pods: VM stops are not delayed");
     }
     if (const auto left_out = cover_.left_out().size(); left_out > cluster::most_left_out) {
-        return no("TooFewAgents",
-                  "on " + std::to_string(left_out) + " nodes no agent follows launchers: beyond " +
-                      std::to_string(cluster::most_left_out) + " the node hook is taken away");
+        return no("TooFewAgents", "on " + std::to_string(left_out) +
+                                      " nodes no agent is watching launcher pods: above " +
+                                      std::to_string(cluster::most_left_out) +
+                                      " nodes the node hook is removed");
     }
     return std::nullopt;
 }
@@ -183,13 +184,13 @@ HookKeeper::Wish HookKeeper::wish() const {
     if (silent.size() > cluster::most_left_out || (!listened && !silent.empty())) {
         wish.protection = {.state = State::unknown,
                            .reason = "Beginning",
-                           .message = "which nodes have an agent is being found out"};
+                           .message = "checking which nodes have an agent"};
         return wish;
     }
     auto message = "new launchers get a preStop hook; " + std::to_string(silent.size()) +
                    " nodes have no agent; ";
     if (wish.there && listed && !trouble_.empty()) {
-        wish.protection = no("NotWritten", message + "the Plugin is not written: " + trouble_);
+        wish.protection = no("NotWritten", message + "failed to write the Plugin: " + trouble_);
     } else if (listed && plugin()) {
         wish.protection = {.state = State::yes,
                            .reason = "NodeHook",
@@ -251,7 +252,7 @@ void HookKeeper::count(const Status& done) {
         // KubeVirt refuses Plugins while their gate is off.
         const bool listed = sources_.settings.current().evacuation.hooks;
         spdlog::log(listed ? spdlog::level::warn : spdlog::level::debug,
-                    "the node hook's object is not written, tried again reason={}",
+                    "failed to write the node hook's Plugin; retrying reason={}",
                     log_value(trouble_));
     }
 }
@@ -288,8 +289,9 @@ Task<Status> HookKeeper::apply(cluster::HookOwner owner, std::string condition) 
     auto answer =
         co_await client_.apply(plugin_target(), std::move(body), std::move(apply), *options);
     if (answer) {
-        spdlog::info("virt-handler asks agents before it stops a VM left_out={}",
-                     cover_.left_out().size());
+        spdlog::info(
+            "node hook enabled: virt-handler calls the agent before it stops a VM left_out={}",
+            cover_.left_out().size());
     }
     co_return kube::plain(kube::without_body(std::move(answer)));
 }
@@ -305,7 +307,8 @@ Task<Status> HookKeeper::remove(std::string uid) {
         co_return Status{};
     }
     if (removed) {
-        spdlog::info("virt-handler asks agents no more before it stops a VM");
+        spdlog::info(
+            "node hook disabled: virt-handler no longer calls the agent before it stops a VM");
     }
     co_return kube::plain(std::move(removed));
 }

@@ -106,8 +106,8 @@ Task<> HookKeeper::touch(cluster::EvacuationSubject subject) {
     const auto place = co_await places_->enter(turn_limit);
     auto outcome = migration::StepOutcome::unavailable;
     if (place) {
-        spdlog::info("a stop goes on, its agent is gone vmi={}/{} node={}", subject.space,
-                     log_value(subject.vmi), log_value(subject.node));
+        spdlog::info("allowing a VM to stop because its agent is gone vmi={}/{} node={}",
+                     subject.space, log_value(subject.vmi), log_value(subject.node));
         migration::EvacuationOrder order{.step = migration::EvacuationStep::touch, .object = {}};
         outcome = co_await acts_.carry_out(std::move(subject), std::move(order));
     }

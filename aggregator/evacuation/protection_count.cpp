@@ -161,7 +161,7 @@ Task<> ProtectionCount::turn() {
     }
     changed_ = true;
     if (counted.error().code != Errc::cancelled) {
-        spdlog::warn("VMs that would not be moved are not counted, tried again reason={}",
+        spdlog::warn("failed to count unprotected VMs; retrying reason={}",
                      log_value(counted.error().message));
     }
 }

@@ -181,8 +181,8 @@ void CpuProfiles::note_made_for(const std::string& node, const std::string& name
     auto& made = made_for_[node];
     if (made.insert(name).second && made.size() == most_made_for_node) {
         spdlog::warn(
-            "node tells of another CPU again and again: no further one is kept within a "
-            "day node={} profiles={}",
+            "node keeps reporting different CPUs; no more profiles are stored for it within a day "
+            "node={} profiles={}",
             log_value(node), most_made_for_node);
     }
 }
@@ -235,9 +235,8 @@ Task<> CpuProfiles::make_missing() {
 
 Task<Status> CpuProfiles::make(SharedProfile profile, std::string name) {
     if (sources_.profiles.size() >= most_profiles) {
-        co_return fail(Errc::refused,
-                       "expected at most " + std::to_string(most_profiles) +
-                           " CPUProfiles, found as many: remove those that no node needs");
+        co_return fail(Errc::refused, "reached the limit of " + std::to_string(most_profiles) +
+                                          " CPUProfiles: delete those that no node uses");
     }
     auto body = cluster::cpu_profile_body(profile->profile);
     if (!body) {
@@ -317,7 +316,7 @@ Task<Status> CpuProfiles::take_step(cluster::ProfileStep step) {
 void CpuProfiles::count(const Status& done, std::uint64_t& successes, const std::string& profile) {
     (done ? successes : counters_.failed) += 1;
     if (!done && done.error().code != Errc::cancelled) {
-        spdlog::warn("a CPUProfile is not written, tried again profile={} reason={}", profile,
+        spdlog::warn("failed to write a CPUProfile; retrying profile={} reason={}", profile,
                      log_value(done.error().message));
     }
 }

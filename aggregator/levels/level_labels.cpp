@@ -232,8 +232,8 @@ void LevelLabels::say_failure(const std::string& node, const Error& error) {
         return;
     }
     said_at_ = now;
-    spdlog::warn("labels are not written, tried again failed={} node={} reason={}",
-                 counters_.failed, log_value(node), log_value(error.message));
+    spdlog::warn("failed to write labels; retrying failed={} node={} reason={}", counters_.failed,
+                 log_value(node), log_value(error.message));
 }
 
 Task<Status> LevelLabels::send(cluster::LabelPlan::Write write) {

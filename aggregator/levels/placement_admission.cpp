@@ -14,9 +14,9 @@ std::string unmet_note(const cluster::LevelRequirement& required,
                        const cluster::LevelStanding& standing) {
     return "no node has host-model migratability level " + std::to_string(required.level) +
            " or above, which " + std::string{to_string(required.source)} +
-           " requires; the best there is is " + std::to_string(standing.best) + ", on " +
+           " requires; the highest level is " + std::to_string(standing.best) + ", on " +
            std::to_string(standing.with_best) + " of " + std::to_string(standing.counted) +
-           "; the VM waits for a node that has it";
+           "; the VM waits for a node with the required level";
 }
 
 }  // namespace
@@ -25,7 +25,7 @@ PlacementAdmission::PlacementAdmission(Sources sources) : sources_(sources) {}
 
 Task<daemon::HttpAnswer> PlacementAdmission::serve(daemon::HttpRequest request) {
     co_return answer_about_pod(
-        std::move(request.body), "the pod is placed without a level",
+        std::move(request.body), "the pod is scheduled without a level constraint",
         [this](const auto& asked, const auto& pod, auto& answer) { judge(asked, pod, answer); },
         counters_);
 }
@@ -34,7 +34,8 @@ void PlacementAdmission::judge(const kube::AdmissionRequest& request, const kube
                                kube::AdmissionAnswer& answer) {
     const auto first = cluster::is_first_of_host_model(pod);
     if (!first) {
-        answer.warnings.push_back("the pod is placed without a level: " + first.error().message);
+        answer.warnings.push_back("the pod is scheduled without a level constraint: " +
+                                  first.error().message);
     } else if (*first) {
         place(request, pod, answer);
     }
@@ -44,15 +45,15 @@ void PlacementAdmission::place(const kube::AdmissionRequest& request, const kube
                                kube::AdmissionAnswer& answer) {
     if (!sources_.levels.synced()) {
         answer.warnings.emplace_back(
-            "the pod is placed without a level: not all that levels rest on has been read yet, "
-            "/readyz of the aggregator tells what");
+            "the pod is scheduled without a level constraint: the data for levels is not fully "
+            "loaded yet; see the aggregator's /readyz for details");
         return;
     }
     const auto& in_force = rules();
     const auto standing = sources_.levels.keeper().standing(pod.arch);
     auto placement = cluster::first_placement(pod, in_force, standing);
     if (!placement) {
-        answer.warnings.push_back("the pod is placed without a level: " +
+        answer.warnings.push_back("the pod is scheduled without a level constraint: " +
                                   placement.error().message);
         return;
     }
@@ -81,8 +82,8 @@ std::string PlacementAdmission::unwritten_note(const cluster::PlacementRules& ru
     return "no node carries the label " + std::string{cluster::level_label} + " of " +
            std::to_string(rules.required->level) + " or above, which " +
            std::string{to_string(rules.required->source)} +
-           " requires, though some should: it is being written, or cannot be (see the log of "
-           "virt-scout's leader); the VM waits for it";
+           " requires, although some nodes qualify: the label is still being written, or the write "
+           "failed (see the virt-scout leader's log); the VM waits for the label";
 }
 
 /// Whoever reaches the port can name any VMI: only what is there is told of.

@@ -140,19 +140,20 @@ void MoveLandings::tell(const kube::Vmi& vmi, const cluster::CarriedMove& move,
     const auto node = vmi.migration ? vmi.migration->target_node.str() : std::string{};
     const auto& added = move.request.wish.added;
     const auto ignored = migration::ignored_keys(added, own_labels(vmi, added));
-    spdlog::warn("a VM landed elsewhere than its migration asked vmi={} node={} lacking={}",
-                 log_value(vmi.meta.space.str() + "/" + vmi.meta.name), log_value(node),
-                 log_value(lacking));
+    spdlog::warn(
+        "a VM migrated to a node that its migration did not request vmi={} node={} lacking={}",
+        log_value(vmi.meta.space.str() + "/" + vmi.meta.name), log_value(node), log_value(lacking));
     sources_.events.record(
         {.regarding = cluster::vmi_reference(vmi.meta.space.str(), vmi.meta.name, vmi.meta.uid),
          .related = cluster::move_reference(vmi.meta.space.str(), move.request.name, move.uid),
          .warning = true,
          .reason = "MigrationLandedElsewhere",
          .action = "CompareTarget",
-         .note = "migration " + move.request.name + " brought it to node " + node +
-                 ", which lacks what was asked for: " + lacking +
-                 (ignored.empty() ? std::string{}
-                                  : "; what the VM asks for itself wins: " + ignored.front())});
+         .note =
+             "migration " + move.request.name + " placed the VM on node " + node +
+             ", which does not meet the request: " + lacking +
+             (ignored.empty() ? std::string{}
+                              : "; the VM's own constraints take precedence: " + ignored.front())});
 }
 
 }  // namespace scout::aggregator

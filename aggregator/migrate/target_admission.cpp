@@ -23,8 +23,9 @@ constexpr std::chrono::milliseconds share_of_a_second{300};
 /// Judged in any case.
 constexpr std::size_t small = 16 * std::size_t{1024};
 constexpr const char* too_many =
-    "too many migrations with large terms are being judged; try again in some seconds";
-constexpr const char* left_alone = "the target pod is left as it is, and matches no node";
+    "too many migrations with large node selector terms are being evaluated; try again in a few "
+    "seconds";
+constexpr const char* left_alone = "the target pod is unchanged and matches no node";
 
 std::string all_of(const std::vector<migration::MoveReason>& faults) {
     std::string out;
@@ -103,9 +104,10 @@ std::string TargetAdmission::outlook(const cluster::CarriedMove& move) const {
         return {};
     }
     const auto wish = migration::to_text(*term);
-    return is_source ? "only the node on which the VM runs has " + wish +
-                           ": the migration waits for another one, and is given up"
-                     : "no node has " + wish + ": the migration waits for one, and is given up";
+    return is_source
+               ? "only the VM's current node has " + wish +
+                     ": the migration waits for another node until it times out"
+               : "no node has " + wish + ": the migration waits for such a node until it times out";
 }
 
 Task<daemon::HttpAnswer> TargetAdmission::serve_pod(daemon::HttpRequest request) {
@@ -128,7 +130,7 @@ Task<kube::AdmissionAnswer> TargetAdmission::judge_pod(kube::AdmissionRequest re
     if (!pod || pod->target_term.empty() || pod->migration.empty()) {
         answer.warnings.push_back(
             std::string{left_alone} + ": " +
-            (pod ? "it is not of a migration that carries a term" : pod.error().message));
+            (pod ? "the pod does not belong to a targeted migration" : pod.error().message));
         co_return answer;
     }
     if (auto patch = aim_by_known(request.space, *pod)) {
@@ -157,7 +159,7 @@ Result<std::string> TargetAdmission::aim_by_known(const std::string& space,
     const auto known = is_followed ? sources_.migrations.find(space, pod.migration) : nullptr;
     const auto term = known ? known->annotations.find(cluster::term_annotation) : std::nullopt;
     if (!term || known->meta.uid != pod.migration_uid || !may_judge(term->size())) {
-        return fail(Errc::not_found, "no such migration is known");
+        return fail(Errc::not_found, "migration not found");
     }
     const LoopShare::Use use{share_};
     return cluster::aim_pod(pod, cluster::carried_move(*known));

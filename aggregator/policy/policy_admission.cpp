@@ -33,7 +33,7 @@ Result<json::value> read(std::string_view text) {
     boost::system::error_code error;
     auto object = json::parse(text, error);
     if (error || !object.is_object()) {
-        return fail(Errc::invalid, "expected a map as JSON, found " +
+        return fail(Errc::invalid, "expected a JSON object, found " +
                                        (error ? error.message() : cluster::found(object)));
     }
     return object;
@@ -82,7 +82,7 @@ void PolicyAdmission::judge(const kube::AdmissionRequest& request,
     }
     const auto object = read(request.object);
     if (!object) {
-        answer.warnings.push_back("the policy is not looked at: " + object.error().message);
+        answer.warnings.push_back("the policy was not checked: " + object.error().message);
         return;
     }
     if (is_ours(*object) || says_the_same(*object, request.old_object)) {
@@ -95,8 +95,8 @@ void PolicyAdmission::judge(const kube::AdmissionRequest& request,
     answer.warnings = std::move(review.warnings);
     if (!policies_.readable()) {
         answer.warnings.emplace_back(
-            "the policy is not compared with others: these have not been read yet, /readyz of the "
-            "aggregator tells why");
+            "the policy was not compared with other policies, which have not been read yet; see "
+            "the aggregator's /readyz for the reason");
     }
 }
 

@@ -109,7 +109,7 @@ std::string PolicyDrift::expected(const kube::Vmi& vmi) const {
 
 void PolicyDrift::tell(const kube::Vmi& vmi, const std::string& expected) {
     const std::string recorded{recorded_policy(vmi)};
-    spdlog::warn("KubeVirt chose another migration policy vmi={} recorded={} expected={}",
+    spdlog::warn("KubeVirt chose an unexpected migration policy vmi={} recorded={} expected={}",
                  log_value(vmi.meta.space.str() + "/" + vmi.meta.name), log_value(recorded),
                  log_value(expected));
     sources_.events.record(
@@ -118,9 +118,9 @@ void PolicyDrift::tell(const kube::Vmi& vmi, const std::string& expected) {
          .warning = true,
          .reason = "MigrationPolicyDiffers",
          .action = "ComparePolicy",
-         .note = "KubeVirt handed its migration off with " + named(recorded) +
-                 ", and by the rule that virt-scout knows it would be " + named(expected) +
-                 ": what virt-scout foretells of migrations of this VM may be wrong"});
+         .note = "KubeVirt handed off the migration with " + named(recorded) +
+                 ", but virt-scout predicted " + named(expected) +
+                 ": virt-scout's migration forecasts for this VM may be wrong"});
 }
 
 }  // namespace scout::aggregator

@@ -92,13 +92,13 @@ Task<> TunedPolicies::remove(Policy policy) {
     const auto answer = co_await client_.remove(std::move(target), std::move(same), *options);
     if (answer) {
         removed_.insert(policy->meta.uid);
-        spdlog::info("a tuned migration policy is removed, its time is over policy={} expired={}",
+        spdlog::info("deleted an expired tuned migration policy policy={} expired={}",
                      log_value(policy->meta.name), log_value(policy->expires));
         tell(*policy, false, "MigrationPolicyExpired",
-             "its time was over at " + policy->expires + ": it is removed");
+             "the policy expired at " + policy->expires + " and was deleted");
     } else if (answer.error().status != 404 && answer.error().status != 409) {
         spdlog::warn(
-            "a tuned migration policy is not removed yet, and tried again policy={} reason={}",
+            "failed to delete an expired tuned migration policy; retrying policy={} reason={}",
             log_value(policy->meta.name), log_value(answer.error().error.message));
     }
 }
@@ -113,9 +113,9 @@ void TunedPolicies::tell_unreadable(const std::vector<Policy>& policies) {
         const std::string what = "expected a time such as 2026-11-30T18:00:00Z in the annotation " +
                                  std::string{cluster::expires_annotation} + ", found " +
                                  (policy->expires.empty() ? "none" : log_value(policy->expires)) +
-                                 ": it is not removed by itself; set the annotation, or delete "
-                                 "the policy";
-        spdlog::warn("a tuned migration policy does not end policy={} reason={}",
+                                 ": the policy will not be deleted automatically; set the "
+                                 "annotation, or delete the policy";
+        spdlog::warn("a tuned migration policy has no valid expiry policy={} reason={}",
                      log_value(policy->meta.name), log_value(what));
         tell(*policy, true, "MigrationPolicyNeverExpires", what);
     }

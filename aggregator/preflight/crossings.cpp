@@ -119,7 +119,7 @@ void Crossings::judge(Vm& vm, const cluster::Records& records) {
                                 .note = note});
         if (before != vm.state) {
             spdlog::log(twice ? spdlog::level::err : spdlog::level::warn,
-                        "a move between clusters needs help state={} reason={}",
+                        "a cross-cluster migration needs attention state={} reason={}",
                         to_string(stuck.state), log_value(note));
         }
     }

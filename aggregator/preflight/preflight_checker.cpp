@@ -40,7 +40,7 @@ struct Route {
 Result<Route> route_to(Api& api, const std::string& connection_url) {
     if (connection_url.empty()) {
         return fail(Errc::invalid,
-                    "no migration says where the VM is to go: give --to, or connectionURL");
+                    "no migration specifies the VM's destination: set --to or connectionURL");
     }
     const auto url = preflight::parse_connection_url(connection_url);
     const auto settings = url ? preflight::read_settings(api) : fail(url.error());
@@ -63,11 +63,9 @@ Result<Route> route_to(Api& api, const std::string& connection_url) {
                        : fail(address.error());
         }
     }
-    return fail(
-        Errc::refused,
-        fmt::format(
-            "only imported peers are dialled, and none has the host {}: see 'scoutctl trust list'",
-            url->host));
+    return fail(Errc::refused, fmt::format("virt-scout only connects to imported peers, and no "
+                                           "peer has the host {}: see 'scoutctl trust list'",
+                                           url->host));
 }
 
 /// At the first of its addresses that answers.
@@ -78,8 +76,7 @@ Result<Answer> ask_target(Api& api, const Route& route, const CertifiedKey& own,
     if (!addresses) {
         return fail(addresses.error());
     }
-    Result<Answer> answer =
-        fail(Errc::unavailable, "this aggregator has no authority of its own yet");
+    Result<Answer> answer = fail(Errc::unavailable, "this aggregator has no CA yet");
     for (const auto& address : own.chain.empty() ? std::vector<probe::Endpoint>{} : *addresses) {
         const auto may = probe::may_dial(address.address(), route.limits.allow_local_addresses);
         answer = may ? ask_peer({address, daemon::aggregator_name, route.authorities, own}, offer,
@@ -87,14 +84,14 @@ Result<Answer> ask_target(Api& api, const Route& route, const CertifiedKey& own,
                      : fail(may.error());
         if (answer &&
             preflight::to_json(Answer{.shared = answer->shared}).size() > most_shared_bytes) {
-            return fail(Errc::invalid, "the target's findings about itself are too long");
+            return fail(Errc::invalid, "the target cluster's own findings are too large");
         }
         if (answer || (may && answer.error().code != Errc::unavailable)) {
             return answer;
         }
     }
     answer.error().message +=
-        "; see that it can be reached, and that each cluster has imported the other";
+        "; check that it is reachable and that each cluster has imported the other";
     return answer;
 }
 
@@ -118,8 +115,10 @@ void withhold(const Peer& peer, bool throughput_asked, Answer& answer) {
         vm.node.clear();
     }
     if (!answer.ticket) {
-        spdlog::warn("a peer's probe is not admitted reason={}", log_value(answer.no_ticket));
-        answer.no_ticket = "no agent of the target took it; its aggregator's log tells why";
+        spdlog::warn("failed to admit a peer's probe reason={}", log_value(answer.no_ticket));
+        answer.no_ticket =
+            "no agent in the target cluster accepted the probe; see the target aggregator's log "
+            "for the reason";
     }
 }
 
@@ -163,7 +162,8 @@ Result<Peer> PreflightChecker::caller(const preflight::Settings& settings,
         rates_.try_emplace(peer->name, kube::RateLimitConfig{.per_second = 1}, now).first->second;
     return rate.reserve(kube::Urgency::normal, now, 0s)
                ? Result<Peer>{*peer}
-               : fail(Errc::refused, "this cluster asks too often: ask about many VMs at once");
+               : fail(Errc::refused,
+                      "too many requests from this cluster: check several VMs in one request");
 }
 
 Result<Callee> PreflightChecker::agent_on(Api& api, const std::string& node) const {
@@ -177,8 +177,7 @@ Result<Callee> PreflightChecker::agent_on(Api& api, const std::string& node) con
                                   .text());
     auto agent = ours();
     if (!pods || agent.authorities.empty()) {
-        return pods ? fail(Errc::unavailable, "this aggregator has no authority of its own yet")
-                    : fail(pods.error());
+        return pods ? fail(Errc::unavailable, "this aggregator has no CA yet") : fail(pods.error());
     }
     for (const auto pod : pods->root()["items"].items()) {
         const auto port = pod["spec.containers"]
@@ -193,7 +192,7 @@ Result<Callee> PreflightChecker::agent_on(Api& api, const std::string& node) con
         }
     }
     return fail(Errc::not_found,
-                fmt::format("the node {} has no agent with a port for probes", log_value(node)));
+                fmt::format("node {} has no agent with a probe port", log_value(node)));
 }
 
 Result<probe::Ticket> PreflightChecker::admit(Api& api, const std::string& node, bool throughput,
@@ -269,7 +268,7 @@ Result<Answer> PreflightChecker::answer(preflight::Offer offer, const std::strin
     const auto target =
         offered ? preflight::read_target(api, *offered, offer, *peer, settings->preflight)
                 : fail(offered.error());
-    spdlog::info("pre-flight asked peer={} refused={}", log_value(peer->name), !target);
+    spdlog::info("pre-flight requested peer={} refused={}", log_value(peer->name), !target);
     if (!target) {
         return fail(target.error());
     }
@@ -277,7 +276,7 @@ Result<Answer> PreflightChecker::answer(preflight::Offer offer, const std::strin
     auto answer = preflight::judge_target(*offered, target->snapshot, target->inquiry,
                                           {offer.target_space, map_ ? &*map_ : nullptr,
                                            peer->node_names, [&budget] { return budget.over(); }});
-    progress("dialling back");
+    progress("checking the reverse connection");
     answer.dialled = preflight::dial_back(
         api, offered->kubevirt()["status.synchronizationAddresses"].texts(), settings->preflight);
     keep(admit(api, node_to_probe(answer, target->snapshot), offer.throughput && peer->throughput,

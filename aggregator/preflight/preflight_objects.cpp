@@ -121,7 +121,7 @@ Task<bool> PreflightObjects::serve(kube::ObjectName name, bool last_try) {
     target.subresource = "status";
     const auto written = co_await sources_.client.json_patch(target, status_patch(object, checked));
     if (!written) {
-        spdlog::warn("the result of a pre-flight is not written reason={}",
+        spdlog::warn("failed to write a pre-flight result reason={}",
                      log_value(written.error().error.message));
     }
     co_return written || !kube::may_pass(written.error());
@@ -155,7 +155,7 @@ Task<> PreflightObjects::carry(kube::ObjectName migration, preflight::VmReport r
          {{"annotations", {{"virt-scout.io/preflight-result", preflight::to_json(result)}}}}}});
     const auto annotated = co_await sources_.client.merge_patch(target, in_short);
     if (!annotated) {
-        spdlog::warn("the result of a pre-flight is not noted on its migration reason={}",
+        spdlog::warn("failed to record a pre-flight result on its migration reason={}",
                      log_value(annotated.error().error.message));
     }
     // Stock KubeVirt has no such field, and the server refuses it.
@@ -180,7 +180,7 @@ Task<> PreflightObjects::order(kube::ObjectMeta migration, std::string vmi, bool
     const kube::Target target{migration_preflights(), {.space = migration.space.str()}};
     const auto made = co_await sources_.client.create(target, body);
     if (!made && made.error().reason != "AlreadyExists") {
-        spdlog::warn("no pre-flight is run for a migration reason={}",
+        spdlog::warn("failed to start a pre-flight check for a migration reason={}",
                      log_value(made.error().error.message));
     }
 }

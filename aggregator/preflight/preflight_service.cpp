@@ -67,7 +67,7 @@ private:
         }
         // gRPC ends a write that nobody reads at the caller's deadline, and at no other.
         if (call.deadline() > clock_.wall() + 1min) {
-            return fail(Errc::invalid, "expected a deadline of a minute at most");
+            return fail(Errc::invalid, "expected a deadline of at most one minute");
         }
         const Budget budget(clock_, 1min, [&call] { return call.IsCancelled(); });
         const auto queued = enter(calls_, budget.part(0s));

@@ -60,12 +60,13 @@ PreflightSide::PreflightSide(const asio::any_io_executor& loop, Sources sources,
       threads_(at_once),
       checks_(prometheus::BuildCounter()
                   .Name("virt_scout_preflight_checks_total")
-                  .Help("Results of pre-flight for VMs that are to leave, by category.")
+                  .Help("Pre-flight results for outgoing VMs, by category.")
                   .Register(sources.metrics)),
-      may_run_twice_(gauge(sources.metrics, "virt_scout_vms_may_run_twice",
-                           "VMs that may run here and in another cluster; of the leader.")),
+      may_run_twice_(gauge(
+          sources.metrics, "virt_scout_vms_may_run_twice",
+          "VMs that may be running both here and in another cluster. Reported by the leader.")),
       stuck_(gauge(sources.metrics, "virt_scout_cross_cluster_migrations_stuck",
-                   "Migrations between clusters that wait in vain; of the leader.")),
+                   "Cross-cluster migrations that are stuck waiting. Reported by the leader.")),
       client_(sources.transport, sources.clock, {.seed = std::random_device{}()}),
       certificate_({daemon::aggregator_name}, {}, CertificatePurpose::both),
       settings_changed_(loop),

@@ -12,8 +12,8 @@ namespace {
 std::string note_text(const std::string& node, const migration::PressureLine& line) {
     return std::string{to_string(line.signal)} + " is expected to fall below the kubelet's " +
            (line.soft_grace ? "soft" : "hard") + " threshold of " + std::to_string(line.at) +
-           ", and pods to be evicted then; 'scoutctl pressure " + shell_word(node) +
-           " --aggregator kube:' tells when, and which VMs go first";
+           ", at which point pods are evicted; 'scoutctl pressure " + shell_word(node) +
+           " --aggregator kube:' shows when, and which VMs are evicted first";
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ constexpr milliseconds forgotten_after = 30min;
 constexpr std::array<std::string_view, relief_results> words{"begun",      "refused", "no-webhook",
                                                              "unanswered", "gone",    "taken-back"};
 constexpr std::string_view no_webhook =
-    "virt-scout's webhooks, which have a term obeyed, are not in this cluster "
+    "the virt-scout webhooks that enforce migration targets are not installed in this cluster "
     "(MutatingWebhookConfiguration virt-scout-target)";
 
 milliseconds back_off(unsigned failures) {
@@ -63,7 +63,7 @@ std::string space_in(std::string_view vmi) {
 /// "memory.available of n1 is expected to fall below the kubelet's soft threshold of 100 at …"
 std::string reason_text(const ReliefMove& move, WallTime now) {
     const auto& expected = move.expected;
-    return std::string{to_string(move.signal)} + " of node " + move.node +
+    return std::string{to_string(move.signal)} + " on node " + move.node +
            (expected ? " is expected to fall" : " has fallen") + " below the kubelet's " +
            (move.soft ? "soft" : "hard") + " threshold of " + std::to_string(move.at) +
            (expected ? " at " + rfc3339(now + *expected) : std::string{}) +
@@ -75,13 +75,13 @@ std::string reason_text(const ReliefMove& move, WallTime now) {
 /// KubeVirt says of a quota alone why it waits.
 std::string recall_text(const kube::Migration& move, migration::ReliefRecall why) {
     if (why == migration::ReliefRecall::over) {
-        return "its node is not expected to run short any more";
+        return "pressure is no longer expected on the VM's node";
     }
     const auto* const quota =
         kube::find_condition(move.conditions, "migrationRejectedByResourceQuota");
     return quota != nullptr && quota->status == "True"
-               ? "a ResourceQuota of its namespace leaves no room for its target pod"
-               : "KubeVirt made no target pod for it in two minutes";
+               ? "a ResourceQuota in the VM's namespace has no capacity for the target pod"
+               : "KubeVirt did not create a target pod within two minutes";
 }
 
 }  // namespace
@@ -216,7 +216,7 @@ void PressureRelief::say(const migration::ReliefPlan& plan) {
     for (const auto& one : held) {
         ++counters_.held.at(static_cast<std::size_t>(one.hold));
         if (!std::binary_search(said_.begin(), said_.end(), one)) {
-            spdlog::info("nothing is moved ahead of pressure subject={} reason={}",
+            spdlog::info("proactive migration is on hold subject={} reason={}",
                          log_value(subject_of(one)), to_string(one.hold));
         }
     }
@@ -229,7 +229,7 @@ Task<> PressureRelief::begin(ReliefMove move, std::vector<std::string> pressed) 
         co_return;
     }
     if (!view_.vmi_on(move.node, move.pod_uid)) {
-        refuse(move, ReliefResult::gone, "it does not run there any more");
+        refuse(move, ReliefResult::gone, "the VM no longer runs on that node");
         co_return;
     }
     auto& tried = tries_[move.vmi_uid];
@@ -250,7 +250,7 @@ Task<> PressureRelief::begin(ReliefMove move, std::vector<std::string> pressed) 
         co_return;
     }
     if (!acts() || !view_.vmi_on(move.node, move.pod_uid)) {
-        refuse(move, ReliefResult::gone, "it does not run there any more");
+        refuse(move, ReliefResult::gone, "the VM no longer runs on that node");
         co_return;
     }
     const auto made = co_await create(space_in(move.vmi), std::move(aimed), false);
@@ -285,10 +285,9 @@ void PressureRelief::take_failure(const ReliefMove& move, const kube::ApiError& 
 
 void PressureRelief::refuse(const ReliefMove& move, ReliefResult result, std::string_view why) {
     ++counters_.results.at(static_cast<std::size_t>(result));
-    spdlog::warn(
-        "a VM was not moved ahead of pressure vmi={} node={} signal={} result={} reason={}",
-        log_value(move.vmi), log_value(move.node), to_string(move.signal), to_string(result),
-        log_value(why));
+    spdlog::warn("proactive migration was not started vmi={} node={} signal={} result={} reason={}",
+                 log_value(move.vmi), log_value(move.node), to_string(move.signal),
+                 to_string(result), log_value(why));
     if (result == ReliefResult::gone) {
         return;
     }
@@ -318,10 +317,8 @@ Task<> PressureRelief::take_back(ReliefView::Idle idle) {
     if (removed) {
         take_taken_back(idle);
     } else {
-        spdlog::warn(
-            "a move ahead of pressure was not taken back, and is looked at again "
-            "migration={} error={}",
-            log_value(meta.name), log_value(removed.error().error.message));
+        spdlog::warn("failed to cancel a proactive migration; retrying migration={} error={}",
+                     log_value(meta.name), log_value(removed.error().error.message));
     }
 }
 
@@ -329,7 +326,7 @@ void PressureRelief::take_taken_back(const ReliefView::Idle& idle) {
     ++counters_.results.at(static_cast<std::size_t>(ReliefResult::taken_back));
     const auto& move = *idle.move;
     const auto why = recall_text(move, idle.why);
-    spdlog::info("a move ahead of pressure is taken back vmi={}/{} migration={} reason={}",
+    spdlog::info("cancelled a proactive migration vmi={}/{} migration={} reason={}",
                  log_value(move.meta.space.view()), log_value(move.vmi_name.view()),
                  log_value(move.meta.name), log_value(why));
     if (idle.vmi_uid.empty()) {
@@ -347,7 +344,7 @@ void PressureRelief::take_taken_back(const ReliefView::Idle& idle) {
          .warning = idle.why == migration::ReliefRecall::no_pod,
          .reason = "MoveAheadOfPressureTakenBack",
          .action = "Migrate",
-         .note = "migration " + move.meta.name + " was taken back: " + why});
+         .note = "migration " + move.meta.name + " was cancelled: " + why});
 }
 
 void PressureRelief::take_made(const ReliefMove& move, const kube::Migration& made) {
@@ -355,7 +352,7 @@ void PressureRelief::take_made(const ReliefMove& move, const kube::Migration& ma
     auto& tried = tries_[move.vmi_uid];
     tried.move_uid = made.meta.uid;
     tried.may_be_made = true;
-    spdlog::info("a VM is moved ahead of pressure vmi={} node={} signal={} migration={} frees={}",
+    spdlog::info("started a proactive migration vmi={} node={} signal={} migration={} frees={}",
                  log_value(move.vmi), log_value(move.node), to_string(move.signal),
                  log_value(made.meta.name), move.frees);
     tell(move, &made, {});
@@ -375,8 +372,9 @@ void PressureRelief::tell(const ReliefMove& move, const kube::Migration* made,
          .warning = made == nullptr,
          .reason = made == nullptr ? "NotMovedAheadOfPressure" : "MovedAheadOfPressure",
          .action = "Migrate",
-         .note = made == nullptr ? "it could not be moved: " + std::string{failure} + "; " + why
-                                 : "migration " + made->meta.name + " was made: " + why});
+         .note = made == nullptr
+                     ? "the VM could not be migrated: " + std::string{failure} + "; " + why
+                     : "migration " + made->meta.name + " was created: " + why});
 }
 
 }  // namespace scout::aggregator

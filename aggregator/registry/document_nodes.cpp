@@ -44,8 +44,7 @@ Result<std::vector<DocumentNode>> read_document_nodes(const std::filesystem::pat
     std::error_code error;
     const auto status = std::filesystem::status(path, error);
     if (!std::filesystem::exists(status)) {
-        return fail(Errc::not_found,
-                    path.string() + ": expected a file or folder, found nothing there");
+        return fail(Errc::not_found, path.string() + ": no such file or directory");
     }
     if (!std::filesystem::is_directory(status) || documents::is_labeller_folder(path)) {
         return std::vector{read_one(path)};
@@ -61,7 +60,7 @@ Result<std::vector<DocumentNode>> read_document_nodes(const std::filesystem::pat
         if (node.documents || each.extension() == ".xml" || documents::is_labeller_folder(each)) {
             nodes.push_back(std::move(node));
         } else {
-            spdlog::warn("left out, no document of libvirt path={} reason={}",
+            spdlog::warn("skipping a file that is not a libvirt document path={} reason={}",
                          log_value(each.string()), log_value(node.error));
         }
     }

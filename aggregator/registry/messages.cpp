@@ -77,7 +77,7 @@ std::string why_no_profile(const Node& node) {
         return node.host.probe_error;
     }
     return node.host.profile_digest.empty() ? "nothing has been reported yet"
-                                            : "the profile is still on its way";
+                                            : "the profile has not been received yet";
 }
 
 std::string no_profile_text(const Node& node) {

@@ -47,9 +47,9 @@ Status Registry::make_room(const Introduction& introduction, SteadyTime now) {
     if (found == nodes_.end()) {
         if (nodes_.size() >= options_.nodes_limit) {
             return fail(Errc::unavailable,
-                        "the aggregator is full: it keeps at most " +
+                        "the aggregator is full: it stores at most " +
                             std::to_string(options_.nodes_limit) +
-                            " nodes, and takes another once one of them is forgotten");
+                            " nodes, and accepts a new one only after another is removed");
         }
         return {};
     }
@@ -64,7 +64,7 @@ Status Registry::make_room(const Introduction& introduction, SteadyTime now) {
     if (judge(holder, now) == Freshness::fresh) {
         return fail(Errc::refused, "node name " + log_value(holder.name) + " is in use by host " +
                                        log_value(holder.host_identity) +
-                                       ", which reports now; this host is " +
+                                       ", which is currently reporting; this host is " +
                                        log_value(introduction.host_identity) +
                                        ": give one of them another node name");
     }
@@ -151,7 +151,7 @@ Status Registry::report_moves(std::string_view node, std::vector<migration::Move
 
 Status Registry::add_document(const Document& document, SteadyTime now) {
     if (!is_node_name(document.name)) {
-        return fail(Errc::invalid, document.path + ": a node is called as its file, and expected " +
+        return fail(Errc::invalid, document.path + ": the node is named after its file; expected " +
                                        std::string{node_name_rule} + ", found " +
                                        log_value(document.name) + ": rename the file");
     }
@@ -162,8 +162,8 @@ Status Registry::add_document(const Document& document, SteadyTime now) {
     }
     if (nodes_.size() >= options_.nodes_limit) {
         return fail(Errc::unavailable,
-                    document.path + ": the aggregator is full: it keeps at most " +
-                        std::to_string(options_.nodes_limit) + " nodes: name fewer documents");
+                    document.path + ": the aggregator is full: it stores at most " +
+                        std::to_string(options_.nodes_limit) + " nodes: specify fewer documents");
     }
     auto& node = nodes_[document.name];
     node.name = document.name;

@@ -18,7 +18,7 @@ namespace {
 constexpr int most_of_one_time = 100;
 
 tl::unexpected<Error> cannot_move(const std::filesystem::path& path, const std::string& why) {
-    return fail(Errc::unavailable, path.string() + " cannot be set aside: " + why);
+    return fail(Errc::unavailable, path.string() + " cannot be renamed: " + why);
 }
 
 /// Oldest first.
@@ -60,8 +60,8 @@ Result<std::optional<std::string>> load_snapshot(const std::filesystem::path& pa
 Status store_snapshot(const std::filesystem::path& path, std::string_view text) {
     if (text.size() > snapshot_limit) {
         return fail(Errc::invalid, "the snapshot has " + std::to_string(text.size()) +
-                                       " bytes, and no more than " +
-                                       std::to_string(snapshot_limit) + " would be read again");
+                                       " bytes, but at most " + std::to_string(snapshot_limit) +
+                                       " can be loaded");
     }
     return write_file_atomically(path, text);
 }
@@ -69,7 +69,7 @@ Status store_snapshot(const std::filesystem::path& path, std::string_view text) 
 Result<std::filesystem::path> set_aside(const std::filesystem::path& path, WallTime wall) {
     std::error_code error;
     if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(path, error))) {
-        return cannot_move(path, error ? error.message() : "it is no regular file");
+        return cannot_move(path, error ? error.message() : "not a regular file");
     }
     auto time = rfc3339(wall);
     std::erase_if(time, [](char c) { return c == ':' || c == '-'; });

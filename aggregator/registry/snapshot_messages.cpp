@@ -223,7 +223,7 @@ std::string encode_snapshot(const Registry& registry, WallTime wall, SteadyTime 
 
 Result<v1::Snapshot> decode_snapshot(std::string_view text) {
     if (!text.starts_with(magic)) {
-        return fail(Errc::invalid, "expected a snapshot of virt-scout, found something else");
+        return fail(Errc::invalid, "not a virt-scout snapshot");
     }
     text.remove_prefix(magic.size());
     if (!text.starts_with(version)) {
@@ -231,11 +231,11 @@ Result<v1::Snapshot> decode_snapshot(std::string_view text) {
     }
     text.remove_prefix(version.size());
     if (text.size() <= checksum_size || text[checksum_size] != '\n') {
-        return fail(Errc::invalid, "it ends within its first line");
+        return fail(Errc::invalid, "the file is truncated in its first line");
     }
     const auto payload = text.substr(checksum_size + 1);
     if (sha256_hex(payload) != text.substr(0, checksum_size)) {
-        return fail(Errc::invalid, "its checksum does not fit its content");
+        return fail(Errc::invalid, "the checksum does not match the content");
     }
     return decode_payload(payload);
 }
@@ -244,7 +244,7 @@ Result<v1::Snapshot> decode_payload(std::string_view payload) {
     v1::Snapshot snapshot;
     if (payload.size() > snapshot_limit ||
         !snapshot.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
-        return fail(Errc::invalid, "its content cannot be read");
+        return fail(Errc::invalid, "the content cannot be parsed");
     }
     return snapshot;
 }

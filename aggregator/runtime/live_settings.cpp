@@ -89,7 +89,7 @@ Task<> LiveSettings::run() {
             say();
             const auto written = co_await write();
             if (!written && written.error().code != Errc::cancelled) {
-                spdlog::warn("the ScoutConfig's status is not written, tried again reason={}",
+                spdlog::warn("failed to write the ScoutConfig status; retrying reason={}",
                              log_value(written.error().message));
             }
         }
@@ -105,10 +105,10 @@ void LiveSettings::say() {
         return;
     }
     said_ = current_;
-    spdlog::info("settings in force scout_config={} settings={}", config() ? "default" : "none",
+    spdlog::info("settings applied scout_config={} settings={}", config() ? "default" : "none",
                  log_value(cluster::summary(current_)));
     for (const auto& fault : current_.faults) {
-        spdlog::warn("the ScoutConfig is not obeyed as a whole fault={}", log_value(fault));
+        spdlog::warn("part of the ScoutConfig is not applied fault={}", log_value(fault));
     }
 }
 

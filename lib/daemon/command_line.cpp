@@ -28,7 +28,7 @@ struct Flags {
 
 void add_flag(Flags& flags, const Setting& setting, std::vector<std::string>& values) {
     const std::string name = "--" + setting.key;
-    const std::string group = "Settings (each is also a key of the file)";
+    const std::string group = "Settings (each is also a key in the configuration file)";
     if (setting.kind == SettingKind::toggle) {
         values.resize(1);
         flags.app.add_flag(name, values.front(), setting.help)->group(group);
@@ -52,8 +52,8 @@ void declare_flags(Flags& flags, const Program& program, const SettingList& sett
         ->type_name("FILE")
         ->default_str(program.default_config.string());
     flags.app.add_flag("--check-config", flags.check_config,
-                       "check the configuration and end: 0 good, 2 bad");
-    flags.app.add_flag("--version", flags.version, "version and commit");
+                       "check the configuration and exit: 0 if valid, 2 if invalid");
+    flags.app.add_flag("--version", flags.version, "print the version and commit");
     flags.values.resize(settings.size());
     for (std::size_t i = 0; i < settings.size(); ++i) {
         add_flag(flags, settings[i], flags.values[i]);
@@ -72,9 +72,8 @@ void add_unknown(const std::vector<std::string>& extras, const SettingList& sett
     for (const auto& extra : extras) {
         if (extra.size() > 1 && extra.front() == '-') {
             const auto near = nearest_key(flag_name(extra), settings);
-            faults.push_back(
-                {"", "unknown flag " + log_value(extra) +
-                         (near.empty() ? "" : "; the nearest known one is --" + near)});
+            faults.push_back({"", "unknown flag " + log_value(extra) +
+                                      (near.empty() ? "" : "; the closest match is --" + near)});
         } else {
             faults.push_back({"", "unexpected argument " + log_value(extra)});
         }
@@ -145,9 +144,9 @@ void tell(const Faults& faults, const Program& program, std::ostream& err) {
         err << program.name << ": " << faults[i].text << '\n';
     }
     if (told < faults.size()) {
-        err << program.name << ": and " << faults.size() - told << " more faults\n";
+        err << program.name << ": and " << faults.size() - told << " more errors\n";
     }
-    err << program.name << ": the configuration is wrong; nothing was started\n";
+    err << program.name << ": the configuration is invalid; nothing was started\n";
 }
 
 /// `--name=` means the empty value, but CLI11 takes the next word for the value: hands it the empty
@@ -164,7 +163,7 @@ std::vector<std::string> with_empty_values(const Flags& flags,
         if (option == nullptr) {
             words.push_back(argument);
         } else if (option->get_items_expected_max() == 0) {
-            faults.push_back({"", name + ": expected true or false behind '=', found nothing"});
+            faults.push_back({"", name + ": expected true or false after '=', found nothing"});
         } else {
             words.push_back(name);
             words.emplace_back();
@@ -216,7 +215,7 @@ std::optional<int> configure(const Program& program, const std::vector<std::stri
         return exit_bad_config;
     }
     if (flags.check_config) {
-        out << program.name << ": the configuration is good\n";
+        out << program.name << ": the configuration is valid\n";
         return 0;
     }
     return std::nullopt;

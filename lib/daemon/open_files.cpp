@@ -14,7 +14,7 @@ void raise_open_files_limit() {
     const auto before = files.rlim_cur;
     files.rlim_cur = files.rlim_max;
     const bool raised = ::setrlimit(RLIMIT_NOFILE, &files) == 0;
-    spdlog::debug("limit of open files before={} now={}", before, raised ? files.rlim_max : before);
+    spdlog::debug("open file limit before={} now={}", before, raised ? files.rlim_max : before);
 }
 
 }  // namespace scout::daemon

@@ -83,9 +83,9 @@ std::vector<prometheus::MetricFamily> ProcessMetrics::Collect() const {
     std::vector<prometheus::MetricFamily> families;
     families.push_back(family("process_resident_memory_bytes", "Resident memory.",
                               MetricType::Gauge, static_cast<double>(facts.resident_bytes)));
-    families.push_back(family("process_cpu_seconds_total", "CPU time of user and system.",
+    families.push_back(family("process_cpu_seconds_total", "Total user and system CPU time.",
                               MetricType::Counter, facts.cpu_seconds));
-    families.push_back(family("process_start_time_seconds", "Start, in seconds since 1970.",
+    families.push_back(family("process_start_time_seconds", "Process start time, in Unix time.",
                               MetricType::Gauge, started.count()));
     families.push_back(family("process_open_fds", "Open file descriptors.", MetricType::Gauge,
                               static_cast<double>(facts.open_files)));

@@ -60,7 +60,7 @@ private:
         spdlog::info("starting program={} version={} commit={}", options_.name, version, commit);
         auto outcome = co_await (start() || signals_.wait());
         if (outcome.index() == 1) {
-            spdlog::info("stopping during the start signal={}", std::get<1>(outcome));
+            spdlog::info("stopping during startup signal={}", std::get<1>(outcome));
             co_return 0;
         }
         if (const auto& started = std::get<0>(outcome); !started) {
@@ -88,7 +88,7 @@ private:
 /// Nothing is destroyed under the feet of a thread that is stuck in a call.
 void stop_pool(BlockingPool& pool, int code) {
     if (!pool.stop(pool_limit)) {
-        spdlog::warn("leaving a call behind that does not return");
+        spdlog::warn("abandoning a blocked call");
         spdlog::shutdown();
         std::_Exit(code);
     }

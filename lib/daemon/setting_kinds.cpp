@@ -112,10 +112,10 @@ Setting list_setting(std::string key, std::string help, std::vector<std::string>
 }
 
 void add_log_settings(SettingList& list, LogConfig& config) {
-    list.push_back(choice_setting("log-level", "what is logged", config.level,
+    list.push_back(choice_setting("log-level", "minimum level of log messages", config.level,
                                   {"trace", "debug", "info", "warn", "error", "off"}));
     list.push_back(
-        choice_setting("log-format", "how it is logged", config.format, {"logfmt", "json"}));
+        choice_setting("log-format", "format of log messages", config.format, {"logfmt", "json"}));
 }
 
 }  // namespace scout::daemon

@@ -64,7 +64,7 @@ public:
             const auto near = nearest_key(key.Scalar(), list_);
             faults_.push_back(
                 {"", where + ": unknown key '" + name + "'" +
-                         (near.empty() ? "" : "; the nearest known key is '" + near + "'")});
+                         (near.empty() ? "" : "; the closest match is '" + near + "'")});
             return;
         }
         if (!seen_.insert(setting->key).second) {
@@ -103,7 +103,7 @@ Result<YAML::Node> load_mapping(std::string_view text, std::string_view file) {
         }
         return root;
     } catch (const YAML::Exception& error) {
-        return fail(Errc::invalid, place(file, error.mark) + ": not YAML: " + error.msg);
+        return fail(Errc::invalid, place(file, error.mark) + ": invalid YAML: " + error.msg);
     }
 }
 

@@ -17,8 +17,8 @@ namespace {
 namespace fs = std::filesystem;
 
 std::string expected(const std::string& found) {
-    return "expected a folder that this process may write, found " + found +
-           ": choose another folder, or change its owner or mode";
+    return "expected a writable directory, found " + found +
+           ": choose another directory, or change its owner or mode";
 }
 
 /// The folder itself, or the nearest one above that is there.
@@ -56,7 +56,7 @@ std::string state_folder_fault(const fs::path& folder) {
     const auto type = fs::status(there, error).type();
     // Whoever may not look at it may be another user than the daemon's.
     if (error != std::errc::permission_denied && type != fs::file_type::directory) {
-        return expected(log_value(there.string()) + ", which is no folder");
+        return expected(log_value(there.string()) + ", which is not a directory");
     }
     return {};
 }
@@ -69,7 +69,7 @@ Status make_state_folder(const fs::path& folder) {
     }
     if (error) {
         return fail(Errc::invalid, expected(log_value(folder.string()) +
-                                            ", where it may not: " + error.message()));
+                                            ", which is not writable: " + error.message()));
     }
     return {};
 }

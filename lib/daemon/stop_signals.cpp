@@ -34,7 +34,7 @@ void on_stop(int signal) {
     const int saved = errno;
     int none = 0;
     if (!first_signal.compare_exchange_strong(none, signal)) {
-        leave("second signal: leaving at once\n");
+        leave("received a second signal; exiting immediately\n");
     }
     ::alarm(stop_limit_s);
     const std::uint64_t one = 1;
@@ -43,7 +43,7 @@ void on_stop(int signal) {
 }
 
 void on_deadline(int /*signal*/) {
-    leave("the clean stop took too long: leaving without it\n");
+    leave("graceful shutdown timed out; exiting\n");
 }
 
 struct sigaction handler(void (*function)(int)) {

@@ -39,13 +39,13 @@ Result<migration::NodeShutdown> shutdown_of(const KubeletFields& fields) {
     }
     if (shutdown.critical > shutdown.total) {
         return fail(Errc::invalid,
-                    "shutdownGracePeriodCriticalPods: expected at most shutdownGracePeriod, of "
-                    "which it is a part; found more");
+                    "shutdownGracePeriodCriticalPods: must not exceed shutdownGracePeriod, which "
+                    "includes it");
     }
     if (!shutdown.by_priority.empty() && shutdown.total > std::chrono::milliseconds{0}) {
-        return fail(Errc::invalid,
-                    "shutdownGracePeriodByPodPriority: expected it or shutdownGracePeriod, found "
-                    "both");
+        return fail(
+            Errc::invalid,
+            "shutdownGracePeriodByPodPriority: cannot be combined with shutdownGracePeriod");
     }
     return shutdown;
 }
@@ -115,7 +115,7 @@ Result<std::vector<std::filesystem::path>> list_drop_ins(const std::filesystem::
     }
     if (error) {
         return fail(error == std::errc::no_such_file_or_directory ? Errc::not_found : Errc::invalid,
-                    folder.string() + ": expected a folder: " + error.message());
+                    folder.string() + ": expected a directory: " + error.message());
     }
     std::sort(paths.begin(), paths.end());
     return paths;

@@ -280,7 +280,7 @@ Status apply_document(const KubeletFile& file, KubeletFields& fields,
         auto read = read_root(root, fields);
         return read ? read : fail(std::move(read.error()).within(file.name));
     } catch (const YAML::Exception& error) {
-        return fail(Errc::invalid, file.name + ": not YAML, line " +
+        return fail(Errc::invalid, file.name + ": invalid YAML, line " +
                                        std::to_string(error.mark.line + 1) + ": " + error.msg);
     }
 }

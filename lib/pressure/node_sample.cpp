@@ -93,16 +93,16 @@ Status read_pods(const NodeRoots& roots, std::string_view pods_root, NodeSample&
             sample.room[PressureSignal::allocatable_memory_available] = *room;
             return {};
         }
-        return fail(Errc::not_found, folder.string() +
-                                         ": expected a limit of memory, which the kubelet sets, "
-                                         "found none: does it run with the configuration that the "
-                                         "agent reads?");
+        return fail(Errc::not_found,
+                    folder.string() +
+                        ": expected a memory limit set by the kubelet, found none: check that the "
+                        "kubelet runs with the configuration that the agent reads");
     }
     return fail(Errc::not_found,
                 base.string() + ": expected the cgroup of all pods, found neither '" +
                     pods_cgroup(pods_root, CgroupDriver::systemd).string() + "' nor '" +
                     pods_cgroup(pods_root, CgroupDriver::cgroupfs).string() +
-                    "': does the kubelet run with the configuration that the agent reads?");
+                    "': check that the kubelet runs with the configuration that the agent reads");
 }
 
 /// The node's PID limit as the kubelet saw it at its start, if our own pid_max may hide it.
@@ -181,10 +181,11 @@ Result<CgroupVersion> cgroup_version(const std::filesystem::path& cgroups) {
     if (std::filesystem::is_directory(cgroups / "memory", ignored)) {
         return CgroupVersion::v1;
     }
-    return fail(Errc::not_found, cgroups.string() +
-                                     ": expected the host's cgroups, found neither "
-                                     "'cgroup.controllers' nor a folder 'memory': mount the host's "
-                                     "/sys/fs/cgroup and name it in cgroup-root");
+    return fail(
+        Errc::not_found,
+        cgroups.string() +
+            ": expected the host's cgroups, found neither 'cgroup.controllers' nor a 'memory' "
+            "directory: mount the host's /sys/fs/cgroup and set cgroup-root to it");
 }
 
 Result<std::uint64_t> working_set(const std::filesystem::path& folder, CgroupVersion version) {

@@ -108,7 +108,7 @@ Result<PodUsage> PodCgroups::read(std::string_view pod_uid) const {
         }
     }
     return fail(Errc::not_found,
-                "pod " + std::string{pod_uid} + ": it has no cgroup below " + cgroups_.string());
+                "pod " + std::string{pod_uid} + ": no cgroup found under " + cgroups_.string());
 }
 
 Result<PodUsage> PodCgroups::read_v2(const std::filesystem::path& place, QosClass qos) const {

@@ -92,7 +92,7 @@ Status Counter::take_entries(UniqueFd folder, unsigned level) {
 
 Status Counter::take_entry(int folder, const char* name, unsigned level) {
     if (left_ == 0) {
-        return fail(Errc::invalid, "more files in its volumes than are counted");
+        return fail(Errc::invalid, "its volumes contain too many files to count");
     }
     --left_;
     struct stat info{};
@@ -111,7 +111,7 @@ Status Counter::take_entry(int folder, const char* name, unsigned level) {
 
 Status Counter::take_folder(int parent, const char* name, unsigned level) {
     if (level == most_pod_levels) {
-        return fail(Errc::invalid, "folders in its volumes more than " +
+        return fail(Errc::invalid, "its volumes contain directories more than " +
                                        std::to_string(most_pod_levels) + " levels deep");
     }
     UniqueFd folder{::openat(parent, name, folder_flags)};
@@ -138,7 +138,8 @@ Result<UniqueFd> open_volumes(const UniqueFd& pods, const std::string& pod_uid) 
     UniqueFd folder{::openat(pods.get(), pod_uid.c_str(), folder_flags)};
     if (!folder) {
         const int error = errno;
-        return is_gone(error) ? fail(Errc::not_found, "it has no folder") : failed("openat", error);
+        return is_gone(error) ? fail(Errc::not_found, "pod directory not found")
+                              : failed("openat", error);
     }
     for (const auto* step : {"volumes", "kubernetes.io~empty-dir"}) {
         folder = UniqueFd{::openat(folder.get(), step, folder_flags)};

@@ -86,8 +86,8 @@ Status may_dial(const Address& address, bool local_too) {
     if (local && !local_too) {
         return fail(Errc::refused,
                     text +
-                        " is a loopback, link-local or metadata address, which is dialled only "
-                        "with preflight.allowLocalAddresses of the ScoutConfig");
+                        " is a loopback, link-local or metadata address, which is only allowed "
+                        "with preflight.allowLocalAddresses in the ScoutConfig");
     }
     return {};
 }

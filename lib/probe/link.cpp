@@ -95,7 +95,7 @@ Result<Link> Link::listen(bool ipv6, int type) {
     if (::bind(link.descriptor(), any.data(), static_cast<socklen_t>(any.size())) != 0 ||
         (type == SOCK_STREAM && ::listen(link.descriptor(), backlog) != 0)) {
         const int error = errno;
-        return fail(Errc::unavailable, "no port can be opened for a probe: " + system_text(error));
+        return fail(Errc::unavailable, "failed to open a probe port: " + system_text(error));
     }
     return link;
 }

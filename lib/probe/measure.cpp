@@ -262,8 +262,8 @@ void Prober::fill(Path& path) const {
     // Slow start takes some ten round trips, and a fifth of a run is left out.
     if (path.stream.p50_us / 1000 * 50 > ticket_.run_ms) {
         path.cut_short =
-            "the path is long, and may carry more than was measured: raise throughput-time of both "
-            "agents";
+            "the path has high latency, so its throughput may be higher than measured: raise "
+            "throughput-time on both agents";
     }
     for (std::size_t number = 0; number < runs.size(); ++number) {
         Run run(ticket_);
@@ -277,8 +277,8 @@ void Prober::fill(Path& path) const {
         }
         if (measured.bits_per_second == 0 || budget_.over()) {
             path.cut_short =
-                "throughput was broken off: a migration began on one of the nodes, the path "
-                "stalled, or the time was over";
+                "the throughput measurement was aborted: a migration started on one of the nodes, "
+                "the path stalled, or the time limit was reached";
             return;
         }
         path.throughput.push_back(measured);
@@ -331,9 +331,10 @@ Result<Path> measure(const Ticket& ticket, const Budget& budget) {
     if (echo) {
         prober.say_done();
     }
-    return whole ? Result<Path>{std::move(path)}
-                 : fail(Errc::cancelled,
-                        "the probe was broken off: a migration began, or the time was over");
+    return whole
+               ? Result<Path>{std::move(path)}
+               : fail(Errc::cancelled,
+                      "the probe was aborted: a migration started, or the time limit was reached");
 }
 
 }  // namespace scout::probe

@@ -41,7 +41,7 @@ Result<std::unique_ptr<Responder>> Responder::open(Ticket terms, std::string ask
     const auto address = parse_address(terms.address);
     std::array<unsigned char, token_bytes> secret{};
     if (!address || RAND_bytes(secret.data(), secret.size()) != 1) {
-        return address ? fail(Errc::unavailable, "there are no random numbers")
+        return address ? fail(Errc::unavailable, "failed to generate random numbers")
                        : fail(address.error());
     }
     std::unique_ptr<Responder> made{new Responder(std::move(terms))};

@@ -45,11 +45,11 @@ bool Station::fills_path() {
 void Station::allow(Ticket& ticket) {
     const auto now = clock_.steady();
     if (allowance_.bytes == 0) {
-        ticket.withheld = "an agent allows no probes of throughput";
+        ticket.withheld = "throughput probes are disabled on one of the agents";
     } else if (migrating_) {
         ticket.withheld = "throughput is not measured while a VM migrates on one of the nodes";
     } else if (any_fills()) {
-        ticket.withheld = "another probe of throughput runs on one of the nodes: try again";
+        ticket.withheld = "another throughput probe is running on one of the nodes: try again";
     } else if (refilled_ > now + (in_a_row - 1) * refill) {
         ticket.withheld = "throughput was measured too often: try again in a minute";
     } else {
@@ -101,7 +101,7 @@ Result<Path> Station::probe(Ticket ticket, const std::string& asker, const Budge
     auto path = measure(ticket, {clock_, budget.left(), [this, fills, &budget] {
                                      return (fills && migrating_) || budget.over();
                                  }});
-    spdlog::info("probe made asker={} to={} throughput={} cut_short={}", log_value(asker),
+    spdlog::info("probe completed asker={} to={} throughput={} cut_short={}", log_value(asker),
                  log_value(ticket.address), fills,
                  log_value(path ? path->cut_short : path.error().message));
     guard.lock();

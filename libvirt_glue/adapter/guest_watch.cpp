@@ -86,7 +86,7 @@ GuestWatch::~GuestWatch() {
 Result<std::vector<GuestState>> GuestWatch::guests() const {
     if (state_.reach == Reach::connecting) {
         return fail(Errc::unavailable,
-                    "guests behind " + config_.uri + " are not known: no contact since " +
+                    "guests at " + config_.uri + " are not known: no contact since " +
                         rfc3339(state_.since) +
                         (state_.reason.empty() ? "" : " (" + state_.reason + ")"));
     }
@@ -101,7 +101,7 @@ hypervisor::Counters GuestWatch::counters() const noexcept {
 
 Task<Status> GuestWatch::resync() {
     if (state_.reach != Reach::connected) {
-        co_return fail(Errc::unavailable, config_.uri + " can't be reached since " +
+        co_return fail(Errc::unavailable, config_.uri + " has been unreachable since " +
                                               rfc3339(state_.since) + ": " + state_.reason);
     }
     auto waiter = std::make_shared<Waiter>(loop_);
@@ -116,9 +116,9 @@ Task<Status> GuestWatch::resync() {
     }
     waiters_.erase(std::remove(waiters_.begin(), waiters_.end(), waiter), waiters_.end());
     if (error) {
-        co_return fail(Errc::cancelled, "gave up waiting for the list of guests");
+        co_return fail(Errc::cancelled, "cancelled while waiting for the list of guests");
     }
-    co_return fail(Errc::timed_out, "the list of guests did not come in time");
+    co_return fail(Errc::timed_out, "timed out waiting for the list of guests");
 }
 
 Task<> GuestWatch::run() {

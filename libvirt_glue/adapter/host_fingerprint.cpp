@@ -96,11 +96,11 @@ std::vector<std::string> describe_changes(const HostFingerprint& before,
         before.profile_digest != now.profile_digest) {
         changes.push_back(
             host_changed || before.software != now.software
-                ? "what the hypervisor can run here changed with it: guests started before may "
-                  "need a restart, see scoutctl upgrade-impact"
-                : "what the hypervisor can run here changed, though microcode, kernel, BIOS and "
-                  "software did not: look for changed BIOS settings, KVM module options or "
-                  "CPU flags hidden from this machine");
+                ? "the hypervisor's capabilities changed as a result: guests started earlier may "
+                  "need a restart; see scoutctl upgrade-impact"
+                : "the hypervisor's capabilities changed, although microcode, kernel, BIOS and "
+                  "software did not: look for changed BIOS settings, KVM module options or CPU "
+                  "flags hidden from this machine");
     }
     return changes;
 }

@@ -88,7 +88,7 @@ public:
             asked = ask_capabilities();
         }
         if (!asked) {
-            return fail(std::move(asked.error()).within("ask " + question_.uri));
+            return fail(std::move(asked.error()).within("query " + question_.uri));
         }
         return std::move(out_);
     }
@@ -140,7 +140,7 @@ private:
                 return fail(std::move(document.error()));
             }
             notes.push_back("machine type " + (machine.empty() ? "(default)" : machine) +
-                            " left out: " + document.error().message);
+                            " skipped: " + document.error().message);
             if (!first_error) {
                 first_error = std::move(document.error());
             }
@@ -205,7 +205,7 @@ private:
     /// (VIR_ERR_OPERATION_FAILED is the verdict of its own arithmetic there).
     Status ask_supported() {
         if (!has_cpu_baseline(out_.arch)) {
-            out_.notes.push_back("supported features: not asked on " + out_.arch);
+            out_.notes.push_back("supported features: not queried on " + out_.arch);
             return {};
         }
         const auto cpu = documents::host_model_cpu(baseline_source());

@@ -34,7 +34,7 @@ HostProber::HostProber(const LibvirtConfig& config, BlockingPool& pool)
 
 Task<Result<HostDocuments>> HostProber::probe() {
     if (probing_) {
-        co_return fail(Errc::refused, "a probe is going on already");
+        co_return fail(Errc::refused, "a probe is already running");
     }
     const Raised raised(probing_);
     if (is_embed_uri(config_.uri)) {

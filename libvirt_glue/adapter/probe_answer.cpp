@@ -56,7 +56,7 @@ json::object to_json(const HostDocuments& documents) {
 }
 
 tl::unexpected<Error> unusable(const std::string& found) {
-    return fail(Errc::invalid, "answer of the probing child: expected one of ours, found " + found);
+    return fail(Errc::invalid, "invalid response from the probe process: found " + found);
 }
 
 Result<std::string> text_in(const json::object& from, const char* key) {
@@ -69,7 +69,7 @@ Result<std::string> text_in(const json::object& from, const char* key) {
 
 Result<MachineDocument> machine_from(const json::value& value) {
     if (!value.is_object()) {
-        return unusable("a machine type that is no object");
+        return unusable("a machine type that is not an object");
     }
     const auto& entry = value.get_object();
     MachineDocument document;
@@ -153,7 +153,7 @@ std::string format_answer(const Result<HostDocuments>& answer) {
 
 Result<HostDocuments> parse_answer(std::string_view text) {
     if (!text.ends_with('\n')) {
-        return unusable(text.empty() ? "nothing" : "an answer without an end");
+        return unusable(text.empty() ? "nothing" : "a truncated response");
     }
     text.remove_suffix(1);
     boost::system::error_code error;

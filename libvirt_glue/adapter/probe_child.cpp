@@ -126,7 +126,7 @@ int watch(pid_t asker, const sigset_t& awaited) {
             if (WIFEXITED(status)) {
                 return WEXITSTATUS(status);
             }
-            std::fprintf(stderr, "the asking process was killed by signal %d\n", WTERMSIG(status));
+            std::fprintf(stderr, "the probe process was killed by signal %d\n", WTERMSIG(status));
             return signal_base + WTERMSIG(status);
         }
     }

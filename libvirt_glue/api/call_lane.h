@@ -30,8 +30,9 @@ public:
     Task<std::invoke_result_t<Fn&>> call_within(std::chrono::milliseconds limit, std::string step,
                                                 Fn fn) {
         if (*busy_) {
-            co_return fail(Errc::unavailable,
-                           step + ": not tried, an earlier call to libvirt has not come back");
+            co_return fail(
+                Errc::unavailable,
+                step + ": not attempted, because an earlier call to libvirt has not returned");
         }
         *busy_ = true;
         // Lowered when the work is done, or dropped without being run (the pool is full).

@@ -72,10 +72,10 @@ Result<std::filesystem::path> embed_root(std::string_view uri) {
         if (!root->starts_with('/')) {
             return fail(
                 Errc::invalid,
-                "libvirt URI: expected an absolute folder after root=, found '" + *root + "'");
+                "libvirt URI: expected an absolute directory after root=, found '" + *root + "'");
         }
         if (root->size() > embed_root_limit) {
-            return fail(Errc::invalid, "libvirt URI: expected a root folder of at most " +
+            return fail(Errc::invalid, "libvirt URI: expected a root directory of at most " +
                                            std::to_string(embed_root_limit) + " bytes, found " +
                                            std::to_string(root->size()) +
                                            " (socket paths below it would be too long)");
@@ -99,7 +99,7 @@ Status prepare_embed_root(const std::filesystem::path& root) {
     std::error_code error;
     std::filesystem::create_directories(root / "etc", error);
     if (error) {
-        return fail(Errc::unavailable, "folder of the embedded driver: cannot make " +
+        return fail(Errc::unavailable, "failed to create the embedded driver's directory " +
                                            (root / "etc").string() + ": " + error.message());
     }
     const auto file = root / "etc/qemu.conf";

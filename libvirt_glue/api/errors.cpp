@@ -76,7 +76,7 @@ Error last_error(std::string_view step) {
     const auto* error = libvirt().virGetLastError();
     Error mapped;
     if (error == nullptr || error->code == VIR_ERR_OK) {
-        mapped.message = "libvirt failed without saying why";
+        mapped.message = "libvirt failed without an error message";
     } else {
         mapped.code = errc_for(error->code);
         mapped.message = error->message == nullptr ? "libvirt error " + std::to_string(error->code)

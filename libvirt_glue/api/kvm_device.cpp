@@ -24,12 +24,12 @@ std::string kvm_fault(const std::filesystem::path& device) {
     }
     const int version = ::ioctl(kvm.get(), KVM_GET_API_VERSION, 0);
     if (version != api_version) {
-        return device.string() + " does not answer as KVM does: expected version 12, found " +
+        return device.string() + " is not a KVM device: expected API version 12, found " +
                (version < 0 ? system_text(errno) : std::to_string(version));
     }
     const UniqueFd guest{::ioctl(kvm.get(), KVM_CREATE_VM, 0UL)};
     if (!guest) {
-        return device.string() + " makes no guest: " + system_text(errno);
+        return device.string() + " failed to create a VM: " + system_text(errno);
     }
     return {};
 }

@@ -73,8 +73,8 @@ Result<std::vector<asio::ip::tcp::endpoint>> addresses_of(const wire::Endpoint& 
     found.erase(std::unique(found.begin(), found.end()), found.end());
     if (error || found.empty()) {
         return fail(Errc::unavailable, "cannot listen on " + endpoint.target() +
-                                           ": no address of " + log_value(endpoint.host) +
-                                           " is known: " + error.message());
+                                           ": failed to resolve " + log_value(endpoint.host) +
+                                           ": " + error.message());
     }
     return found;
 }
@@ -111,7 +111,7 @@ Result<std::unique_ptr<GrpcServer>> GrpcServer::start_with(
     auto server = builder.BuildAndStart();
     if (server == nullptr) {
         return fail(Errc::internal, "gRPC cannot serve " + endpoint.target() +
-                                        ": its own lines are in the log at level debug");
+                                        ": set log-level to debug to see gRPC's messages");
     }
     if (auto& place = address->place) {
         if (auto published = place->publish(); !published) {
@@ -163,7 +163,7 @@ Result<GrpcServer::Address> GrpcServer::listen_at(const asio::any_io_executor& l
         return fail(std::move(faults.front()));
     }
     for (const auto& fault : faults) {
-        spdlog::warn("an address of {} is left out reason={}", log_value(out.endpoint.host),
+        spdlog::warn("skipping an address of {} reason={}", log_value(out.endpoint.host),
                      log_value(fault.message));
     }
     return out;

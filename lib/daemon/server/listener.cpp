@@ -159,7 +159,8 @@ Task<> Listener::accept_all(Take take) {
             continue;
         }
         if (pauses++ % pauses_for_each_warning == 0) {
-            spdlog::warn("connections have to wait reason={}", log_value(system_text(error)));
+            spdlog::warn("failed to accept a connection; retrying reason={}",
+                         log_value(system_text(error)));
         }
         // Out of descriptors, most likely: accepting again at once would spin.
         pause.expires_after(accept_pause);

@@ -73,7 +73,7 @@ void MutualPort::open() {
         GrpcServer::start_with(loop_, endpoint_, grpc::SslServerCredentials(options),
                                {service_.get()}, {.message_bytes = message_bytes_, .wary = true});
     if (!server) {
-        spdlog::error("the port for {} stays closed reason={}", name_,
+        spdlog::error("failed to open the port for {} reason={}", name_,
                       log_value(server.error().message));
         return;
     }

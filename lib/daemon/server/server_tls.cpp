@@ -84,10 +84,9 @@ Result<std::shared_ptr<ServerTls>> make_server_tls(const CertifiedKey& certifica
         context.use_private_key(asio::buffer(certificate.key), ssl::context::pem, error);
     }
     if (error) {
-        return fail(
-            Errc::invalid,
-            "serving certificate: expected a chain in PEM form that OpenSSL takes, found: " +
-                error.message());
+        return fail(Errc::invalid,
+                    "serving certificate: expected a PEM chain that OpenSSL accepts, found: " +
+                        error.message());
     }
     return tls;
 }
@@ -107,9 +106,8 @@ Result<ClientAuthorities> ClientAuthorities::read(std::string_view pem) {
     const bool ended = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     ERR_clear_error();
     if (found == 0 || !ended) {
-        return fail(Errc::invalid,
-                    "authorities of clients: expected certificates in PEM form, found " +
-                        std::string{found == 0 ? "none" : "something that is none"});
+        return fail(Errc::invalid, "client CAs: expected certificates in PEM form, found " +
+                                       std::string{found == 0 ? "none" : "other data"});
     }
     return ClientAuthorities{std::move(store)};
 }

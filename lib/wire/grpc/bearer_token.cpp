@@ -31,7 +31,7 @@ std::string token_fault(std::string_view token) {
                std::to_string(token.size());
     }
     if (!std::all_of(token.begin(), token.end(), is_token_character)) {
-        return "expected a token, found text with characters that no token has";
+        return "expected a token, found invalid characters";
     }
     return {};
 }
@@ -54,8 +54,8 @@ Result<std::string> token_of(const grpc::ServerContextBase& context) {
     const auto [first, last] = context.client_metadata().equal_range("authorization");
     if (first == last) {
         return fail(Errc::refused,
-                    "expected a token that tells who this agent is, found none: set the agent's "
-                    "token-file, a projected service-account token with audience virt-scout");
+                    "expected a token that identifies this agent, found none: set the agent's "
+                    "token-file to a projected service account token with audience virt-scout");
     }
     const std::string_view value{first->second.data(), first->second.size()};
     if (std::next(first) != last || !value.starts_with(bearer_scheme)) {

@@ -82,7 +82,7 @@ Status check(const Endpoint& endpoint, const Security& security, TlsSide other) 
     }
     if (security.tls->side == other) {
         return fail(Errc::invalid, "the TLS files for " + endpoint.target() +
-                                       " are those of the other side of the connection");
+                                       " are for the other side of the connection");
     }
     return check_files(*security.tls);
 }

@@ -60,7 +60,7 @@ Status check_host(std::string_view text, const Endpoint& endpoint, bool brackete
         return wrong_form(text, "no IPv6 address between the brackets");
     }
     if (!bracketed && !is_host_name(endpoint.host)) {
-        return wrong_form(text, "the host has characters that no host name has");
+        return wrong_form(text, "the host name contains invalid characters");
     }
     return {};
 }
@@ -79,7 +79,7 @@ SideFiles files_of(TlsSide side) {
         case TlsSide::server:
             return {.ca = false, .certificate = true, .names = "tls-cert and tls-key together"};
         case TlsSide::client:
-            return {.ca = true, .certificate = false, .names = "tls-ca alone"};
+            return {.ca = true, .certificate = false, .names = "only tls-ca"};
     }
     return {.ca = true, .certificate = true, .names = "tls-ca, tls-cert and tls-key together"};
 }
@@ -97,12 +97,12 @@ std::string differing(const TlsFiles& files, bool side_has) {
 }
 
 Status check_files_named(const TlsFiles& files) {
-    const auto takes = "TLS takes " + std::string{files_of(files.side).names};
+    const auto takes = "TLS requires " + std::string{files_of(files.side).names};
     if (const auto missing = differing(files, true); !missing.empty()) {
-        return fail(Errc::invalid, takes + ", expected also" + missing);
+        return fail(Errc::invalid, takes + "; missing:" + missing);
     }
     if (const auto spare = differing(files, false); !spare.empty()) {
-        return fail(Errc::invalid, takes + " here, found also" + spare + ": leave that out");
+        return fail(Errc::invalid, takes + " here; unexpected:" + spare + "; remove it");
     }
     return {};
 }
@@ -176,18 +176,19 @@ Status check_security(const Endpoint& endpoint, const Security& security) {
     }
     if (endpoint.is_unix() && security.tls) {
         return fail(Errc::refused, "TLS files are set for " + endpoint.target() +
-                                       ", but a unix socket is guarded by its file's mode and has "
-                                       "no TLS: leave the TLS files out, or use host:port");
+                                       ", but a unix socket is protected by its file mode and does "
+                                       "not use TLS: remove the TLS files, or use host:port");
     }
     if (endpoint.is_unix() || security.tls) {
         return {};
     }
     if (!security.plaintext) {
-        return fail(Errc::refused, "no TLS files are set for " + endpoint.target() +
-                                       ": set the files of CA, certificate and key" +
-                                       (endpoint.is_local()
-                                            ? ", or ask for plaintext by name on this local address"
-                                            : ""));
+        return fail(
+            Errc::refused,
+            "no TLS files are set for " + endpoint.target() +
+                ": set the CA, certificate and key files" +
+                (endpoint.is_local() ? ", or explicitly enable plaintext on this local address"
+                                     : ""));
     }
     if (!endpoint.is_local()) {
         return fail(Errc::refused,

@@ -11,7 +11,7 @@ namespace scout::wire {
 namespace {
 
 void take_line(gpr_log_func_args* line) {
-    spdlog::debug("gRPC says severity={} text={}", gpr_log_severity_string(line->severity),
+    spdlog::debug("gRPC log severity={} text={}", gpr_log_severity_string(line->severity),
                   log_value(line->message));
 }
 

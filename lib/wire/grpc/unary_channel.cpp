@@ -34,7 +34,7 @@ CallHome::~CallHome() {
     door_->close();
     for (auto& [channel, calls] : retired_) {
         if (!calls->wait_for_none(drain_limit)) {
-            spdlog::warn("gRPC does not let go of a cancelled call");
+            spdlog::warn("gRPC has not released a cancelled call");
             static_cast<void>(new (std::nothrow) std::shared_ptr<grpc::Channel>(channel));
         }
     }

@@ -154,7 +154,7 @@ private:
         start(&call.context, &call.request, &call.response, std::move(done));
         co_await waiter->timer.async_wait(as_result);
         if (!waiter->done) {
-            co_return UnaryAnswer<Response>{.status = {grpc::StatusCode::CANCELLED, "given up"},
+            co_return UnaryAnswer<Response>{.status = {grpc::StatusCode::CANCELLED, "cancelled"},
                                             .response = {}};
         }
         co_return UnaryAnswer<Response>{.status = std::move(call.status),

@@ -49,8 +49,7 @@ std::filesystem::path folder_of(const std::string& path) {
 }
 
 tl::unexpected<Error> cannot_be_put_there(const std::string& path, int error) {
-    return fail(Errc::unavailable,
-                "socket " + path + ": cannot be put there: " + system_text(error));
+    return fail(Errc::unavailable, "socket " + path + ": cannot be created: " + system_text(error));
 }
 
 /// What is at a free path: nothing, or a stale socket.
@@ -63,12 +62,12 @@ Result<Stale> check_free(const std::string& path) {
             return std::nullopt;
         }
         return fail(Errc::refused, "socket " + path + ": " + system_text(errno) +
-                                       ": its folder must exist and be accessible");
+                                       ": its directory must exist and be accessible");
     }
     if (!S_ISSOCK(info.st_mode)) {
         return fail(Errc::refused, "socket " + path +
-                                       ": a file that is no socket is there; it was left alone: "
-                                       "move it away or choose another path");
+                                       ": the path exists and is not a socket; it was left "
+                                       "unchanged: move the file or choose another path");
     }
     const int error = try_connect(path);
     if (error == 0 || error == EAGAIN) {
@@ -78,8 +77,8 @@ Result<Stale> check_free(const std::string& path) {
     }
     // ENOENT: a peer that stops has taken it away meanwhile.
     if (error != ECONNREFUSED && error != ENOENT) {
-        return fail(Errc::refused,
-                    "socket " + path + ": cannot tell whether it is in use: " + system_text(error));
+        return fail(Errc::refused, "socket " + path + ": cannot determine whether it is in use: " +
+                                       system_text(error));
     }
     return info;
 }
@@ -124,8 +123,8 @@ Status check_unix_path(std::string_view path) {
     if (path.empty() || path.size() > path_limit) {
         return fail(Errc::invalid, "expected a unix socket path of 1 to " +
                                        std::to_string(path_limit) + " bytes, found " +
-                                       std::to_string(path.size()) + ": choose a shorter folder, " +
-                                       log_value(path));
+                                       std::to_string(path.size()) +
+                                       ": choose a shorter directory, " + log_value(path));
     }
     return {};
 }
@@ -135,7 +134,7 @@ Status UnixSocketPlace::check_path(const std::string& path) {
         return fits;
     }
     if (const auto size = private_name_in(folder_of(path)).size(); size > path_limit) {
-        return fail(Errc::invalid, "socket " + path + ": the path of its folder is " +
+        return fail(Errc::invalid, "socket " + path + ": its directory path is " +
                                        std::to_string(size - path_limit) +
                                        " bytes too long: choose a shorter one");
     }
@@ -173,10 +172,11 @@ Status UnixSocketPlace::publish() {
         remove_stale(path_, *left, private_name_ + ".stale");
     }
     if (const int error = move_to_free(private_name_, path_); error != 0) {
-        return error == EEXIST ? fail(Errc::refused, "socket " + path_ +
-                                                         ": another process was quicker to listen "
-                                                         "there: stop it or choose another path")
-                               : cannot_be_put_there(path_, error);
+        return error == EEXIST
+                   ? fail(Errc::refused, "socket " + path_ +
+                                             ": another process started listening there first: "
+                                             "stop it or choose another path")
+                   : cannot_be_put_there(path_, error);
     }
     device_ = info.st_dev;
     inode_ = info.st_ino;

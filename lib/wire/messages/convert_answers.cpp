@@ -82,7 +82,7 @@ bool fits_ungrouped(const v1::WhereResponse& placement, Checks& checks) {
         }
     }
     if (const auto mib = bytes >> 20U; mib > most_mib) {
-        checks.fault("nodes", "at most " + std::to_string(most_mib) + " MiB of answers",
+        checks.fault("nodes", "at most " + std::to_string(most_mib) + " MiB of results",
                      std::to_string(mib));
         return false;
     }

@@ -103,11 +103,12 @@ Status add_guests(const std::string& node, const Messages& messages,
 Status check_cells(const v1::MatrixResponse::ClassRow& row, std::size_t classes) {
     if (row.cells().size() != classes ||
         row.cells().find_first_not_of("yn!?") != std::string::npos) {
-        return fail(Errc::invalid, "matrix: expected " + std::to_string(classes) +
-                                       " cells of 'y', 'n', '!' and '?' for class " +
-                                       std::to_string(row.class_()) + ", found " +
-                                       std::to_string(row.cells().size()) +
-                                       "; have scoutctl and the aggregator the same version?");
+        return fail(Errc::invalid,
+                    "matrix: expected " + std::to_string(classes) +
+                        " cells of 'y', 'n', '!' and '?' for class " +
+                        std::to_string(row.class_()) + ", found " +
+                        std::to_string(row.cells().size()) +
+                        "; check that scoutctl and the aggregator have the same version");
     }
     return {};
 }
@@ -355,8 +356,8 @@ Result<fleet::AnyMatrix> from_wire(const v1::MatrixResponse& response) {
             return fail(Errc::invalid, "matrix: expected cells of class " +
                                            std::to_string(row.class_()) + ", which node " +
                                            cut(row.node()) +
-                                           " is in, found none; have scoutctl and the aggregator "
-                                           "the same version?");
+                                           " is in, found none; check that scoutctl and the "
+                                           "aggregator have the same version");
         }
         answer.rows.push_back({.node = cut(row.node()),
                                .level = row.level(),

@@ -95,7 +95,7 @@ std::optional<migration::PressureSignal> signal_of(std::string_view field, const
                                                    Checks& checks) {
     const auto signal = migration::signal_named(word);
     if (!signal) {
-        checks.fault(field, "a signal of the kubelet", cut(word));
+        checks.fault(field, "a kubelet eviction signal", cut(word));
     }
     return signal;
 }

@@ -50,7 +50,7 @@ cluster::PastMove move_of(const v1::WhyResponse::Move& move, Checks& checks) {
     if (const auto by = migration::requester_named(request.by())) {
         out.request.requester = *by;
     } else {
-        checks.fault("moves.request.by", "a known word", request.by());
+        checks.fault("moves.request.by", "a known value", request.by());
     }
     out.request.user = cut(request.user(), text_limit);
     out.request.why = cut(request.why(), text_limit);
@@ -100,7 +100,7 @@ void write_cause(migration::Cause cause, v1::WhyResponse& out) {
 void take_cause(const v1::WhyResponse& response, migration::CauseAnswer& answer, Checks& checks) {
     answer.cause = migration::cause_named(response.cause());
     if (!answer.cause && !response.cause().empty()) {
-        checks.fault("cause", "a known word or none", response.cause());
+        checks.fault("cause", "a known value or none", response.cause());
     }
     if (const auto added = migration::cause_named(response.added_cause())) {
         answer.cause = added;
