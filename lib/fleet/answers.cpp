@@ -16,7 +16,8 @@ ProfileAnswer make_profile(migration::Profile profile, const migration::CpuMap* 
                    migration::effective_features(migration::host_model_guest(answer.profile), map);
                !own.known()) {
         answer.not_comparable =
-            "guests of others can be compared with this host, its own host-model guests cannot: " +
+            "guests from other hosts can be compared with this host, but its own host-model guests "
+            "cannot: " +
             own.why;
     }
     return answer;

@@ -23,8 +23,8 @@ namespace {
 
 Error not_in_a_dump(std::string_view what, std::string_view why) {
     return {Errc::invalid, std::string{what} +
-                               ": a cluster's objects cannot answer this: " + std::string{why} +
-                               "; ask an aggregator (without --from and --live)"};
+                               ": the cluster's objects are not enough for this query: " +
+                               std::string{why} + "; query an aggregator (--aggregator)"};
 }
 
 /// Placed on a node and not at its end.
@@ -79,7 +79,7 @@ void note_coming_pressure(const ToldPressures& pressures, migration::Placement& 
     }
     if (!near.empty()) {
         placement.notes.push_back("the kubelet is expected to evict pods soon on " +
-                                  cluster::first_names(near) + ": see scoutctl pressure --live");
+                                  cluster::first_names(near) + ": see scoutctl pressure");
     }
 }
 
@@ -91,7 +91,7 @@ DumpOptions options_for(const cluster::Objects& objects, const DumpWishes& wishe
                                                      cluster::kubevirt_in_force(objects.kubevirts));
     for (const auto& fault : settings.faults) {
         tell("ScoutConfig " + std::string{kube::ScoutConfig::name_in_force} +
-             ": not obeyed: " + fault);
+             ": not applied: " + fault);
     }
     const auto& levels = settings.levels;
     options.layer = wishes.layer.value_or(levels.layer);
@@ -136,7 +136,7 @@ NodeLine DumpFleet::line_of(const kube::Node& node, const cluster::NodeLevel& le
     line.host_model = migration::join(stock.host_models);
     line.source = chosen.object != nullptr ? "profile" : "labels";
     if (!chosen.why_labels.empty()) {
-        line.notices.push_back("known by its labels: " + chosen.why_labels);
+        line.notices.push_back("evaluated from node labels: " + chosen.why_labels);
     }
     line.comparable = answer.not_comparable.empty();
     line.reason = answer.not_comparable;
@@ -189,7 +189,7 @@ Result<NodeDetail> DumpFleet::node(const std::string& name) {
     detail.facts = migration::label_facts(state.stock);
     detail.labels = shown_labels(state.labels);
     detail.yardstick = chosen.object != nullptr
-                           ? "CPUProfile " + chosen.object->meta.name + ", as its agent told it"
+                           ? "CPUProfile " + chosen.object->meta.name + ", reported by its agent"
                            : "node labels";
     detail.guests = guests_on(name);
     detail.line.guests = static_cast<std::uint32_t>(detail.guests.size());
@@ -206,7 +206,7 @@ Result<GuestsAnswer> DumpFleet::guests(const std::string& node) {
 }
 
 Status DumpFleet::watch_guests(const std::string& /*node*/, const GuestSink& /*sink*/) {
-    return fail(not_in_a_dump("guests --watch", "they are of one moment"));
+    return fail(not_in_a_dump("guests --watch", "they are a snapshot"));
 }
 
 Result<migration::Placement> DumpFleet::where(const FleetSubject& subject,
@@ -221,7 +221,7 @@ Result<migration::Placement> DumpFleet::where(const FleetSubject& subject,
     std::erase_if(placement->nodes,
                   [&target](const migration::NodeAnswer& each) { return each.node != target; });
     if (placement->nodes.empty()) {
-        placement->notes.push_back(target + " was left out: it is the guest's own node");
+        placement->notes.push_back(target + " was skipped: it is the VM's current node");
     }
     return placement;
 }
@@ -273,9 +273,9 @@ DumpFleet::Nodes DumpFleet::taking_vms(std::string& left_out) const {
         if (state.stock.schedulable && (labelled || !state.stock.features.empty())) {
             by_arch[state.stock.arch].push_back(&node);
         } else if (state.stock.schedulable) {
-            others["its labeller has written no CPU"].push_back(node.meta.name);
+            others["no CPU labels"].push_back(node.meta.name);
         } else if (labelled) {
-            others["kubevirt.io/schedulable is not true there"].push_back(node.meta.name);
+            others["kubevirt.io/schedulable is not true"].push_back(node.meta.name);
         }
     }
     const auto most = std::max_element(
@@ -283,11 +283,11 @@ DumpFleet::Nodes DumpFleet::taking_vms(std::string& left_out) const {
         [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
     for (auto each = by_arch.begin(); each != by_arch.end(); ++each) {
         for (const auto* node : each == most ? Nodes{} : each->second) {
-            others["another architecture, " + each->first].push_back(node->meta.name);
+            others["different architecture, " + each->first].push_back(node->meta.name);
         }
     }
     for (const auto& [why, names] : others) {
-        left_out += "; left out, for " + why + ": " + migration::join(names);
+        left_out += "; skipped (" + why + "): " + migration::join(names);
     }
     return most == by_arch.end() ? Nodes{} : most->second;
 }
@@ -311,8 +311,7 @@ Result<migration::Baseline> DumpFleet::baseline(const std::vector<std::string>& 
         return fail(nodes.error());
     }
     if (nodes->empty()) {
-        return fail(Errc::not_found,
-                    "expected nodes that take VMs (kubevirt.io/schedulable=true), found none");
+        return fail(Errc::not_found, "no node accepts VMs (kubevirt.io/schedulable=true)");
     }
     std::vector<migration::Profile> profiles;
     profiles.reserve(nodes->size());
@@ -345,7 +344,7 @@ Result<std::unique_ptr<DumpFleet>> open_dump(cluster::Dump dump, const DumpWishe
     tell_left_out(dump.left_out, tell);
     if (dump.objects.nodes.empty() && (wishes.needs_nodes || dump.objects.vmis.empty())) {
         return dump.files == 0
-                   ? fail(Errc::invalid, "the cluster has no nodes, so there is nothing to tell")
+                   ? fail(Errc::invalid, "the cluster has no nodes")
                    : fail(Errc::invalid,
                           "expected Node objects (kubectl get nodes -o yaml), found none in " +
                               std::to_string(dump.files) + (dump.files == 1 ? " file" : " files"));

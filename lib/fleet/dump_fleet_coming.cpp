@@ -13,21 +13,20 @@ namespace scout::fleet {
 namespace {
 
 constexpr const char* forecast_note =
-    "how much of its memory a guest uses and how fast it writes is not known before its launcher "
-    "is told to stop: forecasts copy all of it once, over a link of 10 Gbit/s (optimistic), half "
-    "of it (expected), 1 Gbit/s (pessimistic)";
+    "a VM's memory usage and write rate are not known until its launcher pod is terminating: "
+    "forecasts assume that all memory is copied once, at 10 Gbit/s (optimistic), 5 Gbit/s "
+    "(expected) or 1 Gbit/s (pessimistic)";
 constexpr const char* target_note =
-    "whether another node takes a VM now is not looked at: 'scoutctl drain-plan NODE --live' does";
+    "target nodes are not checked: run 'scoutctl drain-plan NODE' to check them";
 constexpr const char* kubelet_note =
-    "what time the kubelet itself gives pods is not known of every node: at a hard threshold it is "
-    "a second, at a soft one evictionMaxPodGracePeriod, at a shutdown shutdownGracePeriod";
+    "the kubelet's grace period is not known for every node: it is one second at a hard threshold, "
+    "evictionMaxPodGracePeriod at a soft threshold, and shutdownGracePeriod at a node shutdown";
 constexpr const char* thresholds_note =
-    "the kubelets' thresholds, and how near they are, are not in the objects of the API server: "
-    "agents tell them to the aggregator that leads; here is only what a kubelet "
-    "tells once one is passed";
+    "kubelet eviction thresholds and current usage are not in the API server: agents report them "
+    "to the leading aggregator; only thresholds that a kubelet reports as exceeded are shown";
 constexpr const char* no_agent_note =
-    "of a node without thresholds no agent has told any yet: one that is given the kubelet's "
-    "configuration does";
+    "a node has no thresholds until its agent reports them: the agent needs the kubelet's "
+    "configuration";
 
 PressureNode pressure_node(const kube::Node& node) {
     PressureNode line;
@@ -75,8 +74,8 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
             return fail(vmi.error());
         }
         if (!cluster::is_running(**vmi)) {
-            return fail(Errc::invalid, "expected a VM that runs, found '" + name + "' " +
-                                           ((*vmi)->deletion ? "on its way to its end"
+            return fail(Errc::invalid, "expected a running VM, found '" + name + "' " +
+                                           ((*vmi)->deletion ? "being deleted"
                                                              : "in phase " + (*vmi)->phase.str()));
         }
         wanted.insert(cluster::full_name((*vmi)->meta));

@@ -4,10 +4,9 @@
 namespace scout::fleet {
 
 Result<cluster::CauseStory> Fleet::why(const std::string& name) {
-    return fail(Errc::invalid,
-                "what became of " + name +
-                    " is kept by the aggregator of a cluster alone: expected --aggregator kube:, "
-                    "--live, or --from with a dump");
+    return fail(Errc::invalid, "the history of " + name +
+                                   " is only available from a cluster: use a kubeconfig, "
+                                   "--aggregator kube:, or --from with a dump");
 }
 
 }  // namespace scout::fleet

@@ -56,7 +56,7 @@ std::string why_not(const Placement& placement) {
         return "there is no other node";
     }
     const auto& reasons = chosen->comparison.reasons;
-    std::string text = reasons.empty() ? std::string{"it can go nowhere"}
+    std::string text = reasons.empty() ? std::string{"no node can accept the VM"}
                                        : chosen->node + ": " + reasons.front().text;
     for (std::size_t i = 1; i < reasons.size(); ++i) {
         if (reasons[i].code == migration::ReasonCode::not_migratable) {
@@ -92,7 +92,7 @@ void add_gaps(const Placement& placement, DrainStep& step) {
     }
     if (!gaps.empty() && step.in_drain != InDrain::shut_down) {
         step.why += (step.why.empty() ? "" : "; ") +
-                    ("KubeVirt may send it to " + first_names(gaps) + ", and it would fail there");
+                    ("KubeVirt may migrate it to " + first_names(gaps) + ", where it would fail");
     }
 }
 
@@ -155,10 +155,10 @@ public:
         if (best == nullptr) {
             one.step.verdict =
                 count(placement, Verdict::unknown) > 0 ? Verdict::unknown : Verdict::cannot;
-            one.step.why =
-                (one.step.candidates > 0 ? std::string{"VMs that go before it take its places: "}
-                                         : std::string{}) +
-                why_not(placement);
+            one.step.why = (one.step.candidates > 0
+                                ? std::string{"VMs that migrate earlier fill its targets: "}
+                                : std::string{}) +
+                           why_not(placement);
             add_quota(placement, one.step);
             return;
         }
@@ -243,8 +243,8 @@ void add_forecast(const VmProtection& protection, DrainStep& step) {
         step.takes = std::chrono::ceil<seconds>(forecast->expected.duration);
     } else if (forecast) {
         step.why =
-            "its move is not expected to end: it writes faster than it is copied, or takes "
-            "longer than it may";
+            "the migration is not expected to finish: the VM writes memory faster than it is "
+            "copied, or the migration would time out";
     }
 }
 
@@ -262,13 +262,13 @@ void add_strategy(const VmProtection& protection, DrainStep& step) {
                         std::string{
                             "it has no eviction strategy of its own, and without the "
                             "KubeVirt object it is not known whether a drain "} +
-                        (goes ? "moves it" : "waits for it") + " or shuts it down";
+                        (goes ? "migrates it" : "waits for it") + " or shuts it down";
             break;
         case InDrain::awaited:
-            step.why = before + "a drain waits for somebody else to move it";
+            step.why = before + "a drain waits for an external controller to migrate it";
             break;
         case InDrain::shut_down:
-            step.why = before + "a drain shuts it down" + (goes ? "; move it yourself" : "");
+            step.why = before + "a drain shuts it down" + (goes ? "; migrate it manually" : "");
             break;
     }
 }
@@ -311,7 +311,7 @@ void plan_all(const DrainPlan& plan, Planner& planner, std::vector<Leaving>& all
             add_forecast(*one.protection, one.step);
         }
         if (one.step.verdict == Verdict::can && moving_to(*one.vmi) == one.step.target) {
-            one.step.why = "it moves there already";
+            one.step.why = "it is already migrating there";
             if (one.step.in_drain == InDrain::awaited) {
                 one.step.in_drain = InDrain::moved;  // whoever has begun it
             }
@@ -337,9 +337,10 @@ void add_limits(const Objects& objects, DrainPlan& plan) {
     plan.at_once = slots(kubevirt, elsewhere);
     const auto places = move_limits(kubevirt).in_cluster;
     if (elsewhere + slots(kubevirt, 0) > places) {
-        plan.notes.push_back("migrations out of other nodes take " + std::to_string(elsewhere) +
-                             " of the cluster's " + std::to_string(places) + " places" +
-                             (elsewhere >= places ? ": times count from when one is free" : ""));
+        plan.notes.push_back(
+            "migrations from other nodes use " + std::to_string(elsewhere) + " of the cluster's " +
+            std::to_string(places) + " migration slots" +
+            (elsewhere >= places ? ": times are counted from when a slot is free" : ""));
     }
 }
 
@@ -360,7 +361,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
         return fail(found.error());
     }
     if (objects.scheduling == nullptr) {
-        return fail(Errc::invalid, "expected what kube-scheduler goes by, found none of it");
+        return fail(Errc::invalid, "the input has no scheduling data");
     }
     DrainPlan plan;
     plan.node = (*found)->meta.name;
@@ -378,7 +379,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
     }
     if (objects.vmis.empty()) {
         plan.notes.emplace_back(
-            "no VMIs at all are known: give them too, or have the right to list "
+            "no VMIs were found at all: include them in the dump, or check your permission to list "
             "them");
     }
     for (auto& one : all) {

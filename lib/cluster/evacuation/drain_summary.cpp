@@ -24,17 +24,17 @@ std::string others_text(std::size_t untimed, std::map<InDrain, std::size_t> othe
     const auto add = [&text](std::size_t many, const std::string& what) {
         text += many > 0 ? "; " + what : "";
     };
-    add(untimed, "of " + std::to_string(untimed) + " it is not told how long they take");
+    add(untimed, std::to_string(untimed) + " with unknown duration");
     const auto unknown = others[InDrain::unknown];
-    add(unknown, "of " + std::to_string(unknown) + " it is not known what a drain does with them");
+    add(unknown, std::to_string(unknown) + " with unknown eviction strategy");
     const auto awaited = others[InDrain::awaited];
-    add(awaited, std::to_string(awaited) + " would be waited for until somebody else moves them");
+    add(awaited, std::to_string(awaited) + " would wait for an external controller");
     const auto shut_down = others[InDrain::shut_down];
     add(shut_down, std::to_string(shut_down) + " would be shut down by a drain");
     const auto stay = number[Verdict::cannot];
-    add(stay, std::to_string(stay) + (stay == 1 ? " stays" : " stay"));
+    add(stay, std::to_string(stay) + " cannot migrate");
     const auto open = number[Verdict::unknown];
-    add(open, std::to_string(open) + " cannot be told");
+    add(open, std::to_string(open) + " unknown");
     return text;
 }
 
@@ -77,11 +77,11 @@ std::string summary(const DrainPlan& plan) {
         takes = std::max(takes, step.begins.value_or(seconds{0}) + step.takes.value_or(seconds{0}));
     }
     const auto leave = number[Verdict::can];
-    auto text = "a drain moves " + std::to_string(leave) + " of " +
+    auto text = "a drain migrates " + std::to_string(leave) + " of " +
                 std::to_string(plan.steps.size()) + (plan.steps.size() == 1 ? " VM" : " VMs");
     if (leave > untimed) {
-        text +=
-            ", in about " + age_text(takes) + " with " + std::to_string(plan.at_once) + " at once";
+        text += ", in about " + age_text(takes) + " with " + std::to_string(plan.at_once) +
+                " in parallel";
     }
     text += others_text(untimed, std::move(others), std::move(number));
     return text + (plan.none_begins.empty() ? "" : "; " + plan.none_begins);

@@ -42,8 +42,8 @@ Result<migration::Placement> place_host_model(const Objects& objects, std::strin
     }
     if (!placement.nodes.empty()) {
         placement.notes.emplace_back(
-            "taints, affinity and free resources are of a VM, and are not judged here: ask for one "
-            "by its name");
+            "taints, affinity and free resources are not checked because they depend on the VM: "
+            "query a VM by name");
     }
     return placement;
 }

@@ -37,10 +37,10 @@ void check_levels(const LabelledNodes& labelled, const std::vector<NodeLevel>& l
              .code = migration::FindingCode::level,
              .text =
                  std::string{level_label} + " is " + migration::or_unstated(carried->second) +
-                 ", by the other labels here it would be " + or_none(level->level) + " (layer " +
+                 ", but the other labels give " + or_none(level->level) + " (layer " +
                  std::string{to_string(layer)} +
-                 "): first placement goes by the label; see that virt-scout's aggregator leads, "
-                 "may write it, and goes by that layer (its log, /readyz)",
+                 "): initial placement uses this label; check that a virt-scout aggregator is the "
+                 "leader, may write the label, and uses that layer (see its log and /readyz)",
              .keys = {std::string{level_label}}});
     }
 }

@@ -86,7 +86,7 @@ void refuse_without_handler(migration::Comparison& answer) {
     migration::refuse(
         answer, {.code = migration::ReasonCode::unschedulable,
                  .layer = migration::Layer::stock,
-                 .text = "the target node has no label of KubeVirt: no virt-handler runs there",
+                 .text = "the target node has no KubeVirt labels: virt-handler does not run on it",
                  .keys = {std::string{label::schedulable}}});
 }
 

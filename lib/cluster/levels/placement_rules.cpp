@@ -96,7 +96,7 @@ std::optional<T> in_force(const std::optional<Stated<T>>& kubevirt,
     if (kubevirt && scout_config && !ask_alike(kubevirt->demand, scout_config->demand)) {
         faults.push_back(std::string{name} +
                          " differs between the KubeVirt object and ScoutConfig; the KubeVirt "
-                         "object's counts, make them equal or leave one out");
+                         "object takes precedence; make them equal or remove one");
     }
     const auto& stated = kubevirt ? kubevirt : scout_config;
     return stated ? stated->demand : std::nullopt;

@@ -17,9 +17,9 @@ NodeRequirement at_least(unsigned level) {
 
 std::string too_few_nodes(const LevelRequirement& required, std::size_t counted) {
     return "level " + std::to_string(required.level) + ", required by " +
-           std::string{to_string(required.source)} + ", is not asked of this pod's node: " +
+           std::string{to_string(required.source)} + ", is not enforced for this pod: " +
            (counted == 0 ? "no node counts" : "only one node counts") +
-           " for levels, so that none can have it";
+           " for levels, so no node can reach it";
 }
 
 }  // namespace

@@ -102,9 +102,8 @@ Task<ApiResult<std::vector<kube::ObjectMeta>>> MoveCalls::remove_all(
     std::vector<kube::ObjectMeta> removed;
     for (unsigned round = 0; !moves.empty(); ++round) {
         if (round == most_rounds) {
-            co_return failed(Errc::unavailable,
-                             "KubeVirt makes a new migration for each that is deleted: " +
-                                 moves.front().meta.name + " goes on");
+            co_return failed(Errc::unavailable, "KubeVirt recreates each deleted migration: " +
+                                                    moves.front().meta.name + " is still running");
         }
         for (const auto& move : moves) {
             removed.push_back(move.meta);
@@ -137,8 +136,8 @@ Task<ApiResult<MovesCancelled>> MoveCalls::cancel(std::string space, std::string
     }
     if (is_in_post_copy(*seen)) {
         co_return failed(Errc::refused,
-                         "the migration is in post-copy: its guest runs on the target already, and "
-                         "an abort would lose it; wait for its end");
+                         "the migration is in post-copy: the VM already runs on the target, and "
+                         "aborting would lose it; wait for the migration to finish");
     }
     auto moves = co_await unfinished(space, name);
     if (!moves) {

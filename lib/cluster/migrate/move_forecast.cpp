@@ -34,7 +34,7 @@ Result<const kube::Vmi*> vmi_of(const Objects& objects, const MoveRequest& reque
     const auto name = (request.space.empty() ? "" : request.space + "/") + request.vmi;
     auto found = migration::is_dns_subdomain(request.vmi)
                      ? find_vmi(objects, name)
-                     : fail(Errc::not_found, "no VMI has such a name as spec.vmiName says");
+                     : fail(Errc::not_found, "spec.vmiName does not match any VMI");
     if (found || found.error().code != Errc::not_found) {
         return found;
     }
@@ -52,7 +52,7 @@ AskedVm subject_of(const Objects& objects, const kube::Vmi& vmi, const kube::Nod
     }
     const auto* movable = kube::find_condition(vmi.conditions, "LiveMigratable");
     if (movable != nullptr && movable->status == "False") {
-        subject.not_movable = movable->reason.empty() ? "no reason told" : movable->reason.str();
+        subject.not_movable = movable->reason.empty() ? "no reason given" : movable->reason.str();
         subject.why = movable->message.str();
     }
     for (const auto& other : objects.migrations) {
@@ -97,7 +97,7 @@ public:
                 {.code = group.code, .text = first_names(group.nodes) + ": " + group.text});
         }
         if (!more_.empty()) {
-            out.notes.push_back("'scoutctl where VM --live' tells what stands against " +
+            out.notes.push_back("run 'scoutctl where VM' to see the reasons for " +
                                 first_names(more_));
         }
     }
@@ -246,19 +246,19 @@ private:
     void tell_state() {
         if (vmi_.deletion) {
             tell("being-deleted",
-                 "the VMI is being deleted: KubeVirt takes the migration and does "
-                 "not begin it");
+                 "the VMI is being deleted: KubeVirt accepts the migration but does not start it");
         } else if (request_.crosses()) {
             out_.uncertain = true;
             tell("other-cluster",
-                 std::string{"the target pod is made in the cluster that receives the VM"} +
-                     (request_.receive ? ", as far as this one is it: when, its peer decides"
-                                       : ": which nodes fit is not known here"));
+                 std::string{"the target pod is created in the receiving cluster"} +
+                     (request_.receive
+                          ? "; if that is this cluster, the sending cluster determines when"
+                          : ": its nodes cannot be checked from here"));
         } else if (subject_.phase != "Running") {
             tell("not-running",
-                 "the VMI does not run yet, its phase is " +
+                 "the VMI is not running yet, its phase is " +
                      (subject_.phase.empty() ? std::string{"not set"} : subject_.phase) +
-                     ": KubeVirt takes the migration, and begins it when the VMI runs");
+                     ": KubeVirt accepts the migration and starts it when the VMI is running");
         }
     }
 
@@ -267,7 +267,7 @@ private:
         if (source_ == nullptr) {
             out_.uncertain = out_.reasons.empty();
             tell("source-absent",
-                 "node " + vmi_.node.str() + ", on which the VMI runs, is not among the objects");
+                 "node " + vmi_.node.str() + ", where the VMI runs, is missing from the input");
         } else if (out_.reasons.empty()) {
             place(map, obstacles);
         } else if (!has_reason("quota")) {  // Every node would repeat the quota.
@@ -302,9 +302,9 @@ private:
         if (!knows_quotas(objects_, vmi_) || launcher_of(objects_, vmi_) == nullptr) {
             out_.notes.push_back(
                 "ResourceQuotas of namespace " + vmi_.meta.space.str() +
-                " are not known: source and target count together, and where they are exceeded "
-                "KubeVirt makes no target pod, and the migration waits without a time-out "
-                "(migrationRejectedByResourceQuota)");
+                " are not known: the source and target pods both count, and if a quota is "
+                "exceeded, KubeVirt creates no target pod and the migration waits without a "
+                "timeout (migrationRejectedByResourceQuota)");
         }
     }
 
@@ -360,16 +360,16 @@ private:
             tell_unmet();
             return;
         }
-        const std::string which = wish_.empty() ? "" : " with all that is asked for";
+        const std::string which = wish_.empty() ? "" : " matching the selector";
         const auto all = std::to_string(met) + " nodes" + which;
         if (unknown_nodes_ > 0) {
             tell("no-candidate", "it is not known whether " +
                                      (met == 1 ? "the only node" + which : "any of " + all) +
-                                     " can take the VM now");
+                                     " can accept the VM now");
         } else {
             tell("no-candidate",
                  (met == 1 ? "the only node" + which + " cannot" : "none of " + all + " can") +
-                     " take the VM now");
+                     " accept the VM now");
         }
         gaps_.tell(out_);
         cannot_.tell(out_);
@@ -382,10 +382,10 @@ private:
             out_.candidates.push_back(answer.node);
         } else if (found.verdict == Verdict::unknown) {
             ++unknown_nodes_;
-            unknown_.add(answer.node, "not-certain", "it cannot be told: " + why_of(found));
+            unknown_.add(answer.node, "not-certain", "unknown: " + why_of(found));
         } else if (fails_there(found)) {
             gaps_.add(answer.node, "gap",
-                      "KubeVirt would send it there, and it would fail: " + why_of(found));
+                      "KubeVirt would allow the migration, but it would fail: " + why_of(found));
         } else {
             cannot_.add(
                 answer.node,
@@ -397,17 +397,16 @@ private:
     /// Why no other node has all that is asked for.
     void tell_unmet() {
         if (migration::meets(wish_, source_->labels, source_->meta.name)) {
-            tell("already-there",
-                 "the VM runs on " + source_->meta.name +
-                     ", the only node that has all that is asked for, and no migration goes to "
-                     "its own node");
+            tell("already-there", "the VM runs on " + source_->meta.name +
+                                      ", the only node that matches the selector, and cannot "
+                                      "migrate to its current node");
             return;
         }
         if (auto absent = absent_text(objects_, wish_); !absent.empty()) {
             tell("node-absent", std::move(absent));
             return;
         }
-        tell("no-node-matches", "no node has all that is asked for: " + to_text(wish_));
+        tell("no-node-matches", "no node matches the selector: " + to_text(wish_));
     }
 
     const Objects& objects_;

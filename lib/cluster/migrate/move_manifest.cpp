@@ -81,8 +81,8 @@ public:
 private:
     void unknown(const std::string& path) {
         faults_.add("unknown-field", path +
-                                         " is no field of a migration: kubectl refuses it, and "
-                                         "for other clients the API server drops it");
+                                         " is not a migration field: kubectl rejects it, and the "
+                                         "API server drops it for other clients");
     }
     /// Null if it is not there, or no map, which is a fault.
     const json::object* map(const json::object& object, std::string_view name,
@@ -152,7 +152,7 @@ private:
         const auto seconds = go_integer(given->second);
         if (!seconds) {
             request_.notes.push_back("annotation " + std::string{of.annotation} +
-                                     " is no whole number of seconds: KubeVirt passes it over");
+                                     " is not a whole number of seconds: KubeVirt ignores it");
         }
         return std::max<std::int64_t>(seconds.value_or(of.otherwise), 0);
     }
@@ -176,9 +176,9 @@ private:
         if (const auto* term = spec.if_contains("addedNodeSelectorTerm")) {
             carriers_.field = term;
             request_.notes.emplace_back(
-                "KubeVirt up to 1.9 has no spec.addedNodeSelectorTerm: kubectl refuses it there, "
-                "and for other clients the API server drops it; the annotation "
-                "virt-scout.io/added-node-selector-term is taken wherever virt-scout runs");
+                "KubeVirt up to 1.9 has no spec.addedNodeSelectorTerm: kubectl rejects it, and the "
+                "API server drops it for other clients; the annotation "
+                "virt-scout.io/added-node-selector-term works wherever virt-scout runs");
         }
     }
 
@@ -209,13 +209,13 @@ Result<MoveRequest> read_move_manifest(std::string_view text) {
         return fail(Errc::invalid, manifests.documents.empty()
                                        ? expected + "nothing"
                                        : expected + std::to_string(manifests.documents.size()) +
-                                             " documents: judge each by itself");
+                                             " documents: check each one separately");
     }
     const auto& document = manifests.documents.front().second;
     if (const auto of_kind = text_of(member(document, "kind")); of_kind != kind) {
         return fail(Errc::invalid,
                     expected + (of_kind.empty()
-                                    ? "what has no kind"
+                                    ? "a document without a kind"
                                     : "kind '" + of_kind.substr(0, manifest_shown_bytes) + "'"));
     }
     return MoveReader{}.read(document.get_object());

@@ -28,7 +28,7 @@ Result<std::string> hostname_of(const std::string& name, const std::vector<kube:
                              : node->labels.find(label).value_or(std::string_view{})};
     if (hostname.empty()) {
         return fail(Errc::invalid, "node " + name + " has no label " + label +
-                                       ", by which alone KubeVirt can be told to go there");
+                                       ", which KubeVirt needs to target it");
     }
     const auto twin = std::find_if(
         nodes.begin(), nodes.end(), [&name, &label, &hostname](const kube::Node& each) {
@@ -37,7 +37,7 @@ Result<std::string> hostname_of(const std::string& name, const std::vector<kube:
     if (twin != nodes.end()) {
         return fail(Errc::invalid, "nodes " + name + " and " + twin->meta.name +
                                        " have the same label " + label +
-                                       ": KubeVirt cannot be told to go to one of them");
+                                       ": KubeVirt cannot target only one of them");
     }
     return hostname;
 }
@@ -53,7 +53,7 @@ Status take(const NodeRequirement& asked, std::string value, migration::Labels& 
     if (is_new || at->second == value) {
         return {};
     }
-    return fail(Errc::invalid, "no node has two values of the label " + asked.key);
+    return fail(Errc::invalid, "a node cannot have two values for the label " + asked.key);
 }
 
 }  // namespace
@@ -68,10 +68,9 @@ Result<migration::Labels> as_added_selector(const migration::MoveWish& wish,
         const bool of_fields = list == &wish.term->fields;
         for (auto asked : *list) {
             if (asked.op != "In" || asked.values.size() != 1) {
-                return fail(Errc::invalid,
-                            "KubeVirt takes labels and their values alone (key=value), and not '" +
-                                to_text(migration::NodeSelectorTerm{{asked}, {}}) +
-                                "': choose a node or a label that has that meaning");
+                return fail(Errc::invalid, "KubeVirt accepts only key=value selectors, found '" +
+                                               to_text(migration::NodeSelectorTerm{{asked}, {}}) +
+                                               "': specify a node or an equivalent label");
             }
             auto value = Result<std::string>{asked.values.front()};
             if (of_fields) {

@@ -178,8 +178,8 @@ bool is_asked_for(const migration::MoveWish& asked, const kube::Node& node) {
 Result<std::string> aim_pod(const kube::NewPod& pod, const CarriedMove& move) {
     const auto& request = move.request;
     if (move.uid.empty() || pod.migration_uid != move.uid) {
-        return fail(Errc::invalid, "the pod is not of migration " + request.name +
-                                       " as it is now: it waits, and is given up");
+        return fail(Errc::invalid, "the pod does not belong to the current migration " +
+                                       request.name + ": it stays pending until it is abandoned");
     }
     if (const auto faults = migration::request_faults(request); !faults.empty()) {
         return fail(Errc::invalid, "migration " + request.name + ": " + faults.front().text);
@@ -187,8 +187,8 @@ Result<std::string> aim_pod(const kube::NewPod& pod, const CarriedMove& move) {
     if (!request.wish.term || sentinel_of(*request.wish.term) != pod.target_term) {
         return fail(Errc::invalid,
                     "the term of migration " + request.name +
-                        " was changed after it was made: its target goes nowhere, and is given "
-                        "up; make another migration");
+                        " was changed after the migration was created: its target pod is not "
+                        "scheduled and will be abandoned; create a new migration");
     }
     const auto additions = affinity_patch(pod.affinity, {.required = *request.wish.term});
     if (!additions) {

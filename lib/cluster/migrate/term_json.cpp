@@ -76,7 +76,7 @@ private:
             } else if (each.key() == "operator") {
                 out.op = text(each.value(), at);
             } else if (each.key() == "values") {
-                for (const auto& item : list(each.value(), at, "a list of texts")) {
+                for (const auto& item : list(each.value(), at, "a list of strings")) {
                     if (is_full(at)) {
                         break;
                     }
@@ -97,7 +97,7 @@ private:
         }
         refuse("too-large", path + ": expected at most " +
                                 std::to_string(migration::most_term_items) +
-                                " requirements and values in all, found more");
+                                " requirements and values in total, found more");
         return true;
     }
     std::string text(const json::value& value, const std::string& path) {
@@ -135,19 +135,19 @@ std::optional<NodeSelectorTerm> read_term(const json::value& value, std::string_
             reader.refuse("term-count",
                           at + ": expected one term, or a list of one, found " +
                               std::to_string(list->size()) +
-                              ": what they would mean together, one or all, nobody could tell");
+                              ": it is ambiguous whether one or all of them must match");
             return std::nullopt;
         }
         one = &list->front();
         at += "[0]";
     }
     if (one->is_null() || one->is_array()) {
-        reader.refuse("term-empty", at + ": expected a term, found none: that does not stand for "
-                                         "any node; leave it out if any will do");
+        reader.refuse("term-empty",
+                      at + ": expected a term, found none: omit it to allow any node");
         return std::nullopt;
     }
     if (!one->is_object()) {
-        reader.refuse("type", at + ": expected a term, a map, found " + found(*one));
+        reader.refuse("type", at + ": expected a term (a map), found " + found(*one));
         return std::nullopt;
     }
     auto term = reader.term(one->get_object(), at);
@@ -169,7 +169,7 @@ std::optional<NodeSelectorTerm> read_term_text(std::string_view text, std::strin
         manifests = read_manifests("---\n" + std::string{text});
     }
     if (!manifests.faults.empty()) {
-        faults.add("type", at + ": expected a term in YAML or JSON, found what cannot be read: " +
+        faults.add("type", at + ": failed to parse the term as YAML or JSON: " +
                                manifests.faults.front().second);
         return std::nullopt;
     }

@@ -255,7 +255,7 @@ bool is_profile_name(std::string_view name) noexcept {
 Result<CpuProfile> decode_cpu_profile(kube::JsonObject& object) {
     auto read = decode_unchecked(object);
     if (read && read->meta.name != profile_name(read->profile)) {
-        return fail(Errc::invalid, "expected the name of its content, " +
+        return fail(Errc::invalid, "expected the name derived from its content, " +
                                        profile_name(read->profile) + ", found " + read->meta.name);
     }
     return read;

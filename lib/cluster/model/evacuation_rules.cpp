@@ -118,18 +118,18 @@ EvacuationRules evacuation_rules(const kube::ScoutConfig* config, const kube::Ku
 
 std::string summary(const EvacuationRules& rules) {
     const std::string by = rules.mode_by == ModeSource::gate
-                               ? " by the gate " + std::string{evacuation_gate}
+                               ? " (feature gate " + std::string{evacuation_gate} + ")"
                                : std::string{};
     switch (rules.mode) {
         case EvacuationMode::off:
             break;
         case EvacuationMode::observe:
-            return "VMs whose launchers are told to stop are watched and not moved";
+            return "VMs in terminating launcher pods are observed but not migrated";
         case EvacuationMode::act:
-            return "VMs whose launchers are told to stop are moved" + by + ", " +
-                   std::to_string(rules.reserve.count()) + " s are kept for their own shutdown";
+            return "VMs in terminating launcher pods are migrated" + by + ", " +
+                   std::to_string(rules.reserve.count()) + " s are reserved for guest shutdown";
     }
-    return "VMs whose launchers are told to stop are left alone";
+    return "VMs in terminating launcher pods are not migrated";
 }
 
 }  // namespace scout::cluster

@@ -32,16 +32,16 @@ Error no_such_vmi(const Objects& objects, std::string_view name, std::string_vie
                                      [name](const auto& one) { return one.meta.name == name; });
     if (is_node) {
         return {Errc::not_found, "no VMI '" + std::string{name} +
-                                     "', but a node is called so: for a guest of host-model that "
-                                     "starts there ask for 'host-model@" +
+                                     "', but a node has that name: for a host-model VM that starts "
+                                     "on it, use 'host-model@" +
                                      std::string{name} + "'"};
     }
     return {Errc::not_found,
             "no VMI '" + std::string{name} + "'" +
                 (node.empty() ? "" : " on node " + std::string{node}) +
                 (near.empty() || near == name ? "" : "; did you mean '" + near + "'?") +
-                (objects.vmis.empty() ? "; there are no VMIs at all among the objects: give them "
-                                        "too, or have the right to list them"
+                (objects.vmis.empty() ? "; no VMIs were found at all: include them in the dump, or "
+                                        "check your permission to list them"
                                       : "")};
 }
 
@@ -65,8 +65,8 @@ Result<const kube::Vmi*> find_vmi(const Objects& objects, std::string_view name,
         return fail(no_such_vmi(objects, name, node));
     }
     if (found.size() > 1) {
-        return fail(Errc::invalid, "several VMIs are called '" + std::string{name} +
-                                       "': " + listed(found) + "; name one as NAMESPACE/NAME");
+        return fail(Errc::invalid, "several VMIs are named '" + std::string{name} +
+                                       "': " + listed(found) + "; specify one as NAMESPACE/NAME");
     }
     return found.front();
 }

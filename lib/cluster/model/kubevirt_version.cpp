@@ -146,17 +146,17 @@ std::string kubevirt_version_note(const kube::KubeVirt* kubevirt) {
         return kubevirt == nullptr || kubevirt->observed_version.empty()
                    ? ""
                    : "the KubeVirt version " + log_value(kubevirt->observed_version.view()) +
-                         " names no release: it is judged as " + newest;
+                         " is not a release version: it is treated as " + newest;
     }
     const auto installed = "KubeVirt " + minor_release_text(*version);
     if (const auto& oldest = version_table.front().since; *version < oldest) {
-        return installed + " is older than virt-scout supports: it is judged as " +
+        return installed + " is older than virt-scout supports: it is treated as " +
                minor_release_text(oldest);
     }
     if (*version >= version_table.back().since) {
         return installed + " is newer than " + newest +
-               ", the newest release that virt-scout knows: it is judged as KubeVirt's main branch "
-               "after that release";
+               ", the newest release that virt-scout knows: it is treated as KubeVirt's main "
+               "branch after that release";
     }
     return {};
 }

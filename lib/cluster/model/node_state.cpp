@@ -52,7 +52,7 @@ std::vector<Grace> graces(const kube::Node& node, const CountingRules& rules,
     if (node.unschedulable) {
         const auto since = cordoned_since(node, cordon_seen);
         out.push_back(since ? Grace{*since + rules.cordoned_for, "it is cordoned"}
-                            : Grace{WallTime{}, "it is cordoned, nobody knows since when"});
+                            : Grace{WallTime{}, "it has been cordoned for an unknown time"});
     }
     const auto* ready = kube::find_condition(node.conditions, "Ready");
     if (ready != nullptr && ready->status != "True") {
@@ -64,8 +64,8 @@ std::vector<Grace> graces(const kube::Node& node, const CountingRules& rules,
 void count(NodeState& state, const std::vector<Grace>& graces, WallTime now) {
     state.not_counted = why_never_counted(state.stock);
     if (state.not_counted.empty() && !state.lacking.empty()) {
-        state.not_counted =
-            "it lacks labels that KubeVirt asks of every node: " + migration::join(state.lacking);
+        state.not_counted = "it lacks labels that KubeVirt requires on every node: " +
+                            migration::join(state.lacking);
     }
     for (const auto& grace : graces) {
         if (!state.not_counted.empty()) {
@@ -175,7 +175,7 @@ std::vector<migration::Reason> why_closed(const NodeState& state) {
         add("the node is not ready", {"node.kubernetes.io/not-ready"});
     }
     if (!state.lacking.empty()) {
-        add("the node lacks labels that the KubeVirt object asks of every node: " +
+        add("the node lacks labels that the KubeVirt object requires on every node: " +
                 migration::join(state.lacking),
             state.lacking);
     }

@@ -135,7 +135,7 @@ void FailedMigrations::add_refusal(const EndedMigration& move, migration::Libvir
     const auto& change = refusal.change;
     if (!(change && change->certain) && !refusal.likeness.empty() &&
         std::ranges::any_of(ended_, is_like_success)) {
-        refusal.change = TargetChange{false, "a similar guest has moved there from the same node"};
+        refusal.change = TargetChange{false, "a similar VM has migrated there from the same node"};
         refusal.likeness.clear();
     }
     refusals_.push_back(std::move(refusal));
@@ -202,8 +202,8 @@ void FailedMigrations::add_own(const Refusal& refusal, FailureEvidence& out) con
                 out);
     if (!is_of_software(what.kind)) {
         out.notes.push_back(name +
-                            " has refused the guest's CPU: labels may hide the same difference on "
-                            "nodes that were not tried");
+                            " rejected the VM's CPU: labels may hide the same difference on nodes "
+                            "that were not tried");
     } else if (!out.elsewhere && !has_succeeded(move.vmi, {}, move.ended)) {
         out.elsewhere = failure_doubt(
             title + " failed on " + name + ", and this node runs the same launcher image: " + cause,
@@ -239,7 +239,7 @@ void FailedMigrations::add_others(const kube::Vmi& vmi, const migration::GuestCp
                         out);
         } else if (mine->second == like && known == out.by_node.end()) {
             add_finding(node,
-                        failure_doubt("the migration of a similar guest failed there: " +
+                        failure_doubt("the migration of a similar VM failed there: " +
                                           migration::describe(what),
                                       what.names),
                         out);
@@ -272,8 +272,8 @@ void FailedMigrations::add_last_failure(const kube::Vmi& vmi, FailureEvidence& o
         out.elsewhere = Finding{Verdict::cannot,
                                 {ReasonCode::not_migratable,
                                  Layer::truth,
-                                 "libvirt on the source refused " + migration_title(move) +
-                                     ", whatever the target: " + std::string{message},
+                                 "libvirt on the source rejected " + migration_title(move) +
+                                     ", regardless of the target: " + std::string{message},
                                  {"unsafeMigrationOverride"}}};
         return;
     }

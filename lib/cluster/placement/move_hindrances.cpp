@@ -53,12 +53,12 @@ std::string version_note(const Objects& objects, const kube::Vmi& vmi) {
         kubevirt->observed_version != kubevirt->target_version) {
         return "KubeVirt is being updated from " + kubevirt->observed_version.str() + " to " +
                kubevirt->target_version.str() +
-               ": the labels of a node, and the VM's next launcher, may be of either version";
+               ": the labels of a node, and the VM's next launcher pod, may come from either "
+               "version";
     }
     if (vmi.labels.contains("kubevirt.io/outdatedLauncherImage")) {
-        return "its launcher is of an earlier version of KubeVirt: the next one is taken to ask "
-               "for "
-               "as much as this one, and may ask for more";
+        return "the launcher pod is from an earlier KubeVirt version: the next one is assumed to "
+               "request the same resources, but may request more";
     }
     return {};
 }
@@ -71,7 +71,7 @@ std::string why_none_begins(const Objects& objects) {
         return {};
     }
     return std::string{limits.outbound == 0 ? outbound_limit : cluster_limit} +
-           " of the KubeVirt object is 0: KubeVirt begins no migration";
+           " of the KubeVirt object is 0: KubeVirt starts no migrations";
 }
 
 RunningMoves running_moves(const Objects& objects, std::string_view node) {
@@ -99,13 +99,13 @@ std::string queue_note(const Objects& objects, const kube::Vmi& vmi) {
         return none;
     }
     const auto waits = [](std::size_t many, const char* where, const char* name, unsigned limit) {
-        return "its migration would wait as Pending for others to end: " + std::to_string(many) +
-               " under way " + where + ", and " + name + " is " + std::to_string(limit);
+        return "the migration would stay Pending until others finish: " + std::to_string(many) +
+               " in progress " + where + ", and " + name + " is " + std::to_string(limit);
     };
     const auto running = running_moves(objects, vmi.node.view());
     const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
     if (running.outbound >= limits.outbound) {
-        return waits(running.outbound, "out of its node", outbound_limit, limits.outbound);
+        return waits(running.outbound, "from its node", outbound_limit, limits.outbound);
     }
     if (running.in_cluster >= limits.in_cluster) {
         return waits(running.in_cluster, "in the cluster", cluster_limit, limits.in_cluster);
@@ -138,7 +138,7 @@ void refuse_under_pressure(const kube::Node& node, std::int64_t priority,
             migration::refuse(answer, {.code = migration::ReasonCode::unschedulable,
                                        .layer = migration::Layer::stock,
                                        .text = "the node has " + std::string{condition} +
-                                               ": its kubelet admits critical pods alone",
+                                               ": its kubelet admits only critical pods",
                                        .keys = std::move(keys)});
         }
     }

@@ -84,7 +84,7 @@ std::vector<NotMigratable> not_migratable_reasons(const kube::Vmi& vmi,
     std::vector<NotMigratable> out;
     if (first != nullptr && first->status == "False") {
         out.push_back({first->reason.str(),
-                       "KubeVirt says that the VMI is not migratable: " + first->reason.str() +
+                       "KubeVirt reports that the VMI is not migratable: " + first->reason.str() +
                            (first->message.empty() ? "" : " (" + first->message.str() + ")")});
     }
     const auto add = [&out](const std::string& reason, const std::string& text) {

@@ -34,8 +34,7 @@ void doubt_absent_claims(const migration::scheduling::Cluster& cluster, Rendered
         const bool absent = claim == nullptr || (claim->bound && cluster.volumes &&
                                                  !cluster.volumes->contains(claim->volume));
         if (absent) {
-            first.open.push_back("its claim " + name +
-                                 ", or the volume of it, is not among the objects");
+            first.open.push_back("the claim " + name + " or its volume is missing from the input");
         }
         return absent;
     });
@@ -71,7 +70,7 @@ migration::Comparison judge_first_launcher(const SchedulingView& view, const Ren
         doubt(std::string{why});
     }
     if (!view.cluster().nodes[at].allocatable || first.pod.requests.empty()) {
-        doubt("free resources are not judged");
+        doubt("free resources are not checked");
     }
     return answer;
 }

@@ -222,24 +222,24 @@ std::vector<std::string> started_there(const Upgrade& upgrade, const MovingVms& 
 
 std::vector<std::string> vmi_notes(const Upgrade& upgrade) {
     if (upgrade.objects.vmis.empty()) {
-        return {"VMIs: there are none among the objects, so none are named"};
+        return {"VMIs: the input has none, so none are listed"};
     }
     const MovingVms vms(upgrade.objects);
     std::vector<std::string> notes;
     if (const auto losing = losing_the_node(upgrade, vms); !losing.empty()) {
-        notes.push_back("VMIs: running elsewhere, could go to " + upgrade.node.meta.name +
-                        " before and cannot now: " + first_names(losing, most_vmis));
+        notes.push_back("VMIs: running on other nodes and no longer able to migrate to " +
+                        upgrade.node.meta.name + ": " + first_names(losing, most_vmis));
     }
     if (const auto there = started_there(upgrade, vms); !there.empty()) {
         if (const auto targets = lost_targets(upgrade); !targets.empty()) {
             notes.push_back("VMIs: running on " + upgrade.node.meta.name +
-                            ", if started before the change can no longer go to " +
+                            " and, if started before the change, no longer able to migrate to " +
                             first_names(targets, most_nodes) + ": " +
                             first_names(there, most_vmis));
         }
     }
     if (notes.empty()) {
-        notes.emplace_back("VMIs: none of those that run loses a target by the change");
+        notes.emplace_back("VMIs: no running VMI loses a target because of the change");
     }
     return notes;
 }
@@ -248,19 +248,20 @@ Result<const CpuProfile*> profile_of(const Objects& objects, const kube::Node& n
                                      std::string_view annotation) {
     const auto name = named_profile(node, annotation);
     if (name.empty()) {
-        return fail(Errc::not_found,
-                    "expected annotation " + std::string{annotation} + " on node " +
-                        node.meta.name + ", found none: " +
-                        (annotation == profile_annotation
-                             ? "no agent has told its CPU profile yet"
-                             : "its CPU profile has not changed since virt-scout keeps it"));
+        return fail(
+            Errc::not_found,
+            "expected annotation " + std::string{annotation} + " on node " + node.meta.name +
+                ", found none: " +
+                (annotation == profile_annotation
+                     ? "no agent has reported its CPU profile yet"
+                     : "its CPU profile has not changed since virt-scout first recorded it"));
     }
     if (const auto* profile = find_profile(objects, name)) {
         return profile;
     }
-    return fail(Errc::not_found, "expected CPUProfile " + std::string{name} + ", which node " +
-                                     node.meta.name + " names, found none among the objects " +
-                                     "(kubectl get cpuprofiles -o yaml)");
+    return fail(Errc::not_found,
+                "expected CPUProfile " + std::string{name} + ", which node " + node.meta.name +
+                    " refers to, found none in the input (kubectl get cpuprofiles -o yaml)");
 }
 
 }  // namespace
@@ -307,20 +308,20 @@ std::string profile_change_note(const CpuProfile& before, const CpuProfile& now,
         migration::upgrade_impact({before.profile, no_facts}, {now.profile, no_facts}, map);
     std::string text = "the CPU profile changed from " + shown(before) + " to " + shown(now);
     if (!impact.comparable) {
-        return text + "; what that means cannot be told: " + impact.advice;
+        return text + "; the impact is not known: " + impact.advice;
     }
     const auto told = [&text](const char* what, const migration::FeatureSet& features) {
         text += std::string{"; "} + what + ": " +
                 (features.empty() ? "none" : first_names(features, most_features));
     };
-    told("features that guests started before have and it no longer offers", impact.missing_after);
-    told("features that guests started now have and it did not offer", impact.missing_before);
+    told("features removed (used by VMs started before the change)", impact.missing_after);
+    told("features added (used by VMs started from now on)", impact.missing_before);
     using migration::ModelKnown;
     if (migration::knows_model(now.profile, impact.model_before) == ModelKnown::no) {
         text += "; its libvirt no longer knows " + impact.model_before;
     }
     if (migration::knows_model(before.profile, impact.model_after) == ModelKnown::no) {
-        text += "; its former libvirt did not know " + impact.model_after;
+        text += "; its previous libvirt did not know " + impact.model_after;
     }
     return text;
 }

@@ -89,10 +89,10 @@ void check_source(const kube::Vmi& vmi, const kube::LauncherPod* launcher, const
     }
     const auto* ready = kube::find_condition(node.conditions, "Ready");
     if (ready != nullptr && ready->status != "True") {
-        out.push_back({Effect::doubt, "source-not-ready",
-                       "the VM's node " + node.meta.name +
-                           " is not ready: it is not known whether the VM and virt-handler, which "
-                           "sends it, still run there"});
+        out.push_back(
+            {Effect::doubt, "source-not-ready",
+             "the VM's node " + node.meta.name +
+                 " is not ready: it is not known whether the VM and virt-handler still run there"});
     }
 }
 

@@ -82,12 +82,12 @@ std::optional<std::string> underway_note(const Objects& objects, const kube::Vmi
     for (const auto& migration : objects.migrations) {
         if (migration.vmi_name == vmi.meta.name && migration.meta.space == vmi.meta.space &&
             !migration.is_final()) {
-            const auto phase = migration.phase.empty() ? "not begun" : migration.phase.str();
+            const auto phase = migration.phase.empty() ? "not started" : migration.phase.str();
             const bool has_target =
                 vmi.migration && !vmi.migration->completed && !vmi.migration->target_node.empty();
-            return "migration " + migration.meta.name + " is under way (" + phase +
+            return "migration " + migration.meta.name + " is in progress (" + phase +
                    (has_target ? ", to " + vmi.migration->target_node.str() : "") +
-                   "): KubeVirt takes no other until it has ended";
+                   "): KubeVirt accepts no other migration until it finishes";
         }
     }
     return std::nullopt;
@@ -106,9 +106,9 @@ std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
     const auto& of_pod = demand.pod.notes;
     notes.insert(notes.end(), of_pod.begin(), of_pod.end());
     if (vm.cpu_model == "host-model" && demand.cpu.doubt.empty()) {
-        notes.push_back("the guest's CPU is taken to be " + demand.cpu.model +
-                        ", as its selectors or the labels of " + vm.node +
-                        " name it; what it really has, only its live XML tells");
+        notes.push_back("the VM's CPU is assumed to be " + demand.cpu.model +
+                        ", based on its selectors or the labels of " + vm.node +
+                        "; only its live XML shows the actual CPU");
     }
     for (auto& note : search.notes()) {
         notes.push_back(std::move(note));
@@ -172,7 +172,7 @@ migration::MovingVm moving_vm(const Objects& objects, const kube::Vmi& vmi,
 std::optional<Reason> why_not_running(const kube::Vmi& vmi) {
     Reason reason{.code = ReasonCode::not_running, .layer = Layer::stock, .text = {}, .keys = {}};
     if (vmi.phase != "Running") {
-        reason.text = "the VMI does not run: its phase is " +
+        reason.text = "the VMI is not running: its phase is " +
                       (vmi.phase.empty() ? "not set yet" : vmi.phase.str());
         return reason;
     }

@@ -102,7 +102,7 @@ std::vector<std::string> commonest(const std::map<std::string, std::size_t>& not
         out.resize(most);
         out.push_back(
             "and " + std::to_string(notes.size() - most) +
-            " more of what is not judged of other VMs: scoutctl where VM --live tells of each");
+            " more notes on unchecked constraints of other VMs: run 'scoutctl where VM' for each");
     }
     return out;
 }
@@ -219,17 +219,18 @@ std::string summary(const ClusterReach& reach) {
         return std::ranges::count(reach.vms, verdict, &VmReach::verdict);
     };
     auto text = std::to_string(count(Verdict::can)) + " of " + std::to_string(reach.vms.size()) +
-                " running VMs can go to another node, each if it went alone";
+                " running VMs can migrate to another node (each evaluated separately)";
     if (const auto stay = count(Verdict::cannot); stay > 0) {
         text += "; " + std::to_string(stay) + " cannot";
     }
     if (const auto open = count(Verdict::unknown); open > 0) {
-        text += "; of " + std::to_string(open) + " it is not known";
+        text += "; " + std::to_string(open) + " unknown";
     }
     if (const auto risky =
             std::ranges::count_if(reach.vms, [](const auto& vm) { return vm.gaps > 0; });
         risky > 0) {
-        text += "; " + std::to_string(risky) + " may be sent by KubeVirt to a node where they fail";
+        text +=
+            "; " + std::to_string(risky) + " may be scheduled to a node where the migration fails";
     }
     return text;
 }

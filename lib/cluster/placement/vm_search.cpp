@@ -159,7 +159,7 @@ void VmSearch::judge_node(std::size_t at, Comparison& answer) const {
     if (!not_judged_.empty() && answer.gate != Verdict::cannot) {
         migration::leave_open(answer, {.code = ReasonCode::not_comparable,
                                        .layer = Layer::stock,
-                                       .text = "the VMI asks for what is not judged here: " +
+                                       .text = "the VMI uses features that are not checked: " +
                                                migration::join(not_judged_),
                                        .keys = not_judged_});
     }
@@ -173,7 +173,7 @@ std::vector<std::string> VmSearch::notes() const {
     if (scheduling_) {
         return scheduling_->notes();
     }
-    return {"affinity, taints other than a cordon's, and free resources are not judged"};
+    return {"affinity, taints (except cordons) and free resources are not checked"};
 }
 
 }  // namespace scout::cluster

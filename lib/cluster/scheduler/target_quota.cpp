@@ -85,9 +85,9 @@ std::optional<migration::Reason> quota_refusal(const ResourceQuota& quota, const
     return migration::Reason{
         .code = migration::ReasonCode::resources,
         .layer = migration::Layer::stock,
-        .text = "ResourceQuota " + quota.meta.name + " has no room for the " +
+        .text = "ResourceQuota " + quota.meta.name + " has no capacity for the " +
                 (first ? "launcher" : "target") + " pod: " + amounts +
-                (first ? "the VMI waits for it" : "the migration would wait without a time-out"),
+                (first ? "the VMI waits for quota" : "the migration would wait without a timeout"),
         .keys = std::move(keys)};
 }
 
@@ -117,7 +117,7 @@ std::optional<migration::Reason> reported_quota_refusal(const ObjectIndex& index
             return migration::Reason{.code = migration::ReasonCode::resources,
                                      .layer = migration::Layer::stock,
                                      .text = "ResourceQuota of namespace " + vmi.meta.space.str() +
-                                             " has refused the target pod of migration " +
+                                             " rejected the target pod of migration " +
                                              move->meta.name,
                                      .keys = {}};
         }

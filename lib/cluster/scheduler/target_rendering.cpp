@@ -55,7 +55,7 @@ template <class Term>
 void limit(std::vector<Term>& terms, const char* what, RenderedTarget& out) {
     if (terms.size() > most_terms) {
         terms.resize(most_terms);
-        out.open.push_back("it has more than " + std::to_string(most_terms) + " " + what);
+        out.open.push_back("the VM has more than " + std::to_string(most_terms) + " " + what);
     }
 }
 
@@ -165,8 +165,8 @@ void take_claims(const ScheduledPod& launcher, const VmiWishes* wishes,
         const auto* found = cluster.find_claim(launcher.pod.space, claim);
         const bool shared = found != nullptr && found->shared;
         if (claim.starts_with(persistent_state) && !shared && cluster.claims) {
-            out.open.push_back("KubeVirt makes a new claim for its persistent state, " + claim +
-                               ", and nobody knows yet from where that can be reached");
+            out.open.push_back("KubeVirt creates a new claim for the VM's persistent state, " +
+                               claim + ", and it is not known yet which nodes can reach it");
         } else {
             out.pod.claims.push_back(claim);
         }
@@ -181,8 +181,9 @@ void drop_untold_claims(const scheduling::Cluster& cluster, RenderedTarget& out)
                             (found != nullptr && found->bound && cluster.volumes &&
                              cluster.volumes->find(found->volume) == cluster.volumes->end());
         if (untold) {
-            out.open.push_back("of its claim " + claim +
-                               ", or the volume of that, nothing was told, though of others was");
+            out.open.push_back(
+                "the claim " + claim +
+                " or its volume is missing from the input, although others are present");
         }
         return untold;
     });
@@ -232,7 +233,7 @@ void take_settings(const ObjectIndex& index, const VmiWishes* wishes, const Sche
     const bool differs = launcher == nullptr ||
                          (!launcher->containers.empty() && launcher->runtime_class != runtime);
     if (!runtime.empty() && differs) {
-        out.open.push_back("its next launcher gets the RuntimeClass " + runtime.str() +
+        out.open.push_back("the next launcher pod uses the RuntimeClass " + runtime.str() +
                            ", whose overhead and node selector are not known");
     }
     const auto& settings = kubevirt->launcher;
@@ -240,8 +241,8 @@ void take_settings(const ObjectIndex& index, const VmiWishes* wishes, const Sche
         (!settings.overhead_ratio.empty() || settings.memory_overcommit ||
          settings.cpu_allocation_ratio)) {
         out.open.emplace_back(
-            "its memory or CPUs cannot be read, so the effect of the KubeVirt object's ratios on "
-            "its next launcher is not known");
+            "the VM's memory or CPUs cannot be read, so the effect of the KubeVirt object's ratios "
+            "on the next launcher pod is not known");
     }
     if (wishes == nullptr || !gate_enabled(kubevirt, "HypervStrictCheck")) {
         return;
@@ -278,7 +279,7 @@ void drop_terms_of_pods(const SchedulingObjects& told, RenderedTarget& out) {
     // One of KubeVirt's keeps launchers of the VM apart.
     if (!pod.affinity.empty() || pod.anti_affinity.size() > 1 || !pod.spread.empty()) {
         out.open.emplace_back(
-            "its affinity or topology spread goes by other pods, and those are not known");
+            "the VM's affinity or topology spread depends on other pods, which are not known");
     }
     pod.affinity.clear();
     pod.spread.clear();
@@ -286,14 +287,15 @@ void drop_terms_of_pods(const SchedulingObjects& told, RenderedTarget& out) {
 
 void add_doubts(const Objects& objects, const kube::Vmi& vmi, RenderedTarget& out) {
     if (!out.amounts_known && !objects.scheduling->pods.empty()) {
-        out.open.emplace_back("its launcher pod, which tells what it takes, is not known");
+        out.open.emplace_back(
+            "the VM's launcher pod is not known, so its resource requests are not known");
     }
     for (const auto* change : {"HotVCPUChange", "HotMemoryChange"}) {
         const auto* condition = kube::find_condition(vmi.conditions, change);
         if (condition != nullptr && condition->status == "True") {
             out.open.emplace_back(
-                "its CPUs or memory are being changed, and its next launcher "
-                "asks for more than the present one");
+                "the VM's CPUs or memory are being changed, so the next launcher pod requests more "
+                "than the current one");
             return;
         }
     }
@@ -309,7 +311,7 @@ RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
     if (wishes != nullptr) {
         out.pod = wishes->pod;
     } else if (!index.objects().scheduling->all_wishes) {
-        out.open.emplace_back("what it says of places cannot be read");
+        out.open.emplace_back("the VM's scheduling constraints cannot be read");
     }
     auto& pod = out.pod;
     pod.space = vmi.meta.space.str();

@@ -39,7 +39,7 @@ std::map<std::string_view, std::string> failing_attachments(const SchedulingView
             continue;
         }
         for (const auto* each : view.index().attach_errors(claim->volume)) {
-            out.emplace(each->node, "attaching the volume of its claim " + name +
+            out.emplace(each->node, "attaching the volume of the claim " + name +
                                         " to the node has failed so far: " + each->error);
         }
     }
@@ -87,7 +87,7 @@ scheduling::Cluster SchedulingView::make_cluster(const kube::Vmi* without) {
             names.insert(pod.space + "/" + pod.name);
         }
         note_ = "launcher pods of " + first_names({names.begin(), names.end()}, 3) +
-                " are missing: what they take is computed from the VMIs";
+                " are missing: their requests are computed from the VMIs";
         unmeasured_nodes_ = std::move(missing.unmeasured_nodes);
     }
     std::ranges::move(missing.pods, std::back_inserter(cluster.pods));
@@ -104,7 +104,7 @@ scheduling::Cluster SchedulingView::make_cluster(const kube::Vmi* without) {
 
 std::string_view SchedulingView::why_use_unknown(std::string_view node) const {
     if (objects().scheduling->with_unread_pods.contains(node)) {
-        return "what one of the node's pods takes cannot be read";
+        return "the requests of a pod on the node cannot be read";
     }
     return unmeasured_nodes_.contains(node)
                ? "the launcher pod of a VMI on the node is missing, and its memory is not known"
@@ -129,8 +129,8 @@ VmScheduling::VmScheduling(const SchedulingView& view, const kube::Vmi& vmi,
       attach_errors_(failing_attachments(view, target_.pod)) {
     if (target_.least != target_.pod.requests && may_exceed_quota(view.index(), vmi, launcher)) {
         target_.open.emplace_back(
-            "whether the target pod fits a ResourceQuota is not known: the KubeVirt object and the "
-            "present launcher disagree on its requests");
+            "it is not known whether the target pod fits a ResourceQuota: the KubeVirt object and "
+            "the current launcher pod disagree on its requests");
     }
 }
 
@@ -204,13 +204,13 @@ void VmScheduling::judge(std::size_t at, bool carries, migration::Comparison& an
             continue;
         }
         if (reason.code == ReasonCode::taint && is_tolerated_perhaps(node)) {
-            migration::leave_open(answer,
-                                  doubt(reason.text + " by the VM, but by its present launcher",
-                                        std::move(reason.keys)));
+            migration::leave_open(
+                answer, doubt(reason.text + " by the VM, but its current launcher pod tolerates it",
+                              std::move(reason.keys)));
         } else if (may_fit(reason, at)) {
             migration::leave_open(
                 answer, doubt(reason.text + "; the target pod may request less, because the "
-                                            "KubeVirt object and the present launcher disagree",
+                                            "KubeVirt object and the current launcher pod disagree",
                               std::move(reason.keys)));
         } else if (finding.verdict == Verdict::cannot) {
             migration::refuse(answer, std::move(reason));
@@ -241,9 +241,10 @@ void VmScheduling::add_doubts(const scheduling::Node& node, migration::Compariso
     for (const auto& [key, value] : target_.perhaps_asked) {
         if (node.labels.find(key) != value) {
             migration::leave_open(
-                answer, doubt("its present launcher asks for " + migration::pair_text(key, value) +
-                                  ", which neither the VM nor KubeVirt does, and the node has not",
-                              {key}));
+                answer,
+                doubt("the current launcher pod requires " + migration::pair_text(key, value) +
+                          ", which the node lacks; neither the VM nor KubeVirt requires it",
+                      {key}));
         }
     }
     for (const auto& why : target_.open) {
@@ -257,7 +258,7 @@ void VmScheduling::add_doubts(const scheduling::Node& node, migration::Compariso
     }
     if (knows_resources() && !node.allocatable) {
         migration::leave_open(
-            answer, doubt("the node does not tell what it has for pods", {"allocatable"}));
+            answer, doubt("the node does not report its allocatable resources", {"allocatable"}));
     }
 }
 
@@ -268,26 +269,28 @@ std::vector<std::string> VmScheduling::notes() const {
     const auto& cluster = view_.cluster();
     const auto& missing = view_.missing_launchers_note();
     if (told.pods.empty() && !missing.empty()) {
-        out.emplace_back("no other pods are known: only what VMIs take or keep away is counted");
+        out.emplace_back(
+            "no other pods are known: only the requests and anti-affinity of VMIs are counted");
     } else if (told.pods.empty() || !told.all_pods) {
         out.emplace_back(
-            "no other pods are known: whether what it asks for is free, and what others keep "
-            "away, is not judged");
+            "no other pods are known: free resources and the anti-affinity of other pods are not "
+            "checked");
     } else if (target_.amounts_known && !knows_resources()) {
-        out.emplace_back("no node tells what it has for pods: free resources are not judged");
+        out.emplace_back("no node reports allocatable resources: free resources are not checked");
     } else if (view_.index().has_only_launchers()) {
         out.emplace_back(
-            "of all pods only launchers are known: what others take or keep away is not counted");
+            "only launcher pods are known: the requests and anti-affinity of other pods are not "
+            "counted");
     }
     if (!told.pods.empty() && !missing.empty()) {
         out.push_back(missing);
     }
     if (!claims.empty() && (!cluster.claims || !cluster.volumes)) {
-        out.push_back("from where its volumes can be reached is not judged: " +
+        out.push_back("volume topology is not checked: " +
                       std::string{!cluster.claims ? "the claims " : "the volumes of the claims "} +
                       name_list(claims, claims.size()) + " are not known");
     } else if (!claims.empty() && told.csi_nodes.empty()) {
-        out.emplace_back("how many volumes a node takes is not judged: no CSINodes are known");
+        out.emplace_back("volume limits are not checked: no CSINodes are known");
     }
     return out;
 }

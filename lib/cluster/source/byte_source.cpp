@@ -93,7 +93,7 @@ public:
             const int code = ::inflate(&stream_, Z_NO_FLUSH);
             ended_ = code == Z_STREAM_END;
             if (code != Z_OK && !ended_) {
-                const char* why = stream_.msg == nullptr ? "it breaks off" : stream_.msg;
+                const char* why = stream_.msg == nullptr ? "unexpected end of data" : stream_.msg;
                 return fail(Errc::invalid, std::string{"damaged: "} + why);
             }
         }
@@ -147,7 +147,7 @@ Result<ByteSource> file_source(const std::filesystem::path& path) {
         return errno_fault();
     }
     if (!S_ISREG(info.st_mode)) {
-        return fail(Errc::invalid, "expected a file, found something else");
+        return fail(Errc::invalid, "not a regular file");
     }
     return descriptor_source(std::move(descriptor));
 }

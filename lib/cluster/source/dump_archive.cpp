@@ -60,7 +60,7 @@ public:
 
     Status read(const std::function<Status(ArchiveEntry)>& visit) {
         if (!archive_) {
-            return fail(Errc::unavailable, "no memory to read an archive");
+            return fail(Errc::unavailable, "not enough memory to read an archive");
         }
         library_.read_support_filter_bzip2(archive_.get());
         library_.read_support_filter_xz(archive_.get());
@@ -131,8 +131,8 @@ private:
             return fail(*source_fault_);
         }
         const char* const why = library_.error_string(archive_.get());
-        return fail(Errc::invalid,
-                    std::string{"cannot be unpacked: "} + (why == nullptr ? "it breaks off" : why));
+        return fail(Errc::invalid, std::string{"cannot be unpacked: "} +
+                                       (why == nullptr ? "unexpected end of data" : why));
     }
 
     const Libarchive& library_;

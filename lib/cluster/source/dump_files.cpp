@@ -51,7 +51,7 @@ tl::unexpected<Error> unreadable(const fs::path& path, const std::error_code& er
 
 Status too_many(const fs::path& folder, std::size_t limit) {
     return fail(Errc::invalid, folder.string() + ": expected at most " + std::to_string(limit) +
-                                   " files, found more: name the folders that matter");
+                                   " files, found more: specify only the relevant folders");
 }
 
 bool is_open_to_us(const fs::path& folder) {
@@ -195,7 +195,7 @@ private:
     Status read_entries(const ByteSource& source, const StreamOrigin& origin) {
         if (origin.archives == most_nested_archives) {
             return fail(Errc::invalid, "expected at most " + std::to_string(most_nested_archives) +
-                                           " archives within each other, found more");
+                                           " nested archives, found more");
         }
         auto read = read_archive(source, [this, &origin](ArchiveEntry entry) {
             read_entry(std::move(entry), origin);
@@ -238,9 +238,10 @@ private:
     }
 
     void exceed(const std::string& limit) {
-        within_limits_ = fail(Errc::invalid, "expected at most " + limit +
-                                                 " in archives, found more: unpack what matters "
-                                                 "and name its folder");
+        within_limits_ = fail(
+            Errc::invalid,
+            "expected at most " + limit +
+                " in archives, found more: unpack the relevant files and specify their folder");
     }
 
     bool count_unpacked(std::size_t bytes) {

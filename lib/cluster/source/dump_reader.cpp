@@ -80,8 +80,8 @@ void DumpReader::tell_all_but_one(const std::vector<kube::KubeVirt>& kubevirts) 
         if (counts != nullptr && !kubevirt.phase.empty() && &kubevirt != counts) {
             walk_.leave_out(
                 {.place = full_name(kubevirt.meta),
-                 .reason = "a second KubeVirt object with a phase, and a cluster has one; " +
-                           full_name(counts->meta) + " counts",
+                 .reason = "a second KubeVirt object has a phase, but a cluster has only one; " +
+                           full_name(counts->meta) + " is used",
                  .loss = Loss::none});
         }
     }

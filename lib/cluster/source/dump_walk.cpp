@@ -97,7 +97,7 @@ void DumpWalk::read_file(const DumpFile& file) {
             read_text(file, kube::PaddedText::of(block.text), block.line);
         }
     } else if (!is_foreign(file.text->view())) {
-        leave_out(file.place, "expected objects of Kubernetes, found pasted text without any");
+        leave_out(file.place, "expected Kubernetes objects, found pasted text without any");
     }
     may_be_foreign_ = false;
 }
@@ -151,8 +151,8 @@ bool DumpWalk::is_foreign(std::string_view text) const {
 
 std::vector<LeftOut> DumpWalk::take_left_out() {
     if (not_kept_ > 0) {
-        left_out_.push_back({.place = "and " + std::to_string(not_kept_) + " more",
-                             .reason = "too many to be listed"});
+        left_out_.push_back(
+            {.place = "and " + std::to_string(not_kept_) + " more", .reason = "too many to list"});
     }
     return std::exchange(left_out_, {});
 }
@@ -218,7 +218,7 @@ void DumpWalk::read_item(const std::string& place, kube::PaddedText text, std::s
                          std::string_view kind) {
     if (const auto upstream = kind_of_unknown_group(group, kind); !upstream.empty()) {
         leave_out({.place = place,
-                   .reason = fmt::format("{} is of the unknown API group {}", kind, group),
+                   .reason = fmt::format("{} has the unknown API group {}", kind, group),
                    .kind = std::string{upstream},
                    .loss = Loss::unknown_group});
         return;
@@ -269,16 +269,16 @@ void DumpWalk::leave_out_kindless(const std::string& place, std::string_view tex
                                   std::string_view api_version, std::string_view name) {
     // kubectl prints a list's kind after its items.
     if (!api_version.empty() && text.find(R"("items":)") != std::string_view::npos) {
-        leave_out(place, "expected 'kind' after the items, found none: the list is cut off");
+        leave_out(place, "expected 'kind' after the items, found none: the list is truncated");
     } else if (!may_be_foreign_ || lists_ > 0 || !name.empty()) {
-        leave_out(place, "expected an object of Kubernetes, found no 'kind'");
+        leave_out(place, "expected a Kubernetes object, found no 'kind'");
     }
 }
 
 void DumpWalk::read_list(const std::string& place, const Result<kube::ListDocument>& list,
                          std::string_view kind) {
     if (!list || lists_ == most_lists) {
-        leave_out(place, list ? "lists within lists" : list.error().message);
+        leave_out(place, list ? "nested lists are not supported" : list.error().message);
         return;
     }
     if (list->items.empty()) {

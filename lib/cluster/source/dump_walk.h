@@ -128,14 +128,13 @@ Result<bool> KnownObjects<Object>::put(DumpWalk& walk, Result<Object> object) {
     }
     const auto& before = place->second.meta;
     if (object->meta.uid != before.uid && !object->meta.uid.empty() && !before.uid.empty()) {
-        walk.leave_out(
-            {.place = object->meta.space.empty()
-                          ? object->meta.name
-                          : object->meta.space.str() + "/" + object->meta.name,
-             .reason = "there twice with different UIDs, so of two clusters, or made anew; the one "
-                       "of the "
-                       "higher resourceVersion counts: give the objects of one cluster and moment",
-             .loss = Loss::none});
+        walk.leave_out({.place = object->meta.space.empty()
+                                     ? object->meta.name
+                                     : object->meta.space.str() + "/" + object->meta.name,
+                        .reason = "appears twice with different UIDs (from two clusters, or "
+                                  "recreated); the one with the higher resourceVersion is used: "
+                                  "provide objects from one cluster at one point in time",
+                        .loss = Loss::none});
     }
     if (kube::compare_versions(object->meta.version, before.version) != kube::VersionOrder::older) {
         place->second = std::move(*object);

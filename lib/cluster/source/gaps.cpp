@@ -92,7 +92,7 @@ public:
             const auto vmi = running.find(pod.vmi_uid);
             if (vmi != running.end() && pod.node != vmi->second->node && !pod.is_final() &&
                 !pod.deletion && !pod.migration_uid.empty() && !known.contains(pod.migration_uid)) {
-                absent.insert("that of " + full_name(vmi->second->meta));
+                absent.insert("the migration of " + full_name(vmi->second->meta));
             }
         }
         add_referenced("VirtualMachineInstanceMigration", "target pods", absent);
@@ -265,7 +265,7 @@ std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
     for (const auto& vmi : records.vmis) {
         if (vmi.phase == "Running" && vmi.move && vmi.move->is_under_way() && !vmi.move->failed &&
             finder.is_asked(vmi) && !with_migration.contains(full_name(vmi.meta))) {
-            absent.insert("that of " + full_name(vmi.meta));
+            absent.insert("the migration of " + full_name(vmi.meta));
         }
     }
     finder.add_referenced("VirtualMachineInstanceMigration", "migrating VMIs", absent);

@@ -24,7 +24,7 @@ void TakeApart::take_aside(Twofold<Main, Aside>& each, std::vector<Aside>& aside
         return;
     }
     left_out_.push_back({.place = full_name(each.meta),
-                         .reason = "what kube-scheduler goes by cannot be read: " + each.fault,
+                         .reason = "the scheduling fields cannot be read: " + each.fault,
                          .loss = Loss::none});
 }
 

@@ -10,8 +10,8 @@ namespace scout::migration {
 /// most 253 bytes.
 [[nodiscard]] bool is_label_key(std::string_view text) noexcept;
 inline constexpr std::string_view label_key_rule =
-    "a label's name: at most 63 letters, digits, '-', '_' and '.', the first and last a letter or "
-    "digit, perhaps behind a DNS name and '/'";
+    "a label name: at most 63 letters, digits, '-', '_' and '.', starting and ending with a letter "
+    "or digit, with an optional DNS name and '/' as prefix";
 
 /// Labels of lower-case letters, digits and '-' with '.' between, at most 253 bytes in all: names
 /// of nodes, and of most objects.
@@ -23,7 +23,7 @@ inline constexpr std::string_view dns_subdomain_rule =
 /// letters or digits.
 [[nodiscard]] bool is_label_value(std::string_view text) noexcept;
 inline constexpr std::string_view label_value_rule =
-    "a label's value: at most 63 letters, digits, '-', '_' and '.', the first and last a letter or "
-    "digit";
+    "a label value: at most 63 letters, digits, '-', '_' and '.', starting and ending with a "
+    "letter or digit";
 
 }  // namespace scout::migration

@@ -79,8 +79,8 @@ std::optional<Scale> scale_of(std::string_view suffix) noexcept {
 
 std::string expectation(std::string_view found) {
     constexpr std::size_t shown = 40;
-    return "expected a quantity: a number that is not negative, with nothing behind it or one of "
-           "Ki Mi Gi Ti Pi Ei n u m k M G T P E, or e and a power of ten; found '" +
+    return "expected a quantity: a non-negative number with an optional suffix (Ki Mi Gi Ti Pi Ei "
+           "n u m k M G T P E) or exponent (such as e3); found '" +
            std::string{found.substr(0, shown)} + (found.size() > shown ? "…'" : "'");
 }
 

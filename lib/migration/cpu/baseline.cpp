@@ -103,13 +103,14 @@ std::string difference(const std::vector<NamedProfile>& profiles, const std::vec
         const auto& first = hosts.front();
         if (first.vendor.empty() || host.vendor.empty()) {
             return "the documents do not name the CPU vendor of every host: " + first.name +
-                   " is of " + or_unstated(first.vendor) + ", " + host.name + " of " +
+                   " is " + or_unstated(first.vendor) + ", " + host.name + " is " +
                    or_unstated(host.vendor) + "; no model lets guests migrate between vendors";
         }
         if (host.vendor != first.vendor) {
             return "vendors differ: " + first.name + " is " + first.vendor + ", " + host.name +
                    " is " + host.vendor +
-                   "; no model lets guests migrate between vendors, even where a name is common";
+                   "; no model lets guests migrate between vendors, even if both list the same "
+                   "name";
         }
     }
     return {};
@@ -125,8 +126,8 @@ std::vector<std::string> common_models(const std::vector<Host>& hosts) {
 
 std::string choice_text(const std::string& model, const FeatureSet& common, const CpuMap* map) {
     if (map == nullptr) {
-        return "usable on every host; there is no cpu_map, so the models that they share were not "
-               "ranked by size";
+        return "usable on every host; the common models were not ranked by size because there is "
+               "no cpu_map";
     }
     FeatureSet unranked;
     for (const auto& name : common) {
@@ -135,15 +136,15 @@ std::string choice_text(const std::string& model, const FeatureSet& common, cons
         }
     }
     if (map->find(model) == nullptr) {
-        return "usable on every host; the cpu_map knows no model that they share, so those were "
-               "not ranked by size";
+        return "usable on every host; the common models were not ranked by size because the "
+               "cpu_map knows none of them";
     }
     const auto ranked = common.size() - unranked.size();
     auto text = ranked == 1 ? std::string("the only ranked model that is usable on every host")
                             : "the largest of " + std::to_string(ranked) +
                                   " models that are usable on every host";
     if (!unranked.empty()) {
-        text += "; not ranked, for the cpu_map does not know them: " + join(unranked);
+        text += "; not ranked because the cpu_map does not know them: " + join(unranked);
     }
     return text;
 }
@@ -180,8 +181,7 @@ void weigh(const std::vector<Host>& hosts, const std::string& chosen, const CpuM
         out.custom_features = custom_features(hosts, *model);
     } else {
         out.reason +=
-            "; there is no custom baseline, for a set of features is not known (see the "
-            "losses)";
+            "; there is no custom baseline because a feature set is not known (see the losses)";
     }
 }
 

@@ -27,11 +27,10 @@ std::optional<Reason> check_virt_type(const std::string& virt_type) {
         return std::nullopt;
     }
     if (virt_type == emulation) {
-        return truth_reason(
-            ReasonCode::virt_type,
-            "emulation (domain type qemu) is not KVM: what it offers says nothing of "
-            "the host's CPU, so no migration facts may be drawn",
-            {virt_type});
+        return truth_reason(ReasonCode::virt_type,
+                            "emulation (domain type qemu) is not KVM: it does not describe the "
+                            "host's CPU, so migration cannot be evaluated",
+                            {virt_type});
     }
     return truth_reason(ReasonCode::virt_type,
                         "domain type " + virt_type + " is not KVM: only KVM guests are compared",
@@ -52,7 +51,7 @@ std::optional<Reason> check_identity(const std::string& virt_type, const std::st
     }
     if (virt_type.empty() && !bare) {
         return truth_reason(ReasonCode::not_comparable,
-                            "the document names no domain type, so it need not be of KVM",
+                            "the document names no domain type, so it may not describe KVM",
                             {"domain"});
     }
     if (arch.empty() && !bare) {
@@ -120,12 +119,12 @@ void check_generation(const GuestCpu& guest, const Profile& target, Findings& fi
     if (guest.model == own || (named != nullptr && named->usable == Usable::yes)) {
         return;
     }
-    findings.unknown(truth_reason(ReasonCode::model,
-                                  "the guest's CPU is a " + guest.model + ", the target's a " +
-                                      own + ", and the target does not name " + guest.model +
-                                      " as usable: features alone do not tell generations of "
-                                      "s390x apart",
-                                  {guest.model, own}));
+    findings.unknown(
+        truth_reason(ReasonCode::model,
+                     "the guest's CPU is a " + guest.model + ", the target's is a " + own +
+                         ", and the target does not list " + guest.model +
+                         " as usable: features alone do not distinguish s390x generations",
+                     {guest.model, own}));
 }
 
 /// The guest arrives with its model's name, and libvirt refuses a name that it does not know
@@ -138,14 +137,17 @@ void check_model(const GuestCpu& guest, const Profile& target, Findings& finding
                                           ", but neither does the node that runs the guest",
                                       {guest.model}));
     } else if (known == ModelKnown::no) {
-        findings.cannot(truth_reason(ReasonCode::model,
-                                     "the target's libvirt does not know CPU model " + guest.model,
-                                     {guest.model}));
+        findings.cannot(
+            truth_reason(ReasonCode::model,
+                         (target.from_labels ? "the node has no label for CPU model "
+                                             : "the target's libvirt does not know CPU model ") +
+                             guest.model,
+                         {guest.model}));
     } else if (known == ModelKnown::not_labelled) {
         findings.unknown(truth_reason(
             ReasonCode::model,
             "the target's labels do not say whether its libvirt knows CPU model " + guest.model +
-                ": KubeVirt labels no obsolete model, and before 1.6.4 no unusable one",
+                ": KubeVirt does not label obsolete models or, before 1.6.4, unusable ones",
             {guest.model}));
     }
 }
@@ -158,7 +160,9 @@ void check_machine(const GuestCpu& guest, const Profile& target, Findings& findi
         return;
     }
     findings.cannot(truth_reason(ReasonCode::machine_type,
-                                 "the target does not offer machine type " + guest.machine,
+                                 (target.from_labels ? "the node has no label for machine type "
+                                                     : "the target does not offer machine type ") +
+                                     guest.machine,
                                  {guest.machine}));
 }
 
@@ -168,7 +172,7 @@ void check_tsc(const GuestCpu& guest, const HostFacts& facts, Findings& findings
         if (guest.mode == CpuMode::custom && contains(guest.require, "invtsc")) {
             findings.cannot(truth_reason(ReasonCode::tsc,
                                          "the guest has invtsc and no pinned TSC frequency: "
-                                         "libvirt and QEMU migrate no such guest",
+                                         "libvirt and QEMU cannot migrate it",
                                          {"invtsc"}));
         }
         return;
@@ -201,7 +205,7 @@ void check_address_bits(const GuestCpu& guest, const Profile& target, Findings& 
                                std::to_string(*guest.address_bits) + " bits";
     if (!limit) {
         findings.unknown(truth_reason(
-            ReasonCode::feature, wanted + " and the target does not name its own (maxphysaddr)",
+            ReasonCode::feature, wanted + " and the target does not report its width (maxphysaddr)",
             {"maxphysaddr"}));
     } else if (*guest.address_bits > *limit) {
         findings.cannot(
@@ -218,14 +222,14 @@ void check_vcpus(const GuestCpu& guest, const Profile& target, Findings& finding
     }
     const auto& told_of = target.asked_machine;
     const auto text = "the guest may have " + std::to_string(guest.vcpus) +
-                      " vCPUs, the target takes at most " + std::to_string(*target.max_vcpus) +
+                      " vCPUs, the target supports at most " + std::to_string(*target.max_vcpus) +
                       " with machine type " + or_unstated(told_of);
     if (!guest.machine.empty() && guest.machine == told_of) {
         findings.cannot(truth_reason(ReasonCode::machine_type, text, {"vcpu", told_of}));
         return;
     }
     findings.unknown(truth_reason(ReasonCode::machine_type,
-                                  text + "; ask it for that of the guest, " +
+                                  text + "; query the limit for the guest's machine type, " +
                                       or_unstated(guest.machine) +
                                       " (`virsh domcapabilities --machine`)",
                                   {"vcpu", told_of}));
@@ -236,12 +240,12 @@ void check_ties(const GuestCpu& guest, Findings& findings) {
     if (!guest.ties || guest.ties->empty()) {
         return;
     }
-    findings.unknown(truth_reason(
-        ReasonCode::not_comparable,
-        "not judged: the guest has " + join(*guest.ties) +
-            "; check that libvirt and KubeVirt migrate such a guest (condition LiveMigratable of "
-            "its VMI) and that the target has the same to give",
-        *guest.ties));
+    findings.unknown(
+        truth_reason(ReasonCode::not_comparable,
+                     "not checked: the guest has " + join(*guest.ties) +
+                         "; verify that libvirt and KubeVirt can migrate such a guest (the VMI's "
+                         "LiveMigratable condition) and that the target provides the same",
+                     *guest.ties));
 }
 
 /// Everything but the features.
@@ -264,6 +268,16 @@ void check_facts(const TruthGuest& guest, const TruthTarget& target, Findings& f
     check_ties(guest.cpu, findings);
 }
 
+/// Says that the target lacks features, in terms of where that is known from.
+std::string lacks_features_text(const Profile& target, const FeatureSet& features) {
+    if (!target.from_labels) {
+        return "the target's hypervisor cannot enable " + join(features);
+    }
+    return (features.size() == 1 ? "the node has no label for the CPU feature "
+                                 : "the node has no label for the CPU features ") +
+           join(features);
+}
+
 /// Answers what is missing for certain.
 FeatureSet check_features(const TruthGuest& guest, const TruthTarget& target, const FeatureFit& fit,
                           Findings& findings) {
@@ -274,17 +288,15 @@ FeatureSet check_features(const TruthGuest& guest, const TruthTarget& target, co
     }
     auto missing = subtract(fit.missing, guest.cpu.lost);
     if (const auto perhaps = subtract(fit.missing, missing); !perhaps.empty()) {
-        findings.unknown(truth_reason(
-            ReasonCode::feature,
-            "the guest may have " + join(perhaps) +
-                " since its start, which its own node lists no longer and the target's hypervisor "
-                "cannot enable: its live XML tells",
-            perhaps));
+        findings.unknown(truth_reason(ReasonCode::feature,
+                                      lacks_features_text(target.host.profile, perhaps) +
+                                          ", which the guest may still use although its own node "
+                                          "no longer lists them: check its live XML",
+                                      perhaps));
     }
     if (!missing.empty()) {
         findings.cannot(truth_reason(ReasonCode::feature,
-                                     "the target's hypervisor cannot enable " + join(missing),
-                                     missing));
+                                     lacks_features_text(target.host.profile, missing), missing));
     }
     return missing;
 }
@@ -316,8 +328,8 @@ std::optional<Reason> not_comparable(const Profile& profile) {
     }
     if (!profile.host_model || profile.host_model->name.empty()) {
         constexpr std::string_view not_offered =
-            "libvirt offers no host-model there, so what its hypervisor can enable is not known; "
-            "see that /dev/kvm is there and ask again with `virsh domcapabilities --virttype kvm`";
+            "libvirt offers no host-model on the host, so its CPU features are not known; check "
+            "that /dev/kvm exists and run `virsh domcapabilities --virttype kvm` again";
         return truth_reason(
             ReasonCode::not_comparable,
             profile.no_host_model.empty() ? std::string{not_offered} : profile.no_host_model,
@@ -333,8 +345,7 @@ std::optional<Reason> not_comparable(const GuestCpu& guest) {
     if (guest.mode == CpuMode::host_passthrough) {
         return truth_reason(
             ReasonCode::not_comparable,
-            "the guest has its host's CPU passed through: the document does not say "
-            "which features it has",
+            "the guest uses host-passthrough: the document does not list its CPU features",
             {"host-passthrough"});
     }
     if (guest.model.empty()) {

@@ -47,7 +47,7 @@ std::string unknown_model(const std::string& arch, const std::string& model, con
     }
     if (map == nullptr) {
         return "the document does not list every feature of model " + model +
-               " and no cpu_map is at hand" + fetch_map;
+               " and no cpu_map is available" + fetch_map;
     }
     return "the cpu_map " + map->name() + " does not know model " + model + fetch_map;
 }
@@ -100,7 +100,7 @@ EffectiveSet supported_features(const Profile& profile, const CpuMap* map) {
         return set;
     }
     if (!profile.host_model) {
-        return not_known("libvirt offers no host-model there", "host-model", nullptr);
+        return not_known("libvirt offers no host-model on the host", "host-model", nullptr);
     }
     auto set = effective_features(offered_cpu(profile), map);
     if (set.known() && profile.origin == ProfileOrigin::bare_cpu) {

@@ -31,7 +31,7 @@ Side side_of(const Profile& profile, const CpuMap* map) {
 
 std::string another_machine(const char* what, const std::string& before, const std::string& after) {
     return std::string{"the "} + what + " changed from " + or_unstated(before) + " to " +
-           or_unstated(after) + ": this is another machine";
+           or_unstated(after) + ": this is a different machine";
 }
 
 /// Why the two are not of one machine on which facts may be drawn, the plainest reason first; empty
@@ -76,8 +76,8 @@ void compare_machines(const Profile& before, const Profile& after, UpgradeImpact
     const bool old_told = !before.machines.empty();
     const bool new_told = !after.machines.empty();
     if (!old_told || !new_told) {
-        out.notes.push_back("machine types: not known, for " + silent(old_told, new_told) +
-                            " not list them (capabilities.xml of a labeller folder does)");
+        out.notes.push_back("machine types: not known because " + silent(old_told, new_told) +
+                            " not list them (capabilities.xml in a labeller folder does)");
         return;
     }
     out.machines_missing_after = subtract(before.machines, after.machines);
@@ -85,11 +85,11 @@ void compare_machines(const Profile& before, const Profile& after, UpgradeImpact
     if (!out.machines_missing_after->empty()) {
         out.notes.push_back(
             "machine types: no longer offered: " + join(*out.machines_missing_after) +
-            "; guests of these types cannot migrate to it nor start there");
+            "; guests of these types cannot migrate to the host or start on it");
     }
     if (!out.machines_missing_before->empty()) {
         out.notes.push_back("machine types: new: " + join(*out.machines_missing_before) +
-                            "; guests of these types cannot go to hosts that were not changed yet");
+                            "; guests of these types cannot migrate to unchanged hosts");
     }
 }
 
@@ -99,9 +99,9 @@ std::string tsc_text(std::uint64_t hz, bool scalable) {
 
 void compare_tsc(const HostFacts& before, const HostFacts& after, UpgradeImpact& out) {
     if (!before.tsc_hz || !after.tsc_hz) {
-        out.notes.push_back("TSC: not known, for " +
+        out.notes.push_back("TSC: not known because " +
                             silent(before.tsc_hz.has_value(), after.tsc_hz.has_value()) +
-                            " not tell its frequency; guests with a pinned TSC are not judged");
+                            " not report the frequency; guests with a pinned TSC are not checked");
         return;
     }
     if (before.tsc_hz == after.tsc_hz && before.tsc_scalable == after.tsc_scalable) {
@@ -111,18 +111,20 @@ void compare_tsc(const HostFacts& before, const HostFacts& after, UpgradeImpact&
     const bool fits_back = tsc_acceptable(*after.tsc_hz, *before.tsc_hz, before.tsc_scalable);
     auto note = "TSC: changed from " + tsc_text(*before.tsc_hz, before.tsc_scalable) + " to " +
                 tsc_text(*after.tsc_hz, after.tsc_scalable) +
-                "; guests pinned to the frequency before " +
-                (fits ? "still fit" : "cannot migrate to it");
+                "; guests pinned to the old frequency " +
+                (fits ? "still fit" : "cannot migrate to the host");
     if (before.tsc_scalable && !after.tsc_scalable) {
-        note += "; those pinned to lower ones cannot, for it no longer scales";
+        note +=
+            "; guests pinned to a lower frequency cannot migrate to the host, because it no longer "
+            "scales";
     }
     if (!fits_back) {
-        note += "; guests pinned to the new one cannot go to hosts that were not changed yet";
+        note += "; guests pinned to the new frequency cannot migrate to unchanged hosts";
     }
     if (after.tsc_scalable && !before.tsc_scalable) {
         note +=
-            "; guests pinned to ones lower than both cannot go to hosts that were not changed "
-            "yet, for those do not scale";
+            "; guests pinned below both frequencies cannot migrate to unchanged hosts, which "
+            "cannot scale";
     }
     out.notes.push_back(std::move(note));
 }
@@ -131,17 +133,18 @@ void compare_addresses(const Profile& before, const Profile& after, UpgradeImpac
     const auto old_limit = address_limit(before);
     const auto new_limit = address_limit(after);
     if (!old_limit || !new_limit) {
-        out.notes.push_back("physical addresses: width not known, for " +
-                            silent(old_limit.has_value(), new_limit.has_value()) +
-                            " not tell it (maxphysaddr); guests with a fixed width are not judged");
+        out.notes.push_back(
+            "physical addresses: width not known because " +
+            silent(old_limit.has_value(), new_limit.has_value()) +
+            " not report it (maxphysaddr); guests with a fixed width are not checked");
     } else if (*old_limit != *new_limit) {
         const bool narrower = *new_limit < *old_limit;
         out.notes.push_back("physical addresses: changed from " + std::to_string(*old_limit) +
                             " to " + std::to_string(*new_limit) +
                             " bits; guests with a fixed width over " +
                             std::to_string(narrower ? *new_limit : *old_limit) +
-                            (narrower ? " bits cannot migrate to it"
-                                      : " bits cannot go to hosts that were not changed yet"));
+                            (narrower ? " bits cannot migrate to the host"
+                                      : " bits cannot migrate to unchanged hosts"));
     }
 }
 
@@ -172,15 +175,15 @@ std::string compare_features(const Profile& before, const Profile& after,
 std::string features_advice(const UpgradeImpact& impact) {
     if (!impact.missing_after.empty()) {
         return "restart guests that were started before the change: the host no longer offers " +
-               join(impact.missing_after) + ", so they cannot migrate to it or to its equals";
+               join(impact.missing_after) + ", so they cannot migrate to it or to identical hosts";
     }
     if (!impact.missing_before.empty()) {
         return "none needed for the CPU features of guests started before the change; guests "
                "started now use " +
-               join(impact.missing_before) + " and cannot go to hosts that were not changed yet";
+               join(impact.missing_before) + " and cannot migrate to unchanged hosts";
     }
-    return "none needed for CPU features: those of guests started before and after the change are "
-           "there on both sides";
+    return "none needed for CPU features: guests started before or after the change run on both "
+           "changed and unchanged hosts";
 }
 
 /// A guest migrates with its model's name, so the libvirt on the other side must know that name.
@@ -195,9 +198,8 @@ std::string cpu_advice(const Profile& before, const Profile& after, const Upgrad
             impact.model_before + (none_needed ? "" : "; " + advice);
     }
     if (knows_model(before, impact.model_after) == ModelKnown::no) {
-        advice +=
-            "; guests started now have CPU model " + impact.model_after +
-            " and cannot go to hosts that were not changed yet, whose libvirt does not know it";
+        advice += "; guests started now have CPU model " + impact.model_after +
+                  " and cannot migrate to unchanged hosts, whose libvirt does not know it";
     }
     return advice;
 }
@@ -230,8 +232,8 @@ UpgradeImpact upgrade_impact(Target before, Target after, const CpuMap* map) {
                               : "cannot be compared: " + why;
     if (!out.notes.empty()) {
         const bool lost = out.machines_missing_after && !out.machines_missing_after->empty();
-        out.advice += lost ? "; guests of machine types that are gone need another one" : "";
-        out.advice += "; see the notes for the rest";
+        out.advice += lost ? "; guests that use a removed machine type need a different one" : "";
+        out.advice += "; see the notes for other changes";
     }
     return out;
 }

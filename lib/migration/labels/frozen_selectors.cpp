@@ -64,7 +64,7 @@ void find_causes(const std::vector<Selector>& selectors, const Labels* source,
 std::string dropping_text(const std::vector<Selector>& selectors, const FrozenGuest& guest,
                           const FrozenSelectors& found) {
     if (!found.still_required.empty()) {
-        return "; dropping the selectors alone does not help: the live domain still requires " +
+        return "; removing the selectors alone does not help: the live domain still requires " +
                join(found.still_required) + ", so the guest must be restarted";
     }
     const bool stale_feature =
@@ -73,8 +73,8 @@ std::string dropping_text(const std::vector<Selector>& selectors, const FrozenGu
                                        found.stale.end();
         });
     if (stale_feature && !guest.live_features) {
-        return "; dropping the selectors alone does not help if the live domain XML still "
-               "requires the features";
+        return "; removing the selectors alone does not help if the live domain XML still requires "
+               "the features";
     }
     return {};
 }
@@ -82,20 +82,19 @@ std::string dropping_text(const std::vector<Selector>& selectors, const FrozenGu
 std::string no_node_text(const std::vector<Selector>& selectors, const FrozenGuest& guest,
                          const FrozenSelectors& found) {
     const auto& where = guest.node;
-    const auto lacking = found.lacking.empty() ? "no other node has all that is asked for together"
+    const auto lacking = found.lacking.empty() ? "no other node matches all selectors"
                                                : "no other node has " + join(found.lacking);
     switch (found.state) {
         case FrozenState::stale:
             return "no node fits: stale selectors " + join(found.stale) + " (" + where +
-                   ", where the guest runs, has no such labels any more)" +
-                   (found.lacking.empty() ? "" : "; besides, " + lacking) +
+                   ", where the guest runs, no longer has these labels)" +
+                   (found.lacking.empty() ? "" : "; also, " + lacking) +
                    dropping_text(selectors, guest, found);
         case FrozenState::lacking:
-            return "no node fits: the hardware of the others lacks it: " + lacking + ", while " +
-                   where + ", where the guest runs, carries every label";
+            return "no node fits: the other nodes lack the hardware: " + lacking + ", while " +
+                   where + ", where the guest runs, has every label";
         case FrozenState::unknown:
-            return "no node fits: " + lacking +
-                   "; whether the selectors are stale cannot be told, " + "for the labels of " +
+            return "no node fits: " + lacking + "; the selectors may be stale: the labels of " +
                    where + ", where the guest runs, are not known";
         case FrozenState::not_frozen:
         case FrozenState::fits:
@@ -112,8 +111,8 @@ FrozenSelectors judge_frozen_selectors(const FrozenGuest& guest,
     const auto selectors = cpu_selectors(guest.selectors);
     if (selectors.empty()) {
         out.text =
-            "the pod has no CPU selectors: the next target is asked for by the labels that " +
-            guest.node + " has then";
+            "the pod has no CPU selectors: the next migration derives them from the labels that " +
+            guest.node + " has at that time";
         return out;
     }
     const Labels* source = nullptr;
@@ -130,7 +129,7 @@ FrozenSelectors judge_frozen_selectors(const FrozenGuest& guest,
     }
     if (!out.fitting.empty()) {
         out.state = FrozenState::fits;
-        out.text = "the frozen selectors fit " + join(out.fitting);
+        out.text = "the frozen selectors match " + join(out.fitting);
         return out;
     }
     find_causes(selectors, source, others, guest, out);

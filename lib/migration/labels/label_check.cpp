@@ -61,9 +61,9 @@ void check_form(Checked& node) {
         }
     }
     if (!keys.empty()) {
-        const auto text = "keys that Kubernetes would refuse: " + join(keys) +
-                          "; expected a name of 1 to 63 letters, digits, '-', '_' and '.' behind "
-                          "the '/'; whoever made these files changed them: take the objects anew";
+        const auto text = "label keys that Kubernetes would reject: " + join(keys) +
+                          "; expected a name of 1 to 63 letters, digits, '-', '_' and '.' after "
+                          "the '/'; the files were modified: export the objects again";
         node.find(Severity::error, FindingCode::malformed, text, std::move(keys));
     }
     if (!values.empty()) {
@@ -78,10 +78,10 @@ void check_machine_type(Checked& node, const std::string& wanted) {
     const auto& types = node.stock.machine_types;
     if (std::find(types.begin(), types.end(), wanted) == types.end()) {
         node.find(Severity::warning, FindingCode::missing_machine_type,
-                  "no label of machine type " + wanted +
-                      ", which VMs of this cluster get if they ask for none: those cannot come "
-                      "here whatever the CPU is; bring virt-handler on this node up to date, or "
-                      "set another default in the KubeVirt object",
+                  "no label for machine type " + wanted +
+                      ", the cluster's default: VMs that use it cannot run on this node, "
+                      "regardless of CPU; update virt-handler on this node, or set another default "
+                      "in the KubeVirt object",
                   {std::string{label::machine_type} + wanted});
     }
 }
@@ -89,18 +89,18 @@ void check_machine_type(Checked& node, const std::string& wanted) {
 void check_for_all(Checked& node, const LabelCheckOptions& options) {
     const auto wanted = options.machine_types.find(node.stock.arch);
     if (node.stock.machine_types.empty()) {
-        node.find(Severity::warning, FindingCode::missing_machine_type,
-                  "no machine-type label, as old labellers have it: KubeVirt from 1.6 on asks for "
-                  "one of every node, so no VM can come here whatever the CPU is; bring "
-                  "virt-handler on this node up to date",
-                  {std::string{label::machine_type}});
+        node.find(
+            Severity::warning, FindingCode::missing_machine_type,
+            "no machine-type label, as with old labellers: KubeVirt 1.6 and later require one, so "
+            "no VM can run on this node, regardless of CPU; update virt-handler on this node",
+            {std::string{label::machine_type}});
     } else if (wanted != options.machine_types.end()) {
         check_machine_type(node, wanted->second);
     }
     if (node.stock.arch.empty()) {
         node.find(Severity::warning, FindingCode::missing_arch,
-                  "no architecture label, for which KubeVirt asks; kubelet writes it: take the "
-                  "object anew, or restart kubelet there",
+                  "no architecture label, which KubeVirt requires and the kubelet sets: export the "
+                  "object again, or restart the kubelet on this node",
                   {std::string{label::arch}});
     }
 }
@@ -110,15 +110,15 @@ void check_schedulable(Checked& node) {
     const auto found = node.node.labels.find(label::schedulable);
     if (found == node.node.labels.end()) {
         node.find(Severity::warning, FindingCode::unschedulable,
-                  "no label kubevirt.io/schedulable: virt-handler has not come up on this node; "
-                  "look at its pod there",
+                  "no label kubevirt.io/schedulable: virt-handler has not started on this node; "
+                  "check its pod",
                   {std::string{label::schedulable}});
     } else if (found->second != "true") {
         node.find(Severity::warning, FindingCode::unschedulable,
                   "kubevirt.io/schedulable is " + or_unstated(found->second) +
-                      ": virt-handler says so itself, or virt-controller does after 5 minutes "
-                      "without its heartbeat; look at virt-handler's pod there, and at the "
-                      "annotation kubevirt.io/heartbeat",
+                      ": virt-handler set it, or virt-controller did after 5 minutes without a "
+                      "heartbeat; check the virt-handler pod on this node and the annotation "
+                      "kubevirt.io/heartbeat",
                   {std::string{label::schedulable}});
     }
 }
@@ -151,26 +151,28 @@ void check_age(Checked& node, const Kinds& others) {
         keys.push_back(std::string{label::cpu_feature} + "vmx-");
     }
     if (!keys.empty()) {
-        const auto text = "an older labeller than on other nodes of this architecture: no labels " +
-                          join(keys) +
-                          "…, which those have, so VMs from there are refused here for want of "
-                          "labels alone; bring virt-handler on this node up to date";
+        const auto text =
+            "the labeller is older than on other nodes of this architecture: no labels " +
+            join(keys) +
+            "…, so VMs from those nodes are rejected only because of missing labels; update "
+            "virt-handler on this node";
         node.find(Severity::warning, FindingCode::old_labeller, text, std::move(keys));
     }
 }
 
 void check_not_labelled(Checked& node) {
     if (!node.by_kubevirt) {
-        node.find(Severity::note, FindingCode::not_labelled,
-                  "no label of KubeVirt: virt-handler does not run on this node, so no VM comes "
-                  "here",
-                  {});
+        node.find(
+            Severity::note, FindingCode::not_labelled,
+            "no KubeVirt labels: virt-handler does not run on this node, so no VM can run on it",
+            {});
         return;
     }
-    node.find(Severity::warning, FindingCode::not_labelled,
-              "no label of KubeVirt's labeller: it has not run here, or the annotation "
-              "node-labeller.kubevirt.io/skip-node keeps it away; no VM comes here without",
-              {});
+    node.find(
+        Severity::warning, FindingCode::not_labelled,
+        "no labels from KubeVirt's node labeller: it has not run on this node, or the annotation "
+        "node-labeller.kubevirt.io/skip-node disables it; no VM can run here without these labels",
+        {});
     check_schedulable(node);
 }
 

@@ -24,14 +24,13 @@ HostModel host_model_of(const StockNode& node, const CpuMap* map) {
 std::string why_no_host_model(const StockNode& node) {
     if (!node.host_models.empty()) {
         return "the node's labels are inconsistent: host-models " + join(node.host_models) +
-               "; scoutctl labels --check --live tells what to do";
+               "; run 'scoutctl labels --check' for the fix";
     }
     if (node.known_models.empty() && node.usable_models.empty() && node.features.empty()) {
-        return "the node's labels tell nothing of its CPU: KubeVirt's virt-handler does not run "
-               "there, or has not labelled it";
+        return "the node has no CPU labels: virt-handler does not run on it or has not labelled it";
     }
-    return "the node's labels name no host-model; see that /dev/kvm is there, and restart "
-           "virt-handler on it";
+    return "the node has no host-model label; check that /dev/kvm exists and restart virt-handler "
+           "on the node";
 }
 
 UnlabelledModels unlabelled_models(const StockNode& node, const Labeller& labeller) {

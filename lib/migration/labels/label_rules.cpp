@@ -16,18 +16,18 @@ void check_host_model(Checked& node) {
     if (stock.host_models.size() > 1) {
         node.find(Severity::error, FindingCode::inconsistent,
                   "host-models " + join(stock.host_models) +
-                      "; expected one, so nothing is told of host-model guests of this node; " +
+                      "; expected one, so host-model VMs on this node cannot be evaluated; " +
                       std::string{rewritten},
                   keyed(label::host_model, stock.host_models));
     } else if (stock.host_models.empty() && !stock.required.empty()) {
-        node.find(
-            Severity::error, FindingCode::inconsistent,
-            "features that a host-model requires, and no host-model; " + std::string{rewritten},
-            {std::string{label::host_model}, std::string{label::required_feature}});
+        node.find(Severity::error, FindingCode::inconsistent,
+                  "the node has host-model-required-features labels but no host-model; " +
+                      std::string{rewritten},
+                  {std::string{label::host_model}, std::string{label::required_feature}});
     } else if (stock.host_models.empty()) {
         node.find(Severity::warning, FindingCode::missing_host_model,
-                  "no host-model-cpu label: KubeVirt can migrate no host-model VM that starts "
-                  "here; see that /dev/kvm is there, and restart virt-handler on this node",
+                  "no host-model-cpu label: KubeVirt cannot migrate host-model VMs that start on "
+                  "this node; check that /dev/kvm exists and restart virt-handler on this node",
                   {std::string{label::host_model}});
     }
 }
@@ -47,8 +47,8 @@ void check_vendor(Checked& node, const CpuMap* map) {
     const auto& stock = node.stock;
     if (stock.vendors.empty() && !stock.host_models.empty()) {
         node.find(Severity::error, FindingCode::inconsistent,
-                  "a host-model and no CPU vendor, which the labeller writes with "
-                  "it; no VM can come here from a node that has one; " +
+                  "the node has a host-model but no CPU vendor label, although the labeller writes "
+                  "both; no VM can migrate here from a node that has a vendor label; " +
                       std::string{rewritten},
                   {std::string{label::vendor}});
     }
@@ -61,12 +61,11 @@ void check_vendor(Checked& node, const CpuMap* map) {
                          shell_word(std::string{label::vendor} + wrong.front() + "-");
     node.find(Severity::error, FindingCode::inconsistent,
               "CPU vendors " + join(stock.vendors) +
-                  "; expected one, for KubeVirt asks any one of them of the targets of VMs that "
-                  "leave the node; "
-                  "the labeller never takes one away: remove " +
-                  (right ? "the stale one (" + stock.host_models.front() + " is of " + *right +
+                  "; expected one, because KubeVirt may require any of them on the target of a VM "
+                  "that leaves this node; the labeller never removes a vendor label: remove " +
+                  (right ? "the stale one (" + stock.host_models.front() + " is " + *right +
                                "): " + command
-                         : "what is not the CPU's, for example: " + command),
+                         : "the one that does not match the CPU, for example: " + command),
               keyed(label::vendor, stock.vendors));
 }
 
@@ -75,7 +74,7 @@ void check_models(Checked& node) {
     const auto unknown = subtract(stock.usable_models, stock.known_models);
     if (!unknown.empty()) {
         node.find(Severity::error, FindingCode::inconsistent,
-                  "usable models that are not known ones: " + join(unknown) +
+                  "models labelled usable but not known: " + join(unknown) +
                       "; the labeller writes cpu-model-migration for every cpu-model; " +
                       std::string{rewritten},
                   keyed(label::known_model, unknown));
@@ -84,9 +83,9 @@ void check_models(Checked& node) {
         const auto& model = stock.host_models.front();
         node.find(Severity::warning, FindingCode::inconsistent,
                   "the host-model " + model +
-                      " is no known model here: host-model VMs that start here ask for "
-                      "cpu-model-migration of it, so none can come back; the labeller leaves out "
-                      "what obsoleteCPUModels of the KubeVirt object names",
+                      " is not a known model on this node: host-model VMs that start here require "
+                      "its cpu-model-migration label, so they cannot migrate back; the labeller "
+                      "omits models listed in obsoleteCPUModels of the KubeVirt object",
                   {std::string{label::known_model} + model});
     }
 }
@@ -95,13 +94,14 @@ void check_models(Checked& node) {
 void check_own_features(Checked& node) {
     const auto lacking = subtract(node.stock.required, node.stock.features);
     if (!lacking.empty() && !node.stock.host_models.empty()) {
-        node.find(Severity::warning, FindingCode::inconsistent,
-                  "the host-model requires CPU features that the node itself has no label for: " +
-                      join(lacking) +
-                      "; no host-model VM that starts here can come back, or go to a node like "
-                      "it; restart virt-handler there, and if it stays, compare `virsh "
-                      "domcapabilities` with `virsh hypervisor-cpu-baseline --features` of it",
-                  keyed(label::cpu_feature, lacking));
+        node.find(
+            Severity::warning, FindingCode::inconsistent,
+            "the host-model requires CPU features that the node itself has no label for: " +
+                join(lacking) +
+                "; host-model VMs that start here cannot migrate back or to an identical node; "
+                "restart virt-handler on this node, and if the problem persists, compare the "
+                "output of `virsh domcapabilities` and `virsh hypervisor-cpu-baseline --features`",
+            keyed(label::cpu_feature, lacking));
     }
 }
 
@@ -120,8 +120,8 @@ void check_obsolete_models(Checked& node, const LabelOptions& kubevirt) {
     if (!excluded.empty()) {
         node.find(Severity::warning, FindingCode::stale,
                   "labels for models that " + list + " excludes: " + join(excluded) +
-                      "; the labeller of this node is of another version, or does not run: see to "
-                      "virt-handler there",
+                      "; the labeller on this node has a different version or is not running: "
+                      "check virt-handler on this node",
                   keyed(label::known_model, excluded));
     }
     const bool listed = stock.host_models.size() == 1 && kubevirt.obsolete_models != nullptr &&
@@ -129,11 +129,11 @@ void check_obsolete_models(Checked& node, const LabelOptions& kubevirt) {
     if (stock.host_models.size() == 1 && listed != stock.obsolete_host_model) {
         node.find(Severity::warning, FindingCode::stale,
                   "the host-model " + stock.host_models.front() +
-                      (listed ? " is listed in obsoleteCPUModels of the KubeVirt object, and the "
-                                "node is not labelled so: "
-                              : " is labelled obsolete, and obsoleteCPUModels of the KubeVirt "
+                      (listed ? " is listed in obsoleteCPUModels of the KubeVirt object, but is "
+                                "not labelled obsolete: "
+                              : " is labelled obsolete, but obsoleteCPUModels of the KubeVirt "
                                 "object does not list it: ") +
-                      "the labeller has not applied the list; see to virt-handler there",
+                      "the labeller has not applied the list; check virt-handler on this node",
                   {std::string{label::obsolete}});
     }
 }
@@ -142,7 +142,7 @@ void check_obsolete(Checked& node) {
     if (node.stock.obsolete_host_model) {
         node.find(Severity::warning, FindingCode::obsolete,
                   "the host-model is obsolete (obsoleteCPUModels of the KubeVirt object): no "
-                  "host-model VM comes here",
+                  "host-model VM can run on this node",
                   {std::string{label::obsolete}});
     }
 }
@@ -174,11 +174,11 @@ void check_tsc(Checked& node) {
     if (!far.empty()) {
         node.find(
             Severity::warning, FindingCode::stale,
-            "scheduling labels for TSC frequencies that the node does not take: " + join(far) +
+            "scheduling labels for TSC frequencies that the node does not support: " + join(far) +
                 " Hz; its own is " +
                 (node.stock.tsc_hz ? std::to_string(*node.stock.tsc_hz) + " Hz" : "not labelled") +
-                "; VMs that are pinned to them may be sent here and not start: remove the "
-                "labels",
+                "; VMs pinned to these frequencies may be scheduled here and fail to start: remove "
+                "the labels",
             keyed(label::tsc_scheduling, far));
     }
 }

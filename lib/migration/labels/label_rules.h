@@ -14,8 +14,9 @@ namespace scout::migration {
 
 /// What to do about labels that a labeller at work would have mended.
 inline constexpr std::string_view rewritten =
-    "virt-handler writes these labels anew every few minutes: see that it runs there, that the "
-    "node has no annotation node-labeller.kubevirt.io/skip-node, and that nothing else writes them";
+    "virt-handler rewrites these labels every few minutes: check that it runs on this node, that "
+    "the node has no annotation node-labeller.kubevirt.io/skip-node, and that nothing else writes "
+    "them";
 
 /// A node by what its labels say, and what to say of it.
 struct Checked {

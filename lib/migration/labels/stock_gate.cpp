@@ -63,7 +63,7 @@ public:
         if (target_.tells(label)) {
             refuse(code, std::move(text), std::move(keys));
         } else {
-            note(code, text + ", as far as its documents tell", std::move(keys));
+            note(code, text + ", according to its documents", std::move(keys));
         }
     }
     void refuse(ReasonCode code, std::string text, std::vector<std::string> keys) {
@@ -101,7 +101,7 @@ void check_node(const StockGuest& guest, Gate& gate) {
     }
     if (!guest.arch.empty() && guest.arch != target.arch) {
         gate.lack(label::arch, ReasonCode::arch,
-                  "the guest needs " + std::string{label::arch} + "=" + guest.arch +
+                  "the VM requires " + std::string{label::arch} + "=" + guest.arch +
                       ", the target node has " + (target.arch.empty() ? "none" : target.arch),
                   {std::string{label::arch}});
     }
@@ -135,8 +135,7 @@ std::vector<LackingFeatures> lacking_features(const FeatureSet& wanted, const St
     }
     if (!not_reported.empty()) {
         out.push_back({ReasonCode::not_reported, not_reported,
-                       "the target node's labeller writes no vmx-* label at all, so none for CPU "
-                       "feature " +
+                       "the target node has no vmx-* labels at all, so none for CPU feature " +
                            join(not_reported)});
     }
     return out;
@@ -145,7 +144,7 @@ std::vector<LackingFeatures> lacking_features(const FeatureSet& wanted, const St
 /// Features of which KubeVirt asks for none, some or all.
 void may_ask(const FeatureSet& features, Gate& gate) {
     for (auto& lacking : lacking_features(features, gate.target())) {
-        gate.note(lacking.code, std::move(lacking.text) + ", which KubeVirt may ask for",
+        gate.note(lacking.code, std::move(lacking.text) + ", which KubeVirt may require",
                   keyed(label::cpu_feature, lacking.features));
     }
 }
@@ -207,12 +206,11 @@ StockAnswer as_either(const StockGuest& guest, const StockNode& target) {
     }
     const auto& doubt = named.verdict == Verdict::can ? host.reasons : named.reasons;
     return {.verdict = Verdict::unknown,
-            .reasons = {stock_reason(doubt.front().code,
-                                     "live XML does not tell what the guest asked for: as a "
-                                     "host-model guest it " +
-                                         outcome(host) + ", as one with model " +
-                                         guest.named_model + " it " + outcome(named),
-                                     doubt.front().keys)}};
+            .reasons = {stock_reason(
+                doubt.front().code,
+                "the live XML does not show the requested CPU mode: as a host-model guest it " +
+                    outcome(host) + ", with model " + guest.named_model + " it " + outcome(named),
+                doubt.front().keys)}};
 }
 
 void gate_models(const StockGuest& guest, Gate& gate) {
@@ -234,8 +232,8 @@ void gate_models(const StockGuest& guest, Gate& gate) {
 void gate_vendor(const StockGuest& guest, Gate& gate) {
     if (guest.vendor_not_told) {
         gate.note(ReasonCode::vendor,
-                  "the documents do not name the CPU vendor that KubeVirt asks for: the one of the "
-                  "node that runs the guest",
+                  "the documents do not name the source node's CPU vendor, which KubeVirt requires "
+                  "on the target",
                   {std::string{label::vendor}});
         return;
     }
@@ -249,7 +247,7 @@ void gate_vendor(const StockGuest& guest, Gate& gate) {
     if (some && !all) {
         gate.note(ReasonCode::vendor,
                   "the source node's labels are inconsistent: vendors " + join(guest.vendors) +
-                      "; KubeVirt asks for any one of them",
+                      "; KubeVirt may require any one of them",
                   keyed(label::vendor, guest.vendors));
     } else if (!all) {
         gate.require(ReasonCode::vendor, label::vendor, guest.vendors, offered, "CPU vendor");
@@ -269,13 +267,14 @@ void gate_tsc(const StockGuest& guest, Gate& gate) {
     const std::vector<std::string> keys{std::string{label::tsc_scheduling} + wanted};
     if (!target.tsc_hz || !tsc_acceptable(*guest.tsc_hz, *target.tsc_hz, target.tsc_scalable)) {
         gate.lack(label::tsc_frequency, ReasonCode::tsc,
-                  pinned + "takes " +
+                  pinned + "supports " +
                       (target.tsc_hz ? std::to_string(*target.tsc_hz) + " Hz" : "no pinned TSC"),
                   keys);
     } else if (target.tells(label::tsc_scheduling)) {
-        gate.refuse(ReasonCode::tsc_label,
-                    pinned + "could take it but has no label for it yet; virt-controller writes it",
-                    keys);
+        gate.refuse(
+            ReasonCode::tsc_label,
+            pinned + "supports it but has no label for it yet; virt-controller adds the label",
+            keys);
     }
 }
 
@@ -323,11 +322,10 @@ StockGuest stock_host_model_guest(const StockNode& source, std::string_view mach
     guest.vendors = source.vendors;
     guest.machine_type = machine_type;
     if (source.host_models.empty()) {
-        guest.impossible =
-            stock_reason(ReasonCode::not_comparable,
-                         "the source node has no host-model-cpu label, which names the model "
-                         "that KubeVirt asks of a host-model guest's target",
-                         {std::string{label::host_model}});
+        guest.impossible = stock_reason(ReasonCode::not_comparable,
+                                        "the source node has no host-model-cpu label, which "
+                                        "KubeVirt needs to select a target for a host-model VM",
+                                        {std::string{label::host_model}});
     } else if (source.host_models.size() > 1) {
         guest.impossible = stock_reason(
             ReasonCode::not_comparable,
@@ -335,8 +333,8 @@ StockGuest stock_host_model_guest(const StockNode& source, std::string_view mach
             keyed(label::host_model, source.host_models));
     } else if (!source.odd.empty()) {
         guest.impossible = stock_reason(ReasonCode::not_comparable,
-                                        "the source node has labels whose value is not true, and "
-                                        "KubeVirt goes by what they say: " +
+                                        "the source node has labels with a value other than true, "
+                                        "and KubeVirt uses those values: " +
                                             join(source.odd),
                                         source.odd);
     } else {

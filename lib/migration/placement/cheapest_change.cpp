@@ -33,16 +33,16 @@ Change opening(const Reason& reason) {
         return {1, "uncordon it"};
     }
     if (speaks_of("node.kubernetes.io/not-ready")) {
-        return {32, "mend what keeps it from being ready"};
+        return {32, "make the node ready"};
     }
     if (speaks_of("node.kubernetes.io/disk-pressure") ||
         speaks_of("node.kubernetes.io/pid-pressure")) {
-        return {64, "free what its kubelet is short of"};
+        return {64, "relieve the node's disk or PID pressure"};
     }
     if (speaks_of(label::schedulable)) {
-        return {64, "see why virt-handler does not run there"};
+        return {64, "check why virt-handler is not running"};
     }
-    return {32, "change what the KubeVirt object asks of nodes, or the node's labels"};
+    return {32, "change the node placement in the KubeVirt object or the node's labels"};
 }
 
 /// None: nothing does, or not without another host or a restart that changes the guest.
@@ -55,22 +55,22 @@ std::optional<Change> change_for(const Reason& reason) {
             return opening(reason);
         case ReasonCode::taint:
             if (is_of_the_nodes_state(reason)) {
-                return Change{64, "mend what the node's own taint says of it"};
+                return Change{64, "fix the node condition that causes the taint"};
             }
-            return Change{2, "take the taint away, or let the VM tolerate it"};
+            return Change{2, "remove the taint or add a toleration to the VM"};
         case ReasonCode::host_port:
         case ReasonCode::resources:
         case ReasonCode::topology_spread:
         case ReasonCode::pod_anti_affinity:
-            return Change{8, "move other pods away"};
+            return Change{8, "move other pods off the node"};
         case ReasonCode::pod_affinity:
         case ReasonCode::node_affinity:
         case ReasonCode::selector:
-            return Change{32, "change what the VM asks of nodes, or the node's labels"};
+            return Change{32, "change the VM's selector or affinity, or the node's labels"};
         case ReasonCode::tsc_label:
             return Change{32, "let KubeVirt label the node for that frequency"};
         case ReasonCode::stale_selector:
-            return Change{128, "restart the VM, so that it asks for what nodes have now"};
+            return Change{128, "restart the VM to reset its CPU selectors"};
         default:
             return std::nullopt;
     }
@@ -134,7 +134,7 @@ std::optional<std::string> cheapest_change(const Placement& placement) {
         return std::nullopt;
     }
     return "on " + best->node + ": " + best->text +
-           (best->open ? "; whether it can run there is not known" : "");
+           (best->open ? "; it is not known whether the VM can run there" : "");
 }
 
 }  // namespace scout::migration

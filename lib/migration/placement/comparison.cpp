@@ -80,7 +80,8 @@ void leave_open(Comparison& comparison, Reason reason) {
 }
 
 std::string not_judged(const GuestCpu& guest) {
-    return guest.ties ? std::string{} : "devices are not judged: they are not told of this guest";
+    return guest.ties ? std::string{}
+                      : "devices are not checked: the guest's devices are not known";
 }
 
 std::string summary(const Placement& placement) {
@@ -93,13 +94,13 @@ std::string summary(const Placement& placement) {
         gaps += node.comparison.gap() ? 1U : 0U;
     }
     std::string text =
-        "can go to " + std::to_string(can) + " of " +
+        "can migrate to " + std::to_string(can) + " of " +
         count_text(placement.nodes.size(), placement.nodes.size() == 1 ? "node" : "nodes");
     if (unknown > 0) {
         text += "; " + count_text(unknown, "cannot be compared");
     }
     if (gaps > 0) {
-        text += "; " + count_text(gaps, "would be let through by KubeVirt's labels and fail");
+        text += "; " + count_text(gaps, "would pass KubeVirt's label check and then fail");
     }
     if (const auto change = cheapest_change(placement)) {
         text += "; cheapest change: " + *change;

@@ -15,8 +15,7 @@ namespace {
 constexpr std::size_t most_told = 20;
 constexpr std::size_t shown_bytes = 100;
 constexpr std::string_view empty_term =
-    ": an empty term matches no node at all, it does not stand for any node: say what is asked "
-    "for, or leave it out";
+    ": an empty term matches no node: add a requirement or omit the term";
 
 std::string in_quotes(std::string_view text) {
     return "'" + std::string{text.substr(0, shown_bytes)} +
@@ -42,7 +41,7 @@ void check_term(const NodeSelectorTerm& term, std::string_view path, MoveReasons
     if (bytes > most_term_bytes || items > most_term_items) {
         out.add("too-large",
                 std::string{path} + ": expected at most " + std::to_string(most_term_items) +
-                    " requirements and values in all, and " + std::to_string(most_term_bytes) +
+                    " requirements and values in total, and " + std::to_string(most_term_bytes) +
                     " bytes, found " + std::to_string(items) + " and " + std::to_string(bytes));
         return;
     }
@@ -62,13 +61,14 @@ void check_added(const MoveWish& wish, MoveReasons& out) {
             out.add("label", "spec.addedNodeSelector: " + std::string{bad_key ? "key " : "value "} +
                                  in_quotes(bad_key ? key : value) + ": expected " +
                                  std::string{bad_key ? label_key_rule : label_value_rule} +
-                                 "; KubeVirt takes it, cannot make the target pod, and the "
-                                 "migration hangs without an event or a time-out");
+                                 "; KubeVirt accepts it but cannot create the target pod, so the "
+                                 "migration hangs without an event or timeout");
         }
     }
     if (!wish.term && wish.added.contains(sentinel_key)) {
-        out.add("sentinel", "spec.addedNodeSelector: " + std::string{sentinel_key} +
-                                " stands for a term, and the migration has none: take it out");
+        out.add("sentinel",
+                "spec.addedNodeSelector: " + std::string{sentinel_key} +
+                    " is a placeholder for a term, but the migration has no term: remove it");
     }
 }
 
@@ -80,7 +80,8 @@ void check_peers(const MoveRequest& request, MoveReasons& out) {
     }
     if (to && request.crosses() && grpc_endpoint(to->url).find('/') != std::string_view::npos) {
         out.add("decentralized", "spec.sendTo.connectURL: expected HOST:PORT, found " +
-                                     in_quotes(to->url) + ": KubeVirt takes it and cannot dial it");
+                                     in_quotes(to->url) +
+                                     ": KubeVirt accepts it but cannot connect to it");
     }
 }
 
@@ -94,13 +95,14 @@ void check_others(const MoveRequest& request, const AskedVm& subject,
                   std::vector<MoveReason>& out) {
     if (subject.name_taken) {
         out.push_back({.code = "name-taken",
-                       .text = "a migration " + request.name +
-                               " is there already, and none is done twice: give it another name"});
+                       .text = "migration " + request.name +
+                               " already exists and cannot run again: use a different name"});
     }
     if (!subject.under_way.empty() && !(subject.name_taken && subject.under_way == request.name)) {
         out.push_back({.code = "under-way",
                        .text = "migration " + subject.under_way +
-                               " of the VMI has not ended: KubeVirt takes no other until then"});
+                               " of the VMI has not finished: KubeVirt accepts no other migration "
+                               "until it does"});
     }
 }
 
@@ -113,8 +115,7 @@ std::optional<MoveReason> asks_for_source(const MoveWish& wish, const AskedVm& s
     }
     return MoveReason{.code = "already-there",
                       .text = "spec.addedNodeSelector: " + pair_text(hostname_label, *host) +
-                              " is the node that the VM runs on, and no migration goes to its own "
-                              "node"};
+                              " is the VM's current node, which cannot be a migration target"};
 }
 
 std::string to_text(const NodeRequirement& asked) {
@@ -181,8 +182,8 @@ std::vector<MoveReason> request_faults(const MoveRequest& request) {
         out.add(fault.code, fault.text);
     }
     if (!request.priority.empty()) {
-        out.add("priority", "spec.priority: virt-controller alone may set it, found " +
-                                in_quotes(request.priority) + ": leave it out");
+        out.add("priority", "spec.priority: only virt-controller may set it, found " +
+                                in_quotes(request.priority) + ": remove it");
     }
     check_peers(request, out);
     check_added(request.wish, out);
@@ -215,7 +216,7 @@ std::vector<MoveReason> admission_faults(const MoveRequest& request, const Asked
     if (crosses && !subject.crossing_gate.value_or(true)) {
         out.push_back({.code = "decentralized",
                        .text = "spec.sendTo and spec.receive: the feature gate "
-                               "DecentralizedLiveMigration is off in the KubeVirt object"});
+                               "DecentralizedLiveMigration is disabled in the KubeVirt object"});
     }
     if (subject.phase == "Succeeded" || subject.phase == "Failed") {
         out.push_back(
@@ -225,7 +226,7 @@ std::vector<MoveReason> admission_faults(const MoveRequest& request, const Asked
         !(crosses && subject.not_movable == "DisksNotLiveMigratable")) {
         out.push_back(
             {.code = "not-migratable",
-             .text = "KubeVirt says that the VMI is not migratable: " + subject.not_movable +
+             .text = "KubeVirt reports that the VMI is not migratable: " + subject.not_movable +
                      (subject.why.empty() ? "" : " (" + subject.why + ")")});
     }
     check_others(request, subject, out);
@@ -239,15 +240,16 @@ std::vector<MoveReason> wish_remarks(const MoveWish& wish, const Labels& own, bo
     MoveReasons out;
     for (const auto& key : ignored_keys(wish.added, own)) {
         out.add("ignored-key", pair_text(key, *value_of(wish.added, key)) +
-                                   " has no effect: the VM itself asks for " +
-                                   pair_text(key, *value_of(own, key)) + ", and that stays");
+                                   " has no effect: the VM itself requires " +
+                                   pair_text(key, *value_of(own, key)) +
+                                   ", which takes precedence");
     }
     for (const auto& [key, value] : effective(wish.added, own)) {
         if (host_model && is_cpu_selector(key)) {
-            out.add("sticks", pair_text(key, value) +
-                                  " stays with the VM after this move: KubeVirt copies CPU labels "
-                                  "from each launcher pod to the next, until the VM is started "
-                                  "anew");
+            out.add("sticks",
+                    pair_text(key, value) +
+                        " stays with the VM after this migration: KubeVirt copies CPU labels from "
+                        "each launcher pod to the next until the VM restarts");
         }
     }
     return std::move(out).take();
@@ -273,7 +275,7 @@ std::string lacking(const MoveWish& wish, const SharedMap& node, std::string_vie
     }
     if (wish.term && !matches(*wish.term, node, name)) {
         const auto missing = unmet(*wish.term, node, name);
-        out.push_back(missing.empty() ? "an empty term, which no node meets" : to_text(missing));
+        out.push_back(missing.empty() ? "an empty term, which matches no node" : to_text(missing));
     }
     return join(out);
 }
@@ -310,10 +312,11 @@ void apply(const NodeSelectorTerm& term, const SharedMap& node, std::string_view
             keys.push_back(asked.key);
         }
     }
-    refuse(comparison, {.code = ReasonCode::selector,
-                        .layer = Layer::stock,
-                        .text = "the migration asks for another node: " + to_text(lacking),
-                        .keys = std::move(keys)});
+    refuse(comparison,
+           {.code = ReasonCode::selector,
+            .layer = Layer::stock,
+            .text = "the node does not match the migration's selector: " + to_text(lacking),
+            .keys = std::move(keys)});
 }
 
 std::string to_text(const NodeSelectorTerm& term) {

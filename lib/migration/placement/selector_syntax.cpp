@@ -101,7 +101,7 @@ Result<NodeRequirement> requirement(Tokens& tokens) {
         tokens.take();
     }
     if (!tokens.is_word()) {
-        return tokens.expected("a label's name");
+        return tokens.expected("a label name");
     }
     std::string key{tokens.take()};
     if (absent) {

@@ -86,18 +86,17 @@ std::string frozen_model(const TargetPod& pod) {
 
 std::optional<Reason> why_not_told(const MovingVm& vm) {
     if (!vm.pod && vm.moved) {
-        return stock_reason(
-            ReasonCode::not_comparable,
-            "the VM may have moved before, and its launcher pod, which tells the CPU selectors "
-            "that stay with it since, is not known",
-            {vm.node});
+        return stock_reason(ReasonCode::not_comparable,
+                            "the VM's launcher pod is not known: it holds the CPU selectors from "
+                            "any earlier migration",
+                            {vm.node});
     }
     if (!vm.source) {
-        return stock_reason(ReasonCode::not_comparable,
-                            "the labels of node " + vm.node +
-                                ", of which KubeVirt makes the CPU selectors of a first migration, "
-                                "are not known",
-                            {vm.node});
+        return stock_reason(
+            ReasonCode::not_comparable,
+            "the labels of node " + vm.node +
+                " are not known: KubeVirt derives the CPU selectors of a first migration from them",
+            {vm.node});
     }
     return std::nullopt;
 }
@@ -110,8 +109,8 @@ void ask_for_host_model(const MovingVm& vm, TargetPod& out) {
     }
     if (out.frozen && frozen_model(out).empty()) {
         out.notes.emplace_back(
-            "the VM asks for CPU features itself, so KubeVirt looks for these alone, never for "
-            "what its host-model has: whether a target can run it, only the CPU truth tells");
+            "the VM lists CPU features itself, so KubeVirt checks only those and ignores the "
+            "host-model's features: only the CPU truth shows whether a target can run it");
     } else if (!out.frozen) {
         out.stock.not_told = why_not_told(vm);
         if (!out.stock.not_told && vm.source) {
@@ -213,9 +212,9 @@ GuestCpu host_model_cpu(const MovingVm& vm, const TargetPod& pod, const CpuMap* 
         guest.doubt = pod.stock.impossible->text;
     } else if (!told && vm.moved) {
         guest.doubt =
-            "the guest may have moved before, and no selector of a launcher pod names the CPU "
-            "model "
-            "that it started with: give the launcher pods too, or see its live XML";
+            "the VM's original CPU model is not known: it may have migrated before, and no "
+            "launcher pod selector names the model; include the launcher pods, or check its live "
+            "XML";
     }
     if (!guest.doubt.empty()) {
         guest.model.clear();  // any other would be made up
@@ -308,16 +307,16 @@ Labels selectors_of(const TargetPod& pod) {
 
 void apply(const TargetPod& pod, const SharedMap& node, Comparison& comparison) {
     refuse_for(ReasonCode::stale_selector,
-               "stale selectors, which stay with the VM though its own node has these labels no "
-               "longer: the target node has no ",
+               "stale selectors: the VM requires labels that its own node no longer has; the "
+               "target node has no ",
                missing_labels(pod.stale, node), comparison);
     refuse_for(ReasonCode::selector, "the target node has no label ",
                missing_labels(pod.selectors, node), comparison);
     std::vector<std::string> unwanted;
     std::copy_if(pod.absent.begin(), pod.absent.end(), std::back_inserter(unwanted),
                  [&node](const std::string& key) { return node.contains(key); });
-    refuse_for(ReasonCode::selector, "the VM must not go to a node with label ",
-               std::move(unwanted), comparison);
+    refuse_for(ReasonCode::selector, "the VM cannot run on a node with label ", std::move(unwanted),
+               comparison);
 }
 
 GuestCpu assumed_guest(const MovingVm& vm, const TargetPod& pod, const CpuMap* map) {
@@ -329,7 +328,7 @@ GuestCpu assumed_guest(const MovingVm& vm, const TargetPod& pod, const CpuMap* m
     guest.tsc_hz = vm.tsc_hz;
     guest.ties.reset();  // nobody told
     if (!vm.optional.empty() && guest.doubt.empty()) {
-        guest.doubt = "the VM leaves it to its first node whether it has " + join(vm.optional);
+        guest.doubt = "it depends on the VM's first node whether the VM has " + join(vm.optional);
     }
     return guest;
 }

@@ -68,7 +68,7 @@ Findings PodFilters::judge(std::size_t node, NodeSelector selector) const {
     (spread ? *spread : spread.emplace(prepared_->nodes, pod)).judge(*placed.node, out);
     prepared_->affinity.judge(*placed.node, out);
     for (const auto& field : pod.not_judged) {
-        leave_open(out, "it asks for what is not judged here: " + field, {field});
+        leave_open(out, "the pod uses a feature that is not checked: " + field, {field});
     }
     return out;
 }

@@ -46,13 +46,13 @@ bool is_written_well(const LabelRequirement& asked) {
 std::optional<std::string> fault_of(const LabelSelector& selector) {
     for (const auto& [key, value] : selector.labels) {
         if (!is_label_key(key) || !is_label_value(value)) {
-            return "'" + pair_text(key, value) + "' is no label";
+            return "'" + pair_text(key, value) + "' is not a valid label";
         }
     }
     for (const auto& each : selector.expressions) {
         if (meet(each, {}) == Meeting::unreadable || !is_written_well(each)) {
-            return "its requirement of '" + each.key + "' with the operator '" + each.op +
-                   "' is none";
+            return "the requirement on '" + each.key + "' with the operator '" + each.op +
+                   "' is not valid";
         }
     }
     return std::nullopt;

@@ -122,7 +122,7 @@ void judge_selector(const Pod& pod, const Node& node, Findings& out) {
         if (const auto found = node.labels.find(key); found != value) {
             refuse(out, ReasonCode::selector,
                    !found ? "the node lacks the label " + pair_text(key, value)
-                          : "the node has " + pair_text(key, *found) + ", and not " +
+                          : "the node has " + pair_text(key, *found) + " instead of " +
                                 pair_text(key, value),
                    {key});
         }
@@ -134,7 +134,7 @@ void judge_terms(const Pod& pod, const Node& node, Findings& out) {
         refuse(out, ReasonCode::node_affinity,
                pod.node_terms->size() > 1
                    ? "none of the " + std::to_string(pod.node_terms->size()) +
-                         " required terms of its node affinity matches the node"
+                         " required node affinity terms matches the node"
                    : "the required node affinity does not match the node",
                keys_of(*pod.node_terms));
     }
@@ -148,8 +148,8 @@ void judge_resources(const Pod& pod, const PlacedNode& node, Findings& out) {
     const auto& used = node.use.requested;
     if (static_cast<std::int64_t>(node.use.pods.size()) + 1 > amount_of(there, pods_resource)) {
         refuse(out, ReasonCode::resources,
-               "the node has room for " + std::to_string(amount_of(there, pods_resource)) +
-                   " pods, and " + std::to_string(node.use.pods.size()) + " are there",
+               "the node allows " + std::to_string(amount_of(there, pods_resource)) +
+                   " pods and already has " + std::to_string(node.use.pods.size()),
                {std::string{pods_resource}});
     }
     for (const auto& [name, asked] : pod.requests) {
@@ -157,9 +157,9 @@ void judge_resources(const Pod& pod, const PlacedNode& node, Findings& out) {
         const auto free = all - amount_of(used, name);
         if (asked > 0 && asked > free && name != pods_resource) {
             refuse(out, ReasonCode::resources,
-                   name + ": " + amount_text(name, asked) + " are asked for, and " +
+                   name + ": " + amount_text(name, asked) + " requested, " +
                        amount_text(name, std::max<std::int64_t>(free, 0)) + " of " +
-                       amount_text(name, all) + " are not requested yet",
+                       amount_text(name, all) + " available",
                    {name});
         }
     }
@@ -172,7 +172,7 @@ void judge_ports(const Pod& pod, const PlacedNode& node, Findings& out) {
                         [&port](const HostPort& other) { return clash(port, other); });
         if (port.port > 0 && taken) {
             refuse(out, ReasonCode::host_port,
-                   "port " + std::to_string(port.port) + " of the node is taken",
+                   "port " + std::to_string(port.port) + " is already in use on the node",
                    {std::to_string(port.port)});
         }
     }

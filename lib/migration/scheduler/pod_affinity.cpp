@@ -16,13 +16,13 @@ std::string place_text(const Node& node, std::string_view topology) {
 void check(const Cluster& cluster, const PodTerm& term, const Pod& owner, Findings& out) {
     for (const auto* selector : {&term.pods, &term.space_labels}) {
         if (const auto fault = *selector ? fault_of(**selector) : std::nullopt) {
-            leave_open(out, "a term of its affinity cannot be read: " + *fault, {"affinity"});
+            leave_open(out, "an affinity term cannot be read: " + *fault, {"affinity"});
         }
     }
     if (term.space_labels && !term.space_labels->empty() && !cluster.spaces) {
         leave_open(out,
                    "pod affinity of " + owner.space + "/" + owner.name +
-                       " chooses namespaces by their labels, and those are not known",
+                       " selects namespaces by label, and the namespace labels are not known",
                    {"namespaceSelector"});
     }
 }
@@ -132,9 +132,10 @@ void PodAffinity::judge_affinity(const Node& node, Findings& out) const {
     std::vector<std::string> missing;
     for (const auto& term : pod_.affinity) {
         if (!node.labels.contains(term.topology)) {
-            refuse(out, ReasonCode::pod_affinity,
-                   "the node has no label " + term.topology + ", by which its pod affinity goes",
-                   {term.topology});
+            refuse(
+                out, ReasonCode::pod_affinity,
+                "the node has no label " + term.topology + ", the topology key of the pod affinity",
+                {term.topology});
             return;
         }
         if (pods_at(wanted_, node, term.topology) == 0) {
@@ -143,7 +144,8 @@ void PodAffinity::judge_affinity(const Node& node, Findings& out) const {
     }
     if (!missing.empty() && !(wanted_.empty() && chosen_by_all(pod_))) {
         refuse(out, ReasonCode::pod_affinity,
-               "no pod that it must be with runs at " + place_text(node, missing.front()), missing);
+               "pod affinity: no matching pod runs in " + place_text(node, missing.front()),
+               missing);
     }
 }
 
@@ -188,15 +190,16 @@ void PodAffinity::judge(const Node& node, Findings& out) const {
     for (const auto& term : pod_.anti_affinity) {
         if (pods_at(avoided_, node, term.topology) > 0) {
             refuse(out, ReasonCode::pod_anti_affinity,
-                   "a pod that it must not be with runs at " + place_text(node, term.topology),
+                   "pod anti-affinity: a matching pod runs in " + place_text(node, term.topology),
                    {term.topology});
         }
     }
     for (const auto& [key, values] : avoiding_) {
         if (const auto pods = pods_at(avoiding_, node, key); pods > 0) {
             refuse(out, ReasonCode::pod_anti_affinity,
-                   std::to_string(pods) + " of the pods at " + place_text(node, key) +
-                       " must not be with it",
+                   "pod anti-affinity: " + std::to_string(pods) +
+                       (pods == 1 ? " pod in " : " pods in ") + place_text(node, key) +
+                       " cannot run with the VM",
                    {std::string{key}});
         }
     }

@@ -114,7 +114,8 @@ void TopologySpread::judge(const Node& node, Findings& out) const {
         const auto label = node.labels.find(constraint.topology);
         if (!label) {
             refuse(out, ReasonCode::topology_spread,
-                   "the node has no label " + constraint.topology + ", over which it is spread",
+                   "the node has no label " + constraint.topology +
+                       ", the key of a topology spread constraint",
                    {constraint.topology});
             continue;
         }
@@ -124,10 +125,11 @@ void TopologySpread::judge(const Node& node, Findings& out) const {
         const auto skew = there + self - domains.least;
         if (skew > constraint.max_skew) {
             refuse(out, ReasonCode::topology_spread,
-                   std::to_string(there) + " such pods run at " +
+                   std::to_string(there) + " matching pods run in " +
                        pair_text(constraint.topology, *label) + " and " +
-                       std::to_string(domains.least) + " where the fewest are: one more is over " +
-                       "its maxSkew of " + std::to_string(constraint.max_skew),
+                       std::to_string(domains.least) +
+                       " in the emptiest domain: one more would exceed maxSkew " +
+                       std::to_string(constraint.max_skew),
                    {constraint.topology});
         }
     }

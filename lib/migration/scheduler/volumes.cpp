@@ -86,12 +86,12 @@ void PodVolumes::take(const std::string& claim, const std::vector<PlacedNode>& n
         refuse(everywhere_, ReasonCode::volume, "the claim " + claim + " " + why, {claim});
     };
     if (found == nullptr) {
-        no("is not there");
+        no("does not exist");
         return;
     }
     const auto& state = *found;
     if (state.lost) {
-        no("is bound to a volume that is no more");
+        no("is bound to a volume that no longer exists");
     } else if (state.deleting) {
         no("is being deleted");
     } else if (!state.bound) {
@@ -100,7 +100,7 @@ void PodVolumes::take(const std::string& claim, const std::vector<PlacedNode>& n
         take_bound(claim, state);
     }
     if (state.one_pod && is_used(claim, nodes)) {
-        no("is ReadWriteOncePod, and a pod has it");
+        no("is ReadWriteOncePod and in use by a pod");
     }
 }
 
@@ -121,13 +121,14 @@ void PodVolumes::take_bound(const std::string& claim, const Claim& found) {
     const auto* const volume = find_volume(found.volume);
     if (volume == nullptr) {
         refuse(everywhere_, ReasonCode::volume,
-               "the volume " + found.volume + " of the claim " + claim + " is not there", {claim});
+               "the volume " + found.volume + " of the claim " + claim + " does not exist",
+               {claim});
         return;
     }
     if (volume->translated) {
         leave_open(everywhere_,
                    "the volume " + found.volume + " of the claim " + claim +
-                       " is of a kind whose place CSI migration decides",
+                       " has a type whose topology depends on CSI migration",
                    {claim});
     }
     bound_.push_back({claim, found.volume, volume});
@@ -204,8 +205,8 @@ void PodVolumes::judge_limits(const PlacedNode& placed, Findings& out) const {
             have.size() + (left_behind == attached.end() ? 0 : left_behind->second.size()));
         if (limit != limits.end() && more > 0 && now + more > limit->second) {
             refuse(out, ReasonCode::volume,
-                   "the node takes " + std::to_string(limit->second) + " volumes of " +
-                       std::string{driver} + ", and " + std::to_string(now) + " are there",
+                   "the node allows " + std::to_string(limit->second) + " volumes of " +
+                       std::string{driver} + " and already has " + std::to_string(now),
                    {std::string{driver}});
         }
     }
