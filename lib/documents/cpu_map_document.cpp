@@ -63,9 +63,9 @@ public:
             return fail(Errc::invalid, "expected model '" + name + "' to be defined, found none");
         }
         if (std::find(path_.begin(), path_.end(), name) != path_.end()) {
-            return fail(Errc::invalid, "expected ancestors of '" + name +
-                                           "' to end, found a cycle: " + migration::join(path_) +
-                                           ", " + name);
+            return fail(Errc::invalid, "expected no cycle in the ancestors of '" + name +
+                                           "', found a cycle: " + migration::join(path_) + ", " +
+                                           name);
         }
         if (path_.size() == longest_ancestry) {
             return fail(Errc::invalid,
@@ -144,7 +144,7 @@ Status add_cpu_map_models(std::string_view xml, const std::string& file, RawMode
         const auto name = reader.name_in(node, "name");
         const auto [known, first] = models.emplace(name, raw_model(node, file, reader));
         if (name.empty()) {
-            reader.fault("expected a name of each model, found none");
+            reader.fault("expected a name for each model, found none");
         } else if (!first) {
             reader.fault("expected one definition of each model, found '" + name +
                          "' again, first in " + known->second.file);

@@ -58,7 +58,7 @@ Result<migration::CpuMap> load_cpu_map(const std::filesystem::path& folder) {
     for (const auto& name : *names) {
         if (!stays_in_folder(name)) {
             return fail(Errc::invalid, "cpu_map " + folder.string() +
-                                           ": expected includes inside the folder, found " +
+                                           ": expected includes inside the directory, found " +
                                            log_value(name));
         }
         auto text = read_file(folder / name);

@@ -38,7 +38,7 @@ CpuMode mode_of(const pugi::xml_node& cpu, Reader& reader) {
     if (const auto known = cpu_mode(mode, has_model)) {
         return *known;
     }
-    reader.fault("expected mode custom, host-model, host-passthrough or maximum of <cpu>, found " +
+    reader.fault("expected mode custom, host-model, host-passthrough or maximum in <cpu>, found " +
                  log_value(mode));
     return CpuMode::unstated;
 }
@@ -52,7 +52,7 @@ std::string doubt_of(const pugi::xml_node& root, const pugi::xml_node& cpu,
     const std::string_view match = cpu.attribute("match").as_string("exact");
     const bool settled = std::string_view{cpu.attribute("check").value()} == "full";
     if (match != "exact" && match != "minimum" && match != "strict") {
-        reader.fault("expected match exact, minimum or strict of <cpu>, found " + log_value(match));
+        reader.fault("expected match exact, minimum or strict in <cpu>, found " + log_value(match));
     }
     if (std::string_view{cpu.attribute("mode").value()} == "host-model") {
         return std::string{unresolved_host_model};
@@ -64,13 +64,14 @@ std::string doubt_of(const pugi::xml_node& root, const pugi::xml_node& cpu,
         return {};
     }
     if (match != "exact") {
-        return "the document says match='" + std::string{match} + "', which its host settles";
+        return "the domain XML has match='" + std::string{match} +
+               "', so the CPU depends on the host";
     }
     if (features.forbid) {
-        return "features are forbidden in the document: hosts that have them refuse the guest";
+        return "the domain XML forbids features: hosts that have them reject the guest";
     }
     return root.attribute("id") ? std::string{}
-                                : "the document is not of a running guest: it has no id";
+                                : "the domain XML is not from a running guest: it has no id";
 }
 
 migration::FeatureSet ties_of(const pugi::xml_node& root, Reader& reader) {

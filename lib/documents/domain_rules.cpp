@@ -72,7 +72,7 @@ Status FeaturePolicies::add(std::string name, std::string_view policy) {
     if (!first) {
         return known->second == policy
                    ? Status{}
-                   : fail(Errc::invalid, "expected one policy of feature '" + known->first +
+                   : fail(Errc::invalid, "expected one policy for feature '" + known->first +
                                              "', found '" + known->second + "' and " +
                                              log_value(policy));
     }
@@ -84,7 +84,7 @@ Status FeaturePolicies::add(std::string name, std::string_view policy) {
         disable_.push_back(known->first);
     } else if (policy != "optional") {
         return fail(Errc::invalid,
-                    "expected policy force, require, optional, disable or forbid of feature '" +
+                    "expected policy force, require, optional, disable or forbid for feature '" +
                         known->first + "', found " + log_value(policy));
     }
     return {};

@@ -71,7 +71,7 @@ private:
 
 /// Why a document leaves open which CPU the guest has (GuestCpu::doubt).
 inline constexpr std::string_view unresolved_host_model =
-    "host-model is not resolved in the document";
-inline constexpr std::string_view optional_features = "features are optional in the document";
+    "host-model is not resolved in the domain XML";
+inline constexpr std::string_view optional_features = "the domain XML has optional features";
 
 }  // namespace scout::documents

@@ -83,15 +83,15 @@ Result<NodeDocuments> assemble(std::string_view domain_capabilities,
 Result<NodeDocuments> read_labeller_folder(const std::filesystem::path& folder) {
     auto domain_capabilities = read_file(folder / "virsh_domcapabilities.xml");
     if (!domain_capabilities) {
-        return fail(std::move(domain_capabilities.error()).within("labeller folder"));
+        return fail(std::move(domain_capabilities.error()).within("labeller directory"));
     }
     auto supported = read_optional(folder / "supported_features.xml");
     if (!supported) {
-        return fail(std::move(supported.error()).within("labeller folder"));
+        return fail(std::move(supported.error()).within("labeller directory"));
     }
     auto capabilities = read_optional(folder / "capabilities.xml");
     if (!capabilities) {
-        return fail(std::move(capabilities.error()).within("labeller folder"));
+        return fail(std::move(capabilities.error()).within("labeller directory"));
     }
     return named(assemble(*domain_capabilities, *supported, *capabilities), folder);
 }

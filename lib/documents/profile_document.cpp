@@ -57,7 +57,7 @@ void add_blockers(std::vector<NamedModel>& models, const pugi::xml_node& mode, R
     for (const auto& blockers : mode.children("blockers")) {
         const auto name = reader.name_in(blockers, "model");
         if (!seen.insert(name).second) {
-            reader.fault("expected one <blockers> of each model, found another of " +
+            reader.fault("expected one <blockers> for each model, found a second one for " +
                          log_value(name));
             return;
         }
@@ -183,17 +183,18 @@ void check_bare_cpu(const pugi::xml_node& root, const FeatureLists& features, Re
     const std::string_view mode = root.attribute("mode").as_string("custom");
     const std::string_view match = root.attribute("match").as_string("exact");
     if (mode != "custom" && mode != "host-model") {
-        reader.fault("expected mode custom or host-model of a lone <cpu>, found " +
+        reader.fault("expected mode custom or host-model in a standalone <cpu>, found " +
                      log_value(mode));
     }
     if (match != "exact") {
-        reader.fault("expected match exact of a lone <cpu>, found " + log_value(match) +
+        reader.fault("expected match exact in a standalone <cpu>, found " + log_value(match) +
                      "; use the live XML of the running guest");
     }
     if (features.forbid || features.optional) {
-        reader.fault("expected features of a lone <cpu> to be required or disabled, found some " +
-                     std::string{features.forbid ? "forbidden" : "optional"} +
-                     "; use the live XML of the running guest");
+        reader.fault(
+            "expected features of a standalone <cpu> to be required or disabled, found some " +
+            std::string{features.forbid ? "forbidden" : "optional"} +
+            "; use the live XML of the running guest");
     }
 }
 
@@ -263,7 +264,7 @@ Result<std::string> host_model_cpu(std::string_view domain_capabilities) {
         return fail(std::move(status.error()).within("domain capabilities"));
     }
     if (!supported) {
-        return fail(Errc::not_found, "the hypervisor supports no host-model here");
+        return fail(Errc::not_found, "the hypervisor does not support host-model on this host");
     }
     pugi::xml_document alone;
     auto cpu = alone.append_child("cpu");

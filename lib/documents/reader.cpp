@@ -86,7 +86,7 @@ void Reader::refuse_strays(const pugi::xml_node& cpu) {
         const auto stray = child.find_node(
             [](const pugi::xml_node& node) { return std::string_view{node.name()} == "feature"; });
         if (stray) {
-            fault("expected every <feature> right in " + describe(cpu) + ", found one in " +
+            fault("expected every <feature> directly in " + describe(cpu) + ", found one in " +
                   describe(stray.parent()));
         }
     }
@@ -131,7 +131,7 @@ std::optional<migration::MaxPhysAddr> Reader::max_phys_addr(const pugi::xml_node
     }
     migration::MaxPhysAddr out{.mode = node.attribute("mode").value(), .bits = {}, .limit = {}};
     if (out.mode != "emulate" && out.mode != "passthrough") {
-        fault("expected mode emulate or passthrough of <maxphysaddr>, found " +
+        fault("expected mode emulate or passthrough in <maxphysaddr>, found " +
               log_value(out.mode));
     }
     if (const auto bits = number(node, "bits", widths)) {

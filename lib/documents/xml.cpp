@@ -44,7 +44,7 @@ Status check_references(std::string_view xml) {
         const auto [end, error] = std::from_chars(rest.data(), last, code, hex ? 16 : 10);
         if (error != std::errc{} || end == last || *end != ';' || !is_character(code)) {
             constexpr std::size_t shown = 16;
-            return fail(Errc::invalid, "expected references to characters that XML has, found " +
+            return fail(Errc::invalid, "expected references to valid XML characters, found " +
                                            log_value(xml.substr(at, shown)) + " in " +
                                            place(xml, static_cast<std::ptrdiff_t>(at)));
         }
@@ -130,8 +130,8 @@ Status check_roots(const pugi::xml_document& document) {
             case pugi::node_pcdata:
             case pugi::node_cdata:
                 return fail(Errc::invalid,
-                            "expected a document of libvirt, with nothing beside its root "
-                            "element, found text: " +
+                            "expected a libvirt document with nothing outside its root element, "
+                            "found text: " +
                                 shortened(node.value()));
             case pugi::node_element:
                 ++roots;
@@ -168,7 +168,7 @@ Status load(pugi::xml_document& document, std::string_view xml) {
         pugi::parse_default | pugi::parse_doctype | pugi::parse_declaration | pugi::parse_fragment;
     const auto parsed = document.load_buffer(xml.data(), xml.size(), options, pugi::encoding_utf8);
     if (!parsed) {
-        return fail(Errc::invalid, "expected well-formed XML, found a fault in " +
+        return fail(Errc::invalid, "expected well-formed XML, found an error at " +
                                        place(xml, parsed.offset) + ": " + parsed.description());
     }
     if (auto roots = check_roots(document); !roots) {

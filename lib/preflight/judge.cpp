@@ -55,9 +55,9 @@ Answer answer_for_all(const Snapshot& offered, const Snapshot& target) {
         say.fail("migration-limit", why);
     } else if (const auto running = cluster::running_moves(target.dump.objects, {}).in_cluster;
                running >= answer.parallel_migrations) {
-        say.warn("migration-limit",
-                 fmt::format("{} migrations run in the target, of {} at once: it waits its turn",
-                             running, answer.parallel_migrations));
+        say.warn("migration-limit", fmt::format("the target is running {} migrations and its limit "
+                                                "is {}: this migration will be queued",
+                                                running, answer.parallel_migrations));
     }
     return answer;
 }
@@ -67,8 +67,7 @@ void judge_names(std::vector<Arrival>& vms) {
     for (auto& vm : vms) {
         if (!names.emplace(vm.space, vm.name).second) {
             vm.say(category::readiness)
-                .fail("name-taken",
-                      "the name is taken by another of the VMs that go to that namespace");
+                .fail("name-taken", "another VM migrating to that namespace has the same name");
         }
     }
 }
@@ -79,16 +78,16 @@ void judge_surroundings(Arrival& vm, const Snapshot& target, const Inquiry& inqu
     } else {
         vm.say(category::readiness)
             .warn("not-tried",
-                  "admission not tried, nor the rights of KubeVirt's accounts: a dump cannot be "
-                  "asked");
+                  "admission and the permissions of KubeVirt's service accounts were not checked: "
+                  "this requires a live cluster");
     }
     if (vm.from.vmi->phase == "Running" && vm.from.object["status.selinuxContext"].text().empty() &&
         target.kubevirt()["spec.configuration.migrations.matchSELinuxLevelOnMigration"] !=
             "false") {
         vm.say(category::vm_state)
             .at(vm.from.object["status.conditions"] ? Severity::fail : Severity::warning, "selinux",
-                "the VMI has no status.selinuxContext, without which the target makes no pod: "
-                "see virt-handler of its node");
+                "the VMI has no status.selinuxContext, so the target cannot create a launcher pod: "
+                "check virt-handler on the VM's node");
     }
 }
 
@@ -109,8 +108,8 @@ probe::Path judge_source(const Snapshot& source, const Answer& answer, const Evi
     if (evidence.answer && answer.version != protocol_version) {
         Say(out, category::config)
             .warn("peer-version",
-                  fmt::format("the target speaks version {} of pre-flight, the source {}: what one "
-                              "of them does not know is not checked",
+                  fmt::format("the target uses pre-flight protocol version {} and the source uses "
+                              "version {}: only checks that both support were run",
                               answer.version, protocol_version));
     }
     return judge_migration_path(seen, {here.network, there.network}, evidence.limits, out)
@@ -183,17 +182,18 @@ Result<Snapshot> open_offer(std::string objects) {
     reader.read_json("the offer", std::move(objects));
     auto offered = reader.take();
     if (const auto count = offered.dump.objects.vmis.size(); count == 0 || count > most_vms) {
-        return fail(Errc::invalid,
-                    fmt::format("expected an offer of 1 to {} VMIs that can be read, found {}",
-                                most_vms, count));
+        return fail(
+            Errc::invalid,
+            fmt::format("expected an offer of 1 to {} readable VMIs, found {}", most_vms, count));
     }
     for (const auto& [kind, named] : offered.documents) {
         for (const auto& [name, object] : named) {
             if (!is_modest(object.root())) {
                 return fail(
                     Errc::invalid,
-                    fmt::format("{} {} has a list, a text or a depth beyond what is checked",
-                                resource_of(kind).kind, log_value(name.first + "/" + name.second)));
+                    fmt::format(
+                        "{} {} exceeds the limit on list length, string length or nesting depth",
+                        resource_of(kind).kind, log_value(name.first + "/" + name.second)));
             }
         }
     }
@@ -254,7 +254,7 @@ Report make_report(const Snapshot& source, const std::vector<Departure>& vms,
         judge_url(vm, evidence.url, findings);
         if (evidence.gone.contains(name)) {
             Say(findings, category::vm_state)
-                .fail("not-running", "the VMI was deleted while it was checked");
+                .fail("not-running", "the VMI was deleted during the check");
         }
         judge_pod_network(vm.object["spec"], evidence.observed, findings);
         auto move = judge_stream(vm, source, path, evidence.limits, findings);

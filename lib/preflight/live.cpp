@@ -50,8 +50,8 @@ bool may_ask(const Peer& peer, const std::string& space) {
 /// none learns nothing.
 Result<Inquiry> sort_out(const std::vector<Arrival>& vms, const Offer& offer, const Peer& peer) {
     constexpr const char* forbidden =
-        "the target does not let this cluster ask about the namespace to which the VM is to go: "
-        "its admin allows that with 'scoutctl trust import --allow-namespace'";
+        "the target does not allow this cluster to query the VM's target namespace: an admin of "
+        "the target can allow it with 'scoutctl trust import --allow-namespace'";
     if (std::ranges::none_of(vms, [&peer](const auto& vm) { return may_ask(peer, vm.space); })) {
         return fail(Errc::refused, forbidden);
     }
@@ -63,8 +63,9 @@ Result<Inquiry> sort_out(const std::vector<Arrival>& vms, const Offer& offer, co
         } else if (offer.same_space_only && vm.space != vm.from.object.space()) {
             Say(inquiry.refused[name], category::readiness)
                 .warn("not-allowed",
-                      "it goes to another namespace, of which a MigrationPreflight is told only "
-                      "with preflight.allowOtherNamespaces: an admin can run 'scoutctl preflight'");
+                      "the VM migrates to a different namespace, which a MigrationPreflight "
+                      "reports on only if preflight.allowOtherNamespaces is set: an admin can run "
+                      "'scoutctl preflight'");
         } else {
             inquiry.namespaces[vm.space];
         }
@@ -122,11 +123,13 @@ void ask_rights(Api& api, const std::string& of_kubevirt, const std::string& spa
                     {.verb = verb, .resource = resource_of(kind), .object = {.space = space}});
         if (!may) {
             say.warn("not-tried",
-                     "the rights of KubeVirt's accounts are not known: " + may.error().message);
+                     "failed to check the permissions of KubeVirt's service accounts: " +
+                         may.error().message);
         } else if (!*may) {
             say.fail("rights",
-                     fmt::format("the account {} may not {} {} in {}: see its ClusterRole", account,
-                                 verb, resource_of(kind).plural, space));
+                     fmt::format(
+                         "service account {} cannot {} {} in namespace {}: check its ClusterRole",
+                         account, verb, resource_of(kind).plural, space));
         }
     }
 }
@@ -141,12 +144,13 @@ void ask_admission(Api& api, const std::string& space, Say say) {
                  {.verb = "create", .resource = resource_of(Kind::vm), .object = {.space = space}})
              .value_or(false)) {
         say.warn("not-tried",
-                 fmt::format("admission not tried: no RoleBinding in {} gives the target's "
-                             "aggregator the ClusterRole virt-scout-preflight-namespace",
+                 fmt::format("admission was not checked: no RoleBinding in namespace {} grants the "
+                             "target's aggregator the ClusterRole virt-scout-preflight-namespace",
                              space));
     } else if (const auto made = api.dry_run(Kind::vm, space, receiver); !made) {
-        say.warn("admission", fmt::format("a plain receiver would not be admitted in {}: {}", space,
-                                          made.error().error.message));
+        say.warn("admission",
+                 fmt::format("a minimal receiver VM would not be admitted in namespace {}: {}",
+                             space, made.error().error.message));
     }
 }
 
@@ -207,7 +211,7 @@ Result<Snapshot> read_source(Api& api, const Wish& wish) {
     }
     if (wish.names.size() == 1 && known.documents.empty()) {
         return fail(Errc::not_found,
-                    fmt::format("there is no VMI {}/{}: only a VM that runs can be moved",
+                    fmt::format("VMI {}/{} not found: only a running VM can be migrated",
                                 wish.space, wish.names.front()));
     }
     read_kubevirt(api, reader);
@@ -296,7 +300,8 @@ Dialled dial_back(Api& api, std::vector<std::string> addresses, const Limits& li
         for (auto& dial : port.dials) {
             if (const auto chain = certificate_facts(dial.certificate);
                 !chain.empty() && !is_of_sync_controller(chain.front().subject)) {
-                dial = {dial.address, probe::Reach::silent, "something else listens there"};
+                dial = {dial.address, probe::Reach::silent,
+                        "another service is listening on that port"};
             }
         }
     }

@@ -29,18 +29,18 @@ class PreflightClaimsTest(AnswerTest):
         return check["message"]
 
     def test_open_ports_prove_no_trust(self):
-        message = self.expect("Network", "Warning", "are reachable; trust not proved")
+        message = self.expect("Network", "Warning", "are reachable; trust was not verified")
         self.assertIn("the source trusts the target's CA", message)
         self.assertIn("the target trusts the source's CA", message)
 
     def test_a_controller_without_an_address_was_not_reached(self):
         del find(self.east, "KubeVirt")["status"]["synchronizationAddresses"]
         self.probes["fromTarget"]["ports"] = []
-        self.assertNotIn("reachable", self.expect("Network", "Warning", "was not dialled"))
+        self.assertNotIn("reachable", self.expect("Network", "Warning", "was not contacted"))
 
     def test_the_advice_fits_how_the_connection_failed(self):
-        for reach, words in (("silent", "takes the connection, gives no TLS answer"),
-                             ("reset", "a proxy without a back end"), ("refused", "the controller listens"),
+        for reach, words in (("silent", "accepts the connection but sends no TLS response"),
+                             ("reset", "a proxy without a backend"), ("refused", "the controller listens"),
                              ("unresolved", "DNS"), ("unroutable", "add a route"), ("filtered", "open it")):
             self.to_west["reach"] = reach
             self.assertEqual("open it" in self.expect("Network", "Fail", words), reach == "filtered")
@@ -51,14 +51,14 @@ class PreflightClaimsTest(AnswerTest):
 
     def test_a_round_trip_that_was_not_measured_is_not_zero(self):
         del self.probes["path"]["udp"]["p50Us"]
-        self.expect("Network", "Warning", "the round-trip time is not known")
+        self.expect("Network", "Warning", "the round-trip time is unknown")
 
     def test_devices_are_not_free_on_nodes_that_report_nothing(self):
-        self.expect("SpecialResources", "Pass", "no device")
+        self.expect("SpecialResources", "Pass", "all required devices")
         self.vmi["spec"]["domain"]["memory"]["hugepages"] = {"pageSize": "1Gi"}
         for name in ("w1", "w2"):
             del find(self.west, "Node", name)["status"]
-        self.expect("SpecialResources", "Warning", "huge pages are not checked")
+        self.expect("SpecialResources", "Warning", "huge pages were not checked")
 
     def test_equal_image_tags_are_not_equal_versions(self):
         for cluster in (self.east, self.west):
@@ -67,7 +67,7 @@ class PreflightClaimsTest(AnswerTest):
 
     def test_no_copy_time_without_the_memory(self):
         del self.vmi["spec"]["domain"]["memory"]
-        self.expect("VersionAndConfig", "Warning", "does not state its memory")
+        self.expect("VersionAndConfig", "Warning", "does not specify its memory")
 
     def test_only_a_running_backup_and_utility_volumes_warn(self):
         backup = {"backupName": "nightly", "completed": True}
@@ -75,11 +75,11 @@ class PreflightClaimsTest(AnswerTest):
         self.expect("VMState", "Pass", "can be migrated")
         backup["completed"] = False
         self.vmi["spec"]["utilityVolumes"] = [{"name": "target", "claimName": "target"}]
-        self.assertIn("within 150 s", self.expect("VMState", "Warning", "a backup of the VM runs"))
+        self.assertIn("within 150 s", self.expect("VMState", "Warning", "a backup of the VM is running"))
 
     def test_an_unknown_condition_is_not_migratable_or_the_opposite(self):
         self.vmi["status"]["conditions"] = [{"type": "LiveMigratable", "status": "Unknown"}]
-        self.expect("VMState", "Warning", "no condition LiveMigratable")
+        self.expect("VMState", "Warning", "no LiveMigratable condition")
 
     def test_junit_is_xml_whatever_a_name_contains(self):
         for mark in ("\x1b", "\x00", "\ufffe", "\uffff", "]]>", '<&"'):

@@ -58,9 +58,9 @@ INSTANTIATE_TEST_SUITE_P(
         Fault{"GuestPolicy", guest_with(policy("mandatory")), "feature 'avx', found mandatory"},
         Fault{"HostPolicy", host_with(policy("")), "feature 'avx', found \"\""},
         Fault{"GuestBothWays", guest_with(policy("require") + policy("disable")),
-              "one policy of feature 'avx'"},
+              "one policy for feature 'avx'"},
         Fault{"HostBothWays", host_with(policy("disable") + "<feature name='avx'/>"),
-              "one policy of feature 'avx'"},
+              "one policy for feature 'avx'"},
         Fault{"WrongCase", guest_with("<feature name='avx' Policy='disable'/>"),
               "found attribute Policy"},
         Fault{"Wrapped", guest_with("<features><feature name='avx'/></features>"),
@@ -75,11 +75,11 @@ INSTANTIATE_TEST_SUITE_P(
     References, FaultTest,
     testing::Values(
         Fault{"Zero", guest_with("<feature name='x2apic&#0;avx'/>"), "&#0;avx"},
-        Fault{"Surrogate", guest_with("<feature name='&#xD800;'/>"), "characters that XML has"},
-        Fault{"TooLarge", guest_with("<feature name='&#x110000;'/>"), "characters that XML has"},
+        Fault{"Surrogate", guest_with("<feature name='&#xD800;'/>"), "valid XML characters"},
+        Fault{"TooLarge", guest_with("<feature name='&#x110000;'/>"), "valid XML characters"},
         Fault{"Endless", guest_with("<feature name='&#99999999999999999999;'/>"), "in line 1"},
-        Fault{"Open", guest_with("<feature name='&#65'/>"), "characters that XML has"},
-        Fault{"AtTheEnd", guest_with("") + "&#", "characters that XML has"}),
+        Fault{"Open", guest_with("<feature name='&#65'/>"), "valid XML characters"},
+        Fault{"AtTheEnd", guest_with("") + "&#", "valid XML characters"}),
     [](const auto& param_info) { return param_info.param.name; });
 
 INSTANTIATE_TEST_SUITE_P(

@@ -298,7 +298,7 @@ TEST(ProfileDocumentTest, TakesOneListOfBlockersForEachModel) {
     };
 
     EXPECT_THAT(parse(1).value().models.at(0).blockers, ElementsAre("f0"));
-    EXPECT_THAT(parse(60'000).error().message, HasSubstr("one <blockers> of each model"));
+    EXPECT_THAT(parse(60'000).error().message, HasSubstr("one <blockers> for each model"));
 }
 
 TEST(CapabilitiesDocumentTest, ReadsTscNumaAndMachineTypes) {

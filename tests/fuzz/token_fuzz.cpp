@@ -38,7 +38,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (keys) {
         const auto verified = keys->verify(*token);
         expect(verified || keys->has(token->key_id) ||
-               verified.error().message.find("none of this cluster's") != std::string_view::npos);
+               verified.error().message.find("does not belong to this cluster") !=
+                   std::string_view::npos);
     }
     return 0;
 }

@@ -42,7 +42,7 @@ Task<> keep_running(std::string name, std::function<Task<>()> body) {
         if (!failure) {
             co_return;
         }
-        spdlog::error("task failed, it begins anew name={} error={}", log_value(name),
+        spdlog::error("task failed; restarting name={} error={}", log_value(name),
                       log_value(*failure));
         asio::steady_timer timer(co_await asio::this_coro::executor, pause);
         const auto [error] = co_await timer.async_wait(as_result);

@@ -124,7 +124,7 @@ Task<Status> run_blocking(BlockingPool& pool, std::chrono::milliseconds limit,
     };
     if (!pool.post(std::move(job))) {
         co_return fail(Errc::unavailable,
-                       "every thread for blocking calls is busy and others wait");
+                       "all threads for blocking calls are busy and other calls are waiting");
     }
     asio::steady_timer timer(loop, limit);
     const auto first = co_await (ended.async_receive(as_result) || timer.async_wait(as_result));
@@ -138,7 +138,7 @@ Task<Status> run_blocking(BlockingPool& pool, std::chrono::milliseconds limit,
         co_return Status{};
     }
     pool.count_abandoned();
-    co_return fail(Errc::timed_out, "no answer within " + std::to_string(limit.count()) + " ms");
+    co_return fail(Errc::timed_out, "no response within " + std::to_string(limit.count()) + " ms");
 }
 
 }  // namespace scout

@@ -81,7 +81,8 @@ auto offload(BlockingPool& pool, std::chrono::milliseconds limit, Fn fn)
         try {
             answer->emplace(fn());
         } catch (const std::exception& fault) {
-            answer->emplace(fail(Errc::internal, std::string{"unexpected: "} + fault.what()));
+            answer->emplace(
+                fail(Errc::internal, std::string{"unexpected exception: "} + fault.what()));
         }
     };
     auto ran = co_await run_blocking(pool, limit, std::move(work));

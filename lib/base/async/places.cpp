@@ -45,9 +45,9 @@ Task<Result<Places::Place>> Places::enter(std::chrono::milliseconds limit) {
         co_return Place(shared_from_this());
     }
     if (error) {
-        co_return fail(Errc::cancelled, "gave up waiting for a place");
+        co_return fail(Errc::cancelled, "cancelled while waiting for a free slot");
     }
-    co_return fail(Errc::timed_out, "all " + std::to_string(count_) + " places were taken for " +
+    co_return fail(Errc::timed_out, "all " + std::to_string(count_) + " slots were busy for " +
                                         std::to_string(limit.count()) + " ms");
 }
 

@@ -63,7 +63,7 @@ void TaskScope::ended(std::list<Child>::iterator child, const std::exception_ptr
         } catch (const std::exception& error) {
             log_failure(child->name, error.what());
         } catch (...) {
-            log_failure(child->name, "an exception that is no std::exception");
+            log_failure(child->name, "unknown exception");
         }
     }
     children_.erase(child);

@@ -79,13 +79,13 @@ Status add_names(X509* certificate, const std::vector<std::string>& names) {
         }
         if (!add(list.get(), name->first, name->second)) {
             ERR_clear_error();
-            return fail(Errc::internal, "OpenSSL failed to name a certificate");
+            return fail(Errc::internal, "OpenSSL failed to set the certificate's names");
         }
     }
     if (!names.empty() && X509_add1_ext_i2d(certificate, NID_subject_alt_name, list.get(), 0,
                                             X509V3_ADD_DEFAULT) != 1) {
         ERR_clear_error();
-        return fail(Errc::internal, "OpenSSL failed to name a certificate");
+        return fail(Errc::internal, "OpenSSL failed to set the certificate's names");
     }
     return {};
 }

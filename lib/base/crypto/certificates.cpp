@@ -120,7 +120,7 @@ Result<std::string> text_of(EVP_PKEY* key) {
 Result<Key> make_key() {
     Key key{EVP_EC_gen(curve)};
     if (!key) {
-        return out_of_order("make a key");
+        return out_of_order("generate a key");
     }
     return key;
 }
@@ -184,7 +184,7 @@ Result<Certificate> begin(const std::string& common_name, const Validity& validi
     X509* const certificate = begun.get();
     if (!begun || X509_set_version(certificate, X509_VERSION_3) != 1 || !set_serial(certificate) ||
         !set_validity(certificate, validity) || X509_set_pubkey(certificate, key) != 1) {
-        return out_of_order("begin a certificate");
+        return out_of_order("initialize a certificate");
     }
     if (!set_common_name(certificate, common_name)) {
         return broken("expected a common name in UTF-8, found " + log_value(common_name));
@@ -262,12 +262,12 @@ Result<CertifiedKey> make_authority(const std::string& common_name, Validity val
     });
     if (!made) {
         auto error = made.error();
-        return fail(std::move(error).within("make an authority"));
+        return fail(std::move(error).within("create a certificate authority"));
     }
     X509* const own = made->get();
     if (!extend(own, own, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
         !extend(own, own, NID_key_usage, "critical,keyCertSign,cRLSign")) {
-        return out_of_order("make an authority");
+        return out_of_order("create a certificate authority");
     }
     return with_key(finish(own, own, key->get()), key->get());
 }
@@ -292,7 +292,7 @@ Result<SigningRequest> make_signing_request() {
         X509_REQ_set_pubkey(request.get(), key->get()) != 1 ||
         X509_REQ_sign(request.get(), key->get(), EVP_sha256()) <= 0 ||
         PEM_write_bio_X509_REQ(text.get(), request.get()) != 1) {
-        return out_of_order("make a signing request");
+        return out_of_order("create a signing request");
     }
     auto secret = text_of(key->get());
     if (!secret) {
@@ -339,7 +339,7 @@ Status check_authority(const CertifiedKey& pair) {
         return fail(read.error());
     }
     if (X509_check_ca(read->certificate.get()) != 1) {
-        return broken("expected the certificate of an authority, found one that may sign none");
+        return broken("expected a CA certificate, found one that cannot sign certificates");
     }
     return {};
 }
@@ -358,9 +358,9 @@ Status check_signature(std::string_view certificate, std::string_view authoritie
         }
     }
     if (!any) {
-        return broken("expected certificates of authorities in PEM form, found none");
+        return broken("expected CA certificates in PEM form, found none");
     }
-    return broken("expected a certificate signed by the authority given, found another signer",
+    return broken("expected a certificate signed by the given CA, found another signer",
                   Errc::refused);
 }
 

@@ -295,7 +295,7 @@ Result<ChildPtr> start(const asio::any_io_executor& loop, ChildCommand& command)
 
 Result<std::string> judge(Child& child, const ChildCommand& command, bool in_time, bool cancelled) {
     if (cancelled) {
-        return fail(Errc::cancelled, "gave up waiting");
+        return fail(Errc::cancelled, "cancelled while waiting");
     }
     if (child.too_much) {
         return fail(Errc::invalid, "expected at most " + std::to_string(command.output_limit) +
@@ -303,14 +303,14 @@ Result<std::string> judge(Child& child, const ChildCommand& command, bool in_tim
     }
     if (!in_time) {
         return fail(Errc::timed_out,
-                    "no answer within " + std::to_string(command.time_limit.count()) + " ms");
+                    "did not finish within " + std::to_string(command.time_limit.count()) + " ms");
     }
     if (child.died_by_signal || child.status != 0) {
-        std::string message = child.died_by_signal ? "killed by signal " : "ended with exit code ";
+        std::string message = child.died_by_signal ? "killed by signal " : "failed with exit code ";
         message += std::to_string(child.status);
         drain_last_words(child);
         if (!child.last_words.empty()) {
-            message += ", its last words: " + child.last_words;
+            message += ", stderr: " + child.last_words;
         }
         return fail(Errc::unavailable, std::move(message));
     }

@@ -150,7 +150,7 @@ Result<std::vector<std::filesystem::path>> list_folder(
     }
     if (error) {
         return fail(error == std::errc::no_such_file_or_directory ? Errc::not_found : Errc::invalid,
-                    folder.string() + ": expected a folder: " + error.message());
+                    folder.string() + ": expected a directory: " + error.message());
     }
     std::sort(paths.begin(), paths.end());
     return paths;

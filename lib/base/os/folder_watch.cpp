@@ -53,7 +53,7 @@ FolderWatch::FolderWatch(const asio::any_io_executor& loop, std::filesystem::pat
     const int descriptor = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     if (descriptor < 0) {
         const int error = errno;
-        spdlog::warn("no change notices, looking once in a while folder={} error={}",
+        spdlog::warn("failed to watch directory; polling instead folder={} error={}",
                      log_value(folder.string()), log_value(system_text(error)));
     } else {
         events_.assign(descriptor);

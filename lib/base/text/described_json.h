@@ -111,8 +111,7 @@ template <class T>
 [[nodiscard]] Result<T> parse(std::string_view text) {
     if (std::ranges::count(text, '{') + std::ranges::count(text, '[') > most_objects ||
         std::ranges::count(text, ',') > most_values) {
-        return fail(Errc::invalid,
-                    "the document has too many entries: ask about fewer VMs at once");
+        return fail(Errc::invalid, "the document has too many entries: query fewer VMs at once");
     }
     json::error_code error;
     const auto value = json::parse(text, error);
@@ -121,7 +120,7 @@ template <class T>
     }
     T out;
     if (std::string key = "the document"; !read(value, out, key)) {
-        return fail(Errc::invalid, key + ": found a value of another type or size than expected");
+        return fail(Errc::invalid, key + ": value has an unexpected type or size");
     }
     return out;
 }

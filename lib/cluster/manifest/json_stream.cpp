@@ -25,7 +25,7 @@ Result<std::vector<std::string_view>> json_stream(std::string_view text) {
         }
         if (values.size() == most_values) {
             return fail(Errc::invalid, "expected at most " + std::to_string(most_values) +
-                                           " values one behind the other, found more");
+                                           " consecutive values, found more");
         }
         const auto end = std::min(kube::bracket_end(text, at), text.size());
         values.push_back(text.substr(at, end - at));

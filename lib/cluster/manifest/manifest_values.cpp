@@ -28,7 +28,7 @@ std::string found(const json::value& value) {
 
 std::string text_fault(const json::value& value, const std::string& path) {
     const bool scalar = value.is_bool() || value.is_number();
-    return path + ": expected a text, found " + found(value) +
+    return path + ": expected a string, found " + found(value) +
            (scalar ? ": write it in quotes" : "");
 }
 

@@ -17,7 +17,7 @@ void parse(std::string_view text, std::size_t line, Manifests& out) {
     boost::system::error_code error;
     auto value = boost::json::parse(text, error, {}, {.max_depth = most_depth});
     if (error) {
-        out.faults.emplace_back(line, "no JSON: " + error.message());
+        out.faults.emplace_back(line, "invalid JSON: " + error.message());
     } else {
         out.documents.emplace_back(line, std::move(value));
     }

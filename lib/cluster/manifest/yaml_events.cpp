@@ -31,7 +31,7 @@ Status parse_yaml_events(std::string_view text, std::size_t first_line, const Ya
     }
     yaml_parser_t parser;
     if (yaml_parser_initialize(&parser) == 0) {
-        return fail(Errc::unavailable, "no memory to read YAML");
+        return fail(Errc::unavailable, "out of memory while reading YAML");
     }
     const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> owner{&parser,
                                                                               &yaml_parser_delete};

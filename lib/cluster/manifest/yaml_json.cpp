@@ -247,7 +247,7 @@ private:
 
     void open(bool is_map, std::string_view anchor) {
         if (wants_key()) {
-            fault_ = "expected a text as key, found a list or a map";
+            fault_ = "expected a string key, found a list or a map";
             return;
         }
         if (levels_.size() == most_yaml_depth) {
@@ -282,7 +282,7 @@ private:
 
     bool spend_on_aliases(std::size_t bytes) {
         if (bytes > alias_room_) {
-            fault_ = "expected aliases that stand for at most " +
+            fault_ = "expected aliases that expand to at most " +
                      std::to_string(options_.alias_bytes) + " bytes, found more";
             return false;
         }
@@ -299,11 +299,11 @@ private:
     void alias(std::string_view anchor) {
         const auto known = anchors_.find(anchor);
         if (options_.alias_bytes == 0) {
-            fault_ = "aliases are not taken: write out what they stand for";
+            fault_ = "aliases are not supported: replace them with their values";
         } else if (known == anchors_.end()) {
             fault_ = "expected an anchor before its alias, found none";
         } else if (wants_key() && !known->second.starts_with('"')) {
-            fault_ = "expected a text as key, found an alias of something else";
+            fault_ = "expected a string key, found an alias of something else";
         } else if (spend_on_aliases(known->second.size())) {
             separate();
             out_ += known->second;

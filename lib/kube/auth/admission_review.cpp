@@ -47,7 +47,7 @@ Result<AdmissionRequest> decode_admission_review(PaddedText body) {
                                        log_value(version));
     }
     if (status && request.uid.empty()) {
-        return fail(Errc::invalid, "request.uid: expected a text, found nothing");
+        return fail(Errc::invalid, "request.uid: expected a string, found nothing");
     }
     return decoded(std::move(request), std::move(status));
 }

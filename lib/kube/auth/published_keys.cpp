@@ -41,7 +41,8 @@ Task<Result<std::shared_ptr<const SigningKeys>>> PublishedKeys::with(std::string
             // The end of the read ends the wait as a cancellation does: the state tells them apart.
             const auto state = co_await asio::this_coro::cancellation_state;
             if (state.cancelled() != asio::cancellation_type::none) {
-                co_return fail(Errc::cancelled, "gave up waiting for the cluster's signing keys");
+                co_return fail(Errc::cancelled,
+                               "cancelled while waiting for the cluster's signing keys");
             }
             // A read that was given up has come to nothing: one of those who waited reads next.
             continue;
@@ -69,7 +70,7 @@ Task<Status> PublishedKeys::read() {
         return SigningKeys::parse(body);
     });
     if (!keys) {
-        keys.error() = std::move(keys.error()).within("signing keys of the cluster");
+        keys.error() = std::move(keys.error()).within("failed to read the cluster's signing keys");
     }
     if (!keys && keys.error().code == Errc::cancelled) {
         // That of the caller alone: it says nothing of the keys.

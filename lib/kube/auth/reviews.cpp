@@ -68,7 +68,7 @@ ApiResult<json::object> status_of(const Target& target, const ApiResult<std::str
         const CallName call{.verb = "create", .resource = target.resource};
         return tl::unexpected(
             api_error(call, Error{.code = Errc::internal,
-                                  .message = "expected an answer with a status, found none"}));
+                                  .message = "expected a response with a status, found none"}));
     }
     return *status;
 }

@@ -63,15 +63,16 @@ std::optional<Parts> split(std::string_view text) {
 Status read_header(const json::object& header, ServiceAccountToken& token) {
     const auto algorithm = text_at(header, "alg");
     if (algorithm != "RS256" && algorithm != "ES256") {
-        return refused("expected it signed by RS256 or ES256, found " + log_value(algorithm));
+        return refused("expected a token signed with RS256 or ES256, found " +
+                       log_value(algorithm));
     }
     token.kind = algorithm == "RS256" ? SignatureKind::rs256 : SignatureKind::es256;
     token.key_id = text_at(header, "kid");
     if (token.key_id.empty()) {
-        return refused("expected the id of the key that signed it (kid), found none");
+        return refused("expected a signing key ID (kid), found none");
     }
     if (header.contains("crit")) {
-        return refused("expected no extensions of its form (crit), found some");
+        return refused("critical header extensions (crit) are not supported");
     }
     return {};
 }
@@ -82,7 +83,7 @@ Result<WallTime> time_at(const json::object& claims, const char* name) {
     boost::system::error_code error;
     const auto seconds = value == nullptr ? -1 : value->to_number<std::int64_t>(error);
     if (error || seconds < 0 || seconds > end_of_9999_s) {
-        return refused(std::string{"expected a time as "} + name + ", found " +
+        return refused(std::string{"expected a timestamp in claim "} + name + ", found " +
                        (value == nullptr ? "none" : "something else"));
     }
     return WallTime{std::chrono::seconds{seconds}};
@@ -131,8 +132,8 @@ Result<ServiceAccountToken> parse_token(std::string_view text) {
     const auto parts = split(text);
     if (!parts) {
         return refused(
-            "expected a service account's token, three parts with dots between them, found "
-            "something else");
+            "expected a service account token (three parts separated by dots), found something "
+            "else");
     }
     ServiceAccountToken token;
     auto header = decode(parts->header, "header");
@@ -171,18 +172,19 @@ Status check_claims(const TokenClaims& claims, std::string_view audience, WallTi
         for (const auto& one : audiences) {
             found += (found.empty() ? "" : ", ") + one;
         }
-        return refused("expected one for audience " + std::string{audience} + ", found one for " +
+        return refused("expected a token for audience " + std::string{audience} +
+                       ", found audience " +
                        (found.empty() ? std::string{"none"} : log_value(found)) +
                        ": project a token with that audience into the pod");
     }
     if (now >= claims.expires + clock_difference) {
-        return refused("it was in force until " + rfc3339(claims.expires) +
-                       ", and it is past that: the file must be the one that the kubelet renews, "
-                       "and clocks must agree");
+        return refused("the token expired at " + rfc3339(claims.expires) +
+                       ": use the token file that the kubelet renews, and check that the clocks "
+                       "are synchronized");
     }
     if (now + clock_difference < claims.not_before) {
-        return refused("it is in force from " + rfc3339(claims.not_before) +
-                       " on, and it is earlier: clocks must agree");
+        return refused("the token is not valid before " + rfc3339(claims.not_before) +
+                       ": check that the clocks are synchronized");
     }
     return {};
 }

@@ -172,11 +172,12 @@ Status SigningKeys::verify(const ServiceAccountToken& token) const {
         }
     }
     const auto name = log_value(std::string_view{token.key_id}.substr(0, 64));
-    return fail(Errc::refused, has(token.key_id)
-                                   ? "its signature is not one of key " + name + " of this cluster"
-                                   : "it is signed by key " + name +
-                                         ", which is none of this cluster's: expected a token of "
-                                         "the cluster that the aggregator follows");
+    return fail(Errc::refused,
+                has(token.key_id)
+                    ? "the token's signature does not match key " + name + " of this cluster"
+                    : "the token is signed by key " + name +
+                          ", which does not belong to this cluster: use a token from the cluster "
+                          "that the aggregator watches");
 }
 
 }  // namespace scout::kube

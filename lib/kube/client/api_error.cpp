@@ -131,7 +131,7 @@ ApiError api_error(const CallName& call, const HttpHead& head, std::string_view 
     }
     if (head.status == 401) {
         message +=
-            " (the API server does not take these credentials: expired, or of another "
+            " (the API server rejected the credentials: they have expired or belong to another "
             "cluster)";
     }
     failure.error = {.code = code_for(head.status), .message = std::move(message)};

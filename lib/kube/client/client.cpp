@@ -241,7 +241,8 @@ Task<Status> Client::pass_rate_limit(Urgency urgency, SteadyTime deadline) {
     if (*turn > milliseconds{0}) {
         const bool waited = co_await wait(*turn);
         if (!waited) {
-            co_return fail(Errc::cancelled, "gave up waiting for the client-side rate limit");
+            co_return fail(Errc::cancelled,
+                           "cancelled while waiting for the client-side rate limit");
         }
     }
     co_return Status{};
@@ -258,8 +259,7 @@ Status Client::check_names(const Call& call) {
     }
     return fail(Errc::invalid,
                 std::string{"expected a "} + (wrong == &name ? "name" : "namespace") +
-                    " of an object, not empty, without '/' and '%', and neither '.' nor '..', "
-                    "found " +
+                    " that is not empty, '.' or '..' and contains no '/' or '%', found " +
                     log_value(*wrong) + "; nothing was sent");
 }
 
@@ -303,7 +303,7 @@ Task<ApiResult<std::string>> Client::attempt(Call call, SteadyTime deadline) {
         co_return tl::unexpected(api_error(call.name, std::move(response.error())));
     }
     for (const auto& warning : response->head.warnings) {
-        spdlog::debug("the API server warns call={} text={}", log_value(to_text(call.name)),
+        spdlog::debug("API server warning call={} text={}", log_value(to_text(call.name)),
                       log_value(warning));
     }
     if (response->head.status >= 300) {

@@ -21,11 +21,11 @@ Result<std::chrono::milliseconds> RateLimit::reserve(Urgency urgency, SteadyTime
     const std::chrono::milliseconds wait{
         static_cast<std::int64_t>(std::ceil(missing / bucket.per_second * 1000.0))};
     if (wait > longest) {
-        return fail(Errc::timed_out,
-                    "too many calls wait already for the client-side rate limit: "
-                    "this one's turn comes in " +
-                        std::to_string(wait.count()) + " ms, expected at most " +
-                        std::to_string(longest.count()) + " ms");
+        return fail(
+            Errc::timed_out,
+            "too many calls are waiting for the client-side rate limit: this call would wait " +
+                std::to_string(wait.count()) + " ms, expected at most " +
+                std::to_string(longest.count()) + " ms");
     }
     bucket.tokens -= 1.0;
     return wait;

@@ -32,11 +32,10 @@ std::string ServerAddress::authority() const {
 Result<ServerAddress> parse_server_url(std::string_view text, bool allow_insecure) {
     auto url = parse_url(text);
     if (url && url->user_info) {
-        return fail(
-            Errc::invalid,
-            "expected a URL such as https://host:6443, without user and password, found some in "
-            "the one of host " +
-                log_value(url->host) + "; credentials belong to the user's entry");
+        return fail(Errc::invalid,
+                    "expected a URL such as https://host:6443, without user and password, found "
+                    "credentials in the URL for host " +
+                        log_value(url->host) + "; put credentials in the kubeconfig's user entry");
     }
     if (!url || (url->scheme != "https" && url->scheme != "http")) {
         // Where there is an '@', a password may stand before it, however odd the rest is.
@@ -45,7 +44,7 @@ Result<ServerAddress> parse_server_url(std::string_view text, bool allow_insecur
                     "expected a URL such as https://host:6443, without user, query and fragment, "
                     "found " +
                         (may_hold_password
-                             ? "another with '@', which is not repeated: it may hold a password"
+                             ? "a value with '@' (not shown because it may contain a password)"
                              : log_value(text)));
     }
     ServerAddress server{.url = std::string{text},
@@ -58,8 +57,8 @@ Result<ServerAddress> parse_server_url(std::string_view text, bool allow_insecur
     }
     if (!server.tls && !allow_insecure && !is_loopback(server.host)) {
         return fail(Errc::invalid, "expected https, found http to " + server.host +
-                                       ": credentials would cross the network in the clear; use "
-                                       "https, or ask for an insecure connection");
+                                       ": credentials would be sent unencrypted; use https, or "
+                                       "explicitly allow an insecure connection");
     }
     return server;
 }
@@ -70,7 +69,7 @@ Result<ProxyAddress> parse_proxy_url(std::string_view text) {
     if (!url || url->scheme != "http" || (!url->path.empty() && url->path != "/")) {
         return fail(Errc::invalid, "expected a proxy URL such as http://host:3128, found " +
                                        (url ? "scheme " + log_value(url->scheme) : "other text") +
-                                       "; proxies over TLS or SOCKS are not used");
+                                       "; HTTPS and SOCKS proxies are not supported");
     }
     ProxyAddress proxy{.url = std::string{text}, .host = std::move(url->host), .port = 80};
     if (url->port != 0) {
@@ -84,9 +83,10 @@ Result<ProxyAddress> parse_proxy_url(std::string_view text) {
 
 Result<ClusterAccess> access_in_cluster(const PodPlace& place) {
     if (place.host.empty() || place.port.empty()) {
-        return fail(Errc::not_found,
-                    "not in a pod: expected KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT in "
-                    "the environment; outside a cluster give a kubeconfig");
+        return fail(
+            Errc::not_found,
+            "not running in a pod: expected KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT in "
+            "the environment; outside a cluster, use a kubeconfig");
     }
     const auto account = place.root / "var/run/secrets/kubernetes.io/serviceaccount";
     ClusterAccess access{.origin = "the pod's service account"};
@@ -106,8 +106,7 @@ Result<ClusterAccess> access_in_cluster(const PodPlace& place) {
     access.authority.file = account / "ca.crt";
     if (const auto token = read_file(access.token_file, longest_token); !token) {
         note(token.error().message +
-             ": expected the pod's token; is "
-             "automountServiceAccountToken off?");
+             ": expected the pod's token; is automountServiceAccountToken disabled?");
     }
     if (const auto authority = read_file(access.authority.file); !authority) {
         note(authority.error().message + ": expected the cluster's certificate authority");

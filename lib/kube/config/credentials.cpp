@@ -36,9 +36,10 @@ Result<std::string> checked_token(const std::string& text) {
     const bool printable =
         std::all_of(token.begin(), token.end(), [](char c) { return c > 0x20 && c < 0x7f; });
     if (token.empty() || !printable) {
-        return fail(Errc::invalid, token.empty() ? "expected a token, found nothing"
-                                                 : "expected a token, found text with spaces or "
-                                                   "other characters that no token has");
+        return fail(Errc::invalid,
+                    token.empty()
+                        ? "expected a token, found nothing"
+                        : "expected a token, found text with spaces or other invalid characters");
     }
     return token;
 }
@@ -141,7 +142,7 @@ Status Credentials::read_token_file() {
     } else if (identity_.authorization.empty()) {
         return fail(Errc::unavailable, "token of " + access_.origin + ": " + token.error().message);
     } else if (!std::exchange(complained_, true)) {
-        spdlog::warn("token file is unreadable, the last token stays in force file={} error={}",
+        spdlog::warn("failed to read token file; using the previous token file={} error={}",
                      log_value(access_.token_file.string()), log_value(token.error().message));
     }
     read_at_ = clock_.steady();

@@ -36,8 +36,9 @@ Result<ExecCredential> read_status(const json::object& status) {
                               .certificate = text_at(status, "clientCertificateData"),
                               .key = text_at(status, "clientKeyData")};
     if (credential.certificate.empty() != credential.key.empty()) {
-        return fail(Errc::invalid,
-                    "status: expected clientCertificateData and clientKeyData, found one of them");
+        return fail(
+            Errc::invalid,
+            "status: expected clientCertificateData and clientKeyData, found only one of them");
     }
     if (credential.token.empty() && credential.certificate.empty()) {
         return fail(Errc::invalid, "status: expected a token or a client certificate, found none");
@@ -106,7 +107,7 @@ Result<ExecCredential> parse_exec_credential(std::string_view output,
 Task<Result<ExecCredential>> run_exec_plugin(ClusterAccess access,
                                              std::chrono::milliseconds limit) {
     if (!access.exec) {
-        co_return fail(Errc::invalid, access.origin + " names no credential plugin");
+        co_return fail(Errc::invalid, access.origin + " does not specify a credential plugin");
     }
     const auto& plugin = *access.exec;
     auto authority = access.authority.text;

@@ -46,7 +46,7 @@ std::optional<YAML::Node> load(const KubeconfigFile& file, FaultList& faults) {
                    std::to_string(file.text.size());
         }
     } catch (const YAML::Exception& error) {
-        what = "not YAML, line " + std::to_string(error.mark.line + 1) + ": " + error.msg;
+        what = "invalid YAML at line " + std::to_string(error.mark.line + 1) + ": " + error.msg;
     }
     faults.add(file.path.string() + ": " + what);
     return std::nullopt;
@@ -62,7 +62,7 @@ void merge_list(const KubeconfigEntry& root, const KubeconfigFile& file, const s
         if (name.empty()) {
             entry.fault("name", "expected the name of the " + kind + ", found nothing");
         } else if (!seen.insert(name).second) {
-            entry.fault("name", log_value(name) + " is given twice");
+            entry.fault("name", log_value(name) + " is defined twice");
         } else {
             into.emplace(name, Place{.file = file.path, .node = entry.node(kind)});
         }
@@ -100,7 +100,8 @@ std::string known(const Places& places) {
             names += (names.empty() ? "" : ", ") + log_value(name);
         }
     }
-    return names.empty() ? "there is none" : "known: " + names + (count > most_names ? ", …" : "");
+    return names.empty() ? "none are defined"
+                         : "known: " + names + (count > most_names ? ", …" : "");
 }
 
 std::optional<KubeconfigEntry> find(const Places& places, const std::string& kind,
@@ -127,8 +128,8 @@ void read_cluster(const KubeconfigEntry& cluster, bool allow_insecure, ClusterAc
     access.insecure = cluster.flag("insecure-skip-tls-verify");
     if (access.insecure && !allow_insecure) {
         cluster.fault("insecure-skip-tls-verify",
-                      "the server's certificate would not be checked; give certificate-authority "
-                      "instead, or ask for it by a flag as well");
+                      "the server's certificate would not be checked; set certificate-authority "
+                      "instead, or also allow an insecure connection with a flag");
     }
     auto server = parse_server_url(cluster.text("server"), access.insecure && allow_insecure);
     if (server) {
@@ -139,8 +140,7 @@ void read_cluster(const KubeconfigEntry& cluster, bool allow_insecure, ClusterAc
     access.tls_server_name = cluster.text("tls-server-name");
     access.authority = read_pem(cluster, "certificate-authority");
     if (access.insecure && !access.authority.empty()) {
-        cluster.fault("certificate-authority",
-                      "expected none beside insecure-skip-tls-verify, found one");
+        cluster.fault("certificate-authority", "cannot be combined with insecure-skip-tls-verify");
     }
     if (const auto proxy_url = cluster.text("proxy-url"); !proxy_url.empty()) {
         auto proxy = parse_proxy_url(proxy_url);
@@ -156,7 +156,9 @@ void read_cluster(const KubeconfigEntry& cluster, bool allow_insecure, ClusterAc
 void read_auth_provider(const KubeconfigEntry& user, ClusterAccess& access) {
     const auto provider = user.part("auth-provider");
     if (provider.text("name") != "oidc") {
-        user.fault("auth-provider", "all but oidc were replaced by exec plugins in 1.26; use exec");
+        user.fault(
+            "auth-provider",
+            "all providers except oidc were replaced by exec plugins in Kubernetes 1.26; use exec");
         return;
     }
     access.token = provider.part("config").text("id-token");
@@ -170,7 +172,7 @@ void read_user(const KubeconfigEntry& user, ClusterAccess& access) {
     access.client_key = read_pem(user, "client-key");
     if (access.client_certificate.empty() != access.client_key.empty()) {
         user.fault(access.client_key.empty() ? "client-key" : "client-certificate",
-                   "expected a certificate and its key, found one of them");
+                   "expected a certificate and its key, found only one of them");
     }
     access.token = user.text("token");
     access.token_file = user.readable("tokenFile");
@@ -180,7 +182,8 @@ void read_user(const KubeconfigEntry& user, ClusterAccess& access) {
     access.impersonation = read_impersonation(user);
     for (const auto* key : {"username", "password"}) {
         if (!user.text(key).empty()) {
-            user.fault(key, "API servers take no passwords since 1.19; use token or exec");
+            user.fault(key,
+                       "password authentication was removed in Kubernetes 1.19; use token or exec");
         }
     }
     if (user.has("auth-provider")) {
@@ -193,8 +196,8 @@ void refuse_plugin_config(const KubeconfigEntry& cluster) {
     for (const auto& extension : cluster.parts("extensions")) {
         if (extension.text("name") == "client.authentication.k8s.io/exec") {
             extension.fault("name",
-                            "configuration for credential plugins is not handed on; expected "
-                            "the plugin to be told by its arguments or environment");
+                            "configuration for credential plugins is not supported; configure the "
+                            "plugin with arguments or environment variables");
         }
     }
 }
@@ -268,8 +271,9 @@ Result<std::vector<KubeconfigFile>> read_kubeconfigs(const KubeconfigPlaces& pla
     }
     if (files.empty()) {
         return fail(Errc::not_found,
-                    paths.empty() ? "no kubeconfig: expected KUBECONFIG or a home folder to be set"
-                                  : "no kubeconfig: looked for " + names_of(paths));
+                    paths.empty()
+                        ? "no kubeconfig: expected KUBECONFIG or a home directory to be set"
+                        : "no kubeconfig: looked for " + names_of(paths));
     }
     return files;
 }

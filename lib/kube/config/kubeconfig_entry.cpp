@@ -34,7 +34,7 @@ KubeconfigEntry::KubeconfigEntry(std::filesystem::path file, std::string name, Y
                                  FaultList& faults)
     : file_(std::move(file)), name_(std::move(name)), node_(node), faults_(&faults) {
     if (!node_.IsMap() && !node_.IsNull()) {
-        fault("", "expected lines 'key: value'");
+        fault("", "expected 'key: value' lines");
         node_.reset(YAML::Node{});
     }
 }
@@ -117,7 +117,7 @@ std::vector<std::string> KubeconfigEntry::list(const std::string& key) const {
     if (!value.IsSequence()) {
         // A scalar has no entries to go through: what it says would be lost without a word.
         fault(key, "expected a list of plain values, found " + std::string{shape_of(value)} +
-                       "; write [a, b], or one '- value' a line");
+                       "; write [a, b], or one '- value' per line");
         return entries;
     }
     for (const auto& entry : value) {

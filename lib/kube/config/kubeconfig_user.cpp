@@ -31,8 +31,8 @@ void check_interactive_mode(const KubeconfigEntry& exec, const ExecPlugin& plugi
     const auto mode = exec.text("interactiveMode");
     if (mode == "Always") {
         exec.fault("interactiveMode",
-                   "the plugin wants a terminal, which there is none; log in with its own command "
-                   "first and set IfAvailable, or use another credential");
+                   "the plugin requires a terminal, but none is available; log in with its own "
+                   "command first and set IfAvailable, or use another credential");
     } else if (mode.empty() ? plugin.api_version == exec_v1
                             : mode != "Never" && mode != "IfAvailable") {
         exec.fault("interactiveMode",
@@ -85,7 +85,7 @@ std::vector<std::pair<std::string, std::string>> read_impersonation(const Kubeco
         }
     }
     if (nobody && !headers.empty()) {
-        user.fault("as", "expected a user name beside as-uid, as-groups and as-user-extra");
+        user.fault("as", "expected a user name when as-uid, as-groups or as-user-extra is set");
     }
     return headers;
 }

@@ -42,8 +42,7 @@ std::string named(std::string_view part, const PemSource& source) {
 }
 
 tl::unexpected<Error> not_pem(const std::string& what, const error_code& error) {
-    return fail(Errc::invalid,
-                what + ": expected PEM text that OpenSSL takes, found: " + error.message());
+    return fail(Errc::invalid, what + ": failed to load PEM data: " + error.message());
 }
 
 /// What holds for each context.
@@ -76,7 +75,7 @@ Result<TlsContext> TlsSource::current(const std::shared_ptr<const ClientCertific
     } else if (!current_.context) {
         return fail(std::move(done.error()));
     } else if (!std::exchange(complained_, true)) {
-        spdlog::warn("TLS files are unusable, the last ones stay in force error={}",
+        spdlog::warn("failed to reload TLS files; using the previous ones error={}",
                      log_value(done.error().message));
     }
     looked_at_ = now;

@@ -81,7 +81,7 @@ Task<bool> EventRecorder::write_queue() {
             ++counters_.written;
             backoff_.reset();
         } else if (++counters_.failed == 1) {
-            spdlog::warn("events cannot be written, the rest goes on error={}",
+            spdlog::warn("failed to write events; continuing error={}",
                          log_value(done.error().message));
         }
         queue_.pop_front();

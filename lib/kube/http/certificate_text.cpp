@@ -80,7 +80,7 @@ std::string alternative_names(const X509* certificate) {
             list += (list.empty() ? "" : ", ") + name;
         }
     }
-    return list.empty() ? "no name at all" : list + (count > most_names ? ", …" : "");
+    return list.empty() ? "no names" : list + (count > most_names ? ", …" : "");
 }
 
 }  // namespace
@@ -103,7 +103,9 @@ std::string why_refused(X509_STORE_CTX* store, const std::string& expected_name)
             return reason + ": valid from " + time_text(X509_get0_notBefore(certificate)) +
                    "; is the clock right?";
         default:
-            return reason + ": expected one that leads to the certificate authority given, found " +
+            return reason +
+                   ": expected a certificate that chains to the configured certificate authority, "
+                   "found " +
                    name_text(X509_get_subject_name(certificate)) + " issued by " +
                    name_text(X509_get_issuer_name(certificate));
     }

@@ -153,8 +153,7 @@ Task<Status> Connection::ask_proxy(ProxyAddress proxy, ServerAddress server, Dea
         }
     }
     if (answer.head().status < 200 || answer.head().status >= 300) {
-        co_return fail(Errc::unavailable, step + ": asked to CONNECT to " + target +
-                                              ", it answered HTTP " +
+        co_return fail(Errc::unavailable, step + ": CONNECT to " + target + " returned HTTP " +
                                               std::to_string(answer.head().status));
     }
     co_return Status{};
@@ -168,7 +167,7 @@ Task<Status> Connection::shake_hands(Route route, TlsContext tls, Deadline deadl
     refusal->expected_name = route.server_name;
     if (!expect_name(tls_->native_handle(), route.server_name)) {
         co_return fail(Errc::invalid, "TLS with " + name_ + ": " + log_value(route.server_name) +
-                                          " is no name that a certificate can have");
+                                          " is not a valid name for a certificate");
     }
     if (!route.insecure) {
         error_code ignored;
@@ -185,9 +184,9 @@ Task<Status> Connection::shake_hands(Route route, TlsContext tls, Deadline deadl
     tcp_.expires_after(limit);
     const auto [error] = co_await tls_->async_handshake(ssl::stream_base::client, as_result);
     if (error && !refusal->reason.empty()) {
-        co_return fail(
-            Errc::unavailable,
-            "TLS with " + name_ + ": the server's certificate is refused: " + refusal->reason);
+        co_return fail(Errc::unavailable,
+                       "TLS with " + name_ +
+                           ": failed to verify the server's certificate: " + refusal->reason);
     }
     if (error) {
         co_return fail(broken("TLS handshake", error, limit));
@@ -253,7 +252,7 @@ Error Connection::broken(std::string_view step, const error_code& error, millise
     const auto code = code_for(error);
     std::string what = error.message();
     if (code == Errc::timed_out) {
-        what = "nothing came within " + std::to_string(limit.count()) + " ms";
+        what = "no response within " + std::to_string(limit.count()) + " ms";
     } else if (code == Errc::cancelled) {
         what = "cancelled";
     }

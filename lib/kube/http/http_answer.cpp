@@ -131,7 +131,7 @@ Status HttpAnswer::take(std::size_t bytes) {
         done = parse();
     }
     if (done && filled_ > limits_.head_bytes + portion) {
-        return fail(Errc::invalid, "expected an HTTP answer, found a line without an end");
+        return fail(Errc::invalid, "expected an HTTP response, found an unterminated line");
     }
     return done;
 }
@@ -151,16 +151,15 @@ Status HttpAnswer::parse() {
                                        std::to_string(limits_.head_bytes) + " bytes, found more");
     }
     if (error == http::error::body_limit) {
-        return fail(Errc::invalid, "expected an answer of at most " +
+        return fail(Errc::invalid, "expected a response of at most " +
                                        std::to_string(limits_.body_bytes.value_or(0)) +
                                        " bytes, found more");
     }
     if (error && error != http::error::need_more) {
-        return fail(Errc::invalid, "expected an HTTP answer, found: " + error.message());
+        return fail(Errc::invalid, "expected an HTTP response, found: " + error.message());
     }
     if (parser_->encoded) {
-        return fail(Errc::invalid,
-                    "expected a plain answer, found a compressed one, which nobody asked for");
+        return fail(Errc::invalid, "expected an uncompressed response, found a compressed one");
     }
     return {};
 }
@@ -172,8 +171,9 @@ Status HttpAnswer::end() {
     }
     // What only announces an answer is none.
     if (error || !is_done()) {
-        return fail(Errc::unavailable, begun_ ? "the server closed in the middle of its answer"
-                                              : "the server closed without an answer");
+        return fail(Errc::unavailable,
+                    begun_ ? "the server closed the connection in the middle of its response"
+                           : "the server closed the connection without a response");
     }
     return {};
 }

@@ -48,8 +48,8 @@ Route route_of(const ClusterAccess& access) {
 /// A time-out of a step is one of the whole call.
 Error in_time(Error error, const Deadline& deadline) {
     if (error.code == Errc::timed_out) {
-        error.message +=
-            " (the whole call had " + std::to_string(deadline.limit().count()) + " ms)";
+        error.message += " (the timeout for the whole call was " +
+                         std::to_string(deadline.limit().count()) + " ms)";
     }
     return error;
 }
@@ -108,7 +108,7 @@ Task<Result<std::unique_ptr<HttpStream>>> HttpTransport::open(HttpRequest reques
     if (*open_streams_ >= limits_.streams) {
         co_return fail(Errc::unavailable, route_.server.url + ": expected at most " +
                                               std::to_string(limits_.streams) +
-                                              " streams at once, this would be one more");
+                                              " concurrent streams, found one more");
     }
     ++*open_streams_;
     const std::shared_ptr<void> held(nullptr, [count = open_streams_](void*) { --*count; });
@@ -145,8 +145,8 @@ Task<Result<Exchange>> HttpTransport::begin(std::shared_ptr<const Prepared> prep
                                             Deadline deadline) {
     if (deadline.passed()) {
         co_return fail(Errc::timed_out, route_.server.url +
-                                            ": expected time left to send the call, found none; it "
-                                            "began too late, or its limit is too short");
+                                            ": timed out before the request was sent; the call "
+                                            "started too late, or its timeout is too short");
     }
     for (bool again = true;; again = false) {
         const auto identity = co_await credentials_.current();
@@ -155,7 +155,7 @@ Task<Result<Exchange>> HttpTransport::begin(std::shared_ptr<const Prepared> prep
         }
         // A credential plugin may have taken all the time: nothing may be sent late.
         if (deadline.passed()) {
-            co_return fail(Errc::timed_out, "no credentials in time");
+            co_return fail(Errc::timed_out, "timed out waiting for credentials");
         }
         auto exchange = co_await attempt(prepared, *identity, deadline);
         if (!exchange || exchange->answer.head().status != 401 || !again) {
@@ -172,7 +172,7 @@ Task<Result<Exchange>> HttpTransport::begin(std::shared_ptr<const Prepared> prep
 Task<bool> HttpTransport::has_other_identity(Identity refused, std::uint64_t refused_tls) {
     const auto renewed = co_await credentials_.renew(refused.version);
     if (!renewed) {
-        spdlog::warn("credentials were refused and cannot be renewed error={}",
+        spdlog::warn("failed to renew rejected credentials error={}",
                      log_value(renewed.error().message));
         co_return false;
     }

@@ -61,7 +61,7 @@ Task<Result<std::optional<std::string_view>>> LineStream::next_line(
                 co_return std::nullopt;
             }
             co_return fail(Errc::unavailable, exchange_.connection->name() +
-                                                  ": the answer ended in the middle of a line");
+                                                  ": the response ended in the middle of a line");
         }
         auto more = co_await exchange_.connection->read(&exchange_.answer, silence);
         if (!more) {
@@ -81,7 +81,7 @@ Task<Result<std::string>> LineStream::rest(std::chrono::milliseconds limit) {
     }
     if (body.size() - begin_ > longest_rest) {
         co_return fail(Errc::invalid, exchange_.connection->name() +
-                                          ": expected an answer of at most " +
+                                          ": expected a response of at most " +
                                           std::to_string(longest_rest) + " bytes, found more");
     }
     co_return body.substr(begin_);

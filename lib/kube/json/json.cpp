@@ -136,7 +136,7 @@ Result<std::string_view> JsonValue::plain_text() {
 Result<JsonValue> JsonObject::find(std::string_view name) {
     simdjson::ondemand::value value;
     if (object_.find_field_unordered(name).get(value) != simdjson::SUCCESS) {
-        return below(name, invalid(": expected it, found nothing"));
+        return below(name, invalid(": required field is missing"));
     }
     return JsonValue{value, *texts_};
 }

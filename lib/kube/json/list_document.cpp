@@ -79,7 +79,7 @@ tl::unexpected<Error> no_list(std::string_view why) {
 
 Status split_items(Scanner& scanner, std::vector<PaddedText>& items) {
     if (!scanner.take('[')) {
-        return scanner.value() == "null" ? Status{} : no_list("items that are no array");
+        return scanner.value() == "null" ? Status{} : no_list("items that are not an array");
     }
     if (scanner.take(']')) {
         return {};
@@ -87,14 +87,14 @@ Status split_items(Scanner& scanner, std::vector<PaddedText>& items) {
     do {
         const auto item = scanner.value();
         if (item.empty()) {
-            return no_list("an item that does not end");
+            return no_list("an unterminated item");
         }
         if (items.size() == most_items) {
             return no_list("more than " + std::to_string(most_items) + " items");
         }
         items.push_back(PaddedText::promised(item));
     } while (scanner.take(','));
-    return scanner.take(']') ? Status{} : no_list("items that do not end");
+    return scanner.take(']') ? Status{} : no_list("an unterminated items array");
 }
 
 Status read_metadata(std::string_view text, ListDocument& list) {
@@ -118,7 +118,7 @@ Status read_member(std::string_view key, Scanner& scanner, ListDocument& list) {
     }
     const auto value = scanner.value();
     if (value.empty()) {
-        return no_list("a document that is cut off");
+        return no_list("a truncated document");
     }
     if (key == R"("kind")" && value.starts_with('"')) {
         list.kind = value.substr(1, value.size() - 2);
@@ -138,7 +138,7 @@ Result<ListDocument> split_list(PaddedText body) {
     while (!scanner.take('}')) {
         const auto key = scanner.value();
         if (key.empty() || !scanner.take(':')) {
-            return no_list("a document that is cut off");
+            return no_list("a truncated document");
         }
         if (auto done = read_member(key, scanner, list); !done) {
             return fail(std::move(done.error()));
@@ -148,7 +148,7 @@ Result<ListDocument> split_list(PaddedText body) {
         static_cast<void>(scanner.take(','));
     }
     if (!has_items || !scanner.is_at_end()) {
-        return no_list(has_items ? "more behind it" : "no items");
+        return no_list(has_items ? "trailing data" : "no items");
     }
     return list;
 }

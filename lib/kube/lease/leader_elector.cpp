@@ -112,7 +112,7 @@ Task<> LeaderElector::release(std::chrono::milliseconds limit) {
     }
     const auto freed = co_await shield(give_back(std::move(*request), clock_.steady() + limit));
     if (!freed) {
-        spdlog::warn("lease could not be given back, others wait for its end error={}",
+        spdlog::warn("failed to release lease; other replicas must wait for it to expire error={}",
                      log_value(freed.error().message));
     }
 }
@@ -141,7 +141,8 @@ Task<Status> LeaderElector::give_back(LeaseElection::Request request, SteadyTime
     if (!written) {
         co_return fail(std::move(written.error()));
     }
-    co_return *written ? Status{} : fail(Errc::refused, "it is written by others all the time");
+    co_return *written ? Status{}
+                       : fail(Errc::refused, "the lease was repeatedly modified by another client");
 }
 
 std::chrono::milliseconds LeaderElector::limit() const {
@@ -176,7 +177,7 @@ void LeaderElector::say_failure(const Error& error) {
         return;
     }
     spdlog::log(trouble_.empty() ? spdlog::level::warn : spdlog::level::debug,
-                "lease cannot be read or written, trying again error={}", log_value(error.message));
+                "failed to read or write lease; retrying error={}", log_value(error.message));
     trouble_ = error.message;
 }
 

@@ -23,12 +23,12 @@ constexpr std::chrono::seconds released_duration{1};
 
 std::string check(const LeaseSettings& settings) {
     if (settings.identity.empty()) {
-        return "the identity in the lease election must not be empty";
+        return "the leader election identity must not be empty";
     }
     const bool ordered = settings.retry.count() > 0 && settings.retry < settings.renew_deadline &&
                          settings.renew_deadline < settings.duration;
     return ordered ? std::string{}
-                   : "expected retry < renew deadline < duration of the lease, found " +
+                   : "expected retry < renew deadline < lease duration, found " +
                          std::to_string(settings.retry.count()) + ", " +
                          std::to_string(settings.renew_deadline.count()) + " and " +
                          std::to_string(settings.duration.count()) + " ms";

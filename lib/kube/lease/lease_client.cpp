@@ -31,7 +31,7 @@ Result<std::optional<StoredLease>> stored(ApiResult<std::string> answer) {
     }
     auto lease = parse_lease(std::move(*answer));
     if (!lease) {
-        return fail(std::move(lease.error()).within("the lease as stored"));
+        return fail(std::move(lease.error()).within("failed to decode the lease"));
     }
     return std::optional{std::move(*lease)};
 }

@@ -132,8 +132,8 @@ void ObjectStore::list_ended() {
 void ObjectStore::sweep() {
     if (unreadable_in_list_ > 0) {
         spdlog::warn(
-            "list has objects without a readable name, so none is taken for deleted "
-            "kind={} count={}",
+            "list has objects without a readable name, so no object is treated as deleted kind={} "
+            "count={}",
             kind_, unreadable_in_list_);
     }
     std::vector<std::string> gone;
@@ -283,7 +283,7 @@ void ObjectStore::warn(std::string_view name, const Error& error) {
         return;
     }
     spdlog::warn(
-        "object cannot be read and keeps its former state kind={} name={} error={} "
+        "failed to decode object; keeping its previous state kind={} name={} error={} "
         "others_since={}",
         kind_, log_value(name), log_value(error.message), unsaid_);
     warned_at_ = now;

@@ -145,8 +145,9 @@ Task<Reflector::Outcome> Reflector::watch() {
     }
     if (listing_ && (head.status == 400 || head.status == 422)) {
         streaming_ = false;
-        spdlog::info("server does not stream lists, reading pages kind={} status={}",
-                     display_name(subject_.resource), head.status);
+        spdlog::info(
+            "server does not support streaming lists; using paginated lists kind={} status={}",
+            display_name(subject_.resource), head.status);
         co_return Outcome{.end = End::unstreamed};
     }
     co_return refusal("watch", head, body ? *body : std::string{});
@@ -289,7 +290,7 @@ Reflector::Outcome Reflector::ended(SteadyTime since, std::uint64_t lines) {
     const auto lasted = clock_.steady() - since;
     if (lines == 0 && lasted >= bookmark_interval) {
         return {.end = End::relist,
-                .why = to_text(call("watch")) + ": not even a bookmark came in the whole watch"};
+                .why = to_text(call("watch")) + ": the watch received no events or bookmarks"};
     }
     if (lasted >= short_watch) {
         backoff_.reset();
@@ -297,7 +298,7 @@ Reflector::Outcome Reflector::ended(SteadyTime since, std::uint64_t lines) {
     }
     if (lines == 0) {
         return {.end = End::failed,
-                .why = to_text(call("watch")) + ": the server ended the watch at once"};
+                .why = to_text(call("watch")) + ": the server ended the watch immediately"};
     }
     return {.wait = settings_.backoff.least};
 }

@@ -28,13 +28,13 @@ void tell_refusal(unsigned number, unsigned doubted, const std::string& kind,
                   const std::string& why) {
     if (number == 1) {
         spdlog::warn(
-            "refused, asked again: a right is missing, or the server has just started kind={} "
-            "error={}",
+            "access denied; retrying: a permission is missing, or the server has just started "
+            "kind={} error={}",
             kind, why);
     } else if (number == doubted + 1) {
         spdlog::error(
-            "a right is missing: what is known of this kind goes stale until the account's role "
-            "has it kind={} error={}",
+            "permission is missing: cached objects of this kind are not updated until the service "
+            "account's role grants it kind={} error={}",
             kind, why);
     }
 }
@@ -156,9 +156,9 @@ Reflector::Outcome Reflector::take_page(Pages& pages, HttpResponse answer) {
         pages.limit = next_limit(pages.limit, pages.bytes / object_bytes, first_page_);
     }
     if (!pages.token.empty() && list->continue_token == pages.token) {
-        return {
-            .end = End::failed,
-            .why = to_text(call("list")) + ": expected another page, found the same one's token"};
+        return {.end = End::failed,
+                .why = to_text(call("list")) +
+                       ": expected a new continue token, found the previous one"};
     }
     pages.token = std::move(list->continue_token);
     return {};
@@ -171,7 +171,7 @@ Reflector::Outcome Reflector::doubt(const std::string& version) {
     doubted_ = true;
     return {.end = End::relist,
             .why = to_text(call("list")) + ": expected version " + seen_ + " or newer, found " +
-                   version + ", asking once more"};
+                   version + "; retrying"};
 }
 
 void Reflector::accept_list(const std::string& version) {
@@ -179,7 +179,7 @@ void Reflector::accept_list(const std::string& version) {
     if (restored) {
         ++counters_.restored;
         spdlog::warn(
-            "server went back to an older state, taken for a restored backup kind={} "
+            "server returned an older state; assuming that it was restored from a backup kind={} "
             "from={} to={}",
             display_name(subject_.resource), log_value(seen_), log_value(version));
     } else if (doubted_) {
@@ -257,7 +257,7 @@ void Reflector::say(const Outcome& outcome) {
             ++counters_.errors;
             spdlog::log(
                 state_ == ReflectorState::failing ? spdlog::level::debug : spdlog::level::warn,
-                "watching failed, trying again kind={} error={}", kind, why);
+                "watch failed; retrying kind={} error={}", kind, why);
             state_ = ReflectorState::failing;
             break;
         case End::forbidden:
@@ -271,7 +271,7 @@ void Reflector::say(const Outcome& outcome) {
             break;
         case End::unwatched:
             say_unserved(ReflectorState::unwatched,
-                         "the server does not watch this kind, so it is listed again and again",
+                         "the server does not support watching this kind; listing it periodically",
                          why);
             break;
     }

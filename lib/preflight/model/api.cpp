@@ -34,8 +34,8 @@ Api::~Api() = default;
 
 template <class T>
 T Api::wait_for(Task<T> call) {
-    T answer = tl::unexpected(
-        typename T::error_type{Error{Errc::cancelled, "the time of the check was over"}});
+    T answer =
+        tl::unexpected(typename T::error_type{Error{Errc::cancelled, "the check timed out"}});
     if (budget_.over()) {
         return answer;
     }

@@ -162,8 +162,9 @@ Result<std::vector<Departure>> choose(const Snapshot& source, const Wish& wish) 
     if (vmis->empty() || vmis->size() > most_vms) {
         return fail(
             vmis->empty() ? Errc::not_found : Errc::invalid,
-            fmt::format("expected 1 to {} running VMs of that namespace and selector, found {}",
-                        most_vms, vmis->size()));
+            fmt::format(
+                "expected 1 to {} running VMs that match the namespace and selector, found {}",
+                most_vms, vmis->size()));
     }
     return departures(source, *vmis);
 }

@@ -60,9 +60,9 @@ void attach_networks(Arrival& vm, const Snapshot& offered, const Snapshot& targe
                                target.find(to.kind, to.space, to.name)});
         if (const auto& pair = vm.networks.back(); pair.target && !pair.source) {
             vm.say(category::special)
-                .warn("not-known", "the source's definition of the network " + name +
-                                       " is not known: the launcher is taken to ask for the same "
-                                       "device in the target");
+                .warn("not-known", "the source's definition of network " + name +
+                                       " is unknown: assuming that the launcher pod requests the "
+                                       "same device in the target");
         } else if (pair.target) {
             vm.requests.erase(pair.source.annotation(network_resource).text());
             ++anew[pair.target.annotation(network_resource).text()];

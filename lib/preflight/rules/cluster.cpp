@@ -82,7 +82,7 @@ void judge_flow(const Snapshot& cluster, std::string_view side, const Flow& flow
                                ? fmt::format("port {}", flow.first_port)
                                : fmt::format("ports {} to {}", flow.first_port, flow.last_port);
         say.fail("network-policy",
-                 fmt::format("NetworkPolicy {} selects {} of the {}, and none opens TCP {} {} "
+                 fmt::format("NetworkPolicy {} selects {} in the {}, and no rule allows TCP {} {} "
                              "another cluster: add a rule with an ipBlock",
                              cluster::first_names(isolating), flow.component, side, ports,
                              flow.inbound ? "from" : "to"));
@@ -96,8 +96,8 @@ void judge_network(const Snapshot& cluster, std::string_view side, std::span<con
     say.detail(fmt::format("{}SyncAddresses", side), cluster::first_names(addresses));
     if (addresses.empty()) {
         say.at(cluster.live ? Severity::fail : Severity::warning, "no-sync-address",
-               fmt::format("KubeVirt of the {} has no status.synchronizationAddresses: see that "
-                           "its {} runs and leads",
+               fmt::format("the KubeVirt object in the {} has no status.synchronizationAddresses: "
+                           "check that {} is running and has a leader",
                            side, synchronizer));
     }
     if (kubevirt["spec.configuration.migrations.network"].text().empty()) {
@@ -118,11 +118,12 @@ void judge_controllers(const Snapshot& cluster, std::string_view side, Say say) 
     for (const auto* component : {"virt-controller", "virt-handler", synchronizer}) {
         const auto pods = cluster.pods_of(component);
         if (pods.empty() && !(cluster.live && cluster.knows(Kind::pod))) {
-            say.warn("not-known", fmt::format("no pod of {} of the {} is known", component, side));
+            say.warn("not-known", fmt::format("no {} pod was found in the data read from the {}",
+                                              component, side));
         } else if (std::ranges::none_of(
                        pods, [](Json pod) { return pod.condition("Ready")["status"] == "True"; })) {
             say.fail("controller",
-                     fmt::format("no {} of the {} is ready: see its pods", component, side));
+                     fmt::format("no {} pod is ready in the {}: check its pods", component, side));
         }
     }
 }
@@ -148,18 +149,19 @@ void judge_cluster(const Snapshot& cluster, std::string_view side,
     const Say say(out, category::config);
     const Say ready(out, side == "target" ? category::readiness : category::config);
     for (const auto& [kind, why] : cluster.unread) {
-        ready.warn("not-known", fmt::format("{} of the {} are not judged: {}",
+        ready.warn("not-known", fmt::format("{} in the {} were not checked: {}",
                                             resource_of(kind).plural, side, why));
     }
     if (const auto count = cluster.dump.left_out.size(); count > 0) {
-        ready.warn("not-known",
-                   fmt::format("{} objects or files of the {} cannot be read, and are not judged",
-                               count, side));
+        ready.warn(
+            "not-known",
+            fmt::format("{} objects or files from the {} could not be read and were not checked",
+                        count, side));
     }
     const auto kubevirt = cluster.kubevirt();
     if (!kubevirt) {
         say.at(cluster.knows(Kind::kubevirt) ? Severity::fail : Severity::warning, "no-kubevirt",
-               fmt::format("no KubeVirt object of the {} is found", side));
+               fmt::format("no KubeVirt object was found in the {}", side));
         return;
     }
     const auto* const installed = cluster::kubevirt_in_force(cluster.dump.objects.kubevirts);
@@ -168,7 +170,7 @@ void judge_cluster(const Snapshot& cluster, std::string_view side,
         say.detail(fmt::format("{}VersionNote", side), note);
     }
     if (!cluster::gate_enabled(installed, gate)) {
-        say.fail("gate", fmt::format("the feature gate {} is off in the {}: {}", gate, side,
+        say.fail("gate", fmt::format("feature gate {} is disabled in the {}: {}", gate, side,
                                      gate_advice(kubevirt)));
         return;
     }
@@ -181,26 +183,26 @@ void judge_configs(Json source, Json target, Findings& out) {
     const auto here = source["status.observedKubeVirtVersion"].text();
     const auto there = target["status.observedKubeVirtVersion"].text();
     if (here.empty() || there.empty()) {
-        say.warn("not-known", "the versions of KubeVirt are not known of both sides");
+        say.warn("not-known", "the KubeVirt version of one or both clusters is unknown");
     } else if (here != there) {
         say.warn("version",
-                 fmt::format("the source has KubeVirt {}, the target {}: the protocol between them "
-                             "is Alpha, and an older QEMU may not take the guest",
+                 fmt::format("the source runs KubeVirt {} and the target runs {}: the protocol "
+                             "between them is Alpha, and an older QEMU may reject the VM",
                              here, there));
     } else if (!cluster::parse_kubevirt_version(here) && !here.starts_with("sha256:")) {
-        say.warn("not-known", fmt::format("both sides have the image tag {}, which does not show "
-                                          "that they run the same KubeVirt",
+        say.warn("not-known", fmt::format("both clusters use image tag {}, which does not show "
+                                          "that they run the same KubeVirt version",
                                           here));
     } else {
-        say.pass("both have KubeVirt " + here);
+        say.pass("both clusters run KubeVirt " + here);
     }
     say.detail("sourceVersion", here);
     say.detail("targetVersion", there);
     constexpr std::string_view plain = "spec.configuration.migrations.disableTLS";
     if (source && target && (source[plain] == "true") != (target[plain] == "true")) {
         say.fail("tls-setting",
-                 "migrations.disableTLS is set on one side alone, so the virt-handlers do not "
-                 "understand each other: set it alike");
+                 "migrations.disableTLS is set in only one cluster, so the virt-handlers cannot "
+                 "communicate: use the same value in both");
     }
 }
 
@@ -209,8 +211,8 @@ void judge_migrations(const std::vector<Json>& unfinished, const kube::ObjectNam
     const Say say(out, category::vm_state);
     if (own["spec.sendTo"] && own["spec.receive"]) {
         say.fail("send-and-receive",
-                 fmt::format("VMIM {} of the {} has sendTo and receive, and runs as a move within "
-                             "its cluster: make one for each side",
+                 fmt::format("VMIM {} in the {} sets both sendTo and receive, so it runs as a "
+                             "migration within that cluster: create one VMIM in each cluster",
                              own.name(), side));
     }
     const auto id = id_of(own);
@@ -218,16 +220,18 @@ void judge_migrations(const std::vector<Json>& unfinished, const kube::ObjectNam
         if (move["spec.vmiName"] == vmi.name && move.space() == vmi.space) {
             if (move.name() != own.name()) {
                 say.fail("other-migration",
-                         fmt::format("VMIM {} of the {} {}, and KubeVirt takes no other for the VM "
-                                     "meanwhile: see 'scoutctl stuck --live'",
+                         fmt::format("VMIM {} in the {} {}, and KubeVirt accepts only one VMIM per "
+                                     "VM at a time: run 'scoutctl stuck --live'",
                                      move.name(), side,
-                                     move.is_deleted() ? "is being deleted" : "has not ended"));
+                                     move.is_deleted() ? "is being deleted" : "has not finished"));
             }
         } else if (!id.empty() && id_of(move) == id &&
                    bool{move["spec.sendTo"]} == bool{own["spec.sendTo"]}) {
-            say.fail("id-taken", fmt::format("its migrationID is that of another VM's migration in "
-                                             "the {} too: choose a new one",
-                                             side));
+            say.fail(
+                "id-taken",
+                fmt::format(
+                    "another VM's migration in the {} uses the same migrationID: choose a new one",
+                    side));
         }
     }
 }

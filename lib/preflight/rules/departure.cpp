@@ -31,15 +31,15 @@ void judge_state(const Departure& vm, Say say) {
         say.fail(to_string(reason->code), reason->text);
     } else if (const auto rest = vm.object.condition("StorageLiveMigratable");
                reason && rest["status"] == "False") {
-        say.fail("not-migratable",
-                 "it is not migratable even with its disks copied: " + rest["message"].text());
+        say.fail("not-migratable", "the VM is not migratable even if its disks are copied: " +
+                                       rest["message"].text());
     } else if (const auto said = vm.object.condition("LiveMigratable");
                !said || said["status"] == "Unknown") {
-        say.warn("not-known", "the VMI has no condition LiveMigratable that is True or False");
+        say.warn("not-known", "the VMI has no LiveMigratable condition with status True or False");
     }
-    say.pass("it runs, and can be migrated");
+    say.pass("the VM is running and can be migrated");
     if (vm.object.condition("Paused")["status"] == "True") {
-        say.warn("paused", "the VM is paused, and arrives so");
+        say.warn("paused", "the VM is paused and will still be paused in the target");
     }
     for (const auto* type : {"HotVCPUChange", "HotMemoryChange", "VolumesChange",
                              "DecentralizedLiveMigrationFailure"}) {
@@ -49,13 +49,13 @@ void judge_state(const Departure& vm, Say say) {
         }
     }
     if (vm.crossed["spec.sendTo"]) {
-        say.warn("may-run-twice",
-                 fmt::format(
-                     "VMIM {} has moved a VM of its name away already: see 'scoutctl stuck --live'",
-                     vm.crossed.name()));
+        say.warn("may-run-twice", fmt::format("VMIM {} has already migrated a VM with this name to "
+                                              "another cluster: run 'scoutctl stuck --live'",
+                                              vm.crossed.name()));
     }
     if (const auto& state = vm.vmi->migration; state && state->is_under_way() && !vm.send) {
-        say.fail("other-migration", "the VM is being migrated: wait for the end of that");
+        say.fail("other-migration",
+                 "the VM is already migrating: wait for that migration to finish");
     }
 }
 
@@ -66,7 +66,8 @@ void judge_backup(const kube::Vmi& vmi, const Snapshot& source, Say say) {
         return;
     }
     if (!vmi.traits.backup.empty()) {
-        say.warn("backup", "a backup of the VM runs, and no migration begins before its end");
+        say.warn("backup",
+                 "a backup of the VM is running: a migration cannot start until it finishes");
     }
     if (!vmi.traits.utility_volumes.empty()) {
         say.warn("utility-volumes", fmt::format("the VMI has utility volumes: a migration fails "
@@ -80,20 +81,18 @@ void judge_shared_disks(Json spec, Say say) {
         const auto name = volume["name"].text();
         const auto disk = spec["domain.devices.disks"].find("name", name);
         if (volume["hostDisk.shared"] == "true") {
-            say.warn("not-copied", fmt::format("the shared hostDisk {} is not copied: see that the "
-                                               "target's nodes have that very file",
+            say.warn("not-copied", fmt::format("shared hostDisk {} is not copied: make sure that "
+                                               "the target's nodes have the same file",
                                                name));
         } else if (disk["shareable"] == "true" && is_copied(spec, name)) {
             say.fail("shared-disk",
-                     fmt::format("the disk {} is shareable: the VM would go on with a copy, and "
-                                 "who shares it with the original; detach it first",
+                     fmt::format("disk {} is shareable: the VM would use a copy while other VMs "
+                                 "keep using the original; detach it first",
                                  name));
         } else if (disk["lun"]) {
-            say.warn(
-                "shared-disk",
-                fmt::format(
-                    "the disk {} is a LUN: its identity and reservations do not move with its data",
-                    name));
+            say.warn("shared-disk", fmt::format("disk {} is a LUN: its identity and reservations "
+                                                "are not migrated with its data",
+                                                name));
         }
     }
 }
@@ -102,27 +101,27 @@ void judge_node(const Departure& vm, const Snapshot& source, Say say) {
     if (vm.node == nullptr) {
         const bool known = source.knows(Kind::node) || !source.dump.objects.nodes.empty();
         say.at(known ? Severity::fail : Severity::warning, "source-node",
-               "the Node object of its node is not found, whose labels the target waits for");
+               "the VM's Node object was not found: the target waits for that node's labels");
         return;
     }
     const auto& labels = vm.node->labels;
     if (vm.vmi->cpu_model == "host-model" &&
         labels.with_prefix(migration::label::host_model).empty()) {
         say.fail("source-node",
-                 "its node has no host-model label, which the target waits for without end: see "
-                 "virt-handler there");
+                 "the VM's node has no host-model label, so the target would wait indefinitely: "
+                 "check virt-handler on that node");
     } else if (labels.find(migration::label::arch) == "amd64" &&
                labels.with_prefix(migration::label::vendor).empty()) {
         say.fail("source-node",
-                 "its node has no label of a CPU vendor, which the target goes by: see "
-                 "virt-handler there");
+                 "the VM's node has no CPU vendor label, which the target needs to select a node: "
+                 "check virt-handler on the VM's node");
     }
     for (const auto pod : source.pods_of("virt-handler")) {
         if (pod["spec.nodeName"] == vm.node->meta.name &&
             pod.condition("Ready")["status"] != "True") {
-            say.fail(
-                "controller",
-                fmt::format("virt-handler of its node is not ready: see the pod {}", pod.name()));
+            say.fail("controller",
+                     fmt::format("virt-handler on the VM's node is not ready: check pod {}",
+                                 pod.name()));
         }
     }
 }
@@ -173,9 +172,10 @@ void judge_departure(const Departure& vm, const Snapshot& source, Findings& out)
     if (vm.send && (migration::grpc_endpoint(url).find('/') != std::string_view::npos ||
                     !parse_connection_url(url))) {
         Say(out, category::network)
-            .fail("url-form", fmt::format("expected sendTo.connectURL in the form host:port, found "
-                                          "'{}', which KubeVirt cannot dial: make VMIM {} anew",
-                                          url, vm.send.name()));
+            .fail("url-form",
+                  fmt::format("expected sendTo.connectURL in the form host:port, found '{}', which "
+                              "KubeVirt cannot connect to: recreate VMIM {}",
+                              url, vm.send.name()));
     }
 }
 
@@ -183,11 +183,9 @@ void judge_url(const Departure& vm, std::string_view checked, Findings& out) {
     const auto own = parse_connection_url(vm.send["spec.sendTo.connectURL"].text());
     if (own && own->text() != parse_connection_url(checked).map(&HostPort::text).value_or("")) {
         Say(out, category::network)
-            .warn(
-                "other-url",
-                fmt::format(
-                    "VMIM {} dials {}, which was not tried: check the VM by itself, without a URL",
-                    vm.send.name(), own->text()));
+            .warn("other-url", fmt::format("VMIM {} connects to {}, which was not tested: check "
+                                           "this VM separately, without a URL",
+                                           vm.send.name(), own->text()));
     }
 }
 
@@ -208,20 +206,20 @@ migration::TimedMove judge_stream(const Departure& vm, const Snapshot& source,
     const auto limit = migration::completion_limit(
         numbers.settings, saturated_sum(load.memory.most, load.disks.counted));
     const auto seconds = fmt::format("{:.1f}", course.duration / 1.0s);
-    const auto given = fmt::format("at {} {} Mbit/s{}",
-                                   measured > 0 ? "the measured" : "an assumed", bits / 1'000'000,
-                                   path.dirty_bytes_per_second ? "" : " and if it wrote nothing");
+    const auto given =
+        fmt::format("at {} {} Mbit/s{}", measured > 0 ? "the measured" : "an assumed",
+                    bits / 1'000'000, path.dirty_bytes_per_second ? "" : " with no memory writes");
     const Say say(out, category::config);
     if (load.memory.most == 0) {
         say.warn("not-known",
-                 "the VMI does not state its memory, so the time to copy it is not known");
+                 "the VMI does not specify its memory size, so the copy time is unknown");
     } else if (course.end == migration::MigrationEnd::converged) {
         say.pass(fmt::format(
-            "{} it is copied in {} s{}", given, seconds,
-            has_uncounted_disks(vm) ? ", without the disks whose size or use is not known" : ""));
+            "{}, the VM is copied in {} s{}", given, seconds,
+            has_uncounted_disks(vm) ? ", excluding disks whose size or usage is unknown" : ""));
     } else {
-        say.warn("time-out", fmt::format("{} it does not converge within its time-out of {} s, and "
-                                         "ends: {}; see 'scoutctl policy VM --live'",
+        say.warn("time-out", fmt::format("{}, the migration does not converge within its {} s "
+                                         "timeout (outcome: {}); run 'scoutctl policy VM --live'",
                                          given, limit.count(), to_string(course.end)));
     }
     say.detail("expectedEnd", to_string(course.end));

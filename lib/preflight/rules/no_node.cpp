@@ -115,12 +115,12 @@ void tell_why_no_node(const std::vector<NodeAnswer>& nodes, bool names, Findings
         if (rest.empty()) {
             Say(out, category)
                 .fail("no-node",
-                      fmt::format(
-                          "no node fits{}: {}",
-                          left.size() < nodes.size()
-                              ? fmt::format(", of the {} that the other checks leave", left.size())
-                              : "",
-                          refusals.text()));
+                      fmt::format("no node fits{}: {}",
+                                  left.size() < nodes.size()
+                                      ? fmt::format(" among the {} that passed the other checks",
+                                                    left.size())
+                                      : "",
+                                  refusals.text()));
         } else {
             left = std::move(rest);
         }
@@ -130,11 +130,12 @@ void tell_why_no_node(const std::vector<NodeAnswer>& nodes, bool names, Findings
         if (std::ranges::count_if(left, [&doubts, category](const auto* node) {
                 return doubts.take(*node, category, false);
             }) > 0) {
-            Say(out, category).warn("no-certain-node", "no node is certain: " + doubts.text());
+            Say(out, category)
+                .warn("no-certain-node", "no node is confirmed to fit: " + doubts.text());
         }
     }
     if (out.size() == before) {
-        Say(out, category::scheduling).warn("no-certain-node", "no node is certain");
+        Say(out, category::scheduling).warn("no-certain-node", "no node is confirmed to fit");
     }
 }
 

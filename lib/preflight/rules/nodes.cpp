@@ -97,8 +97,8 @@ std::optional<migration::Reason> refusal(const Departure& from, const kube::Node
         return migration::Reason{
             ReasonCode::selector,
             migration::Layer::stock,
-            "KubeVirt keeps it from a node that has the name of the source's node",
-            {"the name of the source's node"}};
+            "KubeVirt excludes a node that has the same name as the source node",
+            {"same name as the source node"}};
     }
     if (from.vmi->cpu_model != "host-passthrough" || from.node == nullptr) {
         return std::nullopt;
@@ -108,7 +108,7 @@ std::optional<migration::Reason> refusal(const Departure& from, const kube::Node
                                 node.labels.with_prefix(prefix))) {
             return migration::Reason{ReasonCode::model,
                                      migration::Layer::stock,
-                                     "host-passthrough needs the very CPU of the source's node",
+                                     "host-passthrough requires the same CPU as the source node",
                                      {"host-passthrough"}};
         }
     }
@@ -178,25 +178,27 @@ void Judge::tell_none(Arrival& vm, const cluster::VmSearch& search,
 }
 
 void Judge::tell(Arrival& vm, const std::vector<std::size_t>& can, std::size_t gaps) const {
-    vm.say(category::cpu).pass("there are nodes that run its CPU and machine type");
+    vm.say(category::cpu).pass("at least one node supports the VM's CPU and machine type");
     if (gaps > 0 && !can.empty()) {
         vm.say(category::cpu)
             .warn(
                 "unfit-nodes",
                 fmt::format(
-                    "KubeVirt may also choose one of {} nodes on which the migration fails, by "
-                    "their CPU or kubelet: keep it away by addedNodeSelector of the receiving VMIM",
+                    "KubeVirt may also choose one of {} nodes whose CPU or kubelet would make the "
+                    "migration fail: exclude them with addedNodeSelector in the receiving VMIM",
                     gaps));
     }
-    vm.say(category::special).pass("no device, huge page or launch security is lacking");
+    vm.say(category::special)
+        .pass("all required devices, huge pages and launch security features are available");
     if (vm.model["spec.domain.cpu.numa"]) {
         vm.say(category::special)
             .warn("not-known",
-                  "its NUMA topology is the host's, and that of the target's nodes is not known");
+                  "the VM uses the host's NUMA topology, and the topology of the target's nodes is "
+                  "unknown");
     }
     const auto say = vm.say(category::scheduling);
-    say.pass(can.empty() ? "its selectors, affinity and tolerations can be met"
-                         : fmt::format("nodes that take it: {}", can.size()));
+    say.pass(can.empty() ? "the VM's selectors, affinity and tolerations can be satisfied"
+                         : fmt::format("nodes that fit the VM: {}", can.size()));
     say.detail("fittingNodes", can.size());
     if (names_ && !can.empty()) {
         std::vector<std::string> all;
@@ -205,27 +207,28 @@ void Judge::tell(Arrival& vm, const std::vector<std::size_t>& can, std::size_t g
         say.detail("nodeNames", cluster::first_names(all));
     }
     const auto room = vm.say(category::capacity);
-    room.pass("there is room for it");
+    room.pass("the target has enough capacity for the VM");
     room.detail("memoryBytes", migration::scheduling::amount_of(vm.requests, "memory"));
     room.detail("cpuMillicores", migration::scheduling::amount_of(vm.requests, "cpu"));
     if (vm.from.launcher == nullptr) {
-        room.warn(
-            "not-known",
-            "its launcher pod is not known: room and quota are judged without KubeVirt's overhead");
+        room.warn("not-known",
+                  "the VM's launcher pod is unknown: capacity and quota were checked without "
+                  "KubeVirt's overhead");
     }
 }
 
 /// Without the nodes' allocatable resources and pods, free devices and huge pages are unknown too.
 void tell_room_unknown(Arrival& vm) {
     constexpr const char* why =
-        "the pods of the target, or what its nodes have for them, are not known";
+        "the target's pods or the allocatable resources of its nodes are unknown";
     vm.say(category::capacity).warn("not-known", why);
     if (std::ranges::any_of(vm.requests, [](const auto& each) {
             return each.second > 0 && (each.first.starts_with("hugepages-") ||
                                        each.first.find('/') != std::string::npos);
         })) {
         vm.say(category::special)
-            .warn("not-known", fmt::format("its devices and huge pages are not checked: {}", why));
+            .warn("not-known",
+                  fmt::format("the VM's devices and huge pages were not checked: {}", why));
     }
 }
 
@@ -246,12 +249,12 @@ std::vector<Visitor> visitors_of(std::vector<Arrival>& vms, const Snapshot& targ
             tell_room_unknown(vm);
         }
         if (auto model = decode_model(vm); !model) {
-            say.fail("unreadable", "its specification cannot be read: " + model.error().message);
+            say.fail("unreadable", "failed to read the VM's spec: " + model.error().message);
         } else if (has_nodes) {
             out.push_back(visit(vm, *std::move(model), target, told));
         } else {
             say.at(nodes.empty() && !target.knows(Kind::node) ? Severity::warning : Severity::fail,
-                   "no-node", "no node with KubeVirt's labels is found in the target");
+                   "no-node", "no node with KubeVirt's labels was found in the target");
         }
     }
     return out;
@@ -261,15 +264,16 @@ void tell_packed(const Visitor& visitor, bool placed, const migration::Packing& 
     if (!placed) {
         visitor.vm->say(category::capacity)
             .at(packing.too_many ? Severity::fail : Severity::warning, "left-over",
-                fmt::format("it fits alone, but room or anti-affinity leave no node for it beside "
-                            "the others{}",
-                            packing.best ? "" : ", in the best placement that was found in time"));
+                fmt::format(
+                    "the VM fits on its own, but capacity or anti-affinity leaves no node for it "
+                    "once the other VMs are placed{}",
+                    packing.best ? "" : " (in the best placement found within the time limit)"));
     } else if (visitor.pod.anti_affinity.size() > most_terms_together ||
                !visitor.pod.spread.empty() || !visitor.pod.affinity.empty()) {
         visitor.vm->say(category::scheduling)
             .warn("not-known",
-                  "its pod affinity and topology spread are judged without the VMs that move with "
-                  "it");
+                  "the VM's pod affinity and topology spread were checked without the other "
+                  "migrating VMs");
     }
 }
 

@@ -24,7 +24,7 @@ bool judge_ports(const probe::Path& path, Say say) {
     bool all_taken = true;
     for (const auto& [port, reach] : path.ports) {
         if (reach == probe::Reach::untried) {
-            say.warn("not-tried", fmt::format("port {} of the target's node was not tried", port));
+            say.warn("not-tried", fmt::format("port {} on the target node was not tested", port));
         } else if (reach != probe::Reach::open) {
             closed.push_back(fmt::format("{} {}", port, to_string(reach)));
             all_taken =
@@ -33,14 +33,14 @@ bool judge_ports(const probe::Path& path, Say say) {
     }
     if (!closed.empty()) {
         say.fail("ports",
-                 fmt::format("{} of {} random ports of the target's node cannot be reached ({}), "
-                             "and virt-handler may get any: {}",
+                 fmt::format("{} of {} random ports on the target node are unreachable ({}), and "
+                             "virt-handler may use any of them: {}",
                              closed.size(), path.ports.size(), cluster::first_names(closed),
-                             all_taken ? "they take the connection and give no answer, so look for "
+                             all_taken ? "they accept connections but do not respond, so look for "
                                          "a proxy between the nodes"
-                                       : "open all that its kernel chooses from"));
+                                       : "open all ports in the node's ephemeral port range"));
     } else if (path.ports.empty()) {
-        say.warn("not-tried", "no port of the target's node was tried");
+        say.warn("not-tried", "no port on the target node was tested");
     }
     return closed.empty() || closed.size() < path.ports.size();
 }
@@ -49,17 +49,18 @@ void judge_times(const probe::Path& path, const Limits& limits, Say say) {
     const bool by_udp = path.udp.lost < path.udp.sent;
     const auto& trips = by_udp ? path.udp : path.stream;
     if (!by_udp) {
-        say.warn("not-tried", "loss and clocks are not known: let UDP pass between the agents");
+        say.warn("not-tried",
+                 "packet loss and clock skew are unknown: allow UDP between the agents");
     }
     if (trips.p50_us > std::uint64_t{limits.max_rtt_ms} * 1000) {
-        say.warn("rtt", fmt::format("a round trip takes {} ms, expected {} at most",
+        say.warn("rtt", fmt::format("the round-trip time is {} ms, expected at most {}",
                                     in_ms(trips.p50_us), limits.max_rtt_ms));
     }
     if (by_udp && trips.p50_us == 0) {
-        say.warn("not-tried", "the round-trip time is not known");
+        say.warn("not-tried", "the round-trip time is unknown");
     }
-    say.pass(fmt::format("nodes are {} ms apart, with a path MTU of {}", in_ms(trips.p50_us),
-                         path.mtu.passed_bytes));
+    say.pass(fmt::format("the round-trip time between the nodes is {} ms and the path MTU is {}",
+                         in_ms(trips.p50_us), path.mtu.passed_bytes));
     say.detail("rttMs", in_ms(trips.p50_us));
     say.detail("rttP99Ms", in_ms(trips.p99_us));
     say.detail("jitterMs", in_ms(trips.jitter_us));
@@ -74,8 +75,8 @@ void judge_times(const probe::Path& path, const Limits& limits, Say say) {
     if (const auto ahead = path.clock_ahead_ms) {
         if (const std::int64_t most = limits.max_clock_skew_ms; *ahead > most || *ahead < -most) {
             say.warn("clock",
-                     fmt::format("the target's clock differs by {} ms, expected {} at most: new "
-                                 "certificates may be refused, and the guest's time jumps",
+                     fmt::format("the target's clock differs by {} ms, expected at most {}: new "
+                                 "certificates may be rejected, and the guest's clock will jump",
                                  *ahead, most));
         }
         say.detail("clockSkewMs", *ahead);
@@ -92,16 +93,16 @@ bool judge_mtu(const probe::Path& path, Say say) {
         say.fail(
             "mtu",
             fmt::format(
-                "path MTU black hole {}: packets of {} bytes are sent, and {} vanish without a "
-                "word; give the interfaces and all between one MTU",
-                mtu.passed_bytes == 0 ? "one way or both"
-                : there && back       ? "both ways"
+                "path MTU black hole {}: packets of {} bytes are sent, and {} are silently "
+                "dropped; set the same MTU on the interfaces and on every hop between them",
+                mtu.passed_bytes == 0 ? "in one or both directions"
+                : there && back       ? "in both directions"
                 : there               ? "towards the target"
                                       : "towards the source",
                 mtu.sent_bytes,
                 mtu.passed_bytes == 0 ? "they" : fmt::format("those above {}", mtu.passed_bytes)));
     } else if (path.mtu.passed_bytes == 0 || path.mtu_back.passed_bytes == 0) {
-        say.warn("not-tried", "the path MTU is not known");
+        say.warn("not-tried", "the path MTU is unknown");
     }
     say.detail("pathMtuBytes", path.mtu.passed_bytes);
     say.detail("pathMtuBackBytes", path.mtu_back.passed_bytes);
@@ -113,11 +114,11 @@ void judge_bandwidth(const probe::Path& path, const Limits& limits, Say say) {
     if (bits > 0) {
         say.at(bits / mega < limits.min_bandwidth_mbps ? Severity::warning : Severity::pass,
                "bandwidth",
-               fmt::format("the path carries {} Mbit/s, expected {} at least", bits / mega,
+               fmt::format("the measured bandwidth is {} Mbit/s, expected at least {}", bits / mega,
                            limits.min_bandwidth_mbps));
         say.detail("bandwidthMbps", bits / mega);
     } else {
-        say.pass("bandwidth was not asked for: --throughput measures it");
+        say.pass("bandwidth was not measured: use --throughput to measure it");
     }
     say.detail("minBandwidthMbps", limits.min_bandwidth_mbps);
     if (!path.cut_short.empty()) {
@@ -149,9 +150,10 @@ bool judge_migration_path(const Observed& observed, const std::array<std::string
         if (!network.empty() && interface != probe::migration_interface) {
             say.warn(
                 "not-migration-path",
-                fmt::format("not the migration path: an agent does not carry the network {0}; "
-                            "annotate its pods with k8s.v1.cni.cncf.io/networks: {0}@migration0",
-                            network));
+                fmt::format(
+                    "the probe did not use the migration path: an agent is not attached to network "
+                    "{0}; annotate its pods with k8s.v1.cni.cncf.io/networks: {0}@migration0",
+                    network));
             return false;
         }
     }
@@ -173,12 +175,12 @@ void judge_guest_mtu(const std::string& network, std::int64_t here, std::int64_t
         return;
     }
     const auto said = [](std::int64_t mtu) {
-        return mtu == 0 ? "no stated MTU" : fmt::format("MTU {}", mtu);
+        return mtu == 0 ? "no specified MTU" : fmt::format("MTU {}", mtu);
     };
     say.at(certain ? Severity::fail : Severity::warning, "guest-mtu",
-           fmt::format(
-               "the guest's network {} has {}, and {} in the target: larger packets would be lost",
-               network, said(here), said(there)));
+           fmt::format("the VM's network {} has {} in the source and {} in the target: larger "
+                       "packets would be dropped",
+                       network, said(here), said(there)));
     say.detail("guestMtuBytes", here);
     say.detail("targetNetworkMtuBytes", there);
 }

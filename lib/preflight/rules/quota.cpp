@@ -136,11 +136,11 @@ std::vector<Bounded> bounded_by(Json entry, const Arrival& vm, const std::vector
     std::vector<Bounded> out;
     for (const auto* resource : limited) {
         if (entry["type"] == "Pod" && vm.from.pod) {
-            out.push_back({"its launcher", resource, amount_of(vm.requests, resource),
+            out.push_back({"the launcher pod", resource, amount_of(vm.requests, resource),
                            pod_limit(resource, vm, target)});
         } else if (entry["type"] == "Container") {
             for (const auto each : containers_of(vm.from.pod)) {
-                out.push_back({"the container " + each["name"].text(), resource,
+                out.push_back({"container " + each["name"].text(), resource,
                                each["resources.requests"][resource]
                                    .or_else(entry["defaultRequest"][resource])
                                    .amount(resource),
@@ -150,7 +150,7 @@ std::vector<Bounded> bounded_by(Json entry, const Arrival& vm, const std::vector
     }
     for (const auto& claim : claims) {
         if (entry["type"] == "PersistentVolumeClaim") {
-            out.push_back({"the claim " + claim.name, "storage", claim.bytes, claim.bytes});
+            out.push_back({"PVC " + claim.name, "storage", claim.bytes, claim.bytes});
         }
     }
     return out;
@@ -161,7 +161,7 @@ void judge_bounds(const std::string& range, Json entry, const Bounded& each, Say
         if (const auto stated = entry[bound][each.resource];
             stated && each.request > 0 && broken(stated.amount(each.resource))) {
             say.fail("limit-range",
-                     fmt::format("LimitRange {} has {} {} for {}, and {} requests {}, with {}",
+                     fmt::format("LimitRange {} sets {} {} for {}, but {} requests {} with {}",
                                  range, bound, stated.text(), each.resource, each.what,
                                  amount_text(each.resource, each.request),
                                  each.limit == 0
@@ -195,11 +195,11 @@ void Quotas::judge(Arrival& vm, const std::vector<NewClaim>& claims) const {
             const auto needed = std::min(amount_of(usage, name), std::int64_t{1} << 61U);
             const auto over = needed + used - hard.amount(name);
             if (needed > 0 && over > 0 && applies(quota, vm)) {
-                say.fail("quota", fmt::format("the quota {} is exceeded by {}: {} is {}, {} are "
-                                              "used{}, and {} are needed",
+                say.fail("quota", fmt::format("quota {} would be exceeded by {}: {} is limited to "
+                                              "{}, with {} used{} and {} requested",
                                               quota.name(), amount_text(name, over), name,
                                               hard.text(), amount_text(name, used),
-                                              before > 0 ? " with the VMs before" : "",
+                                              before > 0 ? " (including the preceding VMs)" : "",
                                               amount_text(name, needed)));
                 say.detail(is_of_bytes(name)       ? "quotaExceededBytes"
                            : name.ends_with("cpu") ? "quotaExceededMillicores"

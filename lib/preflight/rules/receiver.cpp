@@ -138,9 +138,10 @@ void compare_specs(Arrival& vm, Say say) {
         told = path;
         const bool of_identity =
             path.ends_with(".uuid") || path.ends_with(".macAddress") || path.ends_with(".serial");
-        say.at(of_identity ? Severity::warning : Severity::fail, "spec-differs",
-               fmt::format("{} is {} in the source and {} in the receiver: make them equal", path,
-                           ours, theirs));
+        say.at(
+            of_identity ? Severity::warning : Severity::fail, "spec-differs",
+            fmt::format("{} is {} in the source and {} in the receiver: use the same value in both",
+                        path, ours, theirs));
     }
 }
 
@@ -148,12 +149,14 @@ void judge_ids(const Arrival& vm, Say say) {
     const auto sent = vm.from.send["spec.sendTo.migrationID"].text();
     const auto awaited = vm.receive["spec.receive.migrationID"].text();
     if (vm.from.send && !vm.receive) {
-        say.warn("no-receiver", fmt::format("no VMIM of the target receives the migrationID {}: "
-                                            "the source waits for one without end",
-                                            sent));
+        say.warn(
+            "no-receiver",
+            fmt::format(
+                "no VMIM in the target receives migrationID {}: the source would wait indefinitely",
+                sent));
     } else if (vm.from.send && sent != awaited) {
-        say.fail("ids-differ", fmt::format("the source sends with the migrationID {}, VMIM {} of "
-                                           "the target receives another: make them equal",
+        say.fail("ids-differ", fmt::format("the source sends migrationID {}, but VMIM {} in the "
+                                           "target expects a different ID: use the same ID in both",
                                            sent, vm.receive.name()));
     }
 }
@@ -170,17 +173,18 @@ void judge_reference(Arrival& vm, const Reference& needed, const Snapshot& offer
     if (!there &&
         !target.knows(needed.kind,
                       target.live || needed.kind == Kind::config_map ? needed.space : "")) {
-        say.warn("not-known", what + " was not read in the target: see that it is there");
+        say.warn("not-known", what + " was not read from the target: make sure that it exists");
     } else if (!there && (here || !needed.optional)) {
         say.at(needed.optional ? Severity::warning : Severity::fail, "missing",
-               what + " is missing in the target: make it");
+               what + " is missing in the target: create it");
     } else if (there["digest"] && !here) {
-        say.warn("not-known", what + " was not read in the source, and is not compared");
+        say.warn("not-known", what + " was not read from the source, so it was not compared");
     } else if (there["digest"] != here["digest"].text()) {
-        say.warn("content-differs",
-                 what + " differs from the source's: the guest will see other data");
+        say.warn(
+            "content-differs",
+            what + " differs between the source and the target: the guest will see different data");
     } else if (of_device) {
-        say.warn("not-known", what + " is there; whether a device is free for it is not judged");
+        say.warn("not-known", what + " exists, but device availability was not checked");
     }
 }
 
@@ -195,8 +199,8 @@ void judge_networks(Arrival& vm, Json kubevirt) {
             kubevirt && !plugin.empty() &&
             !kubevirt["spec.configuration.network.binding"].member(plugin)) {
             vm.say(category::readiness)
-                .fail("missing", fmt::format("the binding plugin {} is missing in the target: add "
-                                             "it to network.binding of its KubeVirt object",
+                .fail("missing", fmt::format("binding plugin {} is missing in the target: add it "
+                                             "to network.binding in the target's KubeVirt object",
                                              plugin));
         }
     }
@@ -208,39 +212,37 @@ void judge_receiver(Arrival& vm) {
     const auto say = vm.say(category::vm_state);
     judge_ids(vm, say);
     if (!vm.has_receiver()) {
-        say.pass("no receiver is found: judged as a copy of the source's");
+        say.pass("no receiver was found: assuming a copy of the source VM");
         return;
     }
     const auto name = vm.space + "/" + vm.name;
     if (const auto strategy = vm.vm["spec.runStrategy"]; vm.vm && strategy != "WaitAsReceiver") {
         vm.say(category::readiness)
             .fail("run-strategy",
-                  fmt::format("VM {} of the target has the run strategy {}, expected "
-                              "WaitAsReceiver: set that, unless the name is taken by another VM",
-                              name, strategy ? strategy.text() : "of spec.running"));
+                  fmt::format("VM {} in the target has run strategy {}, expected WaitAsReceiver: "
+                              "change it, unless this is an unrelated VM with the same name",
+                              name, strategy ? strategy.text() : "set by spec.running"));
     }
     const auto phase = vm.vmi["status.phase"].text();
     if (vm.vm.is_deleted() || vm.vmi.is_deleted() || kube::is_final_phase(phase)) {
         say.fail("receiver-ended",
-                 fmt::format("the receiver {} has ended or is being deleted: make it anew", name));
+                 fmt::format("receiver {} has terminated or is being deleted: recreate it", name));
     } else if (!vm.vmi) {
-        say.warn(
-            "no-receiver",
-            fmt::format(
-                "VM {} of the target has no VMI yet: only what its template states is compared",
-                name));
+        say.warn("no-receiver", fmt::format("VM {} in the target has no VMI yet: only the fields "
+                                            "set in its template were compared",
+                                            name));
     } else if (phase == "Running") {
         say.fail("receiver-running",
-                 fmt::format("VMI {} of the target is a running VM and no receiver: a migration "
-                             "into it starts a second launcher beside it",
+                 fmt::format("VMI {} in the target is a running VM, not a receiver: migrating into "
+                             "it would start a second launcher pod",
                              name));
     } else if (vm.vmi.annotation("kubevirt.io/create-migration-target") != "true") {
         say.fail("receiver-unmarked",
-                 fmt::format("VMI {} of the target lacks the annotation "
-                             "kubevirt.io/create-migration-target, and starts by itself",
+                 fmt::format("VMI {} in the target lacks the annotation "
+                             "kubevirt.io/create-migration-target, so it will start on its own",
                              name));
     } else {
-        say.pass("its receiver waits, with the same CPU, memory, firmware and devices");
+        say.pass("the receiver is waiting and has the same CPU, memory, firmware and devices");
     }
     compare_specs(vm, say);
 }
@@ -250,14 +252,14 @@ void judge_references(Arrival& vm, const Snapshot& offered, const Snapshot& targ
     const auto space = target.find(Kind::space, {}, vm.space);
     if (!space) {
         say.at(target.knows(Kind::space) ? Severity::fail : Severity::warning, "namespace",
-               fmt::format("the namespace {} is not found in the target: make it", vm.space));
+               fmt::format("namespace {} was not found in the target: create it", vm.space));
     } else if (space.is_deleted() || space["status.phase"] == "Terminating") {
         say.fail(
             "namespace",
-            fmt::format("the namespace {} of the target is terminating: nothing can be made in it",
+            fmt::format("namespace {} in the target is terminating: nothing can be created in it",
                         vm.space));
     } else {
-        say.pass(fmt::format("the namespace {} takes it", vm.space));
+        say.pass(fmt::format("namespace {} can accept the VM", vm.space));
     }
     for (const auto& needed : references(vm.model["spec"], vm.space)) {
         judge_reference(vm, needed, offered, target);

@@ -24,18 +24,18 @@ std::string size_text(std::int64_t bytes) {
 void judge_size(const std::string& name, std::int64_t bytes, Json mode, Json source, Say say) {
     const bool certain = bytes < source["spec.resources.requests.storage"].amount();
     if (bytes == 0) {
-        say.warn("not-known", fmt::format("the size of the claim {} is not stated", name));
+        say.warn("not-known", fmt::format("PVC {} does not specify a size", name));
     } else if (bytes < size_of(source)) {
-        say.at(
-            certain || source["spec.volumeMode"] == "Block" ? Severity::fail : Severity::warning,
-            "volume-size",
-            fmt::format("the claim {} has {} in the target, and {} in the source: make it as large",
-                        name, size_text(bytes), size_text(size_of(source))));
+        say.at(certain || source["spec.volumeMode"] == "Block" ? Severity::fail : Severity::warning,
+               "volume-size",
+               fmt::format("PVC {} is {} in the target and {} in the source: make the target PVC "
+                           "at least as large",
+                           name, size_text(bytes), size_text(size_of(source))));
     } else if (source["spec.volumeMode"] == "Block" && mode != "Block" &&
                bytes < size_of(source) + size_of(source) / 17) {
         say.warn("volume-size",
-                 fmt::format("the claim {} is a file system in the target, which takes room "
-                             "itself: make it 6 % larger than the source's device of {}",
+                 fmt::format("PVC {} uses Filesystem mode in the target, which adds overhead: make "
+                             "it 6% larger than the source's block device ({})",
                              name, size_text(size_of(source))));
     }
 }
@@ -87,16 +87,15 @@ std::vector<NewClaim> Storage::judge(Arrival& vm) const {
         const auto name = claim_of(vm.model["spec.volumes"].find("name", volume));
         if (name.empty()) {
             vm.say(category::vm_state)
-                .fail(
-                    "spec-differs",
-                    fmt::format("the volume {} has a claim in the source and none in the receiver",
-                                volume));
+                .fail("spec-differs",
+                      fmt::format("volume {} has a PVC in the source but not in the receiver",
+                                  volume));
             continue;
         }
         if (!source) {
             say.warn(
                 "not-known",
-                fmt::format("the source's claim of the volume {} is not known, nor so its size",
+                fmt::format("the source PVC of volume {} is unknown, so its size was not checked",
                             volume));
         }
         if (auto claim = is_copied(vm.from.object["spec"], volume)
@@ -123,8 +122,8 @@ std::optional<NewClaim> Storage::judge_uncopied(Arrival& vm, const std::string& 
         target_.knows(Kind::claim) && claim["status.phase"] != "Bound";
     vm.say(category::vm_state)
         .at(loses_files ? Severity::fail : Severity::warning, "not-copied",
-            fmt::format("KubeVirt copies no CD-ROM, read-only disk or virtiofs: see that the claim "
-                        "{} of the target has the data of the volume {} beforehand",
+            fmt::format("KubeVirt does not copy CD-ROMs, read-only disks or virtiofs volumes: make "
+                        "sure that PVC {} in the target already holds the data of volume {}",
                         name, volume));
     const auto data = target_.find(Kind::data_volume, vm.space, name);
     if (!claim && !data) {
@@ -139,7 +138,7 @@ void Storage::judge_others(Arrival& vm, Json volume) const {
     if (!vm.from.claims.contains(volume["name"].text())) {
         vm.say(category::vm_state)
             .fail("spec-differs",
-                  fmt::format("the volume {} has a claim in the receiver and none in the source",
+                  fmt::format("volume {} has a PVC in the receiver but not in the source",
                               volume["name"].text()));
     }
     const auto users = users_.find({vm.space, name});
@@ -147,19 +146,18 @@ void Storage::judge_others(Arrival& vm, Json volume) const {
         is_copied(vm.from.object["spec"], volume["name"].text())) {
         vm.say(category::readiness)
             .fail("name-taken",
-                  fmt::format("another VM or pod of the target uses the claim {}, over which the "
-                              "migration would write: give the receiver one of its own",
+                  fmt::format("another VM or pod in the target uses PVC {}, which the migration "
+                              "would overwrite: give the receiver its own PVC",
                               name));
     }
     const auto claim = target_.find(Kind::claim, vm.space, name);
     if (claim.is_deleted() || claim["status.phase"] == "Lost" ||
         target_.find(Kind::data_volume, vm.space, name)["status.phase"] == "Failed") {
         vm.say(category::capacity)
-            .fail(
-                "missing",
-                fmt::format(
-                    "the receiver's claim {} is lost, has failed or is being deleted: make it anew",
-                    name));
+            .fail("missing",
+                  fmt::format(
+                      "the receiver's PVC {} is lost, has failed or is being deleted: recreate it",
+                      name));
     }
 }
 
@@ -174,8 +172,8 @@ std::optional<NewClaim> Storage::judge_volume(Arrival& vm, const std::string& na
                   (model && !there["metadata.ownerReferences"].find("name", vm.name)))) {
         vm.say(category::readiness)
             .fail("name-taken",
-                  fmt::format("the name is taken: {} {}/{} exists in the target and is not the "
-                              "receiver's; remove it, or give the receiver another",
+                  fmt::format("{} {}/{} already exists in the target and does not belong to the "
+                              "receiver: remove it, or use a different name in the receiver",
                               there["kind"].text(), vm.space, name));
         return std::nullopt;
     }
@@ -198,7 +196,7 @@ std::optional<NewClaim> Storage::judge_new(Arrival& vm, const std::string& name,
         if (vm.has_receiver()) {
             say.at(
                 target_.knows(Kind::claim) ? Severity::fail : Severity::warning, "missing",
-                fmt::format("the receiver's claim {} is not found in the target: make it", name));
+                fmt::format("the receiver's PVC {} was not found in the target: create it", name));
         }
         return std::nullopt;
     }
@@ -223,9 +221,9 @@ bool Storage::judge_class(const NewClaim& claim, Json spec, Say say) const {
         const bool by_hand = spec["storageClassName"] && claim.storage_class.empty();
         say.at(target_.knows(Kind::storage_class) && !by_hand ? Severity::fail : Severity::warning,
                "storage-class",
-               fmt::format("no storage class {} is found in the target for the claim {}: give the "
-                           "receiver one that is there, or a volume",
-                           claim.storage_class.empty() ? "by default" : claim.storage_class,
+               fmt::format("storage class {} was not found in the target for PVC {}: give the "
+                           "receiver an existing storage class or a PersistentVolume",
+                           claim.storage_class.empty() ? "(default)" : claim.storage_class,
                            claim.name));
         return false;
     }
@@ -234,8 +232,8 @@ bool Storage::judge_class(const NewClaim& claim, Json spec, Say say) const {
         // Profiles list what is best, and leave out what every class can.
         if (!offered.value_or(false) && !access.starts_with("ReadWriteOnce")) {
             say.at(offered ? Severity::fail : Severity::warning, "access-mode",
-                   fmt::format("no StorageProfile says that the storage class {} offers {}, which "
-                               "the claim {} asks for",
+                   fmt::format("no StorageProfile shows that storage class {} supports {}, which "
+                               "PVC {} requests",
                                claim.storage_class, access, claim.name));
         }
     }
@@ -270,15 +268,17 @@ void Storage::judge_room(const std::vector<NewClaim>& claims, Say say) const {
         if (room == rooms_.end()) {
             say.warn(
                 "storage-unknown",
-                fmt::format("the free room of the storage class {} is unknown, and {} are needed: "
-                            "it has no CSIStorageCapacity, and preflight.prometheusURL told none",
-                            name, size_text(need.all)));
+                fmt::format(
+                    "the free capacity of storage class {} is unknown ({} needed): it has no "
+                    "CSIStorageCapacity, and no value was available from preflight.prometheusURL",
+                    name, size_text(need.all)));
         } else if (std::ranges::none_of(room->second, std::bind_front(&Room::fits, need))) {
             const auto most = std::ranges::max(room->second, {}, &Room::all);
-            say.fail("storage-full", fmt::format("{} of the storage class {} are needed, and at "
-                                                 "most {} are left for one node, {} in one piece",
-                                                 size_text(need.all), name, size_text(most.all),
-                                                 size_text(std::min(most.largest, most.all))));
+            say.fail("storage-full",
+                     fmt::format("{} of storage class {} is needed, but at most {} is available to "
+                                 "one node, and at most {} for a single volume",
+                                 size_text(need.all), name, size_text(most.all),
+                                 size_text(std::min(most.largest, most.all))));
         }
         say.detail(fmt::format("storageBytes.{}", name), need.all);
     }
@@ -307,8 +307,7 @@ void Storage::judge_persistent_state(Arrival& vm) const {
         return;
     }
     const auto configured = target_.kubevirt()["spec.configuration.vmStateStorageClass"].text();
-    const NewClaim state{"of its persistent state",
-                         configured.empty() ? default_class_ : configured};
+    const NewClaim state{"(persistent VM state)", configured.empty() ? default_class_ : configured};
     const auto claims = target_.all(Kind::claim, vm.space);
     const auto made = std::ranges::find_if(
         claims, [&vm](Json each) { return each.label(state_label) == vm.name; });
@@ -320,13 +319,13 @@ void Storage::judge_persistent_state(Arrival& vm) const {
     const auto say = vm.say(category::vm_state);
     if (of_tpm && shared && !vm.from.state_claim) {
         say.warn("not-known",
-                 "the claim of its persistent TPM is not known: if it is ReadWriteMany, as in the "
-                 "target, the state does not move");
+                 "the source PVC of the VM's persistent TPM is unknown: if it is ReadWriteMany, as "
+                 "in the target, the TPM state is not migrated");
     } else if (of_tpm && shared &&
                vm.from.state_claim["spec.accessModes"].contains("ReadWriteMany")) {
         say.fail("tpm-state",
-                 "its persistent TPM lies on ReadWriteMany (RWX) claims on both ends, so its state "
-                 "does not move: give the target a vmStateStorageClass with ReadWriteOnce");
+                 "the VM's persistent TPM uses ReadWriteMany (RWX) PVCs in both clusters, so its "
+                 "state is not migrated: give the target a vmStateStorageClass with ReadWriteOnce");
     }
 }
 

@@ -40,9 +40,9 @@ probe::SyncPort seen_of(const std::string& name, const Dialled& dialled) {
 std::string dial_text(const Dial& dial) {
     const char* meaning = "";
     if (dial.reach == Reach::silent) {
-        meaning = ": it takes the connection, gives no TLS answer";
+        meaning = ": it accepts the connection but sends no TLS response";
     } else if (dial.reach == Reach::reset) {
-        meaning = ": it takes the connection and breaks it off";
+        meaning = ": it accepts the connection and then closes it";
     }
     return fmt::format("{} is {}{}{}", dial.address, to_string(dial.reach), meaning,
                        dial.detail.empty() ? "" : " (" + dial.detail + ")");
@@ -52,12 +52,12 @@ const char* advice_for(Reach reach) {
     switch (reach) {
         case Reach::silent:
         case Reach::reset:
-            return "the port is open, so look for a proxy without a back end, or another service";
+            return "the port is open, so look for a proxy without a backend, or another service";
         case Reach::refused:
-            return "check that the controller listens there and that no firewall rejects the other "
-                   "cluster";
+            return "check that the controller listens on that address and that no firewall rejects "
+                   "the other cluster";
         case Reach::unresolved:
-            return "check the name and the DNS of the cluster that dials it";
+            return "check the host name and DNS in the connecting cluster";
         case Reach::unroutable:
             return "add a route to it, or use an address that the other cluster can reach";
         default:
@@ -83,15 +83,15 @@ void judge_path(const char* code, const char* path, const std::vector<std::strin
             }
         }
         if (!seen.consistent) {
-            say.warn("dns", fmt::format("{} had other addresses when it was resolved again", name));
+            say.warn("dns",
+                     fmt::format("{} resolved to different addresses on a second lookup", name));
         }
     }
     const auto found = fmt::format("{}: {}", path, cluster::first_names(closed));
     if (!from.network.empty() && !from.dialled.has_migration_interface && !names.empty()) {
-        say.warn("not-migration-path",
-                 fmt::format(
-                     "{}; not the migration path, for the aggregator does not carry the network {}",
-                     closed.empty() ? path : found, from.network));
+        say.warn("not-migration-path", fmt::format("{}; the probe did not use the migration path: "
+                                                   "the aggregator is not attached to network {}",
+                                                   closed.empty() ? path : found, from.network));
     } else if (open > 0 && !closed.empty()) {
         say.warn(code, fmt::format("{}; {} more can be reached", found, open));
     } else if (!closed.empty()) {
@@ -132,11 +132,12 @@ void Trust::judge_time(const CertificateFacts& certificate, const char* what, Sa
     const auto [from, until] = certificate.validity;
     const auto name = fmt::format("the {}'s {} {}", whose, what, certificate.subject);
     if (now > until) {
-        say.fail("expired", fmt::format("{} expired at {}: see why virt-operator does not renew it",
-                                        name, rfc3339(until)));
+        say.fail("expired",
+                 fmt::format("{} expired at {}: check why virt-operator has not renewed it", name,
+                             rfc3339(until)));
     } else if (now < from) {
         say.warn("not-yet-valid",
-                 fmt::format("{} is valid from {} on: see the clocks", name, rfc3339(from)));
+                 fmt::format("{} is not valid before {}: check the clocks", name, rfc3339(from)));
     } else if (now + std::chrono::minutes{limits.min_certificate_minutes} > until) {
         say.warn("expires", fmt::format("{} expires at {}", name, rfc3339(until)));
     }
@@ -150,8 +151,8 @@ bool Trust::judge_served(const CertificateFacts& served, Say say) const {
     say.detail(fmt::format("{}CertificateKey", whose), served.key);
     if (!is_of_sync_controller(served.subject)) {
         say.fail("certificate-name",
-                 fmt::format("expected {} at the {}'s sync port, found {}: something else listens "
-                             "there, or ends TLS on the way",
+                 fmt::format("expected {} at the {}'s sync port, found {}: another service is "
+                             "listening on that port, or a proxy terminates TLS",
                              served_name, whose, served.subject));
         return true;
     }
@@ -161,8 +162,8 @@ bool Trust::judge_served(const CertificateFacts& served, Say say) const {
     };
     if (signs(far) && !own.ca_bundle.empty() && !signs(own)) {
         say.fail("wrong-cluster",
-                 fmt::format("at the {}'s sync port the {} reaches its own controller: see the "
-                             "address, and whether the clusters' networks overlap",
+                 fmt::format("at the {}'s sync address, the {} reaches its own controller: check "
+                             "the address and whether the clusters' networks overlap",
                              whose, other));
     }
     return far.ca_bundle.empty() || check_signature(served.pem, far.ca_bundle).has_value();
@@ -205,7 +206,7 @@ bool Trust::judge(Findings& out) const {
     if (bundle.empty()) {
         Say(out, category::config)
             .warn("not-known",
-                  fmt::format("no certificate of the ConfigMap kubevirt-ca of the {} is known",
+                  fmt::format("no certificate could be read from ConfigMap kubevirt-ca in the {}",
                               whose));
     } else {
         const auto& signer = bundle.front();
@@ -224,8 +225,8 @@ bool Trust::judge(Findings& out) const {
     }
     if (!stranger.empty()) {
         say.fail(fmt::format("{}-untrusted", whose),
-                 fmt::format("the {} does not trust the {}'s CA {}: put it into the ConfigMap "
-                             "kubevirt-external-ca of the {}",
+                 fmt::format("the {} does not trust the {}'s CA {}: add it to ConfigMap "
+                             "kubevirt-external-ca in the {}",
                              other, whose, stranger, other));
     }
     return !stranger.empty() || is_proved();
@@ -245,7 +246,7 @@ void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& 
         judge_path("connect-url", "source → target, at the connection URL", {url}, source, say);
     }
     if (target.addresses != std::vector{url}) {
-        judge_path("target-address", "source → target, at the address that it advertises",
+        judge_path("target-address", "source → target, at the target's advertised address",
                    target.addresses, source, say);
     }
     judge_path("source-address", "target → source path", source.addresses, target, say);
@@ -253,7 +254,7 @@ void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& 
         say.warn(
             "not-tried",
             fmt::format(
-                "the {}'s synchronization controller was not dialled: its address is not known",
+                "the {}'s synchronization controller was not contacted: its address is unknown",
                 source.addresses.empty() ? "source" : "target"));
     }
     const bool reachable = !open_dials(source).empty() && !open_dials(target).empty();
@@ -261,8 +262,8 @@ void judge_sync(const std::string& url, const SyncSide& source, const SyncSide& 
                               Trust{"source", "target", source, target, limits, now}}) {
         if (!trust.judge(out)) {
             say.warn("not-known",
-                     fmt::format("{}trust not proved: no kubevirt-ca bundle or TLS handshake shows "
-                                 "that the {} trusts the {}'s CA",
+                     fmt::format("{}trust was not verified: no kubevirt-ca bundle or TLS handshake "
+                                 "shows that the {} trusts the {}'s CA",
                                  reachable ? "the synchronization controllers are reachable; " : "",
                                  trust.other, trust.whose));
         }

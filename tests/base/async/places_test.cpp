@@ -68,7 +68,7 @@ TEST_F(PlacesTest, AWaitHasAnEnd) {
     const auto error = test::run_until_done(loop, refusal(1ms));
 
     EXPECT_EQ(error.code, Errc::timed_out);
-    EXPECT_EQ(error.message, "all 2 places were taken for 1 ms");
+    EXPECT_EQ(error.message, "all 2 slots were busy for 1 ms");
 }
 
 TEST_F(PlacesTest, APlaceGivenToOneWhoIsGoneGoesToTheNext) {

@@ -98,7 +98,7 @@ TEST_F(CertificatesTest, WhatIsIssuedSignsNothing) {
     EXPECT_TRUE(check_authority(authority));
     const auto checked = check_authority(issue());
     ASSERT_FALSE(checked);
-    EXPECT_THAT(checked.error().message, HasSubstr("may sign none"));
+    EXPECT_THAT(checked.error().message, HasSubstr("cannot sign certificates"));
 }
 
 TEST_F(CertificatesTest, AKeyOfAnotherCertificateIsFound) {
@@ -118,7 +118,7 @@ TEST_F(CertificatesTest, DamagedTextSaysWhatWasExpected) {
     EXPECT_THAT(check_key({authority.chain, "rubbish"}).error().message,
                 HasSubstr("expected a private key in PEM form"));
     EXPECT_THAT(check_signature(authority.chain, "").error().message,
-                HasSubstr("expected certificates of authorities"));
+                HasSubstr("expected CA certificates"));
     const auto issued = issue_certificate({half, authority.key}, request);
     ASSERT_FALSE(issued);
     EXPECT_EQ(issued.error().code, Errc::invalid);

@@ -77,7 +77,7 @@ TEST(YamlJsonTest, AliasesAndMergeKeysExpandWithinTheirLimit) {
     EXPECT_EQ(boost::json::parse(read.at(0).json).at("c"),
               boost::json::parse(R"({"x":1,"w":2,"z":3})"));
     EXPECT_THAT(yaml_to_json(yaml, YamlAuthor::person, 40).error().message,
-                testing::HasSubstr("line 3: expected aliases that stand for at most 40 bytes"));
+                testing::HasSubstr("line 3: expected aliases that expand to at most 40 bytes"));
     EXPECT_FALSE(yaml_to_json("a: &a [*a]", YamlAuthor::person, 100));
     EXPECT_FALSE(yaml_to_json("<<: 1", YamlAuthor::person, 100));
 }
@@ -131,9 +131,9 @@ TEST(YamlJsonTest, NothingGivesNothing) {
 
 TEST(YamlJsonTest, FaultsNameTheLine) {
     EXPECT_EQ(fault_of("a: 1\nb: [1, 2\n").substr(0, 5), "line ");
-    EXPECT_NE(fault_of("a: &x 1\nb: *x\n").find("line 2: aliases are not taken"),
+    EXPECT_NE(fault_of("a: &x 1\nb: *x\n").find("line 2: aliases are not supported"),
               std::string::npos);
-    EXPECT_NE(fault_of("a: 1\n? [1]\n: 2\n").find("expected a text as key"), std::string::npos);
+    EXPECT_NE(fault_of("a: 1\n? [1]\n: 2\n").find("expected a string key"), std::string::npos);
 }
 
 TEST(YamlJsonTest, WhatTheParserDoesNotTakeIsNotBegunForEver) {

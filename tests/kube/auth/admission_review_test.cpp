@@ -68,7 +68,7 @@ TEST(AdmissionReviewTest, RefusesWhatIsNoReview) {
     EXPECT_THAT(refusal(R"({"kind":"AdmissionReview","apiVersion":"admission.k8s.io/v1beta1",
                             "request":{"uid":"u"}})"),
                 HasSubstr("found kind AdmissionReview of admission.k8s.io/v1beta1"));
-    EXPECT_THAT(refusal(head + "}"), HasSubstr("request.uid: expected a text, found nothing"));
+    EXPECT_THAT(refusal(head + "}"), HasSubstr("request.uid: expected a string, found nothing"));
     EXPECT_THAT(refusal(head + R"(,"request":{"uid":7}})"),
                 HasSubstr("request.uid: expected a string, found a number"));
     EXPECT_THAT(refusal(head + R"(,"request":{"uid":"u","object":"pod"}})"),

@@ -138,7 +138,7 @@ TEST_F(BedRightsTest, ATokenThatWasReplacedIsReadAgainWhenItIsRefused) {
     const auto refused = call(reviews.may_we(question));
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().status, 401U);
-    EXPECT_THAT(refused.error().error.message, HasSubstr("does not take these credentials"));
+    EXPECT_THAT(refused.error().error.message, HasSubstr("rejected the credentials"));
 
     folder.write("token", token_of(space, "default", ""));
     EXPECT_TRUE(call(reviews.may_we(question)));

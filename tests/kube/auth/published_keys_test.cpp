@@ -75,7 +75,7 @@ TEST_F(PublishedKeysTest, WithoutAnyKeysTheReasonIsTold) {
     transport.then_body(200, set_of("a"));
 
     EXPECT_THAT(ask("a").error().message,
-                HasSubstr("signing keys of the cluster: get /openid/v1/jwks"));
+                HasSubstr("failed to read the cluster's signing keys: get /openid/v1/jwks"));
     EXPECT_THAT(ask("a").error().message, HasSubstr("403"));
     clock.advance(1s);
     EXPECT_THAT(ask("a").error().message, HasSubstr("expected a set"));

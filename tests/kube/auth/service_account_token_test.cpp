@@ -97,7 +97,8 @@ TEST_F(ServiceAccountTokenTest, ChangedTextsAndSignaturesAreRefused) {
         none.signature.clear();
 
         for (const auto& bad : {text, signature, shorter, none}) {
-            EXPECT_THAT(reason(keys.verify(bad)), HasSubstr("its signature is not one of key"));
+            EXPECT_THAT(reason(keys.verify(bad)),
+                        HasSubstr("the token's signature does not match key"));
         }
     }
 }
@@ -107,9 +108,9 @@ TEST_F(ServiceAccountTokenTest, AKeyOfAnotherClusterOrKindIsRefused) {
     const TokenSigner unknown{TokenSigner::Kind::rsa, "key-x"};
 
     EXPECT_THAT(reason(keys.verify(parse_token(stranger.sign(claims())).value())),
-                HasSubstr("not one of key key-r"));
+                HasSubstr("does not match key key-r"));
     EXPECT_THAT(reason(keys.verify(parse_token(unknown.sign(claims())).value())),
-                HasSubstr("signed by key key-x, which is none of this cluster's"));
+                HasSubstr("signed by key key-x, which does not belong to this cluster"));
     const auto crossed = rsa.sign({{"alg", "ES256"}, {"kid", "key-r"}}, claims());
     EXPECT_FALSE(keys.verify(parse_token(crossed).value()));
 }
@@ -118,7 +119,8 @@ TEST_F(ServiceAccountTokenTest, OnlySignaturesByPrivateKeysAreTaken) {
     for (const auto* algorithm : {"none", "HS256", "RS512", ""}) {
         const auto token = rsa.sign({{"alg", algorithm}, {"kid", "key-r"}}, claims());
 
-        EXPECT_THAT(reason(parse_token(token)), HasSubstr("expected it signed by RS256 or ES256"));
+        EXPECT_THAT(reason(parse_token(token)),
+                    HasSubstr("expected a token signed with RS256 or ES256"));
     }
     EXPECT_THAT(reason(parse_token(rsa.sign({{"alg", "RS256"}}, claims()))), HasSubstr("kid"));
     const json::object critical{
@@ -131,29 +133,31 @@ TEST_F(ServiceAccountTokenTest, AnotherAudienceIsRefusedAndNamed) {
     EXPECT_TRUE(check(with("aud", json::array{"other", "virt-scout"})));
 
     EXPECT_THAT(reason(check(with("aud", json::array{"https://kubernetes.default.svc"}))),
-                HasSubstr("expected one for audience virt-scout, found one for "
+                HasSubstr("expected a token for audience virt-scout, found audience "
                           "https://kubernetes.default.svc"));
-    EXPECT_THAT(reason(check(with("aud", json::array{}))), HasSubstr("found one for none"));
+    EXPECT_THAT(reason(check(with("aud", json::array{}))), HasSubstr("found audience none"));
     EXPECT_THAT(reason(check(with("aud", json::array{1, nullptr}))), HasSubstr("audience"));
-    EXPECT_THAT(reason(check(with("aud", 7))), HasSubstr("found one for none"));
+    EXPECT_THAT(reason(check(with("aud", 7))), HasSubstr("found audience none"));
 }
 
 TEST_F(ServiceAccountTokenTest, CountsOnlyWhileItIsInForce) {
     EXPECT_TRUE(check(with("exp", in(-29s))));
     EXPECT_TRUE(check(with("nbf", in(29s))));
 
-    EXPECT_THAT(reason(check(with("exp", in(-31s)))), HasSubstr("it was in force until 2"));
-    EXPECT_THAT(reason(check(with("nbf", in(32s)))), HasSubstr("it is in force from 2"));
+    EXPECT_THAT(reason(check(with("exp", in(-31s)))), HasSubstr("the token expired at 2"));
+    EXPECT_THAT(reason(check(with("nbf", in(32s)))), HasSubstr("the token is not valid before 2"));
 }
 
 TEST_F(ServiceAccountTokenTest, TimesMustBeTimes) {
     auto endless = claims();
     endless.erase("exp");
-    EXPECT_THAT(reason(check(endless)), HasSubstr("expected a time as exp, found none"));
+    EXPECT_THAT(reason(check(endless)), HasSubstr("expected a timestamp in claim exp, found none"));
     for (const json::value& odd :
          {json::value(-1), json::value("soon"), json::value(1e300), json::value(INT64_MAX)}) {
-        EXPECT_THAT(reason(check(with("exp", odd))), HasSubstr("expected a time as exp"));
-        EXPECT_THAT(reason(check(with("nbf", odd))), HasSubstr("expected a time as nbf"));
+        EXPECT_THAT(reason(check(with("exp", odd))),
+                    HasSubstr("expected a timestamp in claim exp"));
+        EXPECT_THAT(reason(check(with("nbf", odd))),
+                    HasSubstr("expected a timestamp in claim nbf"));
     }
 }
 

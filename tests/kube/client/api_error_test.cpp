@@ -98,7 +98,7 @@ TEST(ApiErrorTest, QuotesABodyThatIsNoStatusInPart) {
 
 TEST(ApiErrorTest, ExplainsUnacceptedCredentials) {
     EXPECT_THAT(failure(401, R"({"kind":"Status","message":"Unauthorized"})").error.message,
-                HasSubstr("does not take these credentials"));
+                HasSubstr("rejected the credentials"));
 }
 
 TEST(ApiErrorTest, ACallWithoutAnAnswerKeepsItsError) {

@@ -32,7 +32,8 @@ TEST_F(ErrorTextsTest, ACallWhoseLimitIsOverWhenItBeginsDoesNotBlameTheCredentia
         EXPECT_EQ(answer.error().code, Errc::timed_out);
         EXPECT_EQ(stream.error().code, Errc::timed_out);
         for (const auto& text : {message_of(answer), message_of(stream)}) {
-            EXPECT_THAT(text, AllOf(HasSubstr("http://127.0.0.1"), HasSubstr("expected time left"),
+            EXPECT_THAT(text, AllOf(HasSubstr("http://127.0.0.1"),
+                                    HasSubstr("timed out before the request was sent"),
                                     Not(HasSubstr("credentials"))));
         }
     }

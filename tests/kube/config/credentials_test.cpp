@@ -266,9 +266,9 @@ TEST_F(CredentialsTest, SaysHowThePluginFailed) {
     }
     const std::pair<std::string, std::string> statuses[] = {
         {"{}", "a token or a client certificate, found none"},
-        {R"({"clientKeyData":"key"})", "found one of them"},
+        {R"({"clientKeyData":"key"})", "found only one of them"},
         {R"({"token":"a","expirationTimestamp":"soon"})", "expirationTimestamp"},
-        {R"({"token":"a b"})", "no token has"}};
+        {R"({"token":"a b"})", "other invalid characters"}};
     for (const auto& [status, expected] : statuses) {
         Credentials credentials(with_answer(status), clock);
         EXPECT_THAT(authorization(credentials), HasSubstr(expected));

@@ -60,8 +60,8 @@ TEST(KubeconfigShapesTest, AListIsNoValueAndNoMapping) {
     EXPECT_THAT(faults("token: [a]"), HasSubstr("token: expected one value, found a list"));
     EXPECT_THAT(faults("as: {a: b}"), HasSubstr("as: expected one value, found a mapping"));
     EXPECT_THAT(faults("as: eve, as-user-extra: [a]"),
-                HasSubstr("as-user-extra: expected lines 'key: value'"));
-    EXPECT_THAT(faults("exec: c"), HasSubstr("exec: expected lines 'key: value'"));
+                HasSubstr("as-user-extra: expected 'key: value' lines"));
+    EXPECT_THAT(faults("exec: c"), HasSubstr("exec: expected 'key: value' lines"));
 }
 
 TEST(KubeconfigShapesTest, AKeyThatIsNoTextIsNotPassedOver) {

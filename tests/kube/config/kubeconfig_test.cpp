@@ -204,7 +204,7 @@ TEST_F(KubeconfigTest, TellsEveryFaultWithFileEntryAndKey) {
           path + ": user u: auth-provider: ", path + ": user u: as: expected a user name",
           path + ": user u: exec: apiVersion: expected client.authentication.k8s.io/v1 or",
           path + ": user u: exec: command: expected a program",
-          path + ": user u: exec: interactiveMode: the plugin wants a terminal"}) {
+          path + ": user u: exec: interactiveMode: the plugin requires a terminal"}) {
         EXPECT_THAT(text, HasSubstr(expected));
     }
 }
@@ -219,7 +219,7 @@ TEST_F(KubeconfigTest, TellsContradictions) {
                                     "insecure-skip-tls-verify: true",
                            ""),
                        {.allow_insecure = true}),
-                HasSubstr("expected none beside insecure-skip-tls-verify"));
+                HasSubstr("cannot be combined with insecure-skip-tls-verify"));
     EXPECT_THAT(faults(one(server, "client-certificate-data: Y2VydA==")),
                 HasSubstr("user u: client-key: expected a certificate and its key"));
     EXPECT_THAT(faults(one(server, "as: \"a\\x01b\"")), HasSubstr("control character"));
@@ -238,23 +238,24 @@ TEST_F(KubeconfigTest, NamesTheContextsClustersAndUsersThatThereAre) {
     const auto text =
         faults(file("current-context: x\ncontexts: [{name: x, context: {cluster: c, user: u}}]\n"
                     "users: [{name: other, user: {}}]"));
-    EXPECT_THAT(text, HasSubstr("context x: cluster: expected the name of a cluster, found c; "
-                                "there is none"));
+    EXPECT_THAT(
+        text,
+        HasSubstr("context x: cluster: expected the name of a cluster, found c; none are defined"));
     EXPECT_THAT(text, HasSubstr("context x: user: expected the name of a user, found u; "
                                 "known: other"));
 }
 
 TEST_F(KubeconfigTest, RefusesWhatIsNoKubeconfig) {
-    EXPECT_THAT(faults(file("a: [")), HasSubstr("not YAML, line"));
+    EXPECT_THAT(faults(file("a: [")), HasSubstr("invalid YAML at line"));
     EXPECT_THAT(faults(file("- a")), HasSubstr("expected a kubeconfig"));
     EXPECT_THAT(faults(file("kind: Pod")), HasSubstr("kind: expected Config, found Pod"));
     EXPECT_THAT(faults(file("clusters: {a: b}")), HasSubstr("clusters: expected a list"));
-    EXPECT_THAT(faults(file("clusters: [x]")), HasSubstr("expected lines 'key: value'"));
-    EXPECT_THAT(faults(file("users: [{name: u}, {name: u}]")), HasSubstr("u is given twice"));
+    EXPECT_THAT(faults(file("clusters: [x]")), HasSubstr("expected 'key: value' lines"));
+    EXPECT_THAT(faults(file("users: [{name: u}, {name: u}]")), HasSubstr("u is defined twice"));
     EXPECT_THAT(faults(file(std::string(kubeconfig_limit + 1, '#'))), HasSubstr("1048576 bytes"));
-    EXPECT_THAT(faults(file("")), HasSubstr("there is none"));
+    EXPECT_THAT(faults(file("")), HasSubstr("none are defined"));
     EXPECT_THAT(faults(file("current-context: x\ncontexts: [{name: x, context: 3}]")),
-                HasSubstr("context x: expected lines 'key: value'"));
+                HasSubstr("context x: expected 'key: value' lines"));
 }
 
 TEST_F(KubeconfigTest, AFaultInAnEntryThatIsNotUsedHarmsNobody) {

@@ -204,7 +204,7 @@ TEST_F(HttpTransportTest, AFreshConnectionThatClosesWithoutAnAnswerIsAnError) {
 
     ASSERT_FALSE(answer);
     EXPECT_EQ(answer.error().code, Errc::unavailable);
-    EXPECT_THAT(message_of(answer), HasSubstr("closed without an answer"));
+    EXPECT_THAT(message_of(answer), HasSubstr("closed the connection without a response"));
     EXPECT_EQ(server.requests().size(), 1U);
 }
 
@@ -219,7 +219,7 @@ TEST_F(HttpTransportTest, TellsATruncatedAnswer) {
 
     ASSERT_FALSE(answer);
     EXPECT_EQ(answer.error().code, Errc::unavailable);
-    EXPECT_THAT(message_of(answer), HasSubstr("in the middle of its answer"));
+    EXPECT_THAT(message_of(answer), HasSubstr("in the middle of its response"));
 }
 
 TEST_F(HttpTransportTest, GivesUpOnAServerThatSaysNothing) {
@@ -265,9 +265,9 @@ TEST_F(HttpTransportTest, RefusesWhatIsTooLargeOrNoHttp) {
         {test::answer(200, std::string(2000, 'x')), "at most 1000 bytes"},
         {test::chunked_head() + test::chunk(std::string(2000, 'x')), "at most 1000 bytes"},
         {"HTTP/1.1 200 OK\r\nX: " + std::string(3000, 'x') + "\r\n\r\n", "at most 2000 bytes"},
-        {"SSH-2.0-OpenSSH_9.2\r\n\r\n", "expected an HTTP answer"},
+        {"SSH-2.0-OpenSSH_9.2\r\n\r\n", "expected an HTTP response"},
         {test::answer(200, "x", "Content-Encoding: gzip\r\n"), "compressed"},
-        {test::chunked_head() + "1;" + std::string(40'000, 'x'), "without an end"}};
+        {test::chunked_head() + "1;" + std::string(40'000, 'x'), "an unterminated line"}};
     for (const auto& each : cases) {
         FakeServer server(always(each.bytes));
         HttpTransport transport(loop.get_executor(), access_to(server.port()), clock,

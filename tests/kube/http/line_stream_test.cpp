@@ -128,8 +128,8 @@ TEST_F(LineStreamTest, TellsAnAnswerThatBrokeFromOneThatEnded) {
         bool whole;
         std::string expected;
     };
-    const Case cases[] = {{{"one\n"}, false, "in the middle of its answer"},
-                          {{"one\ntw"}, false, "in the middle of its answer"},
+    const Case cases[] = {{{"one\n"}, false, "in the middle of its response"},
+                          {{"one\ntw"}, false, "in the middle of its response"},
                           {{"one\ntw"}, true, "in the middle of a line"}};
     for (const auto& each : cases) {
         FakeServer server(stream_of(each.pieces, each.whole));
@@ -230,7 +230,7 @@ TEST_F(LineStreamTest, DestroyingAStreamClosesItsConnection) {
         const auto other = open(transport);
         ASSERT_FALSE(other);
         EXPECT_EQ(other.error().code, Errc::unavailable);
-        EXPECT_THAT(message_of(other), HasSubstr("at most 1 streams"));
+        EXPECT_THAT(message_of(other), HasSubstr("at most 1 concurrent streams"));
     }
 
     EXPECT_TRUE(test::wait_until([&] { return closed.load(); }));
