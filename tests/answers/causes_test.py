@@ -98,7 +98,7 @@ class DeletedPodTest(CauseTest):
     def test_the_kubelets_last_delete_overwrites_the_time(self):
         ended = pod("Succeeded", deletionTimestamp=at(2), deletionGracePeriodSeconds=0)
         answer = self.expect([node(), vmi("Succeeded"), ended, killing(-11)], "pod-delete", at(-11))
-        self.assertNotIn("nobody had deleted", str(answer))
+        self.assertNotIn("had not been deleted", str(answer))
         self.expect([node(), vmi("Succeeded"), ended, SHUT_DOWN], "guest-shutdown")
 
     def test_a_forced_deletion(self):
@@ -198,7 +198,7 @@ class LivenessTest(CauseTest):
 
     def test_a_kill_under_way(self):
         self.expect([node(), vmi("Running"), pod("Running"), probe(5), killing(5)], "liveness")
-        self.expect([node(), vmi("Running"), pod("Running"), probe(5)], None, "has not ended it")
+        self.expect([node(), vmi("Running"), pod("Running"), probe(5)], None, "the launcher has not ended")
 
     def test_a_guest_that_stops_within_the_second(self):
         self.expect([node(), vmi("Succeeded"), pod("Succeeded"), probe(0), killing(0)], "liveness")

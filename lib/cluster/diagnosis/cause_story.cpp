@@ -118,7 +118,7 @@ Error no_such_vm(const Records& records, std::string_view asked) {
         add(pod.meta);
     }
     const auto near = nearest(std::string{asked}, names);
-    return {Errc::not_found, "no VMI, launcher pod or Event of one is called '" +
+    return {Errc::not_found, "no VMI, launcher pod or related Event found for '" +
                                  std::string{asked} + "'" +
                                  (near.empty() ? std::string{} : "; did you mean '" + near + "'?")};
 }
@@ -136,8 +136,8 @@ Result<Subject> subject_of(const Records& records, std::string_view asked) {
         }
         const auto all = names.size();
         names.resize(std::min<std::size_t>(all, 10));
-        return fail(Errc::invalid, "several VMs are called '" + std::string{asked} + "': " +
-                                       name_list(names, all) + "; name one as NAMESPACE/NAME");
+        return fail(Errc::invalid, "several VMs are named '" + std::string{asked} + "': " +
+                                       name_list(names, all) + "; specify one as NAMESPACE/NAME");
     }
     return *found.begin();
 }

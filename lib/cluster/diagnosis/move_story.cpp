@@ -222,7 +222,7 @@ Result<MoveStory> find_move_story(const Records& records, const MoveName& name, 
         found = moves_called(deleted, name);
     }
     if (found.empty()) {
-        return fail(Errc::not_found, "no migration or Event of one is called '" + name.name + "'" +
+        return fail(Errc::not_found, "no migration or related Event found for '" + name.name + "'" +
                                          (name.ns.empty() ? "" : " in namespace " + name.ns));
     }
     std::set<std::string> names;
@@ -230,8 +230,8 @@ Result<MoveStory> find_move_story(const Records& records, const MoveName& name, 
         names.insert(move->meta.space.str() + "/vmim/" + move->meta.name);
     }
     if (names.size() > 1) {
-        return fail(Errc::invalid, "several migrations are called '" + name.name +
-                                       "'; name one, such as " + *names.begin() + " or " +
+        return fail(Errc::invalid, "several migrations are named '" + name.name +
+                                       "'; specify one, such as " + *names.begin() + " or " +
                                        *names.rbegin());
     }
     return MoveStory{

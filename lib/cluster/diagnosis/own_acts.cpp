@@ -25,11 +25,11 @@ std::vector<OwnAct> own_acts(const Records& records, std::string_view space,
 
 std::string_view deed_of(std::string_view reason) noexcept {
     constexpr std::array<std::pair<std::string_view, std::string_view>, 5> deeds{
-        {{"EvacuationBegan", "began to move it"},
+        {{"EvacuationBegan", "began to migrate it"},
          {"EvacuationGivenUp", "gave up"},
-         {"MovedAheadOfPressure", "moved it ahead of pressure"},
-         {"NotMovedAheadOfPressure", "could not move it ahead of pressure"},
-         {"MoveAheadOfPressureTakenBack", "took a move ahead of pressure back"}}};
+         {"MovedAheadOfPressure", "migrated it ahead of pressure"},
+         {"NotMovedAheadOfPressure", "could not migrate it ahead of pressure"},
+         {"MoveAheadOfPressureTakenBack", "cancelled a migration ahead of pressure"}}};
     const auto* const found = std::find_if(
         deeds.begin(), deeds.end(), [reason](const auto& each) { return each.first == reason; });
     return found == deeds.end() ? std::string_view{} : found->second;

@@ -56,9 +56,9 @@ std::optional<migration::MoveDiagnosis> diagnose_start(const Records& records,
     if (const auto message = scheduler_message(records, *vmi); !message.empty()) {
         return migration::MoveDiagnosis{
             .cause = MoveCause::no_node_fits,
-            .summary = "no node takes the VM's launcher pod",
+            .summary = "the VM's launcher pod cannot be scheduled",
             .evidence = {message},
-            .next_step = "make room on a node, or change what the VM asks for"};
+            .next_step = "free capacity on a node, or change the VM's requirements"};
     }
     const auto* synced = kube::find_condition(vmi->conditions, "Synchronized");
     if (synced == nullptr || synced->status != "False") {

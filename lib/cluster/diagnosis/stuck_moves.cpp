@@ -278,7 +278,7 @@ std::string Index::stop_evidence(const kube::PodRecord& pod) const {
     }
     const auto* disrupted = kube::find_condition(pod.conditions, "DisruptionTarget");
     return is_true(disrupted) && disrupted->reason == "TerminationByKubelet"
-               ? "the kubelet terminates pod " + pod.meta.name
+               ? "the kubelet is terminating pod " + pod.meta.name
                : std::string{};
 }
 

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 constexpr auto made_together = 60s;
 
 constexpr const char* what_helps =
-    "Events last an hour, and an aggregator keeps what ended (--aggregator kube:)";
+    "Events expire after an hour, but the aggregator records terminations (--aggregator kube:)";
 
 std::string than(WallTime older, std::string_view what, WallTime younger) {
     return " (" + rfc3339(older) + ") than " + std::string{what} + " (" + rfc3339(younger) + ")";
@@ -40,7 +40,7 @@ std::string sign_in_moves(const Records& records, const kube::VmiRecord& vmi, Wa
     for (const auto& move : records.moves) {
         if (move.meta.space == vmi.meta.space && move.vmi_name == vmi.meta.name && move.creation &&
             *move.creation < begin) {
-            return "an earlier one ended, for VMIM " + move.meta.name + " is older" +
+            return "an earlier launcher ended, because VMIM " + move.meta.name + " is older" +
                    than(*move.creation, "this VMI", begin);
         }
     }
@@ -52,9 +52,9 @@ std::string older_vm(const Records& records, const kube::VmiRecord& vmi, WallTim
     for (const auto& vm : records.vms) {
         if (vm.meta.space == vmi.meta.space && vm.meta.name == vmi.meta.name && vm.creation &&
             *vm.creation + made_together < begin) {
-            return "nothing ends the launcher that it has; an end before this VMI would not be "
-                   "seen, for the VirtualMachine is older" +
-                   than(*vm.creation, "it", begin) + ": " + what_helps;
+            return "its current launcher is not terminating; an earlier VMI may have ended "
+                   "unobserved, because the VirtualMachine is older" +
+                   than(*vm.creation, "this VMI", begin) + ": " + what_helps;
         }
     }
     return {};
@@ -77,8 +77,8 @@ std::string sign_in_events(const Records& records, const kube::VmiRecord& vmi,
         }
         if (event.kind == "VirtualMachineInstance" && event.name == vmi.meta.name &&
             (older || (!event.uid.empty() && event.uid != vmi.meta.uid))) {
-            return "an earlier one ended, for an Event " + event.reason.str() + " (" +
-                   event.message.str() + ") is about a VMI before this one";
+            return "an earlier launcher ended, because the Event " + event.reason.str() + " (" +
+                   event.message.str() + ") refers to an earlier VMI";
         }
         const bool of_gone =
             event.kind == "Pod" &&
@@ -86,7 +86,7 @@ std::string sign_in_events(const Records& records, const kube::VmiRecord& vmi,
                 return each.pod == nullptr && each.perhaps_of.empty() && event.name == each.name;
             });
         if (of_gone && older) {
-            ended = event.name.str() + " ended before";
+            ended = event.name.str() + " ended earlier";
         }
     }
     return ended;
@@ -98,10 +98,11 @@ UnseenEnd unseen_end(const Records& records, const kube::VmiRecord& vmi,
                      const std::vector<LauncherSeen>& launchers) {
     const auto* const running = running_of(vmi, launchers);
     if (running == nullptr && vmi.phase == "Running") {
-        return {.why = std::string{"no launcher pod of it is among what was read, so whether one "
-                                   "ends or ended is not known: read pods and Events too; "} +
-                       what_helps,
-                .perhaps = {}};
+        return {
+            .why = std::string{"the input has no launcher pod for this VM, so it is not known "
+                               "whether one ended or is terminating: include pods and Events; "} +
+                   what_helps,
+            .perhaps = {}};
     }
     const auto begin = begin_of(vmi, running);
     auto sign = sign_in_events(records, vmi, launchers);
@@ -111,14 +112,14 @@ UnseenEnd unseen_end(const Records& records, const kube::VmiRecord& vmi,
     if (sign.empty() && may_be_earlier(launchers)) {
         return {.why = {},
                 .perhaps =
-                    "nothing ends the launcher that it has; Events tell of one that may "
-                    "have been its own before, or another VM's"};
+                    "its current launcher is not terminating; Events mention another launcher, "
+                    "which may have belonged to this VM or to another"};
     }
     if (sign.empty()) {
         return {.why = {}, .perhaps = begin ? older_vm(records, vmi, *begin) : std::string{}};
     }
-    return {.why = "nothing ends the launcher that it has; " + sign +
-                   ", and nothing that was read tells by what; " + what_helps,
+    return {.why = "its current launcher is not terminating; " + sign +
+                   ", and the input does not show the cause; " + what_helps,
             .perhaps = {}};
 }
 

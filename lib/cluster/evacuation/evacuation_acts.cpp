@@ -157,7 +157,7 @@ Task<StepOutcome> EvacuationActs::carry_out(EvacuationSubject subject,
         case EvacuationStep::touch:
             return touch(std::move(subject));
     }
-    throw std::logic_error("reads and policies have functions of their own");
+    throw std::logic_error("reads and policy changes use separate functions");
 }
 
 /// KubeVirt's webhook undoes it for everybody but its own accounts, and answers 200: what counts is

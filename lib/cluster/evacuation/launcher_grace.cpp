@@ -60,16 +60,18 @@ GraceRaise raise_launcher_grace(const kube::NewPod& pod, std::string_view wanted
     }
     const auto wanted = seconds_of(text);
     if (!wanted) {
-        raise.warnings.push_back("the launcher keeps its grace: " + std::string{kube::grace_key} +
-                                 " of its " + (own ? "VM" : "namespace") + ": expected 1 to " +
-                                 std::to_string(most_grace_seconds) + " seconds, found " +
-                                 log_value(text.substr(0, shown)));
+        raise.warnings.push_back(
+            "the launcher's grace period is unchanged: " + std::string{kube::grace_key} +
+            " of its " + (own ? "VM" : "namespace") + ": expected 1 to " +
+            std::to_string(most_grace_seconds) + " seconds, found " +
+            log_value(text.substr(0, shown)));
         return raise;
     }
     if (!pod.launcher_grace) {
         raise.warnings.push_back(
-            "the launcher keeps its grace: expected " + std::string{kube::launcher_grace_flag} +
-            " with a number in the command or args of its container compute, found none");
+            "the launcher's grace period is unchanged: expected " +
+            std::string{kube::launcher_grace_flag} +
+            " with a number in the command or args of the compute container, found none");
         return raise;
     }
     const auto& grace = *pod.launcher_grace;

@@ -17,27 +17,28 @@ constexpr const char* speed_advice =
     "raise the bandwidth or completionTimeoutPerGiB, or allow auto-converge or post-copy, in a "
     "MigrationPolicy or the KubeVirt object";
 constexpr const char* escalation_advice =
-    ", or spec.evacuation.escalation of the ScoutConfig for evacuations alone";
+    ", or set spec.evacuation.escalation in the ScoutConfig to affect only evacuations";
 
 /// How it gets the time that it needs.
 std::string raise_advice(migration::StopLimit limit, seconds needed) {
     const auto time = std::to_string(needed.count());
     if (limit == migration::StopLimit::kubelet) {
-        return "on its node give the kubelet soft thresholds (evictionSoft, "
-               "evictionSoftGracePeriod; of memory for memory.available and "
-               "allocatableMemory.available) with an evictionMaxPodGracePeriod of at least " +
+        return "configure the kubelet on its node with soft thresholds (evictionSoft, "
+               "evictionSoftGracePeriod; for memory, both memory.available and "
+               "allocatableMemory.available) and an evictionMaxPodGracePeriod of at least " +
                time +
-               "; and, in the place of shutdownGracePeriod and shutdownGracePeriodCriticalPods, "
-               "with which it would not start, a shutdownGracePeriodByPodPriority of at least " +
-               time + " s for VMs, with a step of its own for virt-handler (1000000000)";
+               "; also replace shutdownGracePeriod and shutdownGracePeriodCriticalPods (the "
+               "kubelet does not start with both forms) with a shutdownGracePeriodByPodPriority of "
+               "at least " +
+               time + " s for VMs and a separate step for virt-handler (1000000000)";
     }
     const auto grace = std::max(needed - migration::launcher_patience, seconds{1});
-    auto advice = "terminationGracePeriodSeconds: " + std::to_string(grace.count()) +
-                  " in the VM's template, from its next start on";
+    auto advice = "set terminationGracePeriodSeconds: " + std::to_string(grace.count()) +
+                  " in the VM's template (effective at its next start)";
     if (needed <= seconds{most_grace_seconds}) {
-        advice += "; or, from its next launcher on, a move's target too, " +
-                  std::string{kube::grace_key} + ": \"" + time +
-                  "\" as an annotation of the VMI or a label of its namespace";
+        advice += "; or set " + std::string{kube::grace_key} + ": \"" + time +
+                  "\" as a VMI annotation or namespace label (effective for its next launcher, "
+                  "including a migration target)";
     }
     return advice;
 }
@@ -51,7 +52,7 @@ std::string time_advice(const migration::ProtectionFacts& facts,
     }
     const auto set = std::string{kube::grace_key} + " is set to " +
                      std::to_string(facts.next_grace->count()) +
-                     ", in force from its next launcher: migrate it once";
+                     " and takes effect with its next launcher: migrate it once";
     return *facts.next_grace >= needed
                ? set
                : set + "; that is not enough: " + raise_advice(budget.limit, needed);
@@ -78,8 +79,8 @@ std::string protection_advice(const migration::ProtectionFacts& facts,
         case ProtectionVerdict::strategy:
             return facts.strategy == migration::EvictionStrategy::external
                        ? std::string{}
-                       : "evictionStrategy: LiveMigrate in the VM's template" +
-                             std::string{is_own ? ", whose own word comes first"
+                       : "set evictionStrategy: LiveMigrate in the VM's template" +
+                             std::string{is_own ? ", which overrides the cluster default"
                                                 : ", or in the KubeVirt object"};
         case ProtectionVerdict::not_migratable:
         case ProtectionVerdict::no_hook:

@@ -34,7 +34,7 @@ std::optional<StopHolder> mode_obstacle(const EvacuationRules& rules, bool has_c
     if (has_config) {
         return StopHolder{.mechanism = Mechanism::none,
                           .why = "evacuation.mode is " + std::string{to_string(rules.mode)} +
-                                 ": no stop is held, and nothing is moved",
+                                 ": stops are not held, and no VMs are migrated",
                           .advice = mode_advice};
     }
     if (!complete) {
@@ -42,8 +42,9 @@ std::optional<StopHolder> mode_obstacle(const EvacuationRules& rules, bool has_c
                           .advice = read_settings_advice};
     }
     return StopHolder{.mechanism = Mechanism::none,
-                      .why = "no ScoutConfig and no Plugin " + std::string{hook_plugin_name} +
-                             " is known, so nothing says that virt-scout holds a stop",
+                      .why = "neither a ScoutConfig nor the Plugin " +
+                             std::string{hook_plugin_name} +
+                             " was found, so nothing shows that virt-scout holds stops",
                       .advice = std::string{install_advice} + mode_advice};
 }
 
@@ -130,7 +131,7 @@ StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* lau
     const bool hooked = launcher != nullptr && launcher->stop_hook == kube::StopHook::ours;
     if (without_agent_.contains(node) || (plugin_works_ && left_out_.contains(node))) {
         return {.mechanism = Mechanism::none,
-                .why = "no agent that is alive answers for its node",
+                .why = "no live agent reports for its node",
                 .advice = agent_advice};
     }
     if (hooked && !agents_known_ && !plugin_works_) {

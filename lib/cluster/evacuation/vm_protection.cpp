@@ -60,11 +60,10 @@ std::string said_by(const kube::Condition& condition) {
 /// What becomes of it already; empty: nothing. No nodes, whose names not all may see who are told.
 std::string under_way_text(const kube::Vmi& vmi) {
     if (vmi.migration && vmi.migration->is_under_way()) {
-        return "; it is being moved now";
+        return "; it is migrating now";
     }
-    return vmi.evacuation_node.empty()
-               ? std::string{}
-               : "; a mark for its evacuation waits: see scoutctl stuck --live";
+    return vmi.evacuation_node.empty() ? std::string{}
+                                       : "; an evacuation mark is pending: see scoutctl stuck";
 }
 
 /// Of each node, which of its protected VMs are begun in time if all stop at once.
@@ -127,10 +126,9 @@ StopHolder ProtectionRules::holder_of(const kube::Vmi& vmi, const VmSurroundings
         return {};  // the Plugin may hold it
     }
     if (around.node_gone) {
-        return {.mechanism = Mechanism::none,
-                .why =
-                    "there is no Node object of its node any more: KubeVirt moves nothing from "
-                    "there"};
+        return {
+            .mechanism = Mechanism::none,
+            .why = "its Node object no longer exists, so KubeVirt migrates no VMs from that node"};
     }
     return holder;
 }
@@ -179,13 +177,13 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
     (holder.mechanism == Mechanism::none ? facts.no_hook : facts.missing) = holder.why;
     if (kubevirt_ == nullptr) {
         facts.missing =
-            "the KubeVirt object, which says whether anybody is asked before its guest "
-            "is stopped, is not known";
+            "the KubeVirt object was not read, so it is not known whether KubeVirt calls a hook "
+            "before it stops the guest";
     }
     if (around.space == nullptr && facts.missing.empty() && by_namespaces_) {
         facts.missing =
-            "its namespace, by whose labels a policy may choose it, is not known: nor are the "
-            "numbers by which it would be moved";
+            "its namespace was not read, and a policy may select it by namespace labels, so its "
+            "migration settings are not known";
     }
     facts.subject = subject_of(vmi, around);
     facts.subject.times.prestop = holder.mechanism == Mechanism::prestop;
@@ -209,8 +207,8 @@ void ProtectionRules::look_at_policies(const kube::Vmi& vmi, const VmSurrounding
                                        migration::ProtectionFacts& facts) const {
     if (around.space == nullptr) {
         facts.missing =
-            "its move would have to be escalated, and its namespace, by whose labels "
-            "a policy would be its own, is not known";
+            "its migration would need escalation, but its namespace, whose labels a dedicated "
+            "policy needs, was not read";
         return;
     }
     migration::ChosenVmi chosen{

@@ -125,8 +125,8 @@ migration::CopiedDisks copied_disks(const kube::Vmi& vmi) {
 
 std::string copied_disks_text(const kube::Vmi& vmi) {
     if (vmi.copies_unnamed) {
-        return "a move copies disks (migrationMethod BlockMigration), and the VMI does not tell "
-               "which: how long it takes cannot be forecast";
+        return "a migration copies disks (migrationMethod BlockMigration), but the VMI does not "
+               "list them, so its duration cannot be forecast";
     }
     std::vector<std::string> known;
     std::vector<std::string> unknown;
@@ -139,13 +139,13 @@ std::string copied_disks_text(const kube::Vmi& vmi) {
     }
     std::string out;
     if (!known.empty()) {
-        out = "a move also copies what is in use of disk " + first_names(known) +
-              ": nothing at best, and all of it is expected";
+        out = "a migration also copies the used space of disk " + first_names(known) +
+              ": the best case assumes an empty disk, and the expected case a full one";
     }
     if (!unknown.empty()) {
         out += (out.empty() ? "" : "; ") +
-               std::string{"a move also copies what is in use of disk "} + first_names(unknown) +
-               ", which no forecast counts: its size is not told";
+               std::string{"a migration also copies the used space of disk "} +
+               first_names(unknown) + ", which the forecast omits because its size is unknown";
     }
     return out;
 }

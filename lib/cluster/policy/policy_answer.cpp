@@ -27,18 +27,18 @@ std::optional<std::string> first(const Matches& matches) {
 std::string why_stock(const Matches& stock, std::size_t policies) {
     if (stock.empty()) {
         return policies == 0 ? "there are no MigrationPolicies"
-                             : "no MigrationPolicy chooses it: each label must be there with the "
-                               "very value";
+                             : "no MigrationPolicy matches the VM: every selector label must be "
+                               "present with exactly the same value";
     }
     const auto& chosen = *stock[0].policy;
-    auto text = chosen.name + " chooses it by " +
+    auto text = chosen.name + " matches by " +
                 to_text(chosen.selectors.value_or(migration::PolicySelectors{}));
     if (stock.size() > 1) {
         const auto& next = stock[1];
-        const char* than = stock[0].labels != next.labels ? ", by more labels than "
+        const char* than = stock[0].labels != next.labels ? ", with more labels than "
                            : stock[0].vmi_labels != next.vmi_labels
-                               ? ", by more of the VMI's than "
-                               : ", and has a lower name than ";
+                               ? ", with more VMI labels than "
+                               : ", and its name sorts before ";
         text += than + next.policy->name;
     }
     return text;
@@ -57,14 +57,15 @@ bool has_empty_value(const migration::MigrationPolicy& policy) {
 /// Why the proposal's rule chooses another one.
 std::string why_differs(const Matches& stock, const Matches& proposed) {
     const auto& other = *proposed.front().policy;
-    auto text = "; by the rule of the proposal it would be " + other.name + ", for there ";
+    auto text =
+        "; the design proposal's rule would select " + other.name + ", because in that rule ";
     const bool matches = std::any_of(stock.begin(), stock.end(), [&other](const auto& match) {
         return match.policy->name == other.name;
     });
     if (!matches && has_empty_value(other)) {
-        return text + "an empty value stands for any value";
+        return text + "an empty value matches any value";
     }
-    return text + "lower label keys go before higher ones";
+    return text + "label keys that sort first take precedence";
 }
 
 const kube::Labels* space_of(const Objects& objects, const kube::Vmi& vmi) {
@@ -129,9 +130,9 @@ void note_downtime(const Objects& objects, const kube::KubeVirt* kubevirt, Polic
     } else if (tuning) {
         why += ", and so is MigrationDowntimeTuning";
     } else if (gate_enabled(kubevirt, "MigrationDowntimeTuning")) {
-        why += ", and no policy of the VM has experimental.downtimeTuning";
+        why += ", and the VM has no policy with experimental.downtimeTuning";
     }
-    answer.notes.push_back("maxDowntimeMs is not obeyed: " + why);
+    answer.notes.push_back("maxDowntimeMs has no effect: " + why);
 }
 
 /// KubeVirt also counts the files of containerDisk and ephemeral volumes, whose size no object has.
@@ -146,7 +147,7 @@ void note_uncounted_disks(const kube::Vmi& vmi, PolicyAnswer& answer) {
         answer.notes.push_back(
             "completionTimeoutSeconds is a lower bound: KubeVirt adds the size of " +
             (names.empty() ? "the disks that it copies" : "disk " + first_names(names)) +
-            ", which no object states");
+            ", which is not in the input");
     }
 }
 
@@ -155,16 +156,15 @@ void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVir
     auto& notes = answer.notes;
     if (answer.uncertain) {
         notes.push_back("the namespace " + vmi.meta.space.str() +
-                        " is not among the objects, and a policy chooses by labels of namespaces: "
-                        "it is taken to have none");
+                        " is not in the input, and a policy selects by namespace labels; assuming "
+                        "that it has no labels");
     }
     if (kubevirt == nullptr) {
         notes.push_back(
-            "no KubeVirt object in force is among the objects: KubeVirt's defaults "
-            "are shown");
+            "the input has no active KubeVirt object, so KubeVirt's defaults are shown");
     }
     if (memory == 0) {
-        notes.push_back("its memory is not told, and so neither is its completion time-out");
+        notes.push_back("its memory size is unknown, so its completion timeout is unknown too");
     } else {
         note_uncounted_disks(vmi, answer);
     }
@@ -175,9 +175,8 @@ void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVir
         });
     if (unlimited != answer.effective.end()) {
         notes.emplace_back(
-            "a completion time-out of 0 is none: no migration is aborted, or switched to "
-            "post-copy, "
-            "for the time that it takes");
+            "a completion timeout of 0 disables the timeout: no migration is aborted or switched "
+            "to post-copy for taking too long");
     }
     note_downtime(objects, kubevirt, answer);
     if (vmi.migration && !answer.recorded.empty() &&
@@ -185,8 +184,9 @@ void add_notes(const Objects& objects, const kube::Vmi& vmi, const kube::KubeVir
         const bool gone = std::none_of(
             objects.policies.begin(), objects.policies.end(),
             [&answer](const auto& policy) { return policy.meta.name == answer.recorded; });
-        notes.push_back("its last migration went by " + answer.recorded +
-                        (gone ? ", which is gone" : ": policies or labels have changed since"));
+        notes.push_back(
+            "its last migration used " + answer.recorded +
+            (gone ? ", which no longer exists" : ": policies or labels have changed since"));
     }
 }
 
@@ -195,7 +195,7 @@ void note_bandwidth(const kube::MigrationSettings& said, const std::string& of,
     const auto bandwidth = migration::Quantity::parse(said.bandwidth.view());
     if (!said.bandwidth.empty() && !bandwidth) {
         answer.notes.push_back("bandwidthPerMigration of " + of +
-                               " is invalid, and passed over here: " + bandwidth.error().message);
+                               " is invalid and is ignored here: " + bandwidth.error().message);
     }
 }
 
@@ -211,7 +211,7 @@ void note_applied(const Objects& objects, PolicyAnswer& answer) {
     if (found->settings.disable_tls) {
         answer.notes.push_back(
             "disableTLS of " + found->meta.name +
-            " has no effect: stock KubeVirt takes it from the KubeVirt object alone");
+            " has no effect: stock KubeVirt reads it only from the KubeVirt object");
     }
     if (!is_tuned(*found)) {
         return;
@@ -221,7 +221,8 @@ void note_applied(const Objects& objects, PolicyAnswer& answer) {
         found->meta.name +
         (answer.stock_ends
              ? " is a tuned policy: an aggregator removes it after " + rfc3339(*answer.stock_ends)
-             : " is a tuned policy without a time that can be read: nobody removes it by itself"));
+             : " is a tuned policy without a valid expiry time, so it is not removed "
+               "automatically"));
 }
 
 }  // namespace

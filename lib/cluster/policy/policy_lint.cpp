@@ -32,12 +32,11 @@ void tell_loser(const Placed& policy, const std::string& winner,
                 std::vector<PolicyFinding>& findings) {
     findings.push_back(
         policy.place.finding("equal-selectors", LintSeverity::warn,
-                             "chooses " + to_text(policy.selectors) + ", as " + winner + " does"));
+                             "selects " + to_text(policy.selectors) + ", as " + winner + " does"));
     findings.push_back(policy.place.finding(
         "unreachable", LintSeverity::warn,
-        "is never applied: of policies with equal selectors KubeVirt takes that of the lowest "
-        "name, " +
-            winner + "; give it another label to choose by, or remove it"));
+        "is never applied: among policies with equal selectors, KubeVirt uses the first by name, " +
+            winner + "; add another label to its selectors, or remove it"));
 }
 
 /// KubeVirt takes one of them always, whatever the VM, and says nothing.
@@ -50,9 +49,9 @@ void compare_selectors(const std::vector<Placed>& policies, std::vector<PolicyFi
             groups[{each.selectors.space, each.selectors.vmi}].push_back(&each);
         } else {
             findings.push_back(each.place.finding("same-name", LintSeverity::warn,
-                                                  "another policy of this name is in " +
+                                                  "another policy with this name is in " +
                                                       first->second->place.text() +
-                                                      ": the one that is applied last holds"));
+                                                      "; the one applied last takes effect"));
         }
     }
     for (const auto& [selectors, group] : groups) {
@@ -115,11 +114,11 @@ void compare_with(const std::vector<const kube::MigrationPolicy*>& others, const
         tell_loser(policy, equal.front(), findings);
         return;
     }
-    findings.push_back(policy.place.finding(
-        "equal-selectors", LintSeverity::warn,
-        "takes the place of " + first_names(equal, 3) +
-            ", never applied while it is there: of policies with equal selectors KubeVirt takes "
-            "that of the lowest name"));
+    findings.push_back(
+        policy.place.finding("equal-selectors", LintSeverity::warn,
+                             "overrides " + first_names(equal, 3) +
+                                 " for as long as it exists: among policies with equal selectors, "
+                                 "KubeVirt uses the first by name"));
 }
 
 /// Names of the policies that choose a VMI, whether or not another one goes before.
@@ -223,10 +222,10 @@ std::optional<PolicyFinding> judge_tune(const PolicyPlace& place,
     }
     if (const auto end = tune_end(policy)) {
         return place.finding("tuned", LintSeverity::warn,
-                             "holds until " + rfc3339(*end) + ", then an aggregator removes it");
+                             "is valid until " + rfc3339(*end) + ", then an aggregator removes it");
     }
     return place.finding("tune-expiry", LintSeverity::warn,
-                         "is never removed by itself: expected a time such as "
+                         "is never removed automatically: expected a time such as "
                          "2026-11-30T18:00:00Z in its annotation " +
                              std::string{expires_annotation} + ", found " +
                              (policy.expires.empty() ? "none" : "'" + policy.expires + "'"));
@@ -288,7 +287,7 @@ PolicyLint lint_policies(const Objects& objects) {
         if (!chosen.contains(policy.name)) {
             lint.findings.push_back(
                 place.finding("chooses-none", LintSeverity::warn,
-                              "chooses no VMI that there is: " + to_text(*policy.selectors)));
+                              "matches no existing VMI: " + to_text(*policy.selectors)));
         }
         placed.push_back({.place = place, .selectors = *std::move(policy.selectors)});
     }

@@ -75,14 +75,14 @@ void Judge::judge(const json::value& document) {
     const auto* metadata = member(document, "metadata");
     const auto* name = metadata == nullptr ? nullptr : member(*metadata, "name");
     if (text_of(name).empty()) {
-        refuse("name", "expected metadata.name, a text, found " +
+        refuse("name", "expected a string in metadata.name, found " +
                            (name == nullptr ? std::string{"none"} : found(*name)));
     }
     for (const auto& each : document.get_object()) {
         constexpr std::array<std::string_view, 5> known{"apiVersion", "kind", "metadata", "spec",
                                                         "status"};
         if (std::find(known.begin(), known.end(), std::string_view{each.key()}) == known.end()) {
-            pruned(std::string{each.key()}, "what a policy says stands in spec");
+            pruned(std::string{each.key()}, "policy settings belong under spec");
         }
     }
     const auto* spec = member(document, "spec");
@@ -102,8 +102,8 @@ void Judge::judge(const json::value& document) {
 
 void Judge::pruned(const std::string& path, std::string_view why) {
     warn("pruned", path +
-                       " is no field of a MigrationPolicy: kubectl refuses it, and for other "
-                       "clients the API server drops it without a word" +
+                       " is not a MigrationPolicy field: kubectl rejects it, and for other clients "
+                       "the API server silently drops it" +
                        (why.empty() ? std::string{} : "; " + std::string{why}));
 }
 
@@ -113,8 +113,8 @@ void Judge::judge_spec(const json::object& spec) {
     }
     if (!spec.contains("selectors")) {
         refuse("no-selectors",
-               "expected spec.selectors, found none: the API server demands it, and a policy "
-               "without it is never applied; {} chooses every VM");
+               "expected spec.selectors, found none: the API server requires it, and a policy "
+               "without it is never applied; {} matches every VM");
     }
 }
 
@@ -145,9 +145,8 @@ void Judge::judge_member(std::string_view name, const json::value& value) {
     } else if (name == "experimental") {
         judge_experimental(value);
     } else if (name == "disableTLS") {
-        pruned(
-            "spec.disableTLS",
-            "TLS of migrations is switched off for a whole cluster only, in the KubeVirt object");
+        pruned("spec.disableTLS",
+               "migration TLS can only be disabled cluster-wide, in the KubeVirt object");
     } else {
         constexpr std::array<std::string_view, 4> of_the_cluster{
             "network", "progressTimeout", "parallelMigrationsPerCluster",
@@ -155,7 +154,7 @@ void Judge::judge_member(std::string_view name, const json::value& value) {
         const bool elsewhere =
             std::find(of_the_cluster.begin(), of_the_cluster.end(), name) != of_the_cluster.end();
         pruned("spec." + std::string{name},
-               elsewhere ? "it is set for a whole cluster only, in the KubeVirt object" : "");
+               elsewhere ? "it can only be set cluster-wide, in the KubeVirt object" : "");
     }
 }
 
@@ -174,7 +173,7 @@ void Judge::judge_selectors(const json::value& value) {
             judge_selector("spec.selectors.virtualMachineInstanceSelector", each.value(), vmi);
         } else {
             pruned("spec.selectors." + std::string{name},
-                   "without it the policy chooses more VMs than it seems to; there are "
+                   "without it the policy matches more VMs than intended; the valid fields are "
                    "namespaceSelector and virtualMachineInstanceSelector");
         }
     }
@@ -196,25 +195,25 @@ void Judge::judge_label(const std::string& path, std::string_view key, const jso
                         migration::Labels& labels) {
     const bool of_kubernetes = key == "matchLabels" || key == "matchExpressions";
     if (of_kubernetes && !value.is_string()) {
-        refuse("match-labels", path + " is a plain map of labels, and has no " + std::string{key} +
-                                   ": write the labels right below it; only equal values can be "
-                                   "asked for");
+        refuse("match-labels",
+               path + " is a plain map of labels and does not support " + std::string{key} +
+                   ": put the labels directly under it; only exact values can be matched");
         return;
     }
     if (!value.is_string()) {
         const bool scalar = value.is_bool() || value.is_number();
         refuse("selector-value",
-               path + "." + std::string{key} + ": expected a text, found " + found(value) +
-                   (scalar ? ": YAML reads it as no text, so write it in quotes: \"" +
+               path + "." + std::string{key} + ": expected a string, found " + found(value) +
+                   (scalar ? ": YAML does not parse it as a string, so quote it: \"" +
                                  shown(value) + "\""
                            : ""));
         return;
     }
     const auto& text = value.get_string();
     if (text.empty()) {
-        warn("empty-value", path + "." + std::string{key} +
-                                ": an empty value stands for the empty value only, not for any "
-                                "value of that label");
+        warn("empty-value",
+             path + "." + std::string{key} +
+                 ": an empty value matches only an empty label value, not every value");
     }
     labels.insert_or_assign(std::string{key}, std::string{text});
 }
@@ -235,8 +234,7 @@ void Judge::judge_whole(std::string_view name, const json::value& value,
         target = value.get_int64();
         return;
     }
-    refuse("type",
-           "spec." + std::string{name} + ": expected a whole number, found " + found(value));
+    refuse("type", "spec." + std::string{name} + ": expected an integer, found " + found(value));
 }
 
 void Judge::judge_bandwidth(const json::value& value) {
@@ -276,8 +274,8 @@ void Judge::judge_experimental(const json::value& value) {
             }
         } else if (name == "stallDetector") {
             warn("gated", path +
-                              " is refused where the feature gate MigrationStallDetection of "
-                              "the KubeVirt object is off");
+                              " is rejected when the feature gate MigrationStallDetection is off "
+                              "in the KubeVirt object");
         } else if (name == "downtimeTuning") {
             judge_downtime_tuning(path, each.value());
         } else {
@@ -314,15 +312,16 @@ void Judge::judge_downtime_tuning(const std::string& path, const json::value& va
 std::string downtime_gate_warning(const kube::MigrationSettings& settings,
                                   const kube::KubeVirt* kubevirt) {
     if (settings.downtime_tuning && !gate_enabled(kubevirt, "MigrationDowntimeTuning")) {
-        return "spec.experimental.downtimeTuning needs a KubeVirt after 1.9 with the feature gate "
-               "MigrationDowntimeTuning";
+        return "spec.experimental.downtimeTuning needs a KubeVirt version later than 1.9 with the "
+               "feature gate MigrationDowntimeTuning";
     }
     if (!settings.max_downtime_ms || obeys_max_downtime(kubevirt, settings.downtime_tuning)) {
         return {};
     }
-    return "maxDowntimeMs is obeyed only with the feature gate MigrationStallDetection of the "
+    return "maxDowntimeMs takes effect only with the feature gate MigrationStallDetection in the "
            "KubeVirt object, or with MigrationDowntimeTuning and spec.experimental.downtimeTuning" +
-           std::string{kubevirt == nullptr ? "; without a gate newer versions refuse it" : ""};
+           std::string{kubevirt == nullptr ? "; newer versions reject it without a feature gate"
+                                           : ""};
 }
 
 void judge_document(const std::string& file, std::size_t line, const json::value& value,
@@ -386,7 +385,7 @@ std::vector<PolicyFinding> judge_numbers(const PolicyPlace& place,
         }
         if (bytes == 0 && !bandwidth->is_zero()) {
             warn("no-limit", "bandwidthPerMigration " + text +
-                                 " is less than one byte per second, and so no limit at all");
+                                 " is less than one byte per second, which means no limit");
         } else if (bytes > 0 && bytes < mebibyte) {
             warn("rounded", "bandwidthPerMigration " + text +
                                 " becomes 1 MiB/s: KubeVirt sets whole MiB per second");
@@ -400,13 +399,12 @@ std::vector<PolicyFinding> judge_numbers(const PolicyPlace& place,
 
 std::string label_fault(std::string_view key, std::string_view value) {
     if (!migration::is_label_key(key)) {
-        return "no object can have a label '" + std::string{key.substr(0, manifest_shown_bytes)} +
+        return "invalid label key '" + std::string{key.substr(0, manifest_shown_bytes)} +
                "'; expected " + std::string{migration::label_key_rule};
     }
     if (!migration::is_label_value(value)) {
-        return "no label can have the value '" +
-               std::string{value.substr(0, manifest_shown_bytes)} + "'; expected " +
-               std::string{migration::label_value_rule};
+        return "invalid label value '" + std::string{value.substr(0, manifest_shown_bytes)} +
+               "'; expected " + std::string{migration::label_value_rule};
     }
     return {};
 }

@@ -49,7 +49,7 @@ public:
     [[nodiscard]] std::vector<std::string> take() {
         if (more_ > 0) {
             texts_.push_back("and " + std::to_string(more_) +
-                             " more, which 'scoutctl policy lint --cluster' tells");
+                             " more; run 'scoutctl policy lint --cluster' to list them");
         }
         return std::move(texts_);
     }
@@ -97,13 +97,13 @@ PolicyLintMode policy_lint_mode(const kube::ScoutConfig* config, std::vector<std
 std::string summary(PolicyLintMode mode) {
     switch (mode) {
         case PolicyLintMode::off:
-            return "new migration policies are not looked at";
+            return "new migration policies are not checked";
         case PolicyLintMode::warn:
-            return "new migration policies that do not do what they say are warned of";
+            return "new migration policies that would not work as written get a warning";
         case PolicyLintMode::refuse:
             break;
     }
-    return "new migration policies that do not do what they say are refused";
+    return "new migration policies that would not work as written are rejected";
 }
 
 PolicyReview review_policy(const std::vector<PolicyFinding>& findings, PolicyLintMode mode) {

@@ -73,7 +73,7 @@ Task<kube::ApiResult<void>> TuneCalls::make(TunePlan plan, WallTime end, bool dr
         auto copied = policy_spec(*body);
         if (!there || !copied || there->meta.version != plan.based_on_version) {
             co_return refused("policy " + plan.based_on +
-                              ", which it copies, was changed meanwhile: try again");
+                              ", which the tuned policy copies, has changed; try again");
         }
         spec = *std::move(copied);
     }
@@ -93,9 +93,10 @@ Task<kube::ApiResult<void>> TuneCalls::end(std::string name) {
     }
     const auto policy = kube::decode_text(*body, &kube::decode_migration_policy);
     if (!policy || !is_tuned(*policy)) {
-        co_return refused("policy " + name + " is none that policy tune made: it has no label " +
-                          std::string{tune_label} + "=true; kubectl delete migrationpolicy " +
-                          shell_word(name) + " removes any");
+        co_return refused("policy " + name + " was not created by policy tune: it has no label " +
+                          std::string{tune_label} +
+                          "=true; to remove it anyway, run kubectl delete migrationpolicy " +
+                          shell_word(name));
     }
     kube::Preconditions same{.uid = policy->meta.uid, .resource_version = {}};
     co_return co_await client_.remove(std::move(target), std::move(same));

@@ -47,14 +47,14 @@ void override_settings(const TuneFields& fields, kube::MigrationSettings& settin
 /// Why `winner` is applied rather than `own`.
 std::string why_outranked(const PolicyMatch& winner, const PolicyMatch& own) {
     if (winner.labels != own.labels) {
-        return "names more labels: " + std::to_string(winner.labels) + ", this one " +
+        return "selects more labels: " + std::to_string(winner.labels) + " versus " +
                std::to_string(own.labels);
     }
     if (winner.vmi_labels != own.vmi_labels) {
-        return "names as many labels, and more of the VMI's: " + std::to_string(winner.vmi_labels) +
-               ", this one " + std::to_string(own.vmi_labels);
+        return "selects as many labels, but more VMI labels: " + std::to_string(winner.vmi_labels) +
+               " versus " + std::to_string(own.vmi_labels);
     }
-    return "names as many labels, and has a lower name: a --name below it would win";
+    return "selects as many labels, and its name sorts first; use a --name that sorts before it";
 }
 
 std::string quoted_list(const std::set<std::string>& names) {
@@ -146,22 +146,22 @@ private:
                 names.insert(name);
             }
             notes.push_back(
-                "these VMs go by different policies (" + quoted_list(names) +
-                "), so nothing is copied of them: what you did not name, and what they say that "
-                "virt-scout does not know, is as the KubeVirt object has it meanwhile");
+                "these VMs use different policies (" + quoted_list(names) +
+                "), so none is copied: while the tuned policy applies, settings that you did not "
+                "specify, including those unknown to virt-scout, come from the KubeVirt object");
         } else if (plan_.based_on.empty() && !plan_.vms.empty()) {
             notes.push_back(
-                "no policy is applied to these VMs now: what you did not name stays as the "
-                "KubeVirt object has it");
+                "no policy currently applies to these VMs: settings that you did not specify come "
+                "from the KubeVirt object");
         }
         if (under_way_ > 0) {
             notes.push_back(std::to_string(under_way_) +
-                            " of these VMs are being migrated: a migration that was handed off "
-                            "keeps to the policy of then");
+                            " of these VMs are migrating: a migration that was already handed off "
+                            "keeps its original policy");
         }
         if (kubevirt_in_force(objects_.kubevirts) == nullptr) {
             notes.push_back(
-                "no KubeVirt object in force is among the objects: its defaults are shown");
+                "the input has no active KubeVirt object, so KubeVirt's defaults are shown");
         }
     }
 
@@ -208,7 +208,7 @@ Result<TuneChoice> choose_alone(const Objects& objects, const kube::Vmi& vmi) {
     const auto space = spaces.find(vmi.meta.space.view());
     if (space == spaces.end()) {
         return fail(Errc::not_found, "the namespace " + vmi.meta.space.str() +
-                                         " is not among the objects: its labels are needed");
+                                         " is not in the input, and its labels are needed");
     }
     migration::ChosenVmi chosen{
         .labels = plain_labels(vmi.labels), .space = space->second, .others = {}};
@@ -219,9 +219,9 @@ Result<TuneChoice> choose_alone(const Objects& objects, const kube::Vmi& vmi) {
     }
     const auto join = joining(objects, vmi, migration::lasting_labels(chosen.labels));
     if (!join.empty()) {
-        return fail(Errc::refused, full_name(vmi.meta) + " has no label of its own: " + join +
-                                       " would go by the same policy; name labels with --selector "
-                                       "if that is what you want, or give the VM another label");
+        return fail(Errc::refused, full_name(vmi.meta) + " has no unique label: " + join +
+                                       " would use the same policy; pass --selector if that is "
+                                       "intended, or add a label to the VM");
     }
     auto selectors =
         migration::selectors_of_one_anywhere(lasting_policies(objects.policies), chosen);
@@ -230,9 +230,9 @@ Result<TuneChoice> choose_alone(const Objects& objects, const kube::Vmi& vmi) {
     }
     TuneChoice choice{.selectors = *std::move(selectors), .note = {}};
     if (choice.selectors.vmi.contains("kubevirt.io/nodeName")) {
-        choice.note = "its node is among the labels that tell " + full_name(vmi.meta) +
-                      " from others, or that outrank another policy: it holds until the VM leaves "
-                      "node " +
+        choice.note = "the node label is needed to distinguish " + full_name(vmi.meta) +
+                      " from other VMs or to override another policy, so the policy applies only "
+                      "until the VM leaves node " +
                       vmi.node.str();
     }
     return choice;
@@ -245,8 +245,9 @@ Result<TunePlan> plan_tune(const Objects& objects, TuneWish wish) {
         }
     }
     if (find_policy(objects, wish.name) != nullptr) {
-        return fail(Errc::refused, "a MigrationPolicy " + wish.name +
-                                       " is there already: choose another --name, or end that one");
+        return fail(Errc::refused,
+                    "MigrationPolicy " + wish.name +
+                        " already exists: choose another --name, or end the existing policy");
     }
     return Planner(objects, std::move(wish)).take();
 }

@@ -50,10 +50,10 @@ ReliefRules relief_rules(const kube::ScoutConfig* config, std::vector<std::strin
 
 std::string summary(const ReliefRules& rules) {
     if (rules.mode == ReliefMode::observe) {
-        return "nothing is moved for pressure that is expected";
+        return "VMs are not migrated ahead of expected pressure";
     }
-    return "VMs are moved away from pressure that is expected, " +
-           std::to_string(rules.moves_per_minute) + " in a minute at most";
+    return "VMs are migrated ahead of expected pressure, at most " +
+           std::to_string(rules.moves_per_minute) + " per minute";
 }
 
 }  // namespace scout::cluster

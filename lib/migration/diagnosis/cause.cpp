@@ -101,7 +101,8 @@ void Judgement::judge_told() {
         first.cause == Cause::node_removed && facts_.nodes_known && facts_.node_there;
     if (node_is_back) {
         answer_.certain = false;
-        say("contradiction: the Node object " + facts_.node + " is there (made anew?)");
+        say("contradiction: the Node object " + facts_.node +
+            " exists (it may have been recreated)");
     }
     if (contradicted_) {
         say("contradiction: the evidence names more than one cause");
@@ -144,7 +145,7 @@ void Judgement::excuse_hints() {
     for (const auto& vote : said_.hinted) {
         const auto found = std::find(said_.evidence.begin(), said_.evidence.end(), vote.evidence);
         if (found != said_.evidence.end()) {
-            *found += " (has not ended it)";
+            *found += " (the launcher has not ended)";
         }
     }
 }
@@ -175,13 +176,13 @@ void Judgement::judge_silence() {
                           facts_.vmi_there && said_.hinted.empty() &&
                           !is_deletion(Deletion::perhaps_after);
         if (!facts_.events_known) {
-            say("no Events: a kill by a liveness probe would look the same");
+            say("no Events were read, so a liveness probe kill cannot be ruled out");
         }
         return;
     }
     answer_.cause = Cause::unknown;
     if (!facts_.events_known) {
-        say("no Events: what the kubelet told is missing");
+        say("no Events were read, so the kubelet's reports are missing");
     }
 }
 
@@ -190,8 +191,7 @@ void Judgement::doubt_owner() {
     auto& all = said_.evidence;
     const auto place = std::min<std::ptrdiff_t>(std::ssize(all), 1);
     all.insert(all.begin() + place,
-               "names of launchers are cut to 58 characters: this one may have "
-               "been of VM " +
+               "launcher pod names are truncated to 58 characters, so this pod may belong to VM " +
                    facts_.perhaps_of);
     answer_.certain = false;
 }

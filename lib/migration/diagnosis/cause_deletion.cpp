@@ -18,7 +18,7 @@ constexpr std::chrono::seconds cordon_report_delay{15};
 /// Returns whether the VMI's deletion is, or may be, what stopped the launcher.
 bool add_vmi_deletion(const CauseFacts& facts, Testimony& out) {
     const auto said = cite("the VMI was deleted", {}, {}, facts.vmi_deleted_at);
-    const std::string close = ", within seconds of its end: clocks may differ by as much";
+    const std::string close = ", within seconds of its end; clock skew makes the order uncertain";
     switch (deletion_of(facts)) {
         case Deletion::owners:
             out.tell(Cause::owner_delete, said, {}, facts.vmi_deleted_at);

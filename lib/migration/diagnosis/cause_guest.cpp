@@ -60,7 +60,7 @@ void add_stop_events(const CauseFacts& facts, Testimony& out) {
     }
     if (const auto* crashed = last_report(facts, EventOn::vmi, "Stopped", "crashed")) {
         out.guest_failed = true;
-        out.say(cite(*crashed) + " (said of a launcher that was lost or killed, too)");
+        out.say(cite(*crashed) + " (KubeVirt also reports this for a lost or killed launcher)");
     } else if (const auto* stopped = last_report(facts, EventOn::vmi, "Stopped", "shut down")) {
         out.guest_ended = out.shutdown_event = true;
         out.say(cite(*stopped));
@@ -99,10 +99,11 @@ void add_silent_handler(const CauseFacts& facts, Testimony& out) {
     if (facts.vmi_reason != "NodeUnresponsive" && (event == nullptr || !is_ending(facts))) {
         return;
     }
-    auto said = event != nullptr ? cite(*event)
-                                 : cite("virt-handler of node " + facts.node +
-                                            " did not answer, and KubeVirt gave the VMI up",
-                                        {}, {}, facts.vmi_ended_at);
+    auto said = event != nullptr
+                    ? cite(*event)
+                    : cite("virt-handler of node " + facts.node +
+                               " did not respond, and KubeVirt marked the VMI as failed",
+                           {}, {}, facts.vmi_ended_at);
     const bool explained = std::any_of(out.hinted.begin(), out.hinted.end(), [](const Vote& vote) {
         return vote.cause == Cause::node_removed || vote.cause == Cause::node_shutdown;
     });
@@ -160,7 +161,7 @@ std::string back_off_text(const CauseFacts& facts) {
     auto text = "the VirtualMachine failed to start " + std::to_string(facts.start_failures) +
                 (facts.start_failures == 1 ? " time" : " times in a row") + " (CrashLoopBackOff)";
     return is_dated(facts.retry_after)
-               ? text + ", and KubeVirt tries again after " + rfc3339(facts.retry_after)
+               ? text + ", and KubeVirt retries after " + rfc3339(facts.retry_after)
                : text;
 }
 

@@ -63,7 +63,7 @@ std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last
                           std::chrono::seconds window) {
     const auto begin = begin_of_end(facts);
     if (!is_dated(begin) || !is_dated(last)) {
-        return "not known to fit in time";
+        return "its timing cannot be checked";
     }
     const auto what =
         (begin == end_of_guest(facts) ? "the end at " : "the stop at ") + rfc3339(begin);

@@ -116,7 +116,7 @@ void Hearing::hear_status() {
     } else if (is_refusal(facts_.pod_reason)) {
         tell(Cause::kubelet_readmission, said);
         if (facts_.node_closed) {
-            say("node " + facts_.node + " has kubevirt.io/schedulable not true");
+            say("node " + facts_.node + " does not have kubevirt.io/schedulable=true");
         }
     } else if (facts_.pod_reason == "NodeLost") {
         hint(Cause::node_removed, said);
@@ -189,8 +189,9 @@ void Hearing::hear_pod_event(const CauseEvent& event) {
     } else if (event.reason == "Killing" && has(event.message, "liveness probe")) {
         tell_in_time(Cause::liveness, said, {}, at);
     } else if (&event == launcher_stop(facts_)) {
-        say(said +
-            (is_kubelets_stop(facts_) ? " (by the kubelet: nobody had deleted the pod)" : ""));
+        say(said + (is_kubelets_stop(facts_)
+                        ? " (stopped by the kubelet; the pod had not been deleted)"
+                        : ""));
     } else if (is_probe_failure(event)) {
         hear_probe(event);
     } else if (event.reason == "NodeShutdown") {
@@ -227,7 +228,7 @@ void Hearing::hear_node_event(const CauseEvent& event) {
         const bool other = launcher_stop(facts_) != nullptr ||
                            (has(event.message, "process") && !has(event.message, "qemu") &&
                             !has(event.message, "virt-launcher"));
-        hint_unless(other ? "of another process"
+        hint_unless(other ? "it concerns another process"
                           : time_mismatch(facts_, event.first, event.at, kill_window),
                     Cause::node_pressure, said, "memory");
     } else if (event.reason == "NodeShutdown" && is_shutdown_cancelled(event.message)) {
@@ -264,12 +265,13 @@ void Hearing::hear_containers() {
         const auto said = "container " + end.name + " ended " + cite("OOMKilled", {}, {}, end.at) +
                           " (exit code " + std::to_string(end.exit_code) + "), ";
         if (!end.is_launcher()) {
-            say(said + "which ends no launcher");
+            say(said + "which does not end the launcher");
         } else if (end.memory_limit) {
-            tell(Cause::own_limit, said + "and has a memory limit of its own", "memory", end.at);
+            tell(Cause::own_limit, said + "and has its own memory limit", "memory", end.at);
         } else {
-            hint(Cause::node_pressure, said + "and has no memory limit of its own: the node's",
-                 "memory", Weight::container);
+            hint(Cause::node_pressure,
+                 said + "and has no memory limit, so the node ran out of memory", "memory",
+                 Weight::container);
         }
     }
 }
@@ -358,9 +360,10 @@ bool is_ending(const CauseFacts& facts) noexcept {
 
 std::string left_text(const CauseFacts& facts) {
     if (!facts.moved_to.empty()) {
-        return "its VM moved to node " + facts.moved_to + " by a migration that succeeded";
+        return "the VM migrated successfully to node " + facts.moved_to +
+               " by a migration that succeeded";
     }
-    return facts.runs_on.empty() ? std::string{} : "its VM runs on node " + facts.runs_on;
+    return facts.runs_on.empty() ? std::string{} : "the VM runs on node " + facts.runs_on;
 }
 
 bool has_left(const CauseFacts& facts) noexcept {

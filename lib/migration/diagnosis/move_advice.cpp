@@ -21,9 +21,8 @@ constexpr auto move_cause_texts = std::to_array<MoveCauseText>({
     {MoveCause::unknown, "unknown",
      "read the logs of both launcher pods and of virt-handler on both nodes; Events last one hour"},
     {MoveCause::no_node_fits, "no-node-fits",
-     "make room on a node, or remove what excludes it; for the reasons by node"},
-    {MoveCause::quota, "quota",
-     "raise the quota, because a migration needs room for a second launcher pod"},
+     "free capacity on a node, or remove what excludes it; for the reasons by node"},
+    {MoveCause::quota, "quota", "raise the quota, because a migration needs a second launcher pod"},
     {MoveCause::target_pod_rejected, "target-pod-rejected",
      "change the admission policy or webhook that the message names, so that it admits the pod"},
     {MoveCause::volume, "volume",
@@ -46,8 +45,7 @@ constexpr auto move_cause_texts = std::to_array<MoveCauseText>({
     {MoveCause::target_pod_died, "target-pod-died",
      "read the target pod's log and check its node, then migrate again"},
     {MoveCause::cancelled, "cancelled",
-     "migrate again if the VM still has to move; the API server's audit log shows who deleted "
-     "the migration"},
+     "migrate again if still needed; the API server's audit log shows who deleted the migration"},
     {MoveCause::vm_stopped, "vm-stopped", "find out why the VM stopped"},
     {MoveCause::another_migration, "another-migration",
      "wait for the other migration to end, then migrate again"},
@@ -113,8 +111,8 @@ std::string next_step_for(MoveCause cause, const MoveInputs& move,
     }
     if (cause == MoveCause::cpu_refused &&
         move.failure.find("extra features") != std::string::npos) {
-        return "if other nodes refuse it too, restart the VM; an extra feature is usually a "
-               "matter of the launcher's version and not of the node";
+        return "if other nodes reject it too, restart the VM; an extra feature usually comes from "
+               "the launcher version, not from the node";
     }
     if (cause == MoveCause::quota) {
         const auto ns = shell_word(move.vmi.substr(0, move.vmi.find('/')));

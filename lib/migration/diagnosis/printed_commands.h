@@ -8,8 +8,8 @@ namespace scout::migration {
 /// Completes the commands in advice, so that they address the cluster or dump that the user asked.
 /// All members and arguments are already quoted for a shell.
 struct PrintedCommands {
-    std::string source = " --live";  ///< or " --from PATH"
-    std::string access;              ///< " --kubeconfig FILE --context NAME"; may be empty
+    std::string source;  ///< " --from PATH"; empty for a cluster
+    std::string access;  ///< " --kubeconfig FILE --context NAME"; may be empty
 
     /// A scoutctl command that reads objects.
     [[nodiscard]] std::string query(const std::string& words) const {

@@ -39,17 +39,18 @@ std::optional<Ender> ender_of(Cause ending) noexcept {
     switch (ending) {
         case Cause::node_pressure:
         case Cause::own_limit:
-            return Ender{Requester::node_pressure, "the kubelet told that it evicts its launcher"};
+            return Ender{Requester::node_pressure,
+                         "the kubelet reported the eviction of its launcher pod"};
         case Cause::api_eviction:
             return Ender{Requester::drain, "its launcher was evicted through the API"};
         case Cause::preemption:
             return Ender{Requester::preemption,
-                         "its launcher was preempted for a pod that goes before it"};
+                         "its launcher pod was preempted by a higher-priority pod"};
         case Cause::taint:
             return Ender{Requester::taint,
                          "its launcher was deleted for a taint that it does not tolerate"};
         case Cause::node_shutdown:
-            return Ender{Requester::shutdown, "its launcher was ended by the node's shutdown"};
+            return Ender{Requester::shutdown, "its launcher was terminated by a node shutdown"};
         case Cause::liveness:
         case Cause::kubelet_readmission:
         case Cause::garbage_collection:
@@ -90,8 +91,8 @@ std::optional<RequestAnswer> ended_by(const RequestFacts& facts, std::string_vie
 RequestAnswer evacuation(const RequestFacts& facts) {
     if (facts.priority == "system-maintenance") {
         return answer(Requester::descheduler,
-                      "an evacuation of priority system-maintenance, which KubeVirt gives to the "
-                      "descheduler's");
+                      "an evacuation with priority system-maintenance, which KubeVirt uses for "
+                      "descheduler evictions");
     }
     if (facts.of_now && facts.descheduled) {
         return answer(Requester::descheduler, "the VMI's eviction-source is descheduler");
@@ -103,15 +104,15 @@ RequestAnswer evacuation(const RequestFacts& facts) {
         return answer(Requester::shutdown, "an evacuation while its node was shutting down", false);
     }
     if (facts.pod_deleted) {
-        return answer(Requester::drain, "an evacuation after its launcher was deleted in the API",
-                      false);
+        return answer(Requester::drain, "an evacuation after its launcher pod was deleted", false);
     }
     if (facts.told_to_stop) {
         return answer(Requester::node_pressure,
-                      "an evacuation after its launcher was told to stop, as our agent saw", false);
+                      "an evacuation after the agent saw its launcher receive a stop signal",
+                      false);
     }
     return answer(Requester::drain,
-                  "an evacuation of priority " +
+                  "an evacuation with priority " +
                       (facts.priority.empty() ? std::string{"none"} : facts.priority) +
                       ": its launcher was evicted through the API");
 }
@@ -123,12 +124,12 @@ RequestAnswer workload_update(const RequestFacts& facts) {
     // Volumes are labelled: user-triggered without the label is plugging.
     if (facts.priority == "user-triggered") {
         return answer(Requester::hotplug,
-                      "an update of priority user-triggered, which KubeVirt gives to hotplug");
+                      "an update with priority user-triggered, which KubeVirt uses for hotplug");
     }
     if (facts.priority == "system-critical") {
-        return answer(Requester::launcher_update,
-                      "an update of priority system-critical, which KubeVirt gives to outdated "
-                      "launchers");
+        return answer(
+            Requester::launcher_update,
+            "an update with priority system-critical, which KubeVirt uses for outdated launchers");
     }
     // Before 1.7 there was no priority: the VMI's conditions tell, while it lasts.
     if (facts.of_now && facts.volumes_pending) {
@@ -137,7 +138,7 @@ RequestAnswer workload_update(const RequestFacts& facts) {
     if (facts.of_now && facts.hotplug_pending) {
         return answer(Requester::hotplug, "an update while the VMI waits for a hotplug", false);
     }
-    return answer(Requester::launcher_update, "an update by KubeVirt of no further kind",
+    return answer(Requester::launcher_update, "a KubeVirt workload update of unknown type",
                   facts.of_now && facts.launcher_outdated);
 }
 
@@ -145,23 +146,21 @@ RequestAnswer workload_update(const RequestFacts& facts) {
 RequestAnswer own_move(const RequestFacts& facts) {
     if (facts.name.starts_with(forecast_move_prefix)) {
         return answer(Requester::forecast,
-                      "a migration of virt-scout, by its name ahead of pressure that it expected",
-                      false);
+                      "a virt-scout migration whose name indicates expected node pressure", false);
     }
-    if (auto told = ended_by(facts, "a migration of virt-scout", true)) {
+    if (auto told = ended_by(facts, "a virt-scout migration", true)) {
         return std::move(*told);
     }
     if (facts.node_shutting_down) {
-        return answer(Requester::shutdown, "a migration of virt-scout while its node shut down",
-                      false);
+        return answer(Requester::shutdown,
+                      "a virt-scout migration while its node was shutting down", false);
     }
     if (facts.pod_deleted) {
-        return answer(Requester::drain,
-                      "a migration of virt-scout after its launcher was deleted in the API", false);
+        return answer(Requester::drain, "a virt-scout migration after its launcher pod was deleted",
+                      false);
     }
     return answer(Requester::node_pressure,
-                  "a migration of virt-scout, which begins those of such a name for launchers that "
-                  "were told to stop",
+                  "a virt-scout migration whose name indicates that the launcher was told to stop",
                   facts.told_to_stop);
 }
 
@@ -171,7 +170,7 @@ RequestAnswer seen(const RequestFacts& facts) {
         if (told && outdoes(told->requester, *recorded)) {
             return std::move(*told);
         }
-        return answer(*recorded, "it was recorded when the VMIM was made");
+        return answer(*recorded, "the requester was recorded when the VMIM was created");
     }
     if (facts.crosses) {
         return answer(Requester::cross_cluster, "it has sendTo or receive");
@@ -197,9 +196,10 @@ RequestAnswer seen(const RequestFacts& facts) {
         return own_move(facts);
     }
     if (facts.name.starts_with(api_prefix)) {
-        return answer(Requester::user, "it was asked for through the VM's migrate (virtctl, UI)");
+        return answer(Requester::user,
+                      "it was requested through the VM's migrate subresource (virtctl, UI)");
     }
-    return answer(Requester::user, "none of KubeVirt's own controllers makes such a VMIM");
+    return answer(Requester::user, "no KubeVirt controller creates this kind of VMIM");
 }
 
 }  // namespace

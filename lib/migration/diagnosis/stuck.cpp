@@ -44,15 +44,15 @@ bool StuckJudge::judge_deletion() {
         return set(StuckState::deleting,
                    "the deletion of VMIM " + move_->name + " (" + move_->phase +
                        "), which has to reach the other cluster",
-                   "look at the VMIM of the other cluster; if that is gone, take the finalizer "
-                   "kubevirt.io/migrationJobFinalize off this one");
+                   "check the VMIM in the other cluster; if it is gone, remove the finalizer "
+                   "kubevirt.io/migrationJobFinalize from this one");
     }
     const bool handed_off = is_handed_off(*move_);
     return set(StuckState::deleting,
                "the deletion of VMIM " + move_->name + " (" + move_->phase + ")" +
-                   (handed_off ? ", which is not delivered before the migration starts" : ""),
-               handed_off ? "delete the target pod, unless status.migrationState of the VMI has a "
-                            "startTimestamp: that ends it"
+                   (handed_off ? ", which takes effect only after the migration starts" : ""),
+               handed_off ? "to end the migration, delete the target pod, unless the VMI's "
+                            "status.migrationState has a startTimestamp"
                           : "see virt-handler's log on node " + vm_.node);
 }
 
@@ -63,10 +63,11 @@ bool StuckJudge::judge_synchronizing() {
     answer_.since = known(move_->since);
     if (move_->phase == "Scheduling" && !move_->receives &&
         lasts(move_->since, patience_.far_pod)) {
-        return set(StuckState::synchronizing,
-                   "the target pod in the other cluster, of whose failure this side never hears",
-                   "look at the VMIM over there; if it has failed, delete this one, and take its "
-                   "finalizer off if it does not go");
+        return set(
+            StuckState::synchronizing,
+            "the target pod in the other cluster, whose failure is never reported to this cluster",
+            "check the VMIM in the other cluster; if it has failed, delete this one, and remove "
+            "its finalizer if the deletion hangs");
     }
     if (!is_synchronizing(*move_) || !lasts(move_->since, patience_.synchronizing)) {
         return false;
@@ -77,19 +78,20 @@ bool StuckJudge::judge_synchronizing() {
         waits += "; " + move_->blocked;
     }
     if (move_->blocked.find("broken pipe") != std::string::npos) {
-        return set(StuckState::synchronizing, waits + ": the target does not trust us",
-                   "put this cluster's kubevirt-ca into the ConfigMap kubevirt-external-ca there");
+        return set(StuckState::synchronizing,
+                   waits + ": the target cluster does not trust this cluster",
+                   "add this cluster's kubevirt-ca to the ConfigMap kubevirt-external-ca in the "
+                   "target cluster");
     }
     if (!around_.handler_trouble.empty() && !move_->receives) {
         return set(StuckState::synchronizing, waits + "; " + around_.handler_trouble,
-                   "mend virt-handler on node " + vm_.node + ": it tells the source's side");
+                   "fix virt-handler on node " + vm_.node + ": it reports the source's state");
     }
     return set(StuckState::synchronizing, std::move(waits),
                move_->blocked.empty()
-                   ? "no side says why: suspect the path from the target to the address of the "
-                     "source's own synchronization controller (status.synchronizationAddresses), "
-                     "which the target has to dial"
-                   : "see what both VMIMs say; KubeVirt has no time-out here");
+                   ? "neither side reports a reason; check that the target can connect to the "
+                     "source's synchronization controller (status.synchronizationAddresses)"
+                   : "check the status of both VMIMs; KubeVirt has no timeout in this phase");
 }
 
 bool StuckJudge::judge_waiting() {
@@ -101,10 +103,11 @@ bool StuckJudge::judge_waiting() {
         return judge_target();
     }
     if (!around_.node_there && around_.nodes_known && !vm_.node.empty()) {
-        return set(StuckState::node_gone,
-                   "nothing: the Node object " + vm_.node + " is gone, so VMIM " + move_->name +
-                       " stays Pending for ever",
-                   "delete the VMIM; nobody can evacuate or cancel before the Node is there again");
+        return set(
+            StuckState::node_gone,
+            "nothing: the Node object " + vm_.node + " is gone, so VMIM " + move_->name +
+                " stays Pending indefinitely",
+            "delete the VMIM; evacuating and cancelling both fail until the Node exists again");
     }
     if (move_->backs_off && answer_.next_try && around_.now < *answer_.next_try) {
         return set(vm_.mark.empty() ? StuckState::backing_off : StuckState::stale_mark,
@@ -122,17 +125,17 @@ bool StuckJudge::judge_target() {
         return true;
     }
     if (!move_->blocked.empty()) {
-        return set(StuckState::blocked, move_->blocked, "see what the condition names");
+        return set(StuckState::blocked, move_->blocked,
+                   "resolve the problem that the condition reports");
     }
     if (!lasts(waits_since(), patience_.pending)) {
         return false;
     }
     return set_diagnosed(
         StuckState::pending,
-        "its target pod " + move_->target_pod +
-            " to be ready, and the pod that attaches hotplugged volumes beside it",
-        "see the events of both: KubeVirt gives up a target pod that is not ready after "
-        "900 s, and waits for the other one without end");
+        "its target pod " + move_->target_pod + " and the hotplug attachment pod to be ready",
+        "check the Events of both pods; KubeVirt gives up on an unready target pod after 900 s, "
+        "and waits for the attachment pod without a timeout");
 }
 
 bool StuckJudge::judge_queue() {
@@ -141,12 +144,12 @@ bool StuckJudge::judge_queue() {
         return false;
     }
     const auto count = [](unsigned running, unsigned limit) {
-        return "its turn: " + std::to_string(running) + " of " + std::to_string(limit);
+        return "a migration slot: " + std::to_string(running) + " of " + std::to_string(limit);
     };
     auto waits = in_cluster ? count(around_.in_cluster, around_.cluster_limit) +
-                                  " migrations of the cluster run"
+                                  " migrations are running in the cluster"
                             : count(around_.outbound, around_.outbound_limit) +
-                                  " migrations leave node " + vm_.node;
+                                  " migrations are leaving node " + vm_.node;
     const std::string raise =
         std::string{"wait, or raise "} +
         (in_cluster ? "parallelMigrationsPerCluster" : "parallelOutboundMigrationsPerNode");
@@ -155,20 +158,21 @@ bool StuckJudge::judge_queue() {
     }
     return set(
         StuckState::queued,
-        waits + "; of those of the cluster " + std::to_string(around_.standing) + " stand still",
-        "end those that are handed-off first, which take up places; else " + raise);
+        waits + "; in the cluster, " + std::to_string(around_.standing) + " made no progress",
+        "first end the migrations in the state handed-off, which hold slots; otherwise " + raise);
 }
 
 bool StuckJudge::judge_waiting_here() {
     if (!move_->blocked.empty()) {
-        return set_diagnosed(StuckState::blocked, move_->blocked, "see what the condition names");
+        return set_diagnosed(StuckState::blocked, move_->blocked,
+                             "resolve the problem that the condition reports");
     }
     if (move_->diagnosis.cause != MoveCause::unknown && lasts(waits_since(), patience_.pending)) {
         return set_diagnosed(StuckState::blocked, "its target pod", {});
     }
     if (vm_.active_pods.size() > 1 && !vm_.moving_to.empty()) {
         return set(StuckState::two_active_pods,
-                   "the migration to " + vm_.moving_to + ", which runs, to end", "wait");
+                   "the migration to " + vm_.moving_to + ", which is in progress, to end", "wait");
     }
     if (vm_.active_pods.size() > 1) {
         return set(
@@ -191,10 +195,10 @@ bool StuckJudge::judge_waiting_here() {
     if (!lasts(waits_since(), patience_.pending)) {
         return false;
     }
-    return set(
-        StuckState::pending,
-        "virt-controller to start VMIM " + move_->name + ", for no reason that the objects tell",
-        "see virt-controller's log and the events of VMIM " + move_->name);
+    return set(StuckState::pending,
+               "virt-controller to start VMIM " + move_->name +
+                   "; the objects show no reason for the delay",
+               "check virt-controller's log and the Events of VMIM " + move_->name);
 }
 
 bool StuckJudge::judge_pod() {
@@ -202,11 +206,12 @@ bool StuckJudge::judge_pod() {
         return false;
     }
     answer_.since = known(move_->since);
-    return set(StuckState::unschedulable,
-               "a node for its target pod" +
-                   (move_->scheduler.empty() ? std::string{} : ": " + move_->scheduler),
-               "KubeVirt gives the pod up after 300 s (or as the VMIM's annotation says); see " +
-                   around_.commands.query("where " + shell_word(vm_.vmi)));
+    return set(
+        StuckState::unschedulable,
+        "a node for its target pod" +
+            (move_->scheduler.empty() ? std::string{} : ": " + move_->scheduler),
+        "KubeVirt gives up on the pod after 300 s (or the timeout in the VMIM's annotation); see " +
+            around_.commands.query("where " + shell_word(vm_.vmi)));
 }
 
 bool StuckJudge::judge_handed_off() {
@@ -217,18 +222,18 @@ bool StuckJudge::judge_handed_off() {
     const bool preparing = move_->phase == "PreparingTarget";
     const auto whose = handler_waited_for(preparing);
     const bool sends = move_->crosses && !move_->receives;
-    auto advice = "see the log of " + whose +
-                  "; KubeVirt sets no end to it. What ends it is the deletion of its target pod" +
-                  (move_->target_pod.empty() ? "" : " " + move_->target_pod) +
-                  (sends ? ", which is in the other cluster" : "");
+    auto advice =
+        "see the log of " + whose +
+        "; KubeVirt has no timeout in this phase. To end the migration, delete its target pod" +
+        (move_->target_pod.empty() ? "" : " " + move_->target_pod) +
+        (sends ? ", which is in the other cluster" : "");
     if (move_->crosses) {
-        advice += "; see there what the VMIM of its other side waits for, too";
+        advice += "; also check what the VMIM in that cluster is waiting for";
     }
     const auto& evidence = move_->diagnosis.evidence;
     return set(StuckState::handed_off,
-               whose + (preparing ? " to make the target of VMIM " : " to start VMIM ") +
-                   move_->name + (preparing ? " ready" : "") +
-                   (evidence.empty() ? "" : "; " + evidence.front()),
+               whose + (preparing ? " to prepare the target of VMIM " : " to start VMIM ") +
+                   move_->name + (evidence.empty() ? "" : "; " + evidence.front()),
                std::move(advice));
 }
 
@@ -237,7 +242,7 @@ std::string StuckJudge::handler_waited_for(bool preparing) const {
     const bool far = move_->crosses && preparing != move_->receives;
     const auto node = preparing ? vm_.moving_to : far ? std::string{} : vm_.node;
     const std::string unknown = preparing ? "the target node" : "the source node";
-    return "virt-handler of " + (node.empty() ? unknown : "node " + node) +
+    return "virt-handler on " + (node.empty() ? unknown : "node " + node) +
            (far ? " in the other cluster" : "");
 }
 

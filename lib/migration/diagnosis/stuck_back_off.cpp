@@ -30,8 +30,9 @@ BackOff back_off(std::vector<StuckMoveFacts> moves) {
 }
 
 std::string tries_text(const BackOff& tries) {
-    return std::to_string(tries.failed) + (tries.failed == 1 ? " failed try" : " failed tries") +
-           (tries.failure.empty() ? std::string{} : ", the last one for: " + tries.failure);
+    return std::to_string(tries.failed) +
+           (tries.failed == 1 ? " failed attempt" : " failed attempts") +
+           (tries.failure.empty() ? std::string{} : ", most recently: " + tries.failure);
 }
 
 }  // namespace scout::migration

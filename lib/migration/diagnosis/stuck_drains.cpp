@@ -50,12 +50,12 @@ bool StuckJudge::judge_tainted(const std::string& node) {
     }
     if (tries_.failed > 0) {
         return set(StuckState::no_migration,
-                   "KubeVirt's next try after " + tries_text(tries_) + "; " + node,
+                   "KubeVirt's next attempt after " + tries_text(tries_) + "; " + node,
                    advice_for_tries());
     }
     return set(StuckState::no_migration,
-               "a migration that nobody has made: " + node +
-                   (around_.moves_known ? "" : "; the input has no migrations at all"),
+               "a migration that has not been created: " + node +
+                   (around_.moves_known ? "" : "; the input contains no migrations"),
                "read virt-controller's log and the VMI's Events, or migrate it: " +
                    around_.commands.action("migrate " + shell_word(vm_.vmi)));
 }

@@ -83,25 +83,25 @@ private:
         return true;
     }
     [[nodiscard]] std::string advice_for_moved() const {
-        return answer_.cancel.possible
-                   ? "cancel the mark: back on " + vm_.mark + " it would be moved away again"
-                   : "while it is elsewhere KubeVirt answers every eviction of it as if it were "
-                     "moved, "
-                     "and moves nothing: migrate it by hand where it has to go";
+        return answer_.cancel.possible ? "cancel the mark: if it returns to " + vm_.mark +
+                                             " the VM would be evacuated again"
+                                       : "while the VM is on another node, KubeVirt responds to "
+                                         "every eviction as if it were evacuating the VM, but "
+                                         "starts no migration; migrate it manually when needed";
     }
     [[nodiscard]] std::string advice_to_cancel(const std::string& otherwise) const {
-        return answer_.cancel.possible ? "if it shall stay: cancel the mark" : otherwise;
+        return answer_.cancel.possible ? "to keep the VM on its node, cancel the mark" : otherwise;
     }
     [[nodiscard]] std::string advice_for_tries() const {
         return (answer_.cancel.possible ? advice_to_cancel({}) + "; " : std::string{}) +
-               "see why they fail: " + around_.commands.query("why " + shell_word(vm_.vmi));
+               "see why the migrations fail: " +
+               around_.commands.query("why " + shell_word(vm_.vmi));
     }
     [[nodiscard]] std::string advice_for_left() const {
-        return "delete the launcher pod that is left of an earlier migration; never the one on "
-               "node " +
+        return "delete the launcher pod left over from an earlier migration; never delete the one "
+               "on node " +
                vm_.node +
-               ", nor one whose label kubevirt.io/migrationJobUID is the uid of a VMIM that has "
-               "not ended";
+               ", or one whose kubevirt.io/migrationJobUID label is the UID of an unfinished VMIM";
     }
 
     const StuckVmFacts& vm_;

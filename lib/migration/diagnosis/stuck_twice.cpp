@@ -28,9 +28,10 @@ bool StuckJudge::judge_sender() {
         "-n " + shell_word(vm_.vmi.substr(0, slash)) + " " + shell_word(vm_.vmi.substr(slash + 1));
     return set(
         StuckState::may_run_twice,
-        "you: VMIM " + last->name +
-            " has moved it to another cluster, and it is not halted here, so it may run twice",
-        "see that it runs over there, then here: " +
+        "manual action: VMIM " + last->name +
+            " migrated the VM to another cluster, but it is not halted in this one, so it may run "
+            "twice",
+        "confirm that the VM runs in the other cluster, then run in this one: " +
             (vm_.kept_running
                  ? around_.commands.kubectl("patch vm " + object) +
                        R"( --type merge -p '{"spec":{"running":null,"runStrategy":"Halted"}}')"
@@ -48,10 +49,10 @@ bool StuckJudge::judge_receiver() {
     }
     answer_.since = known(move_->created);
     return set(StuckState::may_run_twice,
-               "you: VMIM " + move_->name +
-                   " receives into a VM that runs, and KubeVirt starts a second launcher beside "
-                   "it, so it may run twice",
-               "delete the VMIM that sends in the other cluster, and this one: " +
+               "manual action: VMIM " + move_->name +
+                   " receives into a running VM, and KubeVirt starts a second launcher, so the VM "
+                   "may run twice",
+               "delete the sending VMIM in the other cluster, then this one: " +
                    around_.commands.kubectl("delete vmim -n " + quoted_namespace() + " " +
                                             shell_word(move_->name)));
 }

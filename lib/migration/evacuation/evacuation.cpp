@@ -19,7 +19,7 @@ using Why = EvacuationWhy;
 constexpr std::chrono::seconds leader_is_silent_after{15};
 /// KubeVirt records the result of a migration a few seconds after the source guest is gone.
 constexpr std::chrono::seconds result_timeout{10};
-constexpr const char* leaderless = "no leader of the aggregators is heard, who would move it";
+constexpr const char* leaderless = "no aggregator leader is reachable to migrate the VM";
 
 }  // namespace
 
@@ -230,12 +230,12 @@ bool Evacuation::is_over(SteadyTime now) {
     } else if (elsewhere || launcher_.moved_away || (!launcher_.alive && has_succeeded())) {
         enter(EvacuationState::moved,
               {Why::moved, elsewhere ? "it runs on " + vmi_->node
-                                     : std::string{"its guest has left for another node"}});
+                                     : std::string{"its guest has migrated to another node"}});
         return true;
     } else if (awaits_migration_result(now)) {
         return true;
     } else if (!launcher_.alive && why_ != Why::slow_abort) {
-        reason = {Why::stopped, "its guest does not run any more"};
+        reason = {Why::stopped, "its guest is no longer running"};
     } else if (launcher_.post_copy_failed) {
         reason = {Why::failed, "its guest was lost in a failed post-copy migration"};
     } else if (vmi_ && vmi_->phase != "Running") {
@@ -247,14 +247,14 @@ bool Evacuation::is_over(SteadyTime now) {
         if (state_ == EvacuationState::given_up) {
             return false;
         }
-        give_up({Why::too_late, "time is over, and its migration has not ended"});
+        give_up({Why::too_late, "time ran out before its migration finished"});
         return true;
     } else {
         cut_short_ = state_ != EvacuationState::suspected;
-        reason =
-            state_ == EvacuationState::given_up
-                ? closing(now)
-                : Reason{Why::too_late, "time is over: its guest needs the rest to stop by itself"};
+        reason = state_ == EvacuationState::given_up
+                     ? closing(now)
+                     : Reason{Why::too_late,
+                              "time ran out: its guest needs the remaining time to shut down"};
     }
     enter(EvacuationState::released, std::move(reason));
     return true;
@@ -266,7 +266,7 @@ void Evacuation::decide(SteadyTime now) {
         enter(EvacuationState::released, std::move(reason));
         return;
     }
-    enter(EvacuationState::held, {Why::going_on, "it is to be moved"});
+    enter(EvacuationState::held, {Why::going_on, "waiting to migrate the VM"});
     follow(now);
 }
 
@@ -291,7 +291,8 @@ void Evacuation::follow(SteadyTime now) {
     } else if (is_leaderless(now)) {
         give_up({Why::leaderless, leaderless});
     } else if (is_unheard(now)) {
-        give_up({Why::failed, "KubeVirt marks it for nobody, and so nobody moves it"});
+        give_up({Why::failed,
+                 "KubeVirt does not mark the VM for evacuation, so no controller migrates it"});
     }
 }
 
@@ -303,7 +304,7 @@ void Evacuation::follow_abort(SteadyTime now) {
         reason_ = "its migration was cancelled " +
                   in_seconds(std::chrono::floor<milliseconds>(now - *cancelled_at_)) +
                   " ago and is still being aborted: its guest has less than the " +
-                  in_seconds(settings_.reserve) + " that were kept for it";
+                  in_seconds(settings_.reserve) + " reserved for its shutdown";
     }
     if (is_taken_back()) {
         enter(EvacuationState::released, closing(now));
@@ -315,8 +316,8 @@ Evacuation::Reason Evacuation::closing(SteadyTime now) const {
     if (why_ != Why::slow_abort || !abort_took_) {
         return {why_, reason_};
     }
-    return {why_, "aborting its migration took " + in_seconds(*abort_took_) + ", " +
-                      in_seconds(outlook_.abort_time) + " were planned: its guest has " +
+    return {why_, "aborting its migration took " + in_seconds(*abort_took_) + " (" +
+                      in_seconds(outlook_.abort_time) + " planned): its guest has " +
                       in_seconds(left_until(ends_at(), now)) + " left to shut down"};
 }
 
@@ -344,7 +345,7 @@ HookAnswer Evacuation::answer(SteadyTime now) {
                 cut_short_ = state_ != EvacuationState::suspected;
                 enter(EvacuationState::released,
                       {Why::leaderless,
-                       std::string{leaderless} + ", and virt-handler would ask again too late"});
+                       std::string{leaderless} + ", and virt-handler would retry too late"});
                 break;
             }
             vetoed_ = true;

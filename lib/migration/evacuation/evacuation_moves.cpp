@@ -70,10 +70,9 @@ void Evacuation::replace(SteadyTime now) {
     replaced_by_ = now + replacing_limit;
     followed_.clear();
     requested_ = false;
-    enter(EvacuationState::held,
-          {Why::going_on,
-           "KubeVirt would begin its next evacuation too late: a migration of "
-           "virt-scout's own takes its place"});
+    enter(EvacuationState::held, {Why::going_on,
+                                  "KubeVirt would start its next evacuation too late, so "
+                                  "virt-scout replaces it with its own migration"});
 }
 
 /// What was taken back for it is no part of what may have to be later.
@@ -137,7 +136,7 @@ void Evacuation::follow_move(SteadyTime now) {
         // KubeVirt shows one that was deleted as failed before it is gone.
         if (at == moves_.end() || at->deleting) {
             give_up({Why::failed,
-                     "its migration " + followed_ + " was deleted: no other one is begun"});
+                     "its migration " + followed_ + " was deleted, so no new one is started"});
             return;
         }
         if (at->phase == MovePhase::failed) {
@@ -149,7 +148,8 @@ void Evacuation::follow_move(SteadyTime now) {
         end_replacing();
         refusals_ = 0;
         followed_ = move->name;
-        enter(EvacuationState::moving, {Why::going_on, "migration " + followed_ + " is under way"});
+        enter(EvacuationState::moving,
+              {Why::going_on, "migration " + followed_ + " is in progress"});
     }
 }
 
@@ -173,7 +173,7 @@ void Evacuation::take_failure(SteadyTime now) {
     const auto failed = std::exchange(followed_, {});
     if (const auto* const next = unfinished()) {
         followed_ = next->name;
-        reason_ = "migration " + followed_ + " is under way, after " + failed + " failed";
+        reason_ = "migration " + followed_ + " is in progress, after " + failed + " failed";
         return;
     }
     const bool in_time = now + pause + planned(now).value_or(milliseconds{0}) <= cancel_at();
@@ -186,8 +186,7 @@ void Evacuation::take_failure(SteadyTime now) {
             {Why::failed, "migration " + failed + " failed, and the next one would be too late"});
         return;
     }
-    enter(EvacuationState::held,
-          {Why::going_on, "migration " + failed + " failed, the next one follows"});
+    enter(EvacuationState::held, {Why::going_on, "migration " + failed + " failed; retrying"});
     if (std::exchange(ours_, false)) {
         requested_ = false;
         not_before_ = now + pause;

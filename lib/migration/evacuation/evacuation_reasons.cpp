@@ -13,11 +13,12 @@ using std::chrono::milliseconds;
 using Why = EvacuationWhy;
 
 constexpr const char* no_node =
-    "there is no Node object of its node any more: KubeVirt moves nothing from there";
+    "its Node object no longer exists, so KubeVirt migrates no VMs from that node";
 constexpr const char* no_handler =
-    "its node shuts down, and as far as is known virt-handler with it, which begins no migration "
-    "any more: a step of its own in the kubelet's shutdownGracePeriodByPodPriority would keep it, "
-    "if the kubelet delays the shutdown and the agent finds its configuration";
+    "its node is shutting down, and virt-handler is presumably stopping too, so no migration can "
+    "start; to keep virt-handler running, give it its own step in the kubelet's "
+    "shutdownGracePeriodByPodPriority (the kubelet must delay the shutdown, and the agent must be "
+    "able to read the kubelet's configuration)";
 
 }  // namespace
 
@@ -33,13 +34,14 @@ milliseconds left_until(SteadyTime end, SteadyTime now) {
 /// Why nobody shall move it, however much time there is.
 Evacuation::Reason Evacuation::why_no_move() const {
     if (!settings_.act) {
-        return {Why::unwanted, "it is only observed: evacuation.mode is not act"};
+        return {Why::unwanted, "the VM is only observed: evacuation.mode is not act"};
     }
     if (launcher_.shutting_down) {
-        return {Why::stopped, "its guest was asked to shut down already"};
+        return {Why::stopped, "its guest was already asked to shut down"};
     }
     if (outlook_.liveness_kill) {
-        return {Why::unwanted, "its liveness probe had it killed: a moved guest would be as ill"};
+        return {Why::unwanted,
+                "its liveness probe failed, and a migration would not fix the guest"};
     }
     if (outlook_.handler_stops) {
         return {Why::unwanted, no_handler};
@@ -82,7 +84,7 @@ Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
         return {};
     }
     if (now >= cancel_at()) {
-        return {Why::too_late, "there is no time left to move it: its guest is killed in " +
+        return {Why::too_late, "there is no time left to migrate it: its guest will be killed in " +
                                    in_seconds(left_until(ends_at(), now))};
     }
     if (vmi_ && wanted_move(vmi_->strategy, vmi_->migratable) == WantedMove::announce) {
@@ -90,26 +92,26 @@ Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
     }
     const auto duration = planned(now);
     if (!duration) {
-        return {Why::too_late, "a migration of it does not end"};
+        return {Why::too_late, "its migration would not converge"};
     }
     if (now + *duration > cancel_at()) {
-        return {Why::too_late, "a migration of it needs " + in_seconds(*duration) +
-                                   " at best, and there are " +
+        return {Why::too_late, "its migration needs " + in_seconds(*duration) +
+                                   " at best, but the time left is " +
                                    in_seconds(left_until(cancel_at(), now))};
     }
     if (replaced_by_ && (mark_stays() || (now >= *replaced_by_ && !is_requesting()))) {
         return {Why::too_late,
-                "KubeVirt begins its next evacuation too late, and keeps it: none of virt-scout's "
-                "own can take its place"};
+                "KubeVirt starts its next evacuation too late, and virt-scout cannot replace it "
+                "with its own migration"};
     }
     if (!is_replacing() && waits_too_long(now)) {
         return {Why::too_late,
-                "after evacuations of it that failed KubeVirt begins the next one in " +
+                "after failed evacuations, KubeVirt starts the next one in " +
                     in_seconds(left_until(outlook_.next_evacuation.value_or(now), now)) +
-                    ", and there are " + in_seconds(left_until(cancel_at(), now))};
+                    ", but the time left is " + in_seconds(left_until(cancel_at(), now))};
     }
     if (!outlook_.queued_in_time && unfinished() == nullptr) {
-        return {Why::too_many, "too many VMs of this node wait to be moved"};
+        return {Why::too_many, "too many VMs on this node are waiting to migrate"};
     }
     return {};
 }

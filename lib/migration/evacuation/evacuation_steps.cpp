@@ -263,7 +263,7 @@ void Evacuation::take_unreadable(EvacuationStep step) {
         cut_short_ = false;
         return;
     }
-    give_up({EvacuationWhy::failed, "the " + what + " may not be read"});
+    give_up({EvacuationWhy::failed, "permission to read the " + what + " was denied"});
 }
 
 void Evacuation::take_move(bool made) {

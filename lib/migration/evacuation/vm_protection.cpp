@@ -24,7 +24,7 @@ std::string_view who_ends(StopLimit limit) {
         case StopLimit::pod:
             return "its pod is killed after ";
         case StopLimit::deletion:
-            return "its pod was deleted with ";
+            return "its pod was deleted with a grace period of ";
         case StopLimit::kubelet:
             break;
     }
@@ -34,15 +34,16 @@ std::string_view who_ends(StopLimit limit) {
 /// "its launcher kills the guest after 45 s, of which 10 s are the guest's own"
 std::string budget_text(const StopBudget& budget, milliseconds kept) {
     return std::string{who_ends(budget.limit)} + in_whole_seconds(budget.ends) + ", of which " +
-           in_whole_seconds(kept) + " are kept to abort it and for the guest's own shutdown";
+           in_whole_seconds(kept) +
+           " are reserved for aborting the migration and shutting down the guest";
 }
 
 std::string course_text(const MigrationCourse& course) {
     switch (course.end) {
         case MigrationEnd::aborted:
-            return "is given up by KubeVirt after " + in_whole_seconds(course.duration);
+            return "is aborted by KubeVirt after " + in_whole_seconds(course.duration);
         case MigrationEnd::never:
-            return "does not end: the guest writes faster than is copied";
+            return "does not converge: the guest writes memory faster than it is copied";
         case MigrationEnd::converged:
         case MigrationEnd::post_copy:
         case MigrationEnd::paused:
@@ -55,8 +56,8 @@ std::string course_text(const MigrationCourse& course) {
 std::string strategy_text(const ProtectionFacts& facts) {
     switch (facts.strategy) {
         case EvictionStrategy::external:
-            return "evictionStrategy is External: its stop is held, and somebody else has to move "
-                   "it";
+            return "evictionStrategy is External: its stop is held, and an external controller "
+                   "must migrate it";
         case EvictionStrategy::none:
             if (facts.strategy_said.empty()) {
                 return "neither the VMI nor the KubeVirt object has an evictionStrategy";
@@ -64,7 +65,7 @@ std::string strategy_text(const ProtectionFacts& facts) {
             return "evictionStrategy is " + facts.strategy_said +
                    (facts.strategy_said == to_string(EvictionStrategy::none)
                         ? ""
-                        : ", which nobody knows");
+                        : ", which is not a known strategy");
         case EvictionStrategy::live_migrate:
         case EvictionStrategy::live_migrate_if_possible:
             break;
@@ -76,16 +77,16 @@ std::string strategy_text(const ProtectionFacts& facts) {
 std::optional<std::pair<ProtectionVerdict, std::string>> obstacle(const ProtectionFacts& facts) {
     if (!facts.strategy_known) {
         return {{ProtectionVerdict::unknown,
-                 "the VMI has no evictionStrategy, and the KubeVirt object, whose word counts "
-                 "then, is not known"}};
+                 "the VMI has no evictionStrategy, and the KubeVirt object that sets the default "
+                 "was not read"}};
     }
     if (auto why = strategy_text(facts); !why.empty()) {
         return {{ProtectionVerdict::strategy, std::move(why)}};
     }
     if (!facts.migratable) {
-        return {
-            {ProtectionVerdict::unknown,
-             "KubeVirt has not said yet whether it can be migrated (condition LiveMigratable)"}};
+        return {{ProtectionVerdict::unknown,
+                 "KubeVirt has not yet reported whether it can be migrated (condition "
+                 "LiveMigratable)"}};
     }
     if (wanted_move(facts.strategy, *facts.migratable) != WantedMove::move) {
         return {{ProtectionVerdict::not_migratable,
@@ -98,7 +99,7 @@ std::optional<std::pair<ProtectionVerdict, std::string>> obstacle(const Protecti
         return {{ProtectionVerdict::unknown, facts.missing}};
     }
     if (facts.subject.memory == 0) {
-        return {{ProtectionVerdict::unknown, "its specification does not tell its memory"}};
+        return {{ProtectionVerdict::unknown, "its spec does not state its memory size"}};
     }
     return std::nullopt;
 }
@@ -106,24 +107,24 @@ std::optional<std::pair<ProtectionVerdict, std::string>> obstacle(const Protecti
 /// At a threshold of the kubelet; empty: there is time at each of them.
 std::string evicted_text(const KubeletGraces& kubelet) {
     if (kubelet.soft.value_or(hard_grace) <= hard_grace) {
-        return "; at a threshold of the kubelet it is killed at once";
+        return "; it is killed immediately at a kubelet eviction threshold";
     }
     std::string signals;
     for (const auto signal : kubelet.hard_alone) {
         signals += (signals.empty() ? "" : ", ") + std::string{to_string(signal)};
     }
     return signals.empty() ? signals
-                           : "; it is killed at once for want of " + signals +
+                           : "; it is killed immediately under pressure on " + signals +
                                  ", for which the kubelet has no soft threshold";
 }
 
 std::string shutdown_text(const KubeletGraces& kubelet) {
     if (!kubelet.shutdown) {
-        return "; when its node shuts down the kubelet waits for no pod";
+        return "; on node shutdown, the kubelet does not wait for pods";
     }
     return kubelet.handler_stops
-               ? "; when its node shuts down it has " + in_whole_seconds(*kubelet.shutdown) +
-                     ", in which nothing is moved, for virt-handler stops too"
+               ? "; on node shutdown it has " + in_whole_seconds(*kubelet.shutdown) +
+                     ", but cannot migrate because virt-handler stops too"
                : std::string{};
 }
 
@@ -142,11 +143,13 @@ void judge_escalated(const ProtectionFacts& facts, const MoveAssumptions& assume
     subject.settings = escalated(subject.settings, escalation, move.completion_per_gib);
     const auto expected = forecast_of(subject, assumed).expected;
     if (!expected.moved() || expected.duration + start_margin > answer.left()) {
-        answer.why += "; it is tried with " + word + ", but is not expected to end in time";
+        answer.why +=
+            "; a migration is attempted with " + word + ", but is not expected to finish in time";
         return;
     }
     if (!facts.escalation_refused.empty()) {
-        answer.why += "; with " + word + " it would end in time, but " + facts.escalation_refused;
+        answer.why +=
+            "; with " + word + " it would finish in time, but " + facts.escalation_refused;
         return;
     }
     answer.verdict = ProtectionVerdict::guarded;
@@ -166,7 +169,7 @@ void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
     const auto budget = budget_text(answer.budget, answer.kept);
     if (!optimistic.moved() || optimistic.duration > left) {
         answer.verdict = ProtectionVerdict::too_big;
-        answer.why = "at best a move " + course_text(optimistic) + ", and " + budget;
+        answer.why = "at best a migration " + course_text(optimistic) + ", and " + budget;
         if (answer.escalated) {
             judge_escalated(facts, assumed, *answer.escalated, answer);
         }
@@ -174,17 +177,17 @@ void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
     }
     answer.verdict = ProtectionVerdict::guarded;
     if (in_time(pessimistic)) {
-        answer.why =
-            "a move takes " + in_whole_seconds(pessimistic.duration) + " at worst, and " + budget;
+        answer.why = "a migration takes " + in_whole_seconds(pessimistic.duration) +
+                     " at worst, and " + budget;
     } else if (in_time(expected)) {
-        answer.why = "a move takes " + in_whole_seconds(expected.duration) + ", at worst it " +
+        answer.why = "a migration takes " + in_whole_seconds(expected.duration) + ", at worst it " +
                      course_text(pessimistic) + "; " + budget;
     } else {
         answer.verdict = ProtectionVerdict::too_big;
-        answer.why = "a migration is tried, because it takes " +
-                     in_whole_seconds(optimistic.duration) + " at best; but the expected one " +
-                     course_text(expected) + ", its start can take " +
-                     in_whole_seconds(start_margin) + " more, and " + budget;
+        answer.why =
+            "a migration is attempted because it takes " + in_whole_seconds(optimistic.duration) +
+            " at best; but in the expected case it " + course_text(expected) +
+            ", its start can take " + in_whole_seconds(start_margin) + " more, and " + budget;
     }
     answer.why += kubelet_text(facts);
 }

@@ -143,18 +143,19 @@ Result<PolicySelectors> selectors_of_one(const std::vector<MigrationPolicy>& pol
                                          const ChosenVmi& vmi) {
     PolicySelectors chosen{.space = vmi.space, .vmi = lasting_labels(vmi.labels)};
     if (!chosen.vmi.contains(node_label) || !chosen.space.contains(space_label)) {
-        return fail(Errc::refused, "expected the labels " + std::string{node_label} +
-                                       " of the VMI and " + std::string{space_label} +
-                                       " of its namespace, by which a policy can be its own");
+        return fail(Errc::refused, "a dedicated policy requires the label " +
+                                       std::string{node_label} + " on the VMI and the label " +
+                                       std::string{space_label} + " on its namespace");
     }
     if (any_has_all(vmi.others, chosen.vmi)) {
         return fail(Errc::refused,
-                    "another VMI on its node has all its labels: a policy would be for both");
+                    "another VMI on its node has all its labels, so a policy would match both");
     }
     const auto matches = matching_policies(policies, vmi.labels, vmi.space);
     if (!matches.empty() && matches.front().labels >= chosen.space.size() + chosen.vmi.size()) {
-        return fail(Errc::refused, "policy " + matches.front().policy->name +
-                                       " names every label of it: no other one outranks that");
+        return fail(Errc::refused,
+                    "policy " + matches.front().policy->name +
+                        " selects all its labels, so no other policy can take precedence");
     }
     return chosen;
 }

@@ -50,8 +50,8 @@ Result<std::optional<ThresholdValue>> threshold_value(std::string_view text) {
     if (!text.ends_with('%')) {
         auto amount = Quantity::parse(text);
         if (amount && amount->is_zero()) {
-            return fail(Errc::invalid, "expected more than nothing, found '" + std::string{text} +
-                                           "'; to switch it off write 0%");
+            return fail(Errc::invalid, "expected a value above zero, found '" + std::string{text} +
+                                           "'; use 0% to disable the threshold");
         }
         return std::move(amount).map(
             [](const Quantity& value) { return std::optional{ThresholdValue{.amount = value}}; });
@@ -70,7 +70,7 @@ Result<std::optional<EvictionThreshold>> threshold(const std::string& signal,
                                                    const std::string& text) {
     const auto known = signal_named(signal);
     if (!known) {
-        return fail(Errc::invalid, "'" + signal.substr(0, 60) + "': no signal of kubelet");
+        return fail(Errc::invalid, "'" + signal.substr(0, 60) + "': not a kubelet eviction signal");
     }
     auto value = threshold_value(text);
     if (!value) {
@@ -128,8 +128,9 @@ Status add_soft(const KubeletEvictionFields& fields, KubeletEviction& made) {
         }
         const auto grace = fields.soft_grace.find(signal);
         if (grace == fields.soft_grace.end()) {
-            return fail(Errc::invalid, "evictionSoftGracePeriod: '" + signal +
-                                           "': expected one for each soft threshold, found none");
+            return fail(Errc::invalid,
+                        "evictionSoftGracePeriod: '" + signal +
+                            "': expected a grace period for each soft threshold, found none");
         }
         const auto time = parse_go_duration(grace->second);
         if (!time) {
@@ -161,7 +162,7 @@ Status add_reclaim(const KubeletEvictionFields& fields, KubeletEviction& made) {
         const auto signal = signal_named(name);
         if (!signal) {
             return fail(Errc::invalid, "evictionMinimumReclaim: '" + name.substr(0, 60) +
-                                           "': no signal of kubelet");
+                                           "': not a kubelet eviction signal");
         }
         const auto value = reclaim_value(text);
         if (!value) {

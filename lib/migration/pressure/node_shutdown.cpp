@@ -51,8 +51,7 @@ std::chrono::milliseconds delay_of(const NodeShutdown& shutdown) {
 std::string_view how_to_give_more(const NodeShutdown& shutdown) noexcept {
     return shutdown.by_priority.empty()
                ? "raise the kubelet's shutdownGracePeriod"
-               : "raise the step of the kubelet's shutdownGracePeriodByPodPriority that pods of "
-                 "priority 0 are in";
+               : "raise the step for priority 0 in the kubelet's shutdownGracePeriodByPodPriority";
 }
 
 bool handler_stops_with_vms(const NodeShutdown& shutdown) {

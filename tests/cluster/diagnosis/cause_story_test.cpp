@@ -76,7 +76,7 @@ TEST_F(CauseStoryTest, NothingEndsWhatRunsAndIsTheFirst) {
 
     EXPECT_EQ(told.cause, std::nullopt);
     EXPECT_TRUE(told.certain);
-    EXPECT_THAT(told.evidence, Contains("node n1 has DiskPressure (has not ended it)"));
+    EXPECT_THAT(told.evidence, Contains("node n1 has DiskPressure (the launcher has not ended)"));
 }
 
 TEST_F(CauseStoryTest, OfALauncherThatWasNotReadNothingIsKnown) {
@@ -88,7 +88,7 @@ TEST_F(CauseStoryTest, OfALauncherThatWasNotReadNothingIsKnown) {
     EXPECT_EQ(told.cause, Cause::unknown);
     EXPECT_FALSE(told.certain);
     EXPECT_FALSE(told.ended);
-    EXPECT_THAT(told.evidence.front(), HasSubstr("no launcher pod of it is among what was read"));
+    EXPECT_THAT(told.evidence.front(), HasSubstr("the input has no launcher pod for this VM"));
     EXPECT_THAT(told.evidence.front(), HasSubstr("--aggregator kube:"));
     EXPECT_THAT(told.evidence, Contains("node n1 has DiskPressure"));
 }
@@ -106,10 +106,10 @@ TEST_F(CauseStoryTest, WhatIsOlderThanTheVmiSaysThatAnotherWasBefore) {
                 HasSubstr("VMIM m is older"));
     EXPECT_THAT(
         unseen([this] { add_event("VirtualMachineInstance", "a", "a-1", "2026-03-02T03:00:05Z"); }),
-        HasSubstr("an Event Killing (Stopping container compute) is about a VMI before"));
+        HasSubstr("the Event Killing (Stopping container compute) refers to an earlier VMI"));
     EXPECT_THAT(
         unseen([this] { add_event("Pod", "virt-launcher-a-old11", "p1", "2026-03-02T02:59:00Z"); }),
-        HasSubstr("virt-launcher-a-old11 ended before"));
+        HasSubstr("virt-launcher-a-old11 ended earlier"));
     EXPECT_EQ(unseen([this] { add_move("2026-03-02T04:00:00Z", "Failed"); }), "known");
     EXPECT_EQ(
         unseen([this] { add_event("VirtualMachineInstance", "a", "a-2", "2026-03-02T03:00:05Z"); }),
@@ -128,8 +128,8 @@ TEST_F(CauseStoryTest, AnOlderVmTellsOfNoEarlierLauncher) {
     EXPECT_EQ(told.cause, std::nullopt);
     EXPECT_FALSE(told.certain);
     EXPECT_THAT(told.evidence.front(),
-                HasSubstr("an end before this VMI would not be seen, for the VirtualMachine is "
-                          "older (2026-02-01T00:00:00Z) than it (2026-03-02T03:00:00Z)"));
+                HasSubstr("an earlier VMI may have ended unobserved, because the VirtualMachine is "
+                          "older (2026-02-01T00:00:00Z) than this VMI (2026-03-02T03:00:00Z)"));
     EXPECT_THAT(told.evidence.front(), HasSubstr("--aggregator kube:"));
 }
 
@@ -212,7 +212,7 @@ TEST_F(CauseOfLongNamesTest, WhoseItWasIsNotCertainIfSeveralMayHaveHadIt) {
     EXPECT_EQ(told.cause, Cause::node_pressure);
     EXPECT_FALSE(told.certain);
     ASSERT_GT(told.evidence.size(), 1U);
-    EXPECT_THAT(told.evidence[1], HasSubstr("may have been of VM " + other));
+    EXPECT_THAT(told.evidence[1], HasSubstr("may belong to VM " + other));
 }
 
 /// Whose it was decides whether there was one before this VMI.
@@ -226,7 +226,7 @@ TEST_F(CauseOfLongNamesTest, ALauncherThatMayHaveBeenItsOwnBeforeLeavesItOpen) {
 
     EXPECT_EQ(told.cause, std::nullopt);
     EXPECT_FALSE(told.certain);
-    EXPECT_THAT(told.evidence.front(), HasSubstr("may have been its own before"));
+    EXPECT_THAT(told.evidence.front(), HasSubstr("may have belonged to this VM"));
 }
 
 TEST_F(CauseStoryTest, AMarkIsToldWhileNoMigrationRuns) {

@@ -138,7 +138,7 @@ const std::vector<Row> obstacles{
          use_prestop(all);
          all.configs.front().nodes_without_agent = {"n1"};
      },
-     ProtectionVerdict::no_hook, "no agent that is alive", "agent on its node"},
+     ProtectionVerdict::no_hook, "no live agent", "agent on its node"},
     {"a preStop hook, and no agent anywhere",
      [](auto& all) {
          use_prestop(all);
@@ -176,7 +176,7 @@ const std::vector<Row> obstacles{
          all.configs.clear();
          all.plugins.clear();
      },
-     ProtectionVerdict::no_hook, "no ScoutConfig and no Plugin virt-scout is known",
+     ProtectionVerdict::no_hook, "neither a ScoutConfig nor the Plugin virt-scout was found",
      "kubectl create -f daemonset/scoutconfig.yaml and then: kubectl patch scoutconfig"},
     {"a dump without the ScoutConfig", [](auto& all) { all.configs.clear(); },
      ProtectionVerdict::guarded, "45 s", ""},
@@ -195,18 +195,18 @@ const std::vector<Row> obstacles{
      },
      ProtectionVerdict::no_hook, "no preStop hook", "migrate it once"},
     {"its node's agent is silent", [](auto& all) { all.plugins = {our_plugin({"n1"})}; },
-     ProtectionVerdict::no_hook, "no agent that is alive", "agent on its node"},
+     ProtectionVerdict::no_hook, "no live agent", "agent on its node"},
     {"the same, behind somebody else's hook",
      [](auto& all) {
          all.plugins = {our_plugin({"n1"})};
          auto& hooks = all.plugins.front().hooks;
          hooks.insert(hooks.begin(), kube::NodeHook{});
      },
-     ProtectionVerdict::no_hook, "no agent that is alive", "agent on its node"},
+     ProtectionVerdict::no_hook, "no live agent", "agent on its node"},
     {"another node's agent is silent", [](auto& all) { all.plugins = {our_plugin({"n2"})}; },
      ProtectionVerdict::guarded, "45 s", ""},
     {"its node is gone", [](auto& all) { all.nodes = {node("n2")}; }, ProtectionVerdict::no_hook,
-     "no Node object", ""},
+     "Node object no longer exists", ""},
     {"nodes are not known", [](auto& all) { all.nodes.clear(); }, ProtectionVerdict::guarded,
      "45 s", ""},
     {"no KubeVirt object", [](auto& all) { all.kubevirts.clear(); }, ProtectionVerdict::unknown,
@@ -237,15 +237,15 @@ const std::vector<Row> obstacles{
      ProtectionVerdict::not_migratable, "virtiofs shares end", ""},
     {"too big", [](auto& all) { all.vmis.front().memory = SharedText{"64Gi"}; },
      ProtectionVerdict::too_big, "at best",
-     R"(terminationGracePeriodSeconds: 116 in the VM's template, from its next start on; or, from its next launcher on, a move's target too, virt-scout.io/launcher-grace-seconds: "131" as an annotation)"},
+     R"(terminationGracePeriodSeconds: 116 in the VM's template (effective at its next start); or set virt-scout.io/launcher-grace-seconds: "131" as a VMI annotation)"},
     {"too big, and its next launcher will have the time",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
          all.vmis.front().wanted_grace = SharedText{"300"};
      },
      ProtectionVerdict::too_big, "at best",
-     "virt-scout.io/launcher-grace-seconds is set to 300, in force from its next launcher: migrate "
-     "it once"},
+     "virt-scout.io/launcher-grace-seconds is set to 300 and takes effect with its next launcher: "
+     "migrate it once"},
     {"the same by its namespace, and not enough",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
@@ -254,8 +254,8 @@ const std::vector<Row> obstacles{
          all.namespaces.front().labels = {{"virt-scout.io/launcher-grace-seconds", "60"}};
      },
      ProtectionVerdict::too_big, "at best",
-     "is set to 60, in force from its next launcher: migrate it once; that is not enough: "
-     "terminationGracePeriodSeconds: 116"},
+     "is set to 60 and takes effect with its next launcher: migrate it once; that is not enough: "
+     "set terminationGracePeriodSeconds: 116"},
     {"what was wanted and is no number counts for nothing",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
@@ -264,9 +264,9 @@ const std::vector<Row> obstacles{
      ProtectionVerdict::too_big, "at best", "terminationGracePeriodSeconds: 116"},
     {"too big for any annotation", [](auto& all) { all.vmis.front().memory = SharedText{"3Ti"}; },
      ProtectionVerdict::too_big, "at best",
-     "terminationGracePeriodSeconds: 5311 in the VM's template, from its next start on"},
+     "terminationGracePeriodSeconds: 5311 in the VM's template (effective at its next start)"},
     {"too slow", [](auto& all) { all.kubevirts.front().migrations.bandwidth = SharedText{"1Mi"}; },
-     ProtectionVerdict::too_big, "given up", "raise the bandwidth"},
+     ProtectionVerdict::too_big, "aborted by KubeVirt", "raise the bandwidth"},
     {"its memory is no quantity", [](auto& all) { all.vmis.front().memory = SharedText{"much"}; },
      ProtectionVerdict::unknown, "memory", ""},
     {"a launcher that was given more time",
@@ -293,7 +293,7 @@ const std::vector<Row> obstacles{
          all.policies.front().selectors = {.space = {{"env", "slow"}}, .vmi = {}};
          all.policies.front().settings.bandwidth = SharedText{"1Mi"};
      },
-     ProtectionVerdict::too_big, "given up", "MigrationPolicy"},
+     ProtectionVerdict::too_big, "aborted by KubeVirt", "MigrationPolicy"},
     {"the same, and the namespace is not known",
      [](auto& all) {
          all.namespaces.clear();
@@ -301,10 +301,10 @@ const std::vector<Row> obstacles{
          all.policies.front().meta.name = "slow";
          all.policies.front().selectors = {.space = {{"env", "slow"}}, .vmi = {}};
      },
-     ProtectionVerdict::unknown, "by whose labels a policy may choose it",
+     ProtectionVerdict::unknown, "a policy may select it by namespace labels",
      "kubectl get namespaces -A"},
     {"given up too early", [](auto& all) { escalate(all, "none"); }, ProtectionVerdict::too_big,
-     "given up", "or spec.evacuation.escalation of the ScoutConfig"},
+     "aborted by KubeVirt", "or set spec.evacuation.escalation in the ScoutConfig"},
     {"the same, which escalation saves", [](auto& all) { escalate(all, "pause"); },
      ProtectionVerdict::guarded, "with pause, which evacuation.escalation allows", "raise"},
     {"the same, and its policy forbids it",
@@ -331,18 +331,17 @@ const std::vector<Row> obstacles{
          all.policies.front().selectors = {.space = {}, .vmi = {{"app", "web"}}};
          all.policies.front().settings.allow_workload_disruption = true;
      },
-     ProtectionVerdict::too_big, "given up", "raise"},
+     ProtectionVerdict::too_big, "aborted by KubeVirt", "raise"},
     {"a mark waits", [](auto& all) { all.vmis.front().evacuation_node = SharedText{"n1"}; },
-     ProtectionVerdict::guarded, "; a mark for its evacuation waits: see scoutctl stuck --live",
-     ""},
-    {"it is being moved",
+     ProtectionVerdict::guarded, "; an evacuation mark is pending: see scoutctl stuck", ""},
+    {"it is migrating",
      [](auto& all) {
          auto& vmi = all.vmis.front();
          vmi.evacuation_node = SharedText{"n1"};
          vmi.migration.emplace().uid = "m1";
          vmi.migration->target_node = SharedText{"n2"};
      },
-     ProtectionVerdict::guarded, "; it is being moved now", ""},
+     ProtectionVerdict::guarded, "; it is migrating now", ""},
     {"it was moved",
      [](auto& all) {
          auto& last = all.vmis.front().migration.emplace();
@@ -355,7 +354,8 @@ const std::vector<Row> obstacles{
          all.vmis.front().copied_disks = {
              {.name = SharedText{"data"}, .size = SharedText{"100Gi"}}};
      },
-     ProtectionVerdict::too_big, "in use of disk data (100Gi): nothing at best",
+     ProtectionVerdict::too_big,
+     "used space of disk data (100Gi): the best case assumes an empty disk",
      "terminationGracePeriodSeconds: "},
 };
 
@@ -408,7 +408,7 @@ TEST(VmProtectionTest, AnotherVmWithTheSameLabelsKeepsItFromBeingEscalated) {
 
     ASSERT_THAT(all, SizeIs(2));
     EXPECT_EQ(all[0].answer.verdict, ProtectionVerdict::too_big);
-    EXPECT_THAT(all[0].answer.why, HasSubstr("a policy would be for both"));
+    EXPECT_THAT(all[0].answer.why, HasSubstr("a policy would match both"));
     EXPECT_EQ(all[1].answer.verdict, ProtectionVerdict::guarded) << "its labels are more";
 }
 
@@ -429,7 +429,7 @@ TEST(VmProtectionTest, WhatAgentsToldOfTheirKubeletsCounts) {
     EXPECT_EQ(only(objects, hard).answer.verdict, ProtectionVerdict::too_big);
     EXPECT_THAT(only(objects, hard).advice,
                 AllOf(HasSubstr("evictionSoftGracePeriod"), HasSubstr("evictionMaxPodGracePeriod"),
-                      HasSubstr("in the place of shutdownGracePeriod")));
+                      HasSubstr("replace shutdownGracePeriod")));
     const KubeletWords elsewhere{{"n2", {}}};
     EXPECT_EQ(only(objects, elsewhere).answer.verdict, ProtectionVerdict::guarded);
     const KubeletWords soft{{"n1", {.soft = 300s, .shutdown = 300s}}};

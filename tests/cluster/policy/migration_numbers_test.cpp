@@ -49,7 +49,7 @@ TEST(MigrationNumbersTest, DisksThatAreCopiedCountByTheirSizes) {
     EXPECT_EQ(disks.counted, 20ULL << 30U) << "KubeVirt counts no empty disks";
     const auto text = copied_disks_text(vmi);
     EXPECT_NE(text.find("data (100Gi), moved (20Gi)"), std::string::npos) << text;
-    EXPECT_NE(text.find("image, which no forecast counts"), std::string::npos) << text;
+    EXPECT_NE(text.find("image, which the forecast omits"), std::string::npos) << text;
 
     vmi.copied_disks = {{.name = SharedText{"odd"}, .size = SharedText{"99999999999Ei"}}};
     EXPECT_LE(copied_disks(vmi).bytes.most, 1ULL << 50U);

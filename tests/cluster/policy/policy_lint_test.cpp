@@ -91,7 +91,7 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(
         Row{"{selectors: {namespaceSelector: {hpc: true}}}",
             {"refused selector-value"},
-            "write it in quotes: \"true\""},
+            "quote it: \"true\""},
         Row{"{selectors: {namespaceSelector: {hpc: yes}}}", {"refused selector-value"}, "true"},
         Row{"{selectors: {namespaceSelector: {hpc: Off}}}", {"refused selector-value"}, "false"},
         Row{"{selectors: {namespaceSelector: {rack: 0x1F}}}", {"refused selector-value"}, "31"},
@@ -99,26 +99,28 @@ INSTANTIATE_TEST_SUITE_P(
         Row{"{selectors: {namespaceSelector: {rack: ~}}}", {"refused selector-value"}, "nothing"},
         Row{"{selectors: {namespaceSelector: {matchLabels: {a: b}}}}",
             {"refused match-labels"},
-            "right below it"},
+            "directly under it"},
         Row{"{selectors: {virtualMachineInstanceSelector: {matchExpressions: [{key: a}]}}}",
             {"refused match-labels"},
-            "only equal values"},
-        Row{"{allowPostCopy: true}", {"refused no-selectors"}, "{} chooses every VM"},
+            "only exact values"},
+        Row{"{allowPostCopy: true}", {"refused no-selectors"}, "{} matches every VM"},
         Row{"{selectors: []}", {"refused type"}, "expected a map, found a list"},
-        Row{"{selectors: {vmiSelector: {a: b}}}", {"warn pruned"}, "chooses more VMs"},
+        Row{"{selectors: {vmiSelector: {a: b}}}", {"warn pruned"}, "matches more VMs"},
         Row{"{selectors: {virtualMachineInstanceSelector: {db: \"\"}}}",
             {"warn empty-value"},
-            "not for any value"}));
+            "not every value"}));
 
 INSTANTIATE_TEST_SUITE_P(
     Numbers, OnePolicyTest,
     testing::Values(
-        Row{"{selectors: {}, disableTLS: true}", {"warn pruned"}, "whole cluster only"},
+        Row{"{selectors: {}, disableTLS: true}", {"warn pruned"}, "cluster-wide"},
         Row{"{selectors: {}, progressTimeout: 3}", {"warn pruned"}, "KubeVirt object"},
-        Row{"{selectors: {}, bandwith: 3}", {"warn pruned"}, "spec.bandwith is no field"},
+        Row{"{selectors: {}, bandwith: 3}",
+            {"warn pruned"},
+            "spec.bandwith is not a MigrationPolicy field"},
         Row{"{selectors: {}, allowPostCopy: \"true\"}", {"refused type"}, "found \"true\""},
         Row{"{selectors: {}, completionTimeoutPerGiB: -1}", {"refused negative"}, "0 or more"},
-        Row{"{selectors: {}, completionTimeoutPerGiB: 1.5}", {"refused type"}, "whole number"},
+        Row{"{selectors: {}, completionTimeoutPerGiB: 1.5}", {"refused type"}, "an integer"},
         Row{"{selectors: {}, bandwidthPerMigration: -64Mi}", {"refused negative"}, "-64Mi"},
         Row{"{selectors: {}, bandwidthPerMigration: 64MB}", {"refused quantity"}, "64MB"},
         Row{"{selectors: {}, bandwidthPerMigration: 1.5}", {"refused type"}, "quantity"},
@@ -128,7 +130,7 @@ INSTANTIATE_TEST_SUITE_P(
         Row{"{selectors: {}, bandwidthPerMigration: 217Ki}", {"warn rounded"}, "1 MiB/s"},
         Row{"{selectors: {}, maxDowntimeMs: 0}", {"refused range", "warn gated"}, "1 to 2000000"},
         Row{"{selectors: {}, maxDowntimeMs: 500}", {"warn gated"}, "MigrationStallDetection"},
-        Row{"{selectors: {}, experimental: {stallDetector: {}}}", {"warn gated"}, "refused where"},
+        Row{"{selectors: {}, experimental: {stallDetector: {}}}", {"warn gated"}, "rejected when"},
         Row{"{selectors: {}, maxDowntimeMs: 2000, experimental: {downtimeTuning: {steps: 3}}}",
             {"warn gated"},
             "gate MigrationDowntimeTuning"},
@@ -141,10 +143,10 @@ INSTANTIATE_TEST_SUITE_P(
         Row{"{selectors: {}, experimental: {compression: gzip}}", {"refused type"}, "none or zstd"},
         Row{"{selectors: {namespaceSelector: {a: \"b c\"}}}",
             {"warn unreachable"},
-            "no label can have the value 'b c'"},
+            "invalid label value 'b c'"},
         Row{"{selectors: {namespaceSelector: {\"a b\": c}}}",
             {"warn unreachable"},
-            "no object can have a label 'a b'"}));
+            "invalid label key 'a b'"}));
 
 TEST_F(PolicyLintTest, OfEqualSelectorsOneIsNeverApplied) {
     const auto found =
@@ -158,7 +160,7 @@ TEST_F(PolicyLintTest, OfEqualSelectorsOneIsNeverApplied) {
     EXPECT_EQ(found[0].line, 1U);
     EXPECT_THAT(found[0].text, AllOf(HasSubstr("VMI label db=pg"), HasSubstr("as a does")));
     EXPECT_EQ(found[1].code, "unreachable");
-    EXPECT_THAT(found[1].text, HasSubstr("lowest name, a"));
+    EXPECT_THAT(found[1].text, HasSubstr("first by name, a"));
 }
 
 TEST_F(PolicyLintTest, TheSameNameTwiceIsOnePolicy) {
@@ -231,10 +233,10 @@ std::vector<std::string> codes_beside(
 TEST(NewPolicyTest, IsComparedWithThoseThatThereAre) {
     EXPECT_THAT(codes_beside("m", {{"a", "my"}, {"m", "pg"}}), IsEmpty()) << "m is itself";
     EXPECT_THAT(codes_beside("m", {{"z", "pg"}, {"b", "pg"}, {"a", "pg"}}),
-                ElementsAre("equal-selectors: chooses VMI label db=pg, as a does",
-                            AllOf(HasSubstr("unreachable: "), HasSubstr("lowest name, a;"))));
+                ElementsAre("equal-selectors: selects VMI label db=pg, as a does",
+                            AllOf(HasSubstr("unreachable: "), HasSubstr("first by name, a;"))));
     EXPECT_THAT(codes_beside("m", {{"z", "pg"}, {"x", "pg"}, {"a", "my"}}),
-                ElementsAre(HasSubstr("equal-selectors: takes the place of x, z, never applied")));
+                ElementsAre(HasSubstr("equal-selectors: overrides x, z for as long as it exists")));
 }
 
 TEST(NewPolicyTest, ThoseOfSingleMovesStandForNothing) {

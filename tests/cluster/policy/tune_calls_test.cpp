@@ -74,7 +74,8 @@ TEST_F(TuneCallsTest, OneThatWasChangedSinceItWasPlannedIsNotCopied) {
     answer(200, R"({"metadata":{"name":"gold","resourceVersion":"8"},"spec":{}})");
     const auto made = make();
     ASSERT_FALSE(made);
-    EXPECT_THAT(made.error().error.message, HasSubstr("policy gold, which it copies, was changed"));
+    EXPECT_THAT(made.error().error.message,
+                HasSubstr("policy gold, which the tuned policy copies, has changed"));
     EXPECT_THAT(transport.requests(), SizeIs(1));
 }
 
@@ -89,7 +90,7 @@ TEST_F(TuneCallsTest, OnlyTunedOnesAreEnded) {
     answer(200, gold);
     const auto refused = test::run_to_end(loop, calls.end("gold"));
     ASSERT_FALSE(refused);
-    EXPECT_THAT(refused.error().error.message, HasSubstr("none that policy tune made"));
+    EXPECT_THAT(refused.error().error.message, HasSubstr("not created by policy tune"));
     EXPECT_THAT(transport.requests(), SizeIs(3));
 }
 

@@ -116,7 +116,7 @@ TEST_F(TunePlanTest, WhereTheyGoByDifferentOnesWhatIsNotNamedFallsToTheKubeVirtO
     EXPECT_EQ(bandwidth.before.value, (decltype(NumberInForce::value){std::int64_t{64}}));
     EXPECT_EQ(bandwidth.after.value, (decltype(NumberInForce::value){})) << "no limit";
     EXPECT_THAT(planned.notes, ElementsAre(AllOf(HasSubstr("(none, gold)"),
-                                                 HasSubstr("as the KubeVirt object has it"))));
+                                                 HasSubstr("come from the KubeVirt object"))));
 }
 
 TEST_F(TunePlanTest, WhoeverNamesMoreLabelsIsNotDisplaced) {
@@ -128,7 +128,7 @@ TEST_F(TunePlanTest, WhoeverNamesMoreLabelsIsNotDisplaced) {
     EXPECT_THAT(planned.vms, ElementsAre("shop/db"));
     ASSERT_THAT(planned.outranked_by, SizeIs(1));
     EXPECT_EQ(planned.outranked_by[0].policy, "narrow");
-    EXPECT_EQ(planned.outranked_by[0].why, "names more labels: 2, this one 1");
+    EXPECT_EQ(planned.outranked_by[0].why, "selects more labels: 2 versus 1");
     EXPECT_THAT(planned.outranked_by[0].vms, ElementsAre("shop/web"));
 }
 
@@ -136,11 +136,12 @@ TEST_F(TunePlanTest, ATieGoesByLabelsOfTheVmAndThenByTheName) {
     put_policy("b", std::string{R"({"selectors":)"} + of_web + "}");
     const auto by_space = plan({.space = {{"team", "a"}}, .vmi = {}}, post_copy);
     ASSERT_THAT(by_space.outranked_by, SizeIs(1));
-    EXPECT_THAT(by_space.outranked_by[0].why, HasSubstr("more of the VMI's: 1, this one 0"));
+    EXPECT_THAT(by_space.outranked_by[0].why, HasSubstr("more VMI labels: 1 versus 0"));
 
     const auto higher = plan({.space = {}, .vmi = {{"app", "web"}}}, post_copy, "c");
     ASSERT_THAT(higher.outranked_by, SizeIs(1));
-    EXPECT_THAT(higher.outranked_by[0].why, HasSubstr("has a lower name: a --name below it"));
+    EXPECT_THAT(higher.outranked_by[0].why,
+                HasSubstr("its name sorts first; use a --name that sorts before it"));
     EXPECT_THAT(higher.vms, IsEmpty());
 
     const auto lower = plan({.space = {}, .vmi = {{"app", "web"}}}, post_copy, "a");
@@ -163,7 +164,7 @@ TEST_F(TunePlanTest, WhatIsHandedOffAndWhatIsRoundedIsSaid) {
     fields.bandwidth = "100Ki";
     const auto planned = plan({.space = {}, .vmi = {{"app", "old"}}}, fields);
     EXPECT_THAT(planned.notes, testing::Contains(HasSubstr("becomes 1 MiB/s")));
-    EXPECT_THAT(planned.notes, testing::Contains(HasSubstr("1 of these VMs are being migrated")));
+    EXPECT_THAT(planned.notes, testing::Contains(HasSubstr("1 of these VMs are migrating")));
 
     fields.bandwidth = "fast";
     EXPECT_FALSE(plan_tune(objects, {.name = "t", .selectors = {}, .fields = fields}));
@@ -189,8 +190,8 @@ TEST_F(TunePlanTest, OneVmIsChosenByWhatNoOtherHas) {
     const auto shared = choose_alone(objects, objects.vmis[0]);
     ASSERT_FALSE(shared);
     EXPECT_EQ(shared.error().code, Errc::refused);
-    EXPECT_THAT(shared.error().message, AllOf(HasSubstr("shop/web-3 would go by the same policy"),
-                                              HasSubstr("--selector")));
+    EXPECT_THAT(shared.error().message,
+                AllOf(HasSubstr("shop/web-3 would use the same policy"), HasSubstr("--selector")));
 }
 
 TEST_F(TunePlanTest, ItsBodyIsACopyWithItsOwnFieldsAndItsEnd) {

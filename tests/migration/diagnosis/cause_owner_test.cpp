@@ -211,7 +211,7 @@ TEST(CauseOwnerTest, WhatKubeVirtCallsACrashMayBeTheEndOfItsLauncher) {
     const auto answer = find_cause(facts);
     EXPECT_EQ(answer.cause, Cause::unknown);
     EXPECT_FALSE(answer.certain);
-    EXPECT_THAT(answer.evidence, Contains(HasSubstr("said of a launcher that was lost")));
+    EXPECT_THAT(answer.evidence, Contains(HasSubstr("also reports this for a lost")));
     EXPECT_THAT(answer.evidence, Contains(HasSubstr("node event Rebooted")));
 
     auto gone = crashed("", 0);

@@ -346,7 +346,7 @@ TEST(CauseTest, NothingEndsWhatRunsOrMovedAway) {
     const auto alive = find_cause(running);
     EXPECT_EQ(alive.cause, std::nullopt);
     EXPECT_FALSE(alive.ended);
-    EXPECT_THAT(alive.evidence, Contains("node n1 has DiskPressure (has not ended it)"));
+    EXPECT_THAT(alive.evidence, Contains("node n1 has DiskPressure (the launcher has not ended)"));
 
     auto left = launcher("Succeeded");
     left.moved_to = "n2";
@@ -369,7 +369,7 @@ TEST(CauseTest, ALauncherThatItsVmLeftHasNoCause) {
     left.runs_on = "n2";
     EXPECT_EQ(find_cause(left).cause, std::nullopt);
     EXPECT_TRUE(find_cause(left).ended);
-    EXPECT_EQ(find_cause(left).evidence.front(), "its VM runs on node n2") << "it decides";
+    EXPECT_EQ(find_cause(left).evidence.front(), "the VM runs on node n2") << "it decides";
 }
 
 TEST(CauseTest, WhatRunsOnANodeThatIsGoneIsLost) {

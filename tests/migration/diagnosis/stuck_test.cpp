@@ -58,7 +58,7 @@ TEST(StuckTest, MarkLeftBehindAfterThreeFailuresWaitsEightySeconds) {
     EXPECT_EQ(answer.next_try, noon + 80s);
     EXPECT_TRUE(answer.cancel.possible);
     EXPECT_EQ(answer.cancel.reason, "");
-    EXPECT_THAT(answer.waiting_for, HasSubstr("3 failed tries"));
+    EXPECT_THAT(answer.waiting_for, HasSubstr("3 failed attempts"));
 }
 
 TEST(StuckTest, TheLastFailureIsToldAndWhereToLook) {
@@ -71,23 +71,23 @@ TEST(StuckTest, TheLastFailureIsToldAndWhereToLook) {
 
     EXPECT_EQ(answer.failure, "aborted after 60 seconds");
     EXPECT_THAT(answer.waiting_for,
-                HasSubstr("2 failed tries, the last one for: aborted after 60 seconds"));
-    EXPECT_THAT(answer.advice, testing::EndsWith("scoutctl why shop/web --live"));
+                HasSubstr("2 failed attempts, most recently: aborted after 60 seconds"));
+    EXPECT_THAT(answer.advice, testing::EndsWith("scoutctl why shop/web"));
     EXPECT_THAT(answer.advice, HasSubstr("cancel the mark"));
 
     vm.moves.push_back(evacuation("Pending", noon + 1s));
     answer = asked(vm, {.now = noon + 10s});
-    EXPECT_THAT(answer.waiting_for, HasSubstr("the last one for: aborted after 60 seconds"));
+    EXPECT_THAT(answer.waiting_for, HasSubstr("most recently: aborted after 60 seconds"));
     EXPECT_THAT(answer.advice, HasSubstr("scoutctl why shop/web"));
 }
 
 TEST(StuckTest, WhereNoMigrationsWereReadNoneIsMissed) {
     auto answer = asked(marked(), {.now = noon});
-    EXPECT_EQ(answer.waiting_for, "KubeVirt's first VMIM: there is none");
+    EXPECT_EQ(answer.waiting_for, "KubeVirt to create the first VMIM");
 
     answer = asked(marked(), {.moves_known = false, .now = noon});
     EXPECT_EQ(answer.state, StuckState::stale_mark);
-    EXPECT_EQ(answer.waiting_for, "not known: no migrations were read");
+    EXPECT_EQ(answer.waiting_for, "unknown: no migrations were read");
     EXPECT_THAT(answer.advice, HasSubstr("kubectl get vmims"));
 }
 
@@ -148,9 +148,9 @@ struct MarkCase {
 
 const std::vector<MarkCase> kept_marks{
     {"elsewhere", [](auto& vm, auto&) { vm.mark = "n1"; }, StuckState::already_moved,
-     "it is on node n2, the mark names n1"},
+     "the VM is on node n2, but the mark names n1"},
     {"external", [](auto& vm, auto&) { vm.strategy = EvictionStrategy::external; },
-     StuckState::external, "KubeVirt moves nothing"},
+     StuckState::external, "KubeVirt does not migrate"},
     {"none", [](auto& vm, auto&) { vm.strategy = EvictionStrategy::none; }, StuckState::unwanted,
      "None"},
     {"not migratable",
@@ -172,10 +172,10 @@ const std::vector<MarkCase> kept_marks{
          vm.moving_to = "n7";
      },
      StuckState::being_moved, "its migration to n7"},
-    {"under way", [](auto& vm, auto&) { vm.moves = {evacuation("PreparingTarget", noon)}; },
+    {"in progress", [](auto& vm, auto&) { vm.moves = {evacuation("PreparingTarget", noon)}; },
      StuckState::being_moved, "PreparingTarget"},
     {"just made", [](auto& vm, auto&) { vm.moves = {evacuation("", noon)}; },
-     StuckState::being_moved, "just been made"},
+     StuckState::being_moved, "just created"},
     {"old KubeVirt", [](auto&, auto& around) { around.cancel_served = false; },
      StuckState::stale_mark, "first VMIM", false}};
 
@@ -217,7 +217,7 @@ struct MoveCase {
 const std::vector<MoveCase> waiting_moves{
     {"cluster", [](auto&, auto& around) { around.in_cluster = 5; }, StuckState::queued, "5 of 5"},
     {"node", [](auto&, auto& around) { around.outbound = 2; }, StuckState::queued,
-     "2 of 2 migrations leave node n2"},
+     "2 of 2 migrations are leaving node n2"},
     {"selinux", [](auto& vm, auto&) { vm.selinux_context = false; }, StuckState::no_selinux,
      "selinuxContext"},
     {"pods", [](auto& vm, auto&) { vm.active_pods = {"a", "b"}; }, StuckState::two_active_pods,
@@ -225,7 +225,7 @@ const std::vector<MoveCase> waiting_moves{
     {"quota", [](auto& vm, auto&) { vm.moves[0].blocked = "migrationRejectedByResourceQuota"; },
      StuckState::blocked, "Quota"},
     {"node gone", [](auto&, auto& around) { around.node_there = false; }, StuckState::node_gone,
-     "Pending for ever"},
+     "Pending indefinitely"},
     {"nothing", [](auto&, auto&) {}, StuckState::pending, "no reason"},
     {"launcher update",
      [](auto& vm, auto&) {
@@ -233,7 +233,7 @@ const std::vector<MoveCase> waiting_moves{
          vm.moves.push_back(failed_at(noon + 95s));
          vm.moves[0].created = noon + 96s;
      },
-     StuckState::backing_off, "1 failed try"},
+     StuckState::backing_off, "1 failed attempt"},
     {"no node",
      [](auto& vm, auto&) {
          vm.moves[0].phase = "Scheduling";
@@ -250,7 +250,7 @@ const std::vector<MoveCase> waiting_moves{
          vm.moves[0].scheduler = "0/4 nodes are available";
      },
      StuckState::unschedulable, "0/4 nodes"},
-    {"hotplugged volumes",
+    {"hotplug attachment pod",
      [](auto& vm, auto& around) {
          around.node_there = false;
          vm.moves[0].target_pod = "target";
@@ -268,7 +268,7 @@ const std::vector<MoveCase> waiting_moves{
          vm.moves[0].deleting = true;
          vm.moves[0].deleting_since = noon;
      },
-     StuckState::deleting, "not delivered before"}};
+     StuckState::deleting, "takes effect only after"}};
 
 TEST(StuckTest, WaitingMigrationsAreToldByWhatTheyWaitFor) {
     for (const auto& each : waiting_moves) {
@@ -303,12 +303,13 @@ TEST(StuckTest, WhatWasHandedOffAndDoesNotStartIsTold) {
 
         const auto preparing = asked(vm, {.now = noon + 120s});
         EXPECT_EQ(preparing.state, StuckState::handed_off);
-        EXPECT_THAT(preparing.waiting_for, HasSubstr("virt-handler of node n9 to make the target"));
-        EXPECT_THAT(preparing.advice, HasSubstr("deletion of its target pod target"));
+        EXPECT_THAT(preparing.waiting_for,
+                    HasSubstr("virt-handler on node n9 to prepare the target"));
+        EXPECT_THAT(preparing.advice, HasSubstr("delete its target pod target"));
 
         vm.moves[0].phase = "TargetReady";
         EXPECT_THAT(asked(vm, {.now = noon + 120s}).waiting_for,
-                    HasSubstr("virt-handler of node " + vm.node + " to start VMIM k-1"));
+                    HasSubstr("virt-handler on node " + vm.node + " to start VMIM k-1"));
         vm.moves[0].phase = "Running";
         EXPECT_EQ(find_stuck(vm, {.now = noon + 60min}).has_value(), is_marked);
     }
@@ -322,8 +323,8 @@ TEST(StuckTest, WhatStandsStillIsEndedBeforeLimitsAreRaised) {
     EXPECT_EQ(fine.advice, "wait, or raise parallelMigrationsPerCluster");
     const auto hung = asked(vm, {.in_cluster = 5, .standing = 3, .now = noon + 100s});
     EXPECT_EQ(hung.state, StuckState::queued);
-    EXPECT_THAT(hung.waiting_for, HasSubstr("3 stand still"));
-    EXPECT_THAT(hung.advice, HasSubstr("end those that are handed-off first"));
+    EXPECT_THAT(hung.waiting_for, HasSubstr("3 made no progress"));
+    EXPECT_THAT(hung.advice, HasSubstr("first end the migrations in the state handed-off"));
 }
 
 TEST(StuckTest, AMarkedVmWhoseTargetIsMadeIsBeingMoved) {
@@ -341,8 +342,10 @@ TEST(StuckTest, LauncherToDeleteIsNoneOfAMoveThatGoesOn) {
     vm.moves = {{.name = "by-hand", .phase = "Pending", .created = noon, .since = noon}};
     const auto of_move = asked(vm, {.now = noon}).advice;
 
-    EXPECT_THAT(of_mark, HasSubstr("never the one on node n2, nor one whose label "
-                                   "kubevirt.io/migrationJobUID"));
+    EXPECT_THAT(
+        of_mark,
+        HasSubstr(
+            "never delete the one on node n2, or one whose kubevirt.io/migrationJobUID label"));
     EXPECT_EQ(of_mark, of_move);
 }
 
@@ -385,7 +388,7 @@ TEST(StuckTest, SynchronizingForTenMinutesNamesTheMissingFieldAndTheHandler) {
 
     EXPECT_EQ(silent.state, StuckState::synchronizing);
     EXPECT_THAT(silent.waiting_for, HasSubstr("migrationState.sourceNode"));
-    EXPECT_THAT(silent.advice, HasSubstr("from the target to the address of the source"));
+    EXPECT_THAT(silent.advice, HasSubstr("the target can connect to the source"));
     EXPECT_THAT(ill.waiting_for, HasSubstr("virt-handler on node n2 is not ready"));
     EXPECT_EQ(silent.since, noon);
     EXPECT_FALSE(find_stuck(vm, {.now = noon + 30s}));
@@ -404,12 +407,12 @@ TEST(StuckTest, WhatWasHandedOffBetweenClustersNamesTheClusterThatIsWaitedFor) {
     const auto far_target = asked(vm, {.now = noon + 120s});
     EXPECT_EQ(far_target.state, StuckState::handed_off);
     EXPECT_EQ(far_target.waiting_for,
-              "virt-handler of node far in the other cluster to make the target of VMIM out ready");
+              "virt-handler on node far in the other cluster to prepare the target of VMIM out");
     EXPECT_THAT(far_target.advice,
-                HasSubstr("deletion of its target pod, which is in the other cluster"));
+                HasSubstr("delete its target pod, which is in the other cluster"));
     vm.moves[0].phase = "TargetReady";
     const auto own_source = asked(vm, {.now = noon + 120s});
-    EXPECT_EQ(own_source.waiting_for, "virt-handler of node n2 to start VMIM out");
+    EXPECT_EQ(own_source.waiting_for, "virt-handler on node n2 to start VMIM out");
     EXPECT_THAT(own_source.advice, HasSubstr("which is in the other cluster"));
 
     vm.node.clear();
@@ -419,11 +422,11 @@ TEST(StuckTest, WhatWasHandedOffBetweenClustersNamesTheClusterThatIsWaitedFor) {
     vm.moves[0].target_pod = "target";
     const auto far_source = asked(vm, {.now = noon + 120s});
     EXPECT_EQ(far_source.waiting_for,
-              "virt-handler of the source node in the other cluster to start VMIM out");
-    EXPECT_THAT(far_source.advice, HasSubstr("deletion of its target pod target; see there"));
+              "virt-handler on the source node in the other cluster to start VMIM out");
+    EXPECT_THAT(far_source.advice, HasSubstr("delete its target pod target; also check"));
     vm.moves[0].phase = "PreparingTarget";
     EXPECT_EQ(asked(vm, {.now = noon + 120s}).waiting_for,
-              "virt-handler of node n3 to make the target of VMIM out ready");
+              "virt-handler on node n3 to prepare the target of VMIM out");
 }
 
 TEST(StuckTest, SourceThatNeverHearsOfItsTargetIsTold) {

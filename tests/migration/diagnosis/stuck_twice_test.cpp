@@ -73,7 +73,7 @@ TEST_F(RunTwiceTest, Case35bABrokenPipeIsDistrust) {
     vm.moves[0].phase = "Synchronizing";
     vm.moves[0].blocked = "decentralizedMigrationBlocked: write: broken pipe";
     EXPECT_THAT(find_stuck(vm, {.now = now}).value_or(StuckAnswer{}).waiting_for,
-                HasSubstr("the target does not trust us"));
+                HasSubstr("the target cluster does not trust this cluster"));
 }
 
 TEST_F(RunTwiceTest, NamesInCommandsAreQuoted) {

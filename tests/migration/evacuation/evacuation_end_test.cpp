@@ -54,7 +54,7 @@ TEST_F(EvacuationEndTest, WithoutItsNodeObjectNoMarkIsTakenBack) {
     forsaken.node_gone = true;
     machine.saw_vmi(forsaken, now);
     EXPECT_EQ(machine.state(), State::given_up);
-    EXPECT_THAT(machine.reason(), HasSubstr("no Node object"));
+    EXPECT_THAT(machine.reason(), HasSubstr("Node object no longer exists"));
     EXPECT_FALSE(vetoes());
     expect_list({});
     EXPECT_EQ(machine.state(), State::released);
@@ -376,7 +376,7 @@ TEST_F(EvacuationEndTest, AnAbortThatTakesOfTheReserveIsNamed) {
     migrating(false);
     EXPECT_EQ(machine.state(), State::released);
     EXPECT_EQ(machine.why(), EvacuationWhy::slow_abort);
-    EXPECT_THAT(machine.reason(), HasSubstr("took 7.0 s, 3.0 s were planned: its guest has 6.0 s"));
+    EXPECT_THAT(machine.reason(), HasSubstr("took 7.0 s (3.0 s planned): its guest has 6.0 s"));
 }
 
 TEST_F(EvacuationEndTest, AnAbortThatNeverEndsIsWaitedForUntilTheGuestIsKilled) {

@@ -48,7 +48,7 @@ TEST_F(EvacuationEscalationTest, RefusedItIsGivenUp) {
     expect_list({});
     expect(Step::escalate, StepOutcome::refused, "2");
     EXPECT_EQ(machine.state(), State::released);
-    EXPECT_THAT(machine.reason(), HasSubstr("does not end"));
+    EXPECT_THAT(machine.reason(), HasSubstr("would not converge"));
 }
 
 TEST_F(EvacuationEscalationTest, UnansweredItIsTriedAgainAndNothingElseMeanwhile) {
@@ -110,7 +110,7 @@ TEST_F(EvacuationEscalationTest, WhatCameTooLateIsNotCountedOn) {
     handed_off.handed_off = true;
     machine.saw_vmi(handed_off, now);
     EXPECT_EQ(machine.state(), State::given_up);
-    EXPECT_THAT(machine.reason(), HasSubstr("does not end"));
+    EXPECT_THAT(machine.reason(), HasSubstr("would not converge"));
 }
 
 TEST_F(EvacuationEscalationTest, WhoeverMovesAnExternalOneDecidesHow) {

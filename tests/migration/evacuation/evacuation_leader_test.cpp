@@ -38,7 +38,7 @@ TEST_F(EvacuationLeaderTest, WithoutALeaderTheLastQuestionInTimeIsNotRefused) {
     machine.lost_leader();
     EXPECT_FALSE(vetoes());
     EXPECT_EQ(machine.state(), State::released);
-    EXPECT_THAT(machine.reason(), HasSubstr("would ask again too late"));
+    EXPECT_THAT(machine.reason(), HasSubstr("would retry too late"));
 }
 
 /// What was asked for would begin in the middle of its guest's shutdown.

@@ -45,7 +45,7 @@ protected:
 TEST_F(EvacuationReplacingTest, MarkIsCancelledTheMigrationDeletedAndOneOfOursMade) {
     wait_too_long();
     EXPECT_EQ(machine.state(), State::held);
-    EXPECT_THAT(machine.reason(), HasSubstr("virt-scout's own takes its place"));
+    EXPECT_THAT(machine.reason(), HasSubstr("replaces it with its own migration"));
     EXPECT_TRUE(vetoes());
     expect(Step::cancel_mark, StepOutcome::done);
     EXPECT_FALSE(next()) << "the mark is still seen: KubeVirt would make another one";
@@ -127,7 +127,7 @@ TEST_F(EvacuationReplacingTest, OneThatBeginsWhileItIsDeletedIsNotFollowed) {
 TEST_F(EvacuationReplacingTest, WhereTheMarkCannotBeCancelledTheStopGoesOn) {
     wait_too_long();
     expect(Step::cancel_mark, StepOutcome::refused);
-    EXPECT_THAT(machine.reason(), HasSubstr("KubeVirt begins its next evacuation too late"));
+    EXPECT_THAT(machine.reason(), HasSubstr("KubeVirt starts its next evacuation too late"));
     EXPECT_FALSE(vetoes());
     expect_list({waiting()});
     EXPECT_EQ(machine.state(), State::released) << "what waits in Pending is in nobody's way";
@@ -142,7 +142,7 @@ TEST_F(EvacuationReplacingTest, WhereItIsMarkedAgainAndAgainTheStopGoesOnSoon) {
     EXPECT_FALSE(next());
     pass(5s);
     EXPECT_FALSE(vetoes());
-    EXPECT_THAT(machine.reason(), HasSubstr("KubeVirt begins its next evacuation too late"));
+    EXPECT_THAT(machine.reason(), HasSubstr("KubeVirt starts its next evacuation too late"));
 }
 
 TEST_F(EvacuationReplacingTest, OneThatKubeVirtBeginsAllTheSameIsFollowed) {

@@ -176,7 +176,7 @@ TEST_F(EvacuationTest, NothingIsTriedOnANodeWithoutNodeObject) {
     EXPECT_TRUE(vetoes());
     expect_read(forsaken);
     EXPECT_EQ(machine.state(), State::released);
-    EXPECT_THAT(machine.reason(), HasSubstr("no Node object"));
+    EXPECT_THAT(machine.reason(), HasSubstr("Node object no longer exists"));
     expect(Step::touch, StepOutcome::done);
     EXPECT_FALSE(next());
 }
@@ -188,7 +188,7 @@ TEST_F(EvacuationTest, WhereVirtHandlerStopsWithItsNodeNothingIsHeld) {
     mark(shuts_down);
     expect_read(movable());
     EXPECT_EQ(machine.state(), State::released);
-    EXPECT_THAT(machine.reason(), HasSubstr("virt-handler with it"));
+    EXPECT_THAT(machine.reason(), HasSubstr("virt-handler is presumably stopping too"));
     EXPECT_FALSE(vetoes());
 }
 
@@ -289,7 +289,7 @@ TEST_F(EvacuationTest, OneThatDoesNotFitIsReleasedAtOnceSoThatItsGuestHasAllTheT
     mark(moved_in(33s));
     expect_read(movable());
     EXPECT_EQ(machine.state(), State::released);
-    EXPECT_THAT(machine.reason(), HasSubstr("needs 33.0 s at best, and there are 32.0 s"));
+    EXPECT_THAT(machine.reason(), HasSubstr("needs 33.0 s at best, but the time left is 32.0 s"));
 }
 
 TEST_F(EvacuationTest, AHardThresholdLeavesNoTime) {
@@ -406,7 +406,7 @@ TEST_F(EvacuationTest, WhatMayNotBeReadIsAskedForAgainForSomeSeconds) {
     pass(4s);
     expect(Step::list_moves, StepOutcome::refused);
     EXPECT_EQ(machine.state(), State::released);
-    EXPECT_THAT(machine.reason(), HasSubstr("may not be read"));
+    EXPECT_THAT(machine.reason(), HasSubstr("was denied"));
 }
 
 TEST_F(EvacuationTest, AMarkThatIsThereAlreadyIsEnough) {

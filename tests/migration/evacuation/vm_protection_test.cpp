@@ -37,7 +37,7 @@ struct Row {
 
 const std::vector<Row> what_decides{
     {"nothing is amiss", [](auto&) {}, ProtectionVerdict::guarded,
-     "a move takes 11 s, at worst it takes 45 s"},
+     "a migration takes 11 s, at worst it takes 45 s"},
     {"as the cluster says, where it can",
      [](auto& one) { one.strategy = EvictionStrategy::live_migrate_if_possible; },
      ProtectionVerdict::guarded, "its launcher kills the guest after 45 s, of which 13 s"},
@@ -58,17 +58,17 @@ const std::vector<Row> what_decides{
          one.strategy = EvictionStrategy::none;
          one.strategy_said = "Teleport";
      },
-     ProtectionVerdict::strategy, "evictionStrategy is Teleport, which nobody knows"},
+     ProtectionVerdict::strategy, "evictionStrategy is Teleport, which is not a known strategy"},
     {"somebody else moves it", [](auto& one) { one.strategy = EvictionStrategy::external; },
-     ProtectionVerdict::strategy, "somebody else has to move it"},
+     ProtectionVerdict::strategy, "an external controller must migrate it"},
     {"not migratable",
      [](auto& one) {
          one.migratable = false;
          one.not_migratable = "DisksNotLiveMigratable";
      },
      ProtectionVerdict::not_migratable, "DisksNotLiveMigratable"},
-    {"KubeVirt has not said", [](auto& one) { one.migratable.reset(); }, ProtectionVerdict::unknown,
-     "LiveMigratable"},
+    {"KubeVirt has not yet reported", [](auto& one) { one.migratable.reset(); },
+     ProtectionVerdict::unknown, "LiveMigratable"},
     {"nobody is asked", [](auto& one) { one.no_hook = "no gate"; }, ProtectionVerdict::no_hook,
      "no gate"},
     {"what the VM is comes before what is around it",
@@ -81,20 +81,20 @@ const std::vector<Row> what_decides{
     {"something is not known", [](auto& one) { one.missing = "no KubeVirt object"; },
      ProtectionVerdict::unknown, "no KubeVirt object"},
     {"its size is not known", [](auto& one) { one.subject.memory = 0; }, ProtectionVerdict::unknown,
-     "does not tell its memory"},
+     "does not state its memory"},
     {"too big for its time",
      [](auto& one) { one.subject.memory = *(one.subject.resident = 64 * gib); },
-     ProtectionVerdict::too_big, "at best a move takes 71 s, and"},
+     ProtectionVerdict::too_big, "at best a migration takes 71 s, and"},
     {"the same, with more time",
      [](auto& one) {
          one.subject.memory = *(one.subject.resident = 64 * gib);
          one.subject.times.launcher_grace = 1200s;
          one.subject.times.pod_grace = 1215s;
      },
-     ProtectionVerdict::guarded, "a move takes 690 s at worst"},
+     ProtectionVerdict::guarded, "a migration takes 690 s at worst"},
     {"begun, though it is not expected to end",
      [](auto& one) { one.subject.memory = *(one.subject.resident = 20 * gib); },
-     ProtectionVerdict::too_big, "but the expected one takes 45 s"},
+     ProtectionVerdict::too_big, "but in the expected case it takes 45 s"},
     {"no time for a realistic start",
      [](auto& one) { one.kubelet = {.soft = 25s, .shutdown = {}}; }, ProtectionVerdict::too_big,
      "its start can take 6 s more"},
@@ -105,13 +105,13 @@ const std::vector<Row> what_decides{
      "above its ephemeral-storage limit of 100M the kubelet kills it after 2 s"},
     {"given up by KubeVirt before it ends",
      [](auto& one) { one.subject.settings.bandwidth = Quantity{1'000'000}; },
-     ProtectionVerdict::too_big, "is given up by KubeVirt after"},
+     ProtectionVerdict::too_big, "is aborted by KubeVirt after"},
     {"writes faster than is copied, without a limit",
      [](auto& one) {
          one.subject.dirty_rate = 2'000'000'000;
          one.subject.settings.completion_per_gib = 0s;
      },
-     ProtectionVerdict::too_big, "the guest writes faster than is copied"},
+     ProtectionVerdict::too_big, "the guest writes memory faster than it is copied"},
     {"the pod's grace is less than the launcher's",
      [](auto& one) {
          one.subject.times.launcher_grace = 600s;
@@ -122,14 +122,14 @@ const std::vector<Row> what_decides{
      ProtectionVerdict::too_big, "the kubelet gives it 1 s"},
     {"its kubelet waits at a shutdown alone",
      [](auto& one) { one.kubelet = {.soft = 0s, .shutdown = 300s}; }, ProtectionVerdict::guarded,
-     "at a threshold of the kubelet it is killed at once"},
+     "it is killed immediately at a kubelet eviction threshold"},
     {"its kubelet waits at soft thresholds alone",
      [](auto& one) { one.kubelet = {.soft = 300s, .shutdown = {}}; }, ProtectionVerdict::guarded,
-     "when its node shuts down the kubelet waits for no pod"},
+     "on node shutdown, the kubelet does not wait for pods"},
     {"virt-handler stops with it at a shutdown",
      [](auto& one) { one.kubelet = {.soft = 300s, .shutdown = 50s, .handler_stops = true}; },
      ProtectionVerdict::guarded,
-     "when its node shuts down it has 50 s, in which nothing is moved, for virt-handler stops too"},
+     "on node shutdown it has 50 s, but cannot migrate because virt-handler stops too"},
     {"the same, and it is evicted at hard thresholds alone",
      [](auto& one) { one.kubelet = {.soft = {}, .shutdown = 300s, .handler_stops = true}; },
      ProtectionVerdict::too_big, "the kubelet gives it 1 s"},
@@ -140,7 +140,8 @@ const std::vector<Row> what_decides{
              .shutdown = 300s,
              .hard_alone = {PressureSignal::memory_available, PressureSignal::pid_available}};
      },
-     ProtectionVerdict::guarded, "killed at once for want of memory.available, pid.available"},
+     ProtectionVerdict::guarded,
+     "killed immediately under pressure on memory.available, pid.available"},
 };
 
 TEST(VmProtectionTest, WhatDecidesIsNamed) {
@@ -168,7 +169,7 @@ TEST(VmProtectionTest, IsBegunWhereTheAgentWouldBeginIt) {
 
         EXPECT_EQ(answer.budget, outlook.budget);
         const bool tried = answer.verdict == ProtectionVerdict::guarded ||
-                           answer.why.starts_with("a migration is tried");
+                           answer.why.starts_with("a migration is attempted");
         EXPECT_EQ(tried,
                   outlook.duration &&
                       *outlook.duration <= outlook.budget.ends - facts.reserve - outlook.abort_time)
@@ -220,7 +221,7 @@ TEST(VmProtectionTest, WhatEscalationSavesIsGuardedAndSaysSo) {
     const auto with = judge_protection(facts, slow_link);
 
     EXPECT_EQ(with.verdict, ProtectionVerdict::guarded) << with.why;
-    EXPECT_THAT(with.why, HasSubstr("is given up by KubeVirt"));
+    EXPECT_THAT(with.why, HasSubstr("is aborted by KubeVirt"));
     EXPECT_THAT(with.why, HasSubstr("with pause, which evacuation.escalation allows, it takes"));
     ASSERT_TRUE(with.escalated);
     EXPECT_EQ(with.duration(), with.escalated->duration);
@@ -234,7 +235,7 @@ TEST(VmProtectionTest, EscalationThatCannotBeSavesNothing) {
     facts.escalation_refused = "policy gold forbids pause";
     const auto refused = judge_protection(facts, slow_link);
     EXPECT_EQ(refused.verdict, ProtectionVerdict::too_big);
-    EXPECT_THAT(refused.why, HasSubstr("with pause it would end in time, but policy gold"));
+    EXPECT_THAT(refused.why, HasSubstr("with pause it would finish in time, but policy gold"));
 
     facts = given_up_early(Escalation::pause);
     facts.subject.handed_off = true;
@@ -264,7 +265,7 @@ TEST(VmProtectionTest, EscalationThatFitsOnlyAtBestIsNoProtection) {
         judge_protection(given_up_early(Escalation::pause), {.bandwidth = 640'000'000});
     EXPECT_TRUE(answer.escalated);
     EXPECT_EQ(answer.verdict, ProtectionVerdict::too_big);
-    EXPECT_THAT(answer.why, HasSubstr("is not expected to end in time"));
+    EXPECT_THAT(answer.why, HasSubstr("is not expected to finish in time"));
 }
 
 }  // namespace

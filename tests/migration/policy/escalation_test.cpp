@@ -100,7 +100,7 @@ TEST(EscalationTest, ItsPolicyIsForItAlone) {
     vmi.others.push_back({{"app", "web"}, {"kubevirt.io/nodeName", "n1"}, {"more", ""}});
     const auto shared = selectors_of_one({}, vmi);
     ASSERT_FALSE(shared);
-    EXPECT_THAT(shared.error().message, HasSubstr("for both"));
+    EXPECT_THAT(shared.error().message, HasSubstr("match both"));
 }
 
 TEST(EscalationTest, ItsPolicyIsBasedOnTheOneInForceUnlessThatForbidsIt) {
@@ -151,7 +151,7 @@ TEST(EscalationTest, APolicyThatNamesAllLabelsIsNotOutranked) {
         .name = "all", .selectors = {{.space = shop, .vmi = web}}, .overrides = {}};
     const auto refused = selectors_of_one({all}, {.labels = web, .space = shop, .others = {}});
     ASSERT_FALSE(refused);
-    EXPECT_THAT(refused.error().message, HasSubstr("policy all names every label"));
+    EXPECT_THAT(refused.error().message, HasSubstr("policy all selects all its labels"));
 }
 
 Labels some_of(const Labels& all, std::size_t most, std::mt19937_64& random) {
