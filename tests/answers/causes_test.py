@@ -146,6 +146,16 @@ class DrainTest(CauseTest):
         self.expect(self.drained(self.cordoned(-8000)), "unknown")
         self.expect(self.drained(self.cordoned(-11), strategy="LiveMigrate"), "pod-delete")
 
+    def test_a_forced_deletion_after_a_cordon(self):
+        failed = vmi("Failed", NO_POD)
+        for cordon in ([self.cordoned(-40)], [node(), event("Node", "NodeNotSchedulable", "", -40)]):
+            with self.subTest(cordon[-1]["kind"]):
+                self.expect([*cordon, failed, killing(1)], "pod-delete", "deleted the pod by force", certain=False)
+                for stop in (0, -2):
+                    answer = self.expect([*cordon, failed, killing(stop)], "unknown")
+                    self.assert_mentions(answer, "deleted the pod, or drained the node")
+                self.expect([*cordon, failed, killing(-30)], "api-eviction", at(-40), certain=False)
+
     def test_a_cordon_that_was_lifted(self):
         def history(cordon, lifted):
             return self.drained(node(), event("Node", "NodeNotSchedulable", "", cordon), event("Node", "NodeSchedulable", "", lifted))

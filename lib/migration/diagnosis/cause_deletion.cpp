@@ -69,8 +69,8 @@ bool allows_eviction(const CauseFacts& facts) {
            (strategy != "LiveMigrateIfPossible" || !facts.not_migratable.empty());
 }
 
-/// What shows that a drain or the descheduler was at work at that time; empty: nothing.
-std::string sign_of_eviction(const CauseFacts& facts, WallTime stop) {
+/// Cites a cordon that a drain at that time could have set; empty if there is none.
+std::string cordon_before(const CauseFacts& facts, WallTime stop) {
     const auto is_cordon = [&facts, stop](WallTime at) {
         const auto lifts = [at, stop](const CauseEvent& event) {
             return event.reason == "NodeSchedulable" && event.at > at && event.at < stop;
@@ -82,12 +82,19 @@ std::string sign_of_eviction(const CauseFacts& facts, WallTime stop) {
         return cite("node " + facts.node + " was cordoned", {}, {}, *facts.cordoned);
     }
     for (const auto& event : facts.events) {
-        const bool cordon =
-            event.reason == "NodeNotSchedulable" && (is_cordon(event.at) || is_cordon(event.first));
-        const bool descheduled = event.on == EventOn::pod &&
-                                 std::chrono::abs(event.at - stop) <= clocks_differ &&
-                                 event.message.find("sigs.k8s.io/descheduler") != std::string::npos;
-        if (cordon || descheduled) {
+        if (event.reason == "NodeNotSchedulable" &&
+            (is_cordon(event.at) || is_cordon(event.first))) {
+            return cite(event);
+        }
+    }
+    return {};
+}
+
+/// Cites the descheduler's eviction of the pod at that time; empty if there is none.
+std::string descheduler_eviction(const CauseFacts& facts, WallTime stop) {
+    for (const auto& event : facts.events) {
+        if (event.on == EventOn::pod && std::chrono::abs(event.at - stop) <= clocks_differ &&
+            event.message.find("sigs.k8s.io/descheduler") != std::string::npos) {
             return cite(event);
         }
     }
@@ -103,11 +110,22 @@ void infer_pod_deletion(const CauseFacts& facts, Testimony& out) {
     }
     const auto said = "the launcher was told to stop at " + rfc3339(stop->at) +
                       " while its VMI ran, and its pod was removed";
+    const auto cordon = cordon_before(facts, stop->at);
+    // A forced deletion fails the VMI at once. So does the eviction of a VM without a grace period,
+    // but never before the kubelet stops the launcher.
+    const bool failed_at_once =
+        facts.vmi_phase == "Failed" && facts.vmi_ended_at <= stop->at + clocks_differ;
     if (facts.pod_there || !allows_eviction(facts)) {
         out.hint(Cause::pod_delete, said + ": somebody deleted the pod itself");
-    } else if (const auto sign = sign_of_eviction(facts, stop->at); !sign.empty()) {
+    } else if (const auto sign = descheduler_eviction(facts, stop->at); !sign.empty()) {
         out.hint(Cause::api_eviction, said + "; " + sign);
-    } else if (facts.cordoned && *facts.cordoned <= stop->at) {
+    } else if (failed_at_once && facts.vmi_ended_at < stop->at) {
+        out.hint(Cause::pod_delete, "the VMI failed before the launcher was told to stop at " +
+                                        rfc3339(stop->at) +
+                                        ", and its pod is gone: somebody deleted the pod by force");
+    } else if (!cordon.empty() && !failed_at_once) {
+        out.hint(Cause::api_eviction, said + "; " + cordon);
+    } else if (!cordon.empty() || (facts.cordoned && *facts.cordoned <= stop->at)) {
         out.say(said + " from a cordoned node: somebody deleted the pod, or drained the node");
     } else {
         out.hint(Cause::pod_delete,
