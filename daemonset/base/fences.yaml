@@ -33,32 +33,32 @@ spec:
       expression: object.?metadata.annotations.orValue({})
   validations:
     - expression: request.operation == 'UPDATE' && request.?subResource.orValue('') == ''
-      message: virt-scout's aggregator updates nodes, it makes and removes none and has no say in their status
+      message: virt-scout's aggregator may update nodes, but may not create or delete them or change their status
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
         (variables.after.all(k, k == variables.level ||
         (k in variables.before && variables.before[k] == variables.after[k]))
         && variables.before.all(k, k == variables.level || k in variables.after))
-      messageExpression: "'of the labels of a node virt-scout changes only ' + variables.level"
+      messageExpression: "'virt-scout may change only this node label: ' + variables.level"
       reason: Forbidden
     - expression: >-
         !(variables.level in variables.after) ||
         variables.after[variables.level].matches('^([0-9]|[1-9][0-9]|100)$')
-      messageExpression: "variables.level + ' is a number from 0 to 100'"
+      messageExpression: "variables.level + ' must be a number from 0 to 100'"
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
         (variables.notesAfter.all(k, k in variables.ours ||
         (k in variables.notesBefore && variables.notesBefore[k] == variables.notesAfter[k]))
         && variables.notesBefore.all(k, k in variables.ours || k in variables.notesAfter))
-      messageExpression: "'of the annotations of a node virt-scout changes only ' + variables.ours.join(' and ')"
+      messageExpression: "'virt-scout may change only these node annotations: ' + variables.ours.join(' and ')"
       reason: Forbidden
     - expression: >-
         variables.ours.all(k, !(k in variables.notesAfter)
         || (k in variables.notesBefore && variables.notesBefore[k] == variables.notesAfter[k])
         || variables.notesAfter[k].matches('^cpu-[0-9a-f]{40}$'))
-      messageExpression: "variables.ours.join(' and ') + ' are names of CPUProfiles'"
+      messageExpression: "variables.ours.join(' and ') + ' must be names of CPUProfiles'"
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -66,7 +66,7 @@ spec:
         && object.?metadata.finalizers.orValue([]) == oldObject.?metadata.finalizers.orValue([])
         && object.?metadata.ownerReferences.orValue([])
         == oldObject.?metadata.ownerReferences.orValue([]))
-      message: virt-scout changes a node's level label and CPU profiles and nothing else of it
+      message: virt-scout may change a node's level label and CPU profiles and nothing else
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -96,7 +96,7 @@ spec:
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:virt-scout-aggregator$')
   validations:
     - expression: request.operation == 'UPDATE'
-      message: virt-scout's aggregator updates its webhook, it makes and removes none
+      message: virt-scout's aggregator may update its webhook, but may not create or delete webhooks
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -109,7 +109,7 @@ spec:
         && o.sideEffects == w.sideEffects && o.admissionReviewVersions == w.admissionReviewVersions
         && o.clientConfig.?url == w.clientConfig.?url
         && o.clientConfig.?service == w.clientConfig.?service)))
-      message: virt-scout changes the caBundle of its webhook and nothing else of it
+      message: virt-scout may change the caBundle of its webhook and nothing else
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -117,7 +117,7 @@ spec:
         && object.?metadata.annotations == oldObject.?metadata.annotations
         && object.?metadata.finalizers == oldObject.?metadata.finalizers
         && object.?metadata.ownerReferences == oldObject.?metadata.ownerReferences)
-      message: virt-scout changes the caBundle of its webhook and nothing else of it
+      message: virt-scout may change the caBundle of its webhook and nothing else
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -146,7 +146,7 @@ spec:
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:virt-scout-aggregator$')
   validations:
     - expression: request.operation == 'UPDATE' && request.?subResource.orValue('') == ''
-      message: virt-scout's aggregator updates its APIService, it makes and removes none and has no say in its status
+      message: virt-scout's aggregator may update its APIService, but may not create or delete one or change its status
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -159,7 +159,7 @@ spec:
         && object.?metadata.annotations == oldObject.?metadata.annotations
         && object.?metadata.finalizers == oldObject.?metadata.finalizers
         && object.?metadata.ownerReferences == oldObject.?metadata.ownerReferences)
-      message: virt-scout changes the caBundle of its APIService and nothing else of it
+      message: virt-scout may change the caBundle of its APIService and nothing else
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -200,27 +200,27 @@ spec:
       expression: object.?status.orValue({})
   validations:
     - expression: request.operation == 'UPDATE' && request.?subResource.orValue('') == ''
-      message: virt-scout's aggregator updates VMIs, it makes and removes none
+      message: virt-scout's aggregator may update VMIs, but may not create or delete them
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
         (variables.notesAfter.all(k, k in variables.ours ||
         (k in variables.notesBefore && variables.notesBefore[k] == variables.notesAfter[k]))
         && variables.notesBefore.all(k, k in variables.ours || k in variables.notesAfter))
-      messageExpression: "'of the annotations of a VMI virt-scout changes only ' + variables.ours.join(' and ')"
+      messageExpression: "'virt-scout may change only these VMI annotations: ' + variables.ours.join(' and ')"
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
         (variables.statusAfter.all(k, k == 'evacuationNodeName' ||
         (k in variables.statusBefore && variables.statusBefore[k] == variables.statusAfter[k]))
         && variables.statusBefore.all(k, k == 'evacuationNodeName' || k in variables.statusAfter))
-      message: of the status of a VMI virt-scout changes only evacuationNodeName
+      message: virt-scout may change only evacuationNodeName in the status of a VMI
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
         variables.statusAfter.?evacuationNodeName.orValue('')
         in [variables.statusBefore.?evacuationNodeName.orValue(''), variables.statusBefore.?nodeName.orValue('')]
-      message: virt-scout marks a VMI to leave no node but the one that it runs on
+      message: virt-scout may mark a VMI for evacuation only from its current node
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -228,7 +228,7 @@ spec:
         && object.?metadata.labels == oldObject.?metadata.labels
         && object.?metadata.finalizers == oldObject.?metadata.finalizers
         && object.?metadata.ownerReferences == oldObject.?metadata.ownerReferences)
-      message: virt-scout changes a VMI's mark and its own annotation and nothing else of it
+      message: virt-scout may change a VMI's evacuation mark and its own annotation and nothing else
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -271,20 +271,20 @@ spec:
         (has(object.status) && has(oldObject.status) && oldObject.status.all(k, k in object.status)
         && object.status.all(k, k == 'preFlightCheckResult' ||
         (k in oldObject.status && oldObject.status[k] == object.status[k])))
-      message: virt-scout's aggregator has no say in the status of a migration, but for its preFlightCheckResult
+      message: virt-scout's aggregator may change only preFlightCheckResult in the status of a migration
       reason: Forbidden
     - expression: >-
         request.operation != 'CREATE' ||
         (object.metadata.name.startsWith('virt-scout-') && has(object.spec.vmiName)
         && object.spec.all(k, k in ['vmiName', 'addedNodeSelector']))
-      message: a migration of virt-scout is called virt-scout-… and says of which VMI it is, no more
+      message: a migration created by virt-scout must be named virt-scout-… and may specify only its VMI
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
         (variables.notesAfter.all(k, k in variables.ours ||
         (k in variables.notesBefore && variables.notesBefore[k] == variables.notesAfter[k]))
         && variables.notesBefore.all(k, k in variables.ours || k in variables.notesAfter))
-      messageExpression: "'of the annotations of a migration virt-scout changes only ' + variables.ours.join(', ')"
+      messageExpression: "'virt-scout may change only these migration annotations: ' + variables.ours.join(', ')"
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -293,7 +293,7 @@ spec:
         'cross-cluster']
         && variables.notesAfter[?'virt-scout.io/migration-mode'].orValue('PreCopy') in ['PreCopy', 'PostCopy', 'Paused']
         && variables.notesAfter[?'virt-scout.io/requested-by'].orValue('').size() <= 253)
-      message: virt-scout writes who wanted a migration, and its mode, in words that there are
+      message: virt-scout must use known values for the requester and the mode of a migration
       reason: Forbidden
     - expression: >-
         request.operation != 'UPDATE' ||
@@ -301,11 +301,11 @@ spec:
         && object.?metadata.labels == oldObject.?metadata.labels
         && object.?metadata.finalizers == oldObject.?metadata.finalizers
         && object.?metadata.ownerReferences == oldObject.?metadata.ownerReferences)
-      message: virt-scout changes its own annotations of a migration and nothing else of it
+      message: virt-scout may change its own annotations on a migration and nothing else
       reason: Forbidden
     - expression: >-
         request.operation != 'DELETE' || !(oldObject.?status.phase.orValue('') in ['Succeeded', 'Failed'])
-      message: virt-scout removes no migration that has ended
+      message: virt-scout may not delete a migration that has ended
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -336,10 +336,10 @@ spec:
     - expression: >-
         (request.operation == 'CREATE' && request.?subResource.orValue('') == 'eviction')
         || (request.operation == 'DELETE' && request.?subResource.orValue('') == '')
-      message: virt-scout's aggregator makes and changes no pods
+      message: virt-scout's aggregator may not create or update pods
       reason: Forbidden
     - expression: request.operation != 'CREATE' || request.name.startsWith('virt-launcher')
-      message: virt-scout evicts launchers alone
+      message: virt-scout may evict only launcher pods
       reason: Forbidden
     # No pod has this version. KubeVirt's webhook still turns the eviction into a migration, but one that the webhook
     # lets pass fails with a conflict instead of deleting the pod.
@@ -352,7 +352,7 @@ spec:
         request.operation != 'DELETE' ||
         (oldObject.?metadata.labels['kubevirt.io'].orValue('') == 'virt-launcher'
         && oldObject.?metadata.labels['kubevirt.io/migrationJobUID'].orValue('') != '')
-      message: virt-scout removes no pods but targets of migrations
+      message: virt-scout may delete only the target pods of migrations
       reason: Forbidden
     # A target keeps that label for life. KubeVirt annotates it when the guest starts to run there, and then copies the
     # VMI's label kubevirt.io/nodeName, which named the source node until then.
@@ -360,7 +360,7 @@ spec:
         request.operation != 'DELETE' ||
         (!('kubevirt.io/migration-target-ready-timestamp' in oldObject.metadata.?annotations.orValue({}))
         && oldObject.?metadata.labels['kubevirt.io/nodeName'].orValue('-') != oldObject.spec.?nodeName.orValue(''))
-      message: virt-scout removes no pod in which a VM runs
+      message: virt-scout may not delete a pod in which a VM runs
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -399,7 +399,7 @@ spec:
         (request.operation == 'UPDATE' && k in variables.specBefore && variables.specBefore[k] == object.spec[k]))
         && (object.?metadata.finalizers.orValue([]).size() == 0 || (request.operation == 'UPDATE'
         && object.?metadata.finalizers == oldObject.?metadata.finalizers))
-      message: virt-scout gives its plugin a node hook and nothing else
+      message: virt-scout's plugin may contain a node hook and nothing else
       reason: Forbidden
     - expression: >-
         variables.hooks.size() == 1 && variables.hooks.all(h,
@@ -407,7 +407,7 @@ spec:
         && h.?failureStrategy.orValue('') == 'Fail' && h.?timeout.orValue('') == '5s'
         && h.?condition.orValue('').matches('^vmi[.]status[.]phase == "Running" && !has[(]vmi[.]metadata[.]deletionTimestamp[)]( &&
         ![(]vmi[.]status[.]nodeName in \\[("[a-z0-9.-]+"(, )?)+\\][)])?$'))
-      message: virt-scout's node hook asks its agents about running VMs that are to be stopped
+      message: virt-scout's node hook may only call its agents about running VMs that are being stopped
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -450,19 +450,19 @@ spec:
       expression: variables.policy.?spec.selectors.orValue({})
   validations:
     - expression: request.operation in ['CREATE', 'DELETE'] && request.?subResource.orValue('') == ''
-      message: virt-scout's aggregator makes migration policies and removes them, it changes none
+      message: virt-scout's aggregator may create and delete migration policies, but may not update them
       reason: Forbidden
     - expression: request.operation != 'CREATE' || variables.isOfMove
-      message: a migration policy of virt-scout is called virt-scout-move-… and labelled with the uid of its VMI
+      message: a migration policy created by virt-scout must be named virt-scout-move-… and labelled with the uid of its VMI
       reason: Forbidden
     - expression: request.operation != 'DELETE' || variables.isOfMove || variables.isTuned
-      message: virt-scout removes migration policies of single moves, and those labelled virt-scout.io/tune that say when they expire
+      message: virt-scout may delete only the policies of single migrations, and those labelled virt-scout.io/tune that have an expiry
       reason: Forbidden
     - expression: >-
         request.operation != 'CREATE' ||
         (variables.selectors.?namespaceSelector['kubernetes.io/metadata.name'].orValue('') != ''
         && variables.selectors.?virtualMachineInstanceSelector['kubevirt.io/nodeName'].orValue('') != '')
-      message: a migration policy of virt-scout is for one namespace and one node
+      message: a migration policy created by virt-scout must select one namespace and one node
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

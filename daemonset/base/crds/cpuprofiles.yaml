@@ -43,16 +43,16 @@ spec:
           required: [spec]
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^cpu-[0-9a-f]{40}$')
-              message: a CPUProfile is named by its content, virt-scout makes them itself
+              message: a CPUProfile must be named by its content; virt-scout creates these objects itself
           properties:
             spec:
               type: object
               x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: a CPUProfile never changes, another content is another object
+                  message: a CPUProfile never changes; different content requires a new object
               properties:
                 architecture:
-                  description: libvirt's name of it, x86_64.
+                  description: Architecture as libvirt names it, such as x86_64.
                   type: string
                   maxLength: 253
                 domainType:
@@ -63,7 +63,7 @@ spec:
                   type: string
                   maxLength: 253
                 bareCpu:
-                  description: It was read from a CPU element alone, so models and support are assumed.
+                  description: The profile was read from a CPU element only, so models and support are assumed.
                   type: boolean
                 hostModel:
                   description: The CPU that a host-model guest gets.
@@ -120,7 +120,7 @@ spec:
                         type: string
                         maxLength: 253
                       blockers:
-                        description: Features that keep it from being usable.
+                        description: Features that prevent the model from being usable.
                         type: array
                         maxItems: 4096
                         items:
@@ -147,7 +147,7 @@ spec:
                     type: string
                     maxLength: 253
                 askedMachine:
-                  description: Machine type that the answer was asked for.
+                  description: Machine type that libvirt was queried for.
                   type: string
                   maxLength: 253
                 maxVcpus:

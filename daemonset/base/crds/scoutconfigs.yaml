@@ -50,13 +50,13 @@ spec:
           type: object
           x-kubernetes-validations:
             - rule: self.metadata.name == 'default'
-              message: only the ScoutConfig 'default' is in force, name it so
+              message: the ScoutConfig must be named 'default'; no other is used
           properties:
             spec:
               type: object
               properties:
                 peers:
-                  description: Other clusters, for pre-flight; 'scoutctl trust import' writes them. No other is dialled.
+                  description: Peer clusters for pre-flight checks, written by 'scoutctl trust import'. virt-scout connects to no other cluster.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: map
@@ -66,38 +66,38 @@ spec:
                     required: [name, caBundle]
                     properties:
                       name: {type: string, maxLength: 63, pattern: '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'}
-                      caBundle: {description: Authorities of its virt-scout in PEM form., type: string, maxLength: 16384}
+                      caBundle: {description: CA certificates of the peer's virt-scout in PEM form., type: string, maxLength: 16384}
                       hosts:
-                        description: Of the connection URLs that lead to it, with or without a port, or their networks.
+                        description: Hosts (with or without a port) or networks of the connection URLs that lead to this peer.
                         type: array
                         maxItems: 32
                         items: {type: string, maxLength: 270}
                       address:
-                        description: host:port of its aggregators; else the URL's host and port 9287.
+                        description: host:port of the peer's aggregators. Defaults to the URL's host and port 9287.
                         type: string
                         maxLength: 270
                       namespaces:
-                        description: Of this cluster, about which it may ask; '*' is all. Without any it is not let in.
+                        description: Namespaces of this cluster that the peer may query; '*' means all. If empty, the peer is denied access.
                         type: array
                         maxItems: 256
                         items: {type: string, maxLength: 63}
-                      nodeNames: {description: It is told the names and labels and taints of nodes., type: boolean}
-                      throughput: {description: It may fill the path to a node to measure it., type: boolean}
+                      nodeNames: {description: Allow the peer to see the names and labels and taints of nodes., type: boolean}
+                      throughput: {description: Allow the peer to saturate the network path to a node to measure throughput., type: boolean}
                 preflight:
-                  description: Checks of moves to other clusters (docs/preflight.md). Beyond a threshold is a warning.
+                  description: Checks of migrations to other clusters (docs/preflight.md). A value beyond a threshold causes a warning.
                   type: object
                   properties:
                     maxRttMs: {description: Default 10., type: integer, minimum: 0, maximum: 60000}
                     minBandwidthMbps: {description: Default 1000., type: integer, minimum: 1, maximum: 10000000}
                     maxClockSkewMs: {description: Default 5000., type: integer, minimum: 0, maximum: 86400000}
                     minCertificateMinutes: {description: Default 60., type: integer, minimum: 0, maximum: 5256000}
-                    allowLocalAddresses: {description: Loopback and link-local and metadata addresses are dialled., type: boolean}
+                    allowLocalAddresses: {description: Allow connections to loopback and link-local and metadata addresses., type: boolean}
                     allowOtherNamespaces:
-                      description: A MigrationPreflight is told about other namespaces of the target than its own.
+                      description: Allow a MigrationPreflight to check a target namespace other than its own.
                       type: boolean
-                    automatic: {description: Each migration with sendTo is checked., type: boolean}
+                    automatic: {description: Check every migration that has sendTo., type: boolean}
                     prometheusURL:
-                      description: Is asked for the room of storage classes that have no CSIStorageCapacity.
+                      description: Prometheus server to query for the free capacity of storage classes that have no CSIStorageCapacity.
                       type: string
                       maxLength: 512
                       pattern: ^https?://
@@ -108,17 +108,17 @@ spec:
                   properties:
                     layer:
                       description: >-
-                        What the labels show: stock is what KubeVirt will allow, truth what the
-                        hypervisors can do as well.
+                        What the labels show: stock is what KubeVirt allows, truth also checks what the
+                        hypervisors support.
                       type: string
                       enum: [stock, truth]
                     machineType:
-                      description: Machine type that levels are judged for, instead of the cluster's default.
+                      description: Machine type that levels are evaluated for, instead of the cluster's default.
                       type: string
                       maxLength: 63
                       pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
                     cordonedFor:
-                      description: A node counts until it has been cordoned for so long.
+                      description: A cordoned node still counts toward levels for this long.
                       type: string
                       maxLength: 8
                       pattern: ^[0-9]+(s|m|h)$
@@ -126,7 +126,7 @@ spec:
                         - rule: duration(self) <= duration('24h')
                           message: expected 24h at most
                     notReadyFor:
-                      description: A node counts until it has not been Ready for so long.
+                      description: A node that is not Ready still counts toward levels for this long.
                       type: string
                       maxLength: 8
                       pattern: ^[0-9]+(s|m|h)$
@@ -135,22 +135,22 @@ spec:
                           message: expected 24h at most
                 placement:
                   description: >-
-                    What is asked of the level of the first node of host-model VMs. The same fields of
-                    the KubeVirt object come first, where it has them.
+                    Level constraints for the node on which a host-model VM starts. The same fields of
+                    the KubeVirt object take precedence if it has them.
                   type: object
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.preferedHostModelMigratabilityLevel) ||
                         !has(self.preferredHostModelMigratabilityLevel)
-                      message: prefered… and preferred… are two spellings of one field, set one of them
+                      message: prefered… and preferred… are two spellings of one field; set one of them
                   properties:
                     requireHostModelMigratabilityLevel:
-                      description: Only nodes of at least this level; 0 asks for nothing.
+                      description: Require a node of at least this level; 0 means no requirement.
                       type: integer
                       minimum: 0
                       maximum: 100
                     preferedHostModelMigratabilityLevel:
-                      description: Rather nodes of at least this level.
+                      description: Prefer nodes of at least this level.
                       type: object
                       required: [level]
                       properties:
@@ -159,7 +159,7 @@ spec:
                           minimum: 0
                           maximum: 100
                         weight:
-                          description: The scheduler's, 1 if not set.
+                          description: Scheduler weight of the preference. Defaults to 1.
                           type: integer
                           minimum: 1
                           maximum: 100
@@ -178,66 +178,66 @@ spec:
                           maximum: 100
                 evacuation:
                   description: >-
-                    Moving VMs whose launchers were told to stop though nobody deleted them, before their nodes kill
+                    Migrates VMs whose launcher pods are being stopped without having been deleted, before the node kills
                     them.
                   type: object
                   properties:
                     mode:
                       description: >-
-                        off: nothing; observe: it is told what would be done; act: their stop is held and they are
-                        moved. Not set: act if the KubeVirt object lists the feature gate
-                        NodePressureEvictionLiveMigration, else observe.
+                        off: do nothing; observe: report what would be done; act: delay the stop and migrate
+                        the VM. Defaults to act if the KubeVirt object lists the feature gate
+                        NodePressureEvictionLiveMigration, otherwise to observe.
                       type: string
                       enum: ["off", observe, act]
                     reserveSeconds:
-                      description: Of a VM's time those that its guest keeps for its own shutdown, 10 if not set.
+                      description: Seconds of a VM's grace period that are reserved for the guest's shutdown. Defaults to 10.
                       type: integer
                       minimum: 0
                       maximum: 3600
                     patienceSeconds:
                       description: >-
-                        How long a stop is held while no leader of virt-scout is heard, 60 if not set.
+                        How long a stop is delayed while no virt-scout leader is reachable. Defaults to 60.
                       type: integer
                       minimum: 20
                       maximum: 600
                     escalation:
                       description: >-
-                        What a move may use beyond its migration policy where it would not end in time without.
-                        auto-converge: its guest is slowed down; pause: it is stopped while the rest is copied;
-                        post-copy: it is switched over, and lost if that breaks. Not set: none.
+                        What a migration may use beyond its migration policy if it would otherwise not finish in time.
+                        auto-converge: slow down the guest; pause: pause the guest while the remaining memory is copied;
+                        post-copy: switch to the target early, and lose the VM if the migration then fails. Defaults to none.
                       type: string
                       enum: [none, auto-converge, post-copy, pause]
                 pressure:
-                  description: Nodes that are expected to run short of memory, disk or process numbers.
+                  description: Handling of nodes that are expected to run low on memory, disk space or process IDs.
                   type: object
                   properties:
                     mode:
                       description: >-
-                        observe: it is told; act: VMs that the kubelet would evict first are moved away before it does.
-                        Not set: observe.
+                        observe: only report; act: proactively migrate the VMs that the kubelet would evict first.
+                        Defaults to observe.
                       type: string
                       enum: [observe, act]
                     movesPerMinute:
-                      description: So many are begun in a minute at most, in the whole cluster; 2 if not set.
+                      description: Maximum number of proactive migrations started per minute in the whole cluster. Defaults to 2.
                       type: integer
                       minimum: 1
                       maximum: 60
                 policies:
-                  description: MigrationPolicies that are made or changed.
+                  description: Checks of MigrationPolicies when they are created or updated.
                   type: object
                   properties:
                     lint:
                       description: >-
-                        warn: whoever does it is told what is wrong with them; refuse: those that do not do what they
-                        say are not made; off: nothing. Not set: warn.
+                        warn: return problems as warnings; refuse: reject policies that would not work as
+                        written; off: do not check. Defaults to warn.
                       type: string
                       enum: ["off", warn, refuse]
                 history:
-                  description: What became of launchers and migrations, for 'scoutctl why' after their objects are gone.
+                  description: History of launcher pods and migrations, used by 'scoutctl why' after their objects are deleted.
                   type: object
                   properties:
                     keep:
-                      description: How long it is kept, 24h if not set; 0s keeps nothing.
+                      description: How long the history is kept. Defaults to 24h; 0s keeps nothing.
                       type: string
                       maxLength: 8
                       pattern: ^[0-9]+(s|m|h)$
@@ -271,12 +271,12 @@ spec:
                         type: string
                         format: date-time
                 nodesWithoutAgent:
-                  description: KubeVirt nodes on which no agent holds stops, in evacuation mode act. At most 200.
+                  description: In evacuation mode act, the KubeVirt nodes on which no agent delays VM stops. At most 200.
                   type: array
                   items:
                     type: string
                 inForce:
-                  description: What the aggregator works by, wherever it was set.
+                  description: The settings that the aggregator uses, from all sources.
                   type: object
                   properties:
                     layer:
@@ -303,7 +303,7 @@ spec:
                         mode:
                           type: string
                         modeBy:
-                          description: Who chose it; ScoutConfig, KubeVirt by its feature gate, or default.
+                          description: Source of the setting, which is ScoutConfig, KubeVirt (its feature gate) or default.
                           type: string
                         reserveSeconds:
                           type: integer

@@ -31,36 +31,36 @@ spec:
               type: object
               x-kubernetes-validations:
                 - rule: '!(has(self.vmiNames) && has(self.selector))'
-                  message: give vmiNames or a selector; with neither all VMs that run are meant
+                  message: set either vmiNames or selector; omit both to check all running VMs
               properties:
                 vmiNames:
                   type: array
                   minItems: 1
                   maxItems: 2000
                   items: {type: string, maxLength: 253, pattern: '^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$'}
-                selector: {description: Of labels as kubectl takes it., type: string, maxLength: 512}
+                selector: {description: Label selector in kubectl syntax., type: string, maxLength: 512}
                 connectionURL:
-                  description: host:port of the target; else sendTo.connectURL of the VM's migration.
+                  description: host:port of the target cluster. Defaults to sendTo.connectURL of the VM's migration.
                   type: string
                   maxLength: 270
                 targetNamespace: {type: string, maxLength: 63}
-                throughput: {description: The path is filled for some seconds to measure it., type: boolean}
-                migrationName: {description: A migration of the one VM that gets the result too., type: string, maxLength: 253}
-                run: {description: Change it to run the check again., type: integer}
+                throughput: {description: Saturate the network path for a few seconds to measure its throughput., type: boolean}
+                migrationName: {description: A migration of the single checked VM on which the result is also recorded., type: string, maxLength: 253}
+                run: {description: Change this value to run the check again., type: integer}
             status:
               type: object
               properties:
                 observedGeneration: {type: integer}
                 overallResult: {type: string, enum: [Pass, Warning, Fail]}
                 message: {type: string}
-                expectedSeconds: {description: Until all that do not fail have moved., type: integer}
+                expectedSeconds: {description: Estimated time to migrate all VMs that do not fail the check., type: integer}
                 vms:
                   type: array
                   items:
                     type: object
                     properties:
                       vmi: {type: string}
-                      node: {description: Of the target in one placement of all., type: string}
+                      node: {description: Target node of this VM in one possible placement of all VMs., type: string}
                       preFlightCheckResult:
                         type: object
                         properties:
@@ -70,7 +70,7 @@ spec:
                           message: {type: string}
                           error: {type: string}
                           checks:
-                            description: Empty where those of all VMs would not fit into one object.
+                            description: Empty if the checks of all VMs would not fit into one object.
                             type: array
                             items:
                               type: object

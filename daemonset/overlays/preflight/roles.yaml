@@ -94,7 +94,7 @@ spec:
       expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:virt-scout-aggregator$')
   validations:
     - expression: request.?dryRun.orValue(false)
-      message: virt-scout makes no VM, but as a dry run
+      message: virt-scout may create VMs only as a dry run
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
