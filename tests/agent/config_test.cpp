@@ -39,7 +39,7 @@ TEST(AgentConfigTest, AKubeletIsLookedAtWhereItsRootIsNamed) {
     config.state_dir = folder.path();
     EXPECT_FALSE(pressure_of(config));
     config.images_dir = "/images";
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("images-dir: expected also kubelet-root"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("images-dir: requires kubelet-root"));
     config.kubelet_root = "/kubelet";
     EXPECT_THAT(validate(config), IsEmpty());
     const auto pressure = pressure_of(config).value();
@@ -105,7 +105,8 @@ TEST(AgentConfigTest, GuestsAreWatchedInOnePlace) {
     EXPECT_THAT(validate(config), IsEmpty());
 
     config.guests_uri = "qemu:///system";
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("pods-dir: expected one place"));
+    EXPECT_THAT(all_of(validate(config)),
+                HasSubstr("pods-dir: cannot be combined with guests-uri"));
     config.guests_uri.clear();
     config.pods_dir = "pods";
     EXPECT_THAT(all_of(validate(config)), HasSubstr("pods-dir: expected an absolute path"));
@@ -116,7 +117,7 @@ TEST(AgentConfigTest, HookNeedsLaunchersAndAPathThatASocketMayHave) {
     AgentConfig config;
     config.state_dir = folder.path();
     config.hook_socket = "/var/run/kubevirt/plugins/virt-scout.sock";
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("hook-socket: expected also pods-dir"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("hook-socket: requires pods-dir"));
 
     config.pods_dir = "/pods";
     EXPECT_THAT(validate(config), IsEmpty());
@@ -146,7 +147,7 @@ TEST(AgentConfigTest, RefusesPlaintextToAnotherMachine) {
     EXPECT_THAT(all_of(validate(config)), HasSubstr("TLS"));
 
     config.tls_ca = "/ca.pem";
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("expected also tls-cert tls-key"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("missing: tls-cert tls-key"));
     config.tls_ca.clear();
     config.plaintext = true;
     EXPECT_THAT(all_of(validate(config)), HasSubstr("plaintext is refused"));
@@ -164,8 +165,7 @@ TEST(AgentConfigTest, ATokenGoesOverTlsInThePlaceOfACertificate) {
     config.state_dir = folder.path();
     config.aggregator_address = "scout.example:9286";
     config.tls_ca = "/ca.pem";
-    EXPECT_THAT(all_of(validate(config)),
-                HasSubstr("expected also tls-cert tls-key, or token-file"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("missing: tls-cert tls-key, or token-file"));
 
     std::ostringstream out;
     std::ostringstream err;
@@ -177,12 +177,12 @@ TEST(AgentConfigTest, ATokenGoesOverTlsInThePlaceOfACertificate) {
     EXPECT_EQ(security_of(config).tls.value().side, wire::TlsSide::client);
 
     config.tls_cert = "/cert.pem";
-    EXPECT_THAT(all_of(validate(config)),
-                HasSubstr("token-file: expected one proof of who this agent is, found a token and "
-                          "a certificate"));
+    EXPECT_THAT(
+        all_of(validate(config)),
+        HasSubstr("token-file: expected one credential, found both a token and a certificate"));
     config.tls_cert.clear();
     config.tls_ca.clear();
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("token-file: expected also tls-ca"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("token-file: requires tls-ca"));
 }
 
 TEST(AgentConfigTest, ATokenNeverGoesOverPlaintext) {
@@ -192,11 +192,11 @@ TEST(AgentConfigTest, ATokenNeverGoesOverPlaintext) {
     config.token_file = "/token";
     config.aggregator_address = "127.0.0.1:9286";
     config.plaintext = true;
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("a token goes over TLS only, and plaintext"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("a token requires TLS, but plaintext"));
 
     config.plaintext = false;
     config.aggregator_address = "unix:/run/virt-scout/agents.sock";
-    EXPECT_THAT(all_of(validate(config)), HasSubstr("a token goes over TLS only, and a unix"));
+    EXPECT_THAT(all_of(validate(config)), HasSubstr("a token requires TLS, which a unix"));
 
     config.aggregator_address.clear();
     EXPECT_THAT(validate(config), IsEmpty()) << "it goes nowhere";
@@ -208,7 +208,7 @@ TEST(AgentConfigTest, ServesWithTlsOnlyWhereACertificateIsSigned) {
     config.state_dir = folder.path();
     config.listen_https = "9292";
     EXPECT_THAT(all_of(validate(config)),
-                HasSubstr("listen-https: expected also aggregator-address and token-file"));
+                HasSubstr("listen-https: requires aggregator-address and token-file"));
     EXPECT_THAT(all_of(validate(config)), HasSubstr("found 9292"));
 
     config.listen_https = "0.0.0.0:9292";

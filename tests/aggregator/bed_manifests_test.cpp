@@ -281,12 +281,12 @@ TEST_F(BedManifestsTest, TheFenceLeavesTheAggregatorNothingOfANodeButItsLevel) {
     EXPECT_THAT(refusal("fence-a", labels("kubevirt.io/schedulable", "false")),
                 HasSubstr("changes only kubevirt/host-model-migratability-level"));
     EXPECT_THAT(refusal("fence-a", labels("kubevirt.io/schedulable", nullptr)),
-                HasSubstr("changes only"));
+                HasSubstr("may change only"));
     const std::string level_key{cluster::level_label};
     EXPECT_THAT(refusal("fence-a", labels(level_key, "101")), HasSubstr("from 0 to 100"));
     EXPECT_THAT(refusal("fence-a", labels(level_key, "007")), HasSubstr("from 0 to 100"));
     EXPECT_THAT(refusal("fence-a", {{"spec", {{"unschedulable", true}}}}),
-                HasSubstr("nothing else of it"));
+                HasSubstr("and nothing else"));
     EXPECT_THAT(
         refusal("fence-a", annotations("a", "b")),
         HasSubstr("changes only virt-scout.io/cpu-profile and virt-scout.io/cpu-profile-be"));
@@ -312,7 +312,7 @@ TEST_F(BedManifestsTest, TheFenceHoldsForAccountsOfThatNameInEveryNamespace) {
 
     ASSERT_TRUE(
         run_until([&] { return !refusal(who, target("fence-b"), labels("else", "x")).empty(); }));
-    EXPECT_THAT(refusal(who, target("fence-b"), labels("else", "x")), HasSubstr("changes only"));
+    EXPECT_THAT(refusal(who, target("fence-b"), labels("else", "x")), HasSubstr("may change only"));
     EXPECT_EQ(refusal(who, target("fence-b"), labels(std::string{cluster::level_label}, "7")), "");
 }
 
@@ -338,17 +338,16 @@ TEST_F(BedManifestsTest, OfItsWebhookTheAggregatorChangesTheBundleAlone) {
                                      {"timeoutSeconds", 30},
                                      {"reinvocationPolicy", "Never"},
                                      {"clientConfig", {{"url", "https://elsewhere.example/"}}}}) {
-        EXPECT_THAT(refusal(who, webhook, with(key, value)), HasSubstr("nothing else of it"))
-            << key;
+        EXPECT_THAT(refusal(who, webhook, with(key, value)), HasSubstr("and nothing else")) << key;
     }
-    EXPECT_THAT(refusal(who, webhook, labels("a", "b")), HasSubstr("nothing else of it"));
+    EXPECT_THAT(refusal(who, webhook, labels("a", "b")), HasSubstr("and nothing else"));
     EXPECT_THAT(refusal(who, webhook, json::value{{"webhooks", json::array{}}}),
-                HasSubstr("nothing else of it"));
+                HasSubstr("and nothing else"));
     auto hooks = test::at(done(client->get(webhook)), "/webhooks");
     hooks.at(0).at("clientConfig").as_object()["caBundle"] = "QUJD";
     // The API server looks at what is in it, the fence has no say.
     EXPECT_THAT(refusal(who, webhook, json::value{{"webhooks", hooks}}),
-                Not(HasSubstr("nothing else of it")));
+                Not(HasSubstr("and nothing else")));
 }
 
 TEST_F(BedManifestsTest, TheSameOfTheWebhookThatIsAskedAboutPolicies) {
@@ -367,14 +366,13 @@ TEST_F(BedManifestsTest, TheSameOfTheWebhookThatIsAskedAboutPolicies) {
     for (const auto& [key, value] : {std::pair<const char*, json::value>{"failurePolicy", "Fail"},
                                      {"matchConditions", json::array{}},
                                      {"clientConfig", {{"url", "https://elsewhere.example/"}}}}) {
-        EXPECT_THAT(refusal(who, webhook, with(key, value)), HasSubstr("nothing else of it"))
-            << key;
+        EXPECT_THAT(refusal(who, webhook, with(key, value)), HasSubstr("and nothing else")) << key;
     }
     auto hooks = test::at(done(client->get(webhook)), "/webhooks");
     hooks.at(0).at("clientConfig").as_object()["caBundle"] = "QUJD";
     // The API server looks at what is in it, the fence has no say.
     EXPECT_THAT(refusal(who, webhook, json::value{{"webhooks", hooks}}),
-                Not(HasSubstr("nothing else of it")));
+                Not(HasSubstr("and nothing else")));
 }
 
 TEST_F(BedManifestsTest, OfItsApiTheAggregatorChangesTheBundleAlone) {
@@ -390,7 +388,7 @@ TEST_F(BedManifestsTest, OfItsApiTheAggregatorChangesTheBundleAlone) {
     for (const auto* spec : {R"({"service":{"name":"other"}})", R"({"groupPriorityMinimum":20000})",
                              R"({"insecureSkipTLSVerify":true,"caBundle":null})"}) {
         EXPECT_THAT(refusal(who, api, json::value{{"spec", json::parse(spec)}}),
-                    HasSubstr("nothing else of it"))
+                    HasSubstr("and nothing else"))
             << spec;
     }
     EXPECT_EQ(refusal(who, api, json::value{{"spec", {{"caBundle", "QUJD"}}}}), "");

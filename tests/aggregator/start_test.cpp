@@ -47,12 +47,12 @@ TEST_F(StartTest, SocketRulesHold) {
 
     auto file = test_config();
     file.query_socket = folder.write("file.sock", "precious");
-    expect_refused(file, "a file that is no socket is there");
+    expect_refused(file, "the path exists and is not a socket");
     EXPECT_TRUE(std::filesystem::exists(file.query_socket));
 
     auto missing = test_config();
     missing.query_socket = folder.path() / "missing" / "query.sock";
-    expect_refused(missing, "its folder must exist");
+    expect_refused(missing, "its directory must exist");
 }
 
 TEST_F(StartTest, SocketIsGoneAfterTheStop) {

@@ -89,11 +89,11 @@ TEST_F(CommandLineTest, RefusesAFileThatIsNamedAndMissing) {
 TEST_F(CommandLineTest, EndsCheckConfigWithZeroForAGoodFileAndTwoForABadOne) {
     folder.write("default.yaml", "count: 6\n");
     EXPECT_EQ(run({"--check-config"}), 0);
-    EXPECT_THAT(out.str(), HasSubstr("good"));
+    EXPECT_THAT(out.str(), HasSubstr("is valid"));
 
     folder.write("default.yaml", "cuont: 6\n");
     EXPECT_EQ(run({"--check-config"}), 2);
-    EXPECT_THAT(err.str(), HasSubstr("unknown key 'cuont'; the nearest known key is 'count'"));
+    EXPECT_THAT(err.str(), HasSubstr("unknown key 'cuont'; the closest match is 'count'"));
 }
 
 TEST_F(CommandLineTest, ListsFaultsOfFileFlagsAndWholeTogether) {
@@ -105,7 +105,7 @@ TEST_F(CommandLineTest, ListsFaultsOfFileFlagsAndWholeTogether) {
     EXPECT_THAT(err.str(), HasSubstr("default.yaml:1: node-name: is needed"));
     EXPECT_THAT(err.str(), HasSubstr("default.yaml:2: unknown key 'wrong'"));
     EXPECT_THAT(err.str(), HasSubstr("default.yaml:3: count: 10 needs TLS"));
-    EXPECT_THAT(err.str(), HasSubstr("unknown flag --cout; the nearest known one is --count"));
+    EXPECT_THAT(err.str(), HasSubstr("unknown flag --cout; the closest match is --count"));
     EXPECT_THAT(err.str(), HasSubstr("unknown flag --frobnicate\n"));
     EXPECT_THAT(err.str(), HasSubstr("stray"));
 }

@@ -68,7 +68,7 @@ TEST_F(SettingsTest, ListsEveryFaultWithItsLineAtOnce) {
 
     ASSERT_THAT(faults, SizeIs(7));
     EXPECT_EQ(faults[0].text,
-              "agent.yaml:1: unknown key 'node-nam'; the nearest known key is 'node-name'");
+              "agent.yaml:1: unknown key 'node-nam'; the closest match is 'node-name'");
     EXPECT_EQ(read("frobnicate: a\n").front().text, "agent.yaml:1: unknown key 'frobnicate'")
         << "nothing is near";
     EXPECT_EQ(faults[1].text,
@@ -83,7 +83,7 @@ TEST_F(SettingsTest, ListsEveryFaultWithItsLineAtOnce) {
 
 TEST_F(SettingsTest, TellsWhatIsWrongWithTextThatIsNoMapping) {
     EXPECT_THAT(read("- a\n- b\n").at(0).text, HasSubstr("agent.yaml:1: expected lines"));
-    EXPECT_THAT(read("a: [1\nb: 2\n").at(0).text, HasSubstr("not YAML"));
+    EXPECT_THAT(read("a: [1\nb: 2\n").at(0).text, HasSubstr("invalid YAML"));
     EXPECT_THAT(read("count: 1\n---\ncount: 2\n").at(0).text, HasSubstr("one YAML document"));
     EXPECT_THAT(read("node-name: [a, b]\n").at(0).text, HasSubstr("expected one value"));
     EXPECT_THAT(read("? [a]\n: b\n").at(0).text, HasSubstr("expected a key"));
@@ -93,7 +93,7 @@ TEST_F(SettingsTest, TellsWhatIsWrongWithTextThatIsNoMapping) {
 
 TEST_F(SettingsTest, SurvivesHostileText) {
     EXPECT_THAT(read(std::string(config_limit + 1, ' ')).at(0).text, HasSubstr("at most"));
-    EXPECT_THAT(read(std::string(100'000, '[')).at(0).text, HasSubstr("not YAML"));
+    EXPECT_THAT(read(std::string(100'000, '[')).at(0).text, HasSubstr("invalid YAML"));
     EXPECT_THAT(read("a: &a [x,x]\nb: &b [*a,*a]\nc: &c [*b,*b]\n"), SizeIs(3));
     EXPECT_THAT(read(std::string("node-name: \xff\xfe\x00 x", 16)), SizeIs(testing::Le(1U)));
 }

@@ -32,12 +32,12 @@ TEST_F(StateFolderTest, FileAndRelativePathAreTold) {
     const auto file = folder.write("file", "precious");
 
     for (const auto& path : {file, file / "below"}) {
-        EXPECT_THAT(state_folder_fault(path), HasSubstr("which is no folder: choose another"));
+        EXPECT_THAT(state_folder_fault(path),
+                    HasSubstr("which is not a directory: choose another"));
         const auto made = make_state_folder(path);
         ASSERT_FALSE(made);
         EXPECT_EQ(made.error().code, Errc::invalid);
-        EXPECT_THAT(made.error().message,
-                    HasSubstr("expected a folder that this process may write"));
+        EXPECT_THAT(made.error().message, HasSubstr("expected a writable directory"));
     }
     EXPECT_THAT(state_folder_fault("state"), HasSubstr("expected an absolute path"));
     EXPECT_FALSE(make_state_folder("/proc/virt-scout"));

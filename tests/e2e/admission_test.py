@@ -151,8 +151,8 @@ class AdmissionTest(ClusterTest):
             return self.as_account("aggregator", "delete", "pod", "-n", "shop", "--dry-run=server", name)
 
         # A new policy is in force a moment after it was stored.
-        self.until(lambda: "no pod in which a VM runs" in delete("virt-launcher-arrived"))
-        self.assertIn("no pod in which a VM runs", delete("virt-launcher-settled"))
+        self.until(lambda: "may not delete a pod in which a VM runs" in delete("virt-launcher-arrived"))
+        self.assertIn("may not delete a pod in which a VM runs", delete("virt-launcher-settled"))
         self.assertIn("deleted", delete("virt-launcher-waiting"))
 
     def test_the_aggregators_eviction_cannot_delete_a_pod(self):

@@ -307,7 +307,7 @@ class DistributionsTest(DaemonsTest):
         self.make_host("base")
         put(self.host / "var/lib/virt-scout/embed/etc/qemu.conf", 'user = "+0"\ngroup = "+0"\n')
         self.start_agent("base", libvirt="qemu:///embed")
-        self.until(lambda: re.search("source=embedded|no usable answer", self.whole_log()), 180)
+        self.until(lambda: re.search("source=embedded|failed to probe the hypervisor", self.whole_log()), 180)
         self.assertIn("source=embedded", self.whole_log())
 
 

@@ -227,7 +227,7 @@ class EvacuationTest(StoryTest):
         self.tell_mark_without_answer()
         # The outage lasts until the stop is held and the leader has failed to carry out an order for this VMI.
         self.assertEqual(self.event("vm", "hook")["answer"], "veto")
-        self.until(lambda: re.search(rf"order answered step=\S+ vmi_uid={uid} ", self.whole_log_of("n1")))
+        self.until(lambda: re.search(rf"command completed step=\S+ vmi_uid={uid} ", self.whole_log_of("n1")))
         self.tell_bed("start apiserver")
         self.assertEqual(self.end_of()["event"], "moved")
         self.assertEqual(self.told("vm", "acpi"), [])

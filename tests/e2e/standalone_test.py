@@ -118,7 +118,7 @@ class StandaloneTest(DaemonsTest):
                     stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30,
                     check=False)
                 self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
-                self.assertIn("--state-dir: expected a folder that this process may write",
+                self.assertIn("--state-dir: expected a writable directory",
                               done.stderr)
                 self.assertNotIn("ready", done.stdout)
         self.assertEqual(file.read_text(), "precious")
@@ -167,9 +167,9 @@ class StandaloneTest(DaemonsTest):
         for peer in peers:
             self.addCleanup(peer.close)
             peer.connect(str(place))
-        while "connections have to wait" not in log.read_text() and time.monotonic() < until:
+        while "failed to accept a connection" not in log.read_text() and time.monotonic() < until:
             time.sleep(0.05)
-        self.assertIn("connections have to wait", log.read_text())
+        self.assertIn("failed to accept a connection", log.read_text())
         for peer in peers:
             peer.close()
         asked = subprocess.run(

@@ -156,12 +156,12 @@ class Faults(TwoClustersTest):
         self.assertIn("does not allow", result["message"])
 
     def test_only_imported_peers_are_dialled_and_no_local_addresses(self):
-        self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
-        self.assertIn("give --to", East.scoutctl("preflight", "shop/db").stderr)
+        self.assertIn("only connects to imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
+        self.assertIn("set --to", East.scoutctl("preflight", "shop/db").stderr)
         self.assertIn("name of a node", East.scoutctl("probe", "e1", "e2,metadata.name!=x").stderr)
         self.addCleanup(East.know, West)
         East.know(West, "--host=10.83.0.240/28", hosts=[])
-        self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", f"--to={East.address}:22").stderr)
+        self.assertIn("only connects to imported peers", East.scoutctl("preflight", "shop/db", f"--to={East.address}:22").stderr)
         self.assertEqual(self.check()["overallResult"], "Pass")
         dialled = []
         self.listen(("127.0.0.1", 9287), dialled.append)

@@ -217,7 +217,7 @@ class FaultTest(NodesTest):
         for node in self.cluster.nodes:
             agent = self.cluster.agent_on(node)
             until(f"the agent on {node.name} has a profile", lambda agent=agent: re.search(
-                r"this node can run source=embedded .* digest=[0-9a-f]{64}", self.cluster.log_of(agent)), 45)
+                r"node capabilities detected source=embedded .* digest=[0-9a-f]{64}", self.cluster.log_of(agent)), 45)
 
     def test_a_vm_with_virtiofs_moves(self):
         self.scene.add_vm("vm", share="data", move_seconds=5)

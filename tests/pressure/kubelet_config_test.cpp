@@ -213,7 +213,7 @@ TEST(KubeletConfigTest, WhatIsWrongIsNamedWithItsFileAndField) {
     EXPECT_THAT(refusal("shutdownGracePeriod: ten"), HasSubstr("shutdownGracePeriod"));
     EXPECT_THAT(refusal("shutdownGracePeriodByPodPriority: [{priority: 1}]"),
                 HasSubstr("shutdownGracePeriodSeconds"));
-    EXPECT_THAT(refusal("a: [\n"), HasSubstr("not YAML"));
+    EXPECT_THAT(refusal("a: [\n"), HasSubstr("invalid YAML"));
     const auto other = parse_kubelet_config(
         {.main = {{.name = "x", .text = "kind: Config\napiVersion: v1\n"}}, .drop_ins = {}});
     EXPECT_THAT(other.error().message,

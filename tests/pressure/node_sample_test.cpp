@@ -86,7 +86,7 @@ TEST(NodeSampleTest, WithoutTheirCgroupOrALimitOfItPodsHaveNoSignal) {
     tree.folder().write("cgroup/kubepods.slice/memory.max", "max\n");
     const auto without = read_node(tree.roots(), "");
     EXPECT_FALSE(without.room.contains(allocatable));
-    EXPECT_THAT(without.faults.at("pods"), HasSubstr("a limit of memory"));
+    EXPECT_THAT(without.faults.at("pods"), HasSubstr("a memory limit"));
 
     tree.folder().write("cgroup/kubepods.slice/memory.max", "many\n");
     EXPECT_THAT(read_node(tree.roots(), "").faults.at("pods"), HasSubstr("memory.max"));

@@ -111,7 +111,7 @@ TEST_F(PodStorageTest, WhatIsMoreThanIsCountedIsNotKnown) {
     auto found = read();
     ASSERT_FALSE(found);
     EXPECT_EQ(found.error().code, Errc::invalid);
-    EXPECT_THAT(found.error().message, HasSubstr("more files"));
+    EXPECT_THAT(found.error().message, HasSubstr("too many files"));
     EXPECT_EQ(left, 100'000U - most_pod_entries);
 
     fs::remove(volume("a/0"));

@@ -169,7 +169,7 @@ def admission_rows(cluster, aggregator, go):
     authority = f"{cluster.folder}/ca.crt"
     Path(authority).write_text(cluster.kubectl("get", "configmap", "-n", "virt-scout",
                                                "virt-scout-ca", "-o", r"jsonpath={.data.ca\.crt}"))
-    aggregator.said("settings in force .*level 30 is required")
+    aggregator.said("settings applied .*level 30 is required")
     # No Service leads to the aggregator here: the migration that it is asked about is not refused, and
     # nobody is waited for.
     cluster.kubectl("delete", "mutatingwebhookconfiguration", "virt-scout-target")

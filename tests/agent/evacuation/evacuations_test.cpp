@@ -130,7 +130,7 @@ TEST_F(EvacuationsTest, NothingIsHeldWithoutRulesOrInAnotherMode) {
     tell("a");
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("p1"), HasSubstr("it would be held and moved"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("the stop would be delayed and the VM migrated"));
     EXPECT_EQ(state_of("p1"), "released");
     EXPECT_THAT(steps, IsEmpty());
 
@@ -151,7 +151,7 @@ TEST_F(EvacuationsTest, ObservedVmThatWouldNotBeMovedSaysWhy) {
     settle();
     tell("a");
     settle();
-    EXPECT_THAT(reason_of("p1"), HasSubstr("would not be held: its eviction strategy is None"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("would not be delayed: its eviction strategy is None"));
 }
 
 TEST_F(EvacuationsTest, LeaderThatDoesNotAnswerIsWaitedForNoLongerThanASecond) {
@@ -186,7 +186,7 @@ TEST_F(EvacuationsTest, LeaderThatIsLostReleasesAfterItsPatience) {
     EXPECT_EQ(allowed("a"), false);
     live(2s);
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(evacuations->text(), HasSubstr("no leader"));
+    EXPECT_THAT(evacuations->text(), HasSubstr("no aggregator leader"));
 }
 
 TEST_F(EvacuationsTest, OrdersOfALostStreamAreGivenAnewAndOldAnswersPassedOver) {

@@ -141,7 +141,7 @@ TEST_F(HookTest, MarkedVmIsHeldWithWordsAndOthersAreNot) {
 
     const auto held = call(vmi_json("uid-a"));
     EXPECT_EQ(held.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-    EXPECT_THAT(held.error_message(), HasSubstr("virt-scout moves this VM first: deciding"));
+    EXPECT_THAT(held.error_message(), HasSubstr("virt-scout is migrating this VM first: deciding"));
     EXPECT_THAT(held.error_message(), HasSubstr("the hold ends after 35.0 s"));
     EXPECT_TRUE(call(vmi_json("uid-b")).ok());
     EXPECT_THAT(metrics(), HasSubstr(R"(virt_scout_agent_hook_calls_total{answer="vetoed"} 1)"));
@@ -175,7 +175,7 @@ TEST_F(HookTest, LauncherThatNeedsItsTimeIsAskedAgainAndNotForEver) {
     const auto begun = clock.steady();
     const auto held = call(vmi_json("uid-a"));
     EXPECT_FALSE(held.ok());
-    EXPECT_THAT(held.error_message(), HasSubstr("has not said whether it was told to stop"));
+    EXPECT_THAT(held.error_message(), HasSubstr("has not reported whether it is stopping"));
     const auto hold_ends_by = clock.steady() + Evacuations::silent_limit;
     EXPECT_FALSE(call(vmi_json("uid-b")).ok());
     EXPECT_TRUE(test::wait_until([this, hold_ends_by] {
@@ -195,7 +195,7 @@ TEST_F(HookTest, LauncherThatAnswersLateIsHeardAtTheNextQuestion) {
     say("p9", test::domain_of("a", true));
     const auto held = call(vmi_json("uid-a"));
     EXPECT_FALSE(held.ok());
-    EXPECT_THAT(held.error_message(), testing::Not(HasSubstr("has not said")));
+    EXPECT_THAT(held.error_message(), testing::Not(HasSubstr("has not reported")));
 }
 
 TEST_F(HookTest, HowFastItsGuestWritesIsMeasuredOfWhoIsToldToStop) {
@@ -286,7 +286,7 @@ TEST_F(HookTest, StaleSocketIsReplacedAndAnotherFileIsNot) {
             timer.expires_after(10ms);
             co_await timer.async_wait(as_result);
         }
-        EXPECT_THAT(server.trouble(), HasSubstr("a file that is no socket is there"));
+        EXPECT_THAT(server.trouble(), HasSubstr("the path exists and is not a socket"));
         co_await running.close();
         co_await server.stop(&pool);
     };

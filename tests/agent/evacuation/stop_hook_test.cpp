@@ -260,7 +260,7 @@ TEST_F(StopHookTest, ObserveModeReportsAGuestThatIsAlreadyShuttingDown) {
     settle();
     tell("a");
     settle();
-    EXPECT_THAT(reason_of("p1"), HasSubstr("it would be held and moved"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("the stop would be delayed and the VM migrated"));
 }
 
 TEST_F(StopHookTest, TheLeaderIsToldWhenToCancelWithoutTheAgent) {

@@ -21,8 +21,8 @@ TEST_F(KubeletTimesTest, TheKubeletsConfigurationIsFollowed) {
     make("nonsense");
     look();
     EXPECT_THAT(watch->pressure().outlooks(), SizeIs(6));
-    EXPECT_THAT(log.str(), HasSubstr("kubelet's defaults are in force"));
-    EXPECT_THAT(health.text(), HasSubstr("pressure is not known in full: "));
+    EXPECT_THAT(log.str(), HasSubstr("using the kubelet's defaults"));
+    EXPECT_THAT(health.text(), HasSubstr("pressure data is incomplete: "));
     tree.folder().write("kubelet/config.yaml", memory_alone);
     clock.advance(59s);
     look();
@@ -36,7 +36,7 @@ TEST_F(KubeletTimesTest, TheKubeletsConfigurationIsFollowed) {
     clock.advance(61s);
     look();
     EXPECT_THAT(watch->pressure().outlooks(), SizeIs(2));
-    EXPECT_THAT(log.str(), HasSubstr("the one before is in force"));
+    EXPECT_THAT(log.str(), HasSubstr("using the previous configuration"));
 }
 
 TEST_F(KubeletTimesTest, TheKubeletsGraceIsThatOfNow) {
@@ -111,7 +111,7 @@ TEST_F(KubeletTimesTest, AKubeletWithoutAFileIsNotKnown) {
     EXPECT_THAT(report.trouble,
                 AllOf(HasSubstr("expected the kubelet's configuration at " + config_file.string()),
                       HasSubstr("set kubelet-config")));
-    EXPECT_THAT(log.str(), Not(HasSubstr("guests ask for more time")));
+    EXPECT_THAT(log.str(), Not(HasSubstr("guests request more time")));
     // One that goes away later is still in force.
     tree.folder().write("kubelet/config.yaml", memory_alone);
     look_after(61s);
@@ -154,7 +154,7 @@ TEST_F(KubeletTimesTest, AKubeletThatDoesNotWaitGivesNothing) {
     launchers = {{.pod_uid = "aa-1", .guest = "shop/db", .vm_grace = 30s}};
     look();
     EXPECT_THAT(metrics(), Not(HasSubstr("virt_scout_kubelet_shutdown_grace_seconds ")));
-    EXPECT_THAT(log.str(), HasSubstr("given=nothing, the kubelet does not wait"));
+    EXPECT_THAT(log.str(), HasSubstr("given=none (the kubelet does not wait)"));
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ TEST_F(PressureWatchTest, ARampIsToldHalfAMinuteAheadInLogMetricsAndHealth) {
                std::floor(hit) - 2);
     ASSERT_THAT(begun, SizeIs(1));
     EXPECT_GE(hit - begun.front(), 30);
-    EXPECT_THAT(log.str(), AllOf(HasSubstr("node pressure is coming signal=memory.available"),
+    EXPECT_THAT(log.str(), AllOf(HasSubstr("node pressure is expected signal=memory.available"),
                                  HasSubstr("kind=hard"), HasSubstr("pods_get_at_most=1s")));
     EXPECT_THAT(health.text(), AllOf(HasSubstr("ready\n"),
                                      HasSubstr("node pressure: memory.available reaches in ")));
@@ -42,7 +42,7 @@ TEST_F(PressureWatchTest, ARampIsToldHalfAMinuteAheadInLogMetricsAndHealth) {
               HasSubstr("virt_scout_pressure_swap_used_bytes 1572864")));
 
     follow([](double) { return 16 * gibibyte; }, 200);
-    EXPECT_THAT(log.str(), HasSubstr("node pressure is over signal=memory.available"));
+    EXPECT_THAT(log.str(), HasSubstr("node pressure has cleared signal=memory.available"));
     EXPECT_THAT(metrics(), Not(HasSubstr("virt_scout_pressure_seconds_to_threshold{")));
     EXPECT_THAT(health.text(), Not(HasSubstr("node pressure:")));
 }
@@ -132,19 +132,19 @@ TEST_F(PressureWatchTest, WhatPodsMayTakeIsTold) {
         look_after(1s);
     }
     EXPECT_THAT(log.str(),
-                AllOf(HasSubstr("node pressure is coming signal=allocatableMemory.available"),
+                AllOf(HasSubstr("node pressure is expected signal=allocatableMemory.available"),
                       HasSubstr("first=shop/aa-1"), Not(HasSubstr("signal=memory.available"))));
     EXPECT_THAT(metrics(),
                 HasSubstr("virt_scout_pressure_capacity{signal=\"allocatableMemory.available\"}"));
-    EXPECT_THAT(health.text(), Not(HasSubstr("not known")));
+    EXPECT_THAT(health.text(), Not(HasSubstr("incomplete")));
 
     std::filesystem::remove_all(tree.roots().cgroups / "kubepods.slice");
     look_after(1s);
-    EXPECT_THAT(health.text(), HasSubstr("pressure is not known in full: pods: "));
+    EXPECT_THAT(health.text(), HasSubstr("pressure data is incomplete: pods: "));
     tree.folder().write("kubelet/config.yaml", memory_alone + "enforceNodeAllocatable: []\n");
     look_after(61s);
     look_after(1s);
-    EXPECT_THAT(health.text(), Not(HasSubstr("not known")));
+    EXPECT_THAT(health.text(), Not(HasSubstr("incomplete")));
 }
 
 TEST_F(PressureWatchTest, LaunchersAreRankedAsFarAsTheNodeKnows) {
@@ -237,7 +237,7 @@ TEST_F(PressureWatchTest, WhatCannotBeReadIsToldOnceAndCounted) {
                                  HasSubstr("virt_scout_pressure_looks_total 3"),
                                  Not(HasSubstr("_available{signal=\"memory.available\"}"))));
     EXPECT_TRUE(health.ready());
-    EXPECT_THAT(health.text(), HasSubstr("pressure is not known in full: memory: "));
+    EXPECT_THAT(health.text(), HasSubstr("pressure data is incomplete: memory: "));
 }
 
 TEST_F(PressureWatchTest, NoLookIsBegunWhileAnotherHangs) {
@@ -250,7 +250,7 @@ TEST_F(PressureWatchTest, NoLookIsBegunWhileAnotherHangs) {
     loop.poll();
     look();
     EXPECT_FALSE(ended);
-    EXPECT_THAT(health.text(), HasSubstr("still hangs"));
+    EXPECT_THAT(health.text(), HasSubstr("still blocked"));
     release.set_value();
     while (!ended && loop.run_one() > 0) {
     }

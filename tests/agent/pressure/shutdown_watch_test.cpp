@@ -85,7 +85,7 @@ TEST_F(ShutdownWatchTest, APodHasTheShutdownsTimeWhileTheNodeShutsDownAndOnlyThe
     EXPECT_TRUE(knows_nothing_bad()) << health.text();
 
     logind.prepare(true);
-    ASSERT_TRUE(says("node shutdown: the node shuts down")) << health.text();
+    ASSERT_TRUE(says("node shutdown: the node is shutting down")) << health.text();
     EXPECT_TRUE(down);
     EXPECT_EQ(begun, 50s);
     EXPECT_EQ(watch->grace(), 50s);
@@ -106,7 +106,7 @@ TEST_F(ShutdownWatchTest, WhatIsKnownOfAShutdownOutlivesTheLockAndTheBus) {
     start();
     ASSERT_TRUE(reaches([this] { return !watch->grace().has_value(); }));
     logind->prepare(true);
-    ASSERT_TRUE(says("the node shuts down"));
+    ASSERT_TRUE(says("the node is shutting down"));
     logind->set_kubelet_delays(false);
     loop.run_for(300ms);
     EXPECT_EQ(watch->grace(), 50s);
@@ -120,7 +120,7 @@ TEST_F(ShutdownWatchTest, AnAgentThatStartsInTheMiddleOfAShutdownSeesIt) {
     test::FakeLoginManager logind(bus->socket());
     logind.preparing = true;
     start();
-    ASSERT_TRUE(says("the node shuts down"));
+    ASSERT_TRUE(says("the node is shutting down"));
     EXPECT_EQ(begun, 50s);
 }
 
@@ -130,7 +130,7 @@ TEST_F(ShutdownWatchTest, WhatIsLeftIsToldOnceMoreWhenTheKubeletIsKnown) {
     logind.preparing = true;
     const auto says_later = std::exchange(kubelet, std::nullopt);
     start();
-    ASSERT_TRUE(says("the node shuts down"));
+    ASSERT_TRUE(says("the node is shutting down"));
     ASSERT_EQ(begun, std::nullopt);
 
     kubelet = says_later;
@@ -150,9 +150,9 @@ TEST_F(ShutdownWatchTest, AKubeletWithoutALockGivesNothingWhateverItsConfigurati
     test::FakeLoginManager logind(bus->socket());
     logind.set_kubelet_delays(false);
     start();
-    ASSERT_TRUE(says("holds no delay lock of logind")) << health.text();
+    ASSERT_TRUE(says("holds no logind delay lock")) << health.text();
     logind.prepare(true);
-    ASSERT_TRUE(says("the node shuts down"));
+    ASSERT_TRUE(says("the node is shutting down"));
     EXPECT_EQ(watch->grace(), std::nullopt);
     EXPECT_TRUE(down);
     EXPECT_EQ(begun, std::nullopt);
@@ -166,7 +166,7 @@ TEST_F(ShutdownWatchTest, AKubeletThatIsNotKnownIsNotJudged) {
     ASSERT_TRUE(reaches([this] { return watch->login().has_value(); }));
     EXPECT_TRUE(knows_nothing_bad()) << health.text();
     logind.prepare(true);
-    ASSERT_TRUE(says("the node shuts down"));
+    ASSERT_TRUE(says("the node is shutting down"));
     EXPECT_TRUE(down);
     EXPECT_EQ(begun, std::nullopt);
 }
@@ -181,7 +181,7 @@ TEST_F(ShutdownWatchTest, StepsByPriorityAreHeldToLogindsLimitAndLockToo) {
     start();
     ASSERT_TRUE(says("delay a shutdown by 320 s, but logind waits 310 s at most")) << health.text();
     logind.set_kubelet_delays(false);
-    EXPECT_TRUE(says("holds no delay lock of logind")) << health.text();
+    EXPECT_TRUE(says("holds no logind delay lock")) << health.text();
 }
 
 TEST_F(ShutdownWatchTest, LogindWaitsNoLongerThanItsOwnLimit) {
@@ -190,7 +190,7 @@ TEST_F(ShutdownWatchTest, LogindWaitsNoLongerThanItsOwnLimit) {
     start();
     ASSERT_TRUE(says("logind waits 5 s at most")) << health.text();
     logind.prepare(true);
-    ASSERT_TRUE(says("the node shuts down"));
+    ASSERT_TRUE(says("the node is shutting down"));
     EXPECT_EQ(watch->grace(), 5s);
     EXPECT_EQ(begun, 5s);
 }
@@ -200,14 +200,14 @@ TEST_F(ShutdownWatchTest, WhatNoSignalTellsIsAskedAgain) {
     test::FakeLoginManager logind(bus->socket());
     logind.set_kubelet_delays(false);
     start();
-    ASSERT_TRUE(says("holds no delay lock"));
+    ASSERT_TRUE(says("holds no logind delay lock"));
     logind.set_kubelet_delays(true);
     EXPECT_TRUE(knows_nothing_bad()) << health.text();
 }
 
 TEST_F(ShutdownWatchTest, WithoutLogindWhatAShutdownWouldGiveIsTaken) {
     start();
-    ASSERT_TRUE(says("node shutdown: it would not be seen: logind: ")) << health.text();
+    ASSERT_TRUE(says("node shutdown: a shutdown cannot be detected: logind: ")) << health.text();
     EXPECT_EQ(watch->grace(), 50s);
 }
 
@@ -225,7 +225,7 @@ TEST_F(ShutdownWatchTest, ABusThatComesLaterIsFound) {
     const auto socket = bus->socket();
     std::filesystem::rename(socket, socket.string() + "-away");
     start();
-    ASSERT_TRUE(says("it would not be seen: ")) << health.text();
+    ASSERT_TRUE(says("a shutdown cannot be detected: ")) << health.text();
     EXPECT_THAT(health.text(), HasSubstr(socket.string()));
     std::filesystem::rename(socket.string() + "-away", socket);
     test::FakeLoginManager logind(socket);

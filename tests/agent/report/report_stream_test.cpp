@@ -141,8 +141,8 @@ TEST_F(ReportStreamTest, TellsThatAnAddressTakesNoReports) {
     ASSERT_FALSE(answer);
     EXPECT_EQ(answer.error().code, Errc::invalid);
     EXPECT_EQ(answer.error().message,
-              "report: this address takes no reports: expected an aggregator's listen-grpc (its "
-              "query-socket takes questions only)");
+              "report: this address does not accept reports: expected an aggregator's listen-grpc "
+              "(its query-socket only serves queries)");
 }
 
 TEST_F(ReportStreamTest, FailsSoonWhereNobodyListens) {

@@ -302,14 +302,14 @@ protected:
 };
 
 TEST_F(ReporterLogTest, TellsARefusalFromAnAggregatorThatIsAway) {
-    EXPECT_THAT(told(), HasSubstr("[warning] no reports are taken for now, trying again "
+    EXPECT_THAT(told(), HasSubstr("[warning] the aggregator is not accepting reports; retrying "
                                   "reason=\"connection refused\""));
     for (const auto code : {Errc::refused, Errc::invalid, Errc::not_found, Errc::internal}) {
         link.end = {code, "give it another name"};
         const auto text = told();
-        EXPECT_THAT(text, HasSubstr("[error] the aggregator refuses this agent's reports, trying "
-                                    "again reason=\"give it another name\" to_do="));
-        EXPECT_EQ(count(text, "trying again"), 1U);
+        EXPECT_THAT(text, HasSubstr("[error] the aggregator refuses this agent's reports; retrying "
+                                    "reason=\"give it another name\" to_do="));
+        EXPECT_EQ(count(text, "retrying"), 1U);
     }
 }
 
@@ -317,14 +317,14 @@ TEST_F(ReporterLogTest, OwnFailuresAreNotPutOnTheAggregator) {
     for (const auto code : {Errc::not_found, Errc::unavailable}) {
         link.cannot_open = Error{code, "/nope/ca: No such file"};
         const auto text = told();
-        EXPECT_THAT(text, HasSubstr("[error] this agent cannot report, trying again "
-                                    "reason=\"/nope/ca: No such file\" to_do="));
-        EXPECT_EQ(count(text, "trying again"), 1U);
+        EXPECT_THAT(text, HasSubstr("[error] this agent cannot report; retrying reason=\"/nope/ca: "
+                                    "No such file\" to_do="));
+        EXPECT_EQ(count(text, "retrying"), 1U);
     }
     link.cannot_open.reset();
     link.send_throws = true;
-    EXPECT_THAT(told(), HasSubstr("[error] this agent cannot report, trying again "
-                                  "reason=\"no such length\""));
+    EXPECT_THAT(told(),
+                HasSubstr("[error] this agent cannot report; retrying reason=\"no such length\""));
 }
 
 TEST_F(ReporterLogTest, ReasonThatIsAnotherEachTimeIsToldOnceAMinute) {
@@ -346,7 +346,7 @@ TEST_F(ReporterLogTest, RefusalAfterEachWelcomeIsToldOnceAMinute) {
 
     const auto text = told();
 
-    EXPECT_GE(count(text, "the aggregator takes reports"), 100U);
+    EXPECT_GE(count(text, "the aggregator is accepting reports"), 100U);
     EXPECT_LE(count(text, "[error]"), 60U);
 }
 

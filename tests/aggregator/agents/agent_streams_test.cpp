@@ -369,7 +369,7 @@ TEST_F(AgentStreamsTest, ACertificateIsForTheNodeOfTheHello) {
                                               {.name = "n1", .now = clock.wall()}),
               X509_V_OK);
 
-    EXPECT_THAT(say(ask).certificate().error(), HasSubstr("a moment ago"));
+    EXPECT_THAT(say(ask).certificate().error(), HasSubstr("too frequent"));
     clock.advance(10s);
     EXPECT_NE(say(ask).certificate().chain(), "");
     EXPECT_TRUE(sink.ended.empty());
@@ -387,7 +387,7 @@ TEST_F(AgentStreamsTest, OutsideOfAClusterNoCertificateIsSignedAndReportsGoOn) {
 
     say(1, ask);
 
-    EXPECT_THAT(sink.sent[1].back().certificate().error(), HasSubstr("in no cluster"));
+    EXPECT_THAT(sink.sent[1].back().certificate().error(), HasSubstr("not in a cluster"));
     full(1, small_host());
     EXPECT_TRUE(sink.ended.empty());
 }

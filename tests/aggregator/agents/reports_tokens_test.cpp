@@ -140,7 +140,7 @@ TEST_F(ReportsTokensTest, AReportForAnotherNodeThanTheTokensIsRefused) {
     const auto status = agent->finish();
     EXPECT_EQ(status.error_code(), grpc::StatusCode::PERMISSION_DENIED);
     EXPECT_EQ(status.error_message(),
-              "a report for node n2 is refused: the token is of pod scout/agent-x on node n1: "
+              "a report for node n2 is refused: the token belongs to pod scout/agent-x on node n1: "
               "node-name must be the name of the node that the pod runs on");
 }
 

@@ -163,7 +163,7 @@ TEST_F(BedServingCertificatesTest, TwoReplicasAtTheSameTimeEndWithOneAuthority) 
 TEST_F(BedServingCertificatesTest, AStandbyWaitsForTheLeaderAndWritesNothing) {
     const auto standby = start(false);
     ASSERT_TRUE(run_until([&standby] {
-        return standby->certificates.facts().missing.find("the leader makes it") !=
+        return standby->certificates.facts().missing.find("the leader creates it") !=
                std::string::npos;
     }));
 
@@ -231,7 +231,7 @@ TEST_F(BedServingCertificatesTest, ADamagedSecretIsNamedAndMadeAnew) {
     done(client->merge_patch(target("secrets", "Secret"), R"({"data":{"ca.key":null}})"));
     ASSERT_TRUE(run_until([&standby] { return !standby->certificates.facts().trouble.empty(); }));
     EXPECT_THAT(standby->certificates.facts().trouble,
-                HasSubstr("Secret " + space + "/virt-scout-ca is damaged"));
+                HasSubstr("Secret " + space + "/virt-scout-ca is corrupt"));
     EXPECT_EQ(standby->certificates.facts().missing, "");
     EXPECT_EQ(standby->served, served);
 

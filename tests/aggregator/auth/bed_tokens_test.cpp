@@ -84,10 +84,10 @@ TEST_F(BedTokensTest, OtherTokensOfTheClusterAreRefusedWithTheirReasons) {
     EXPECT_THAT(reason(token_of(space, "virt-scout-agent", "", bound)),
                 HasSubstr("expected one for audience virt-scout, found one for "));
     EXPECT_THAT(reason(token_of(space, "default", "virt-scout", other)),
-                HasSubstr("expected one of account " + space + "/virt-scout-agent, found one of " +
+                HasSubstr("expected service account " + space + "/virt-scout-agent, found " +
                           space + "/default"));
     EXPECT_THAT(reason(token_of(space, "virt-scout-agent", "virt-scout")),
-                HasSubstr("expected one that is bound to a pod on a node, found no pod"));
+                HasSubstr("expected a token bound to a pod on a node, found no pod"));
     EXPECT_EQ(owners->reviews(), 0U);
 }
 
@@ -98,7 +98,7 @@ TEST_F(BedTokensTest, TheTokenOfAPodThatIsGoneIsRefused) {
                      .object = {.space = space, .name = "agent-on-four"}};
     done(client->remove(std::move(pod), {}));
 
-    EXPECT_THAT(reason(token), HasSubstr("the API server does not take it"));
+    EXPECT_THAT(reason(token), HasSubstr("rejected by the API server"));
 }
 
 TEST_F(BedTokensTest, WithoutTheRightToReviewNobodyIsToldToGoAway) {

@@ -142,10 +142,10 @@ TEST_F(ClusterTokenOwnersTest, TokensThatAreRefusedHereCostTheApiServerNothing) 
 
     for (const auto& [said, reason] :
          {std::pair{account,
-                    "expected one of account scout/virt-scout-agent, found one of "
-                    "scout/other: run the agent under that account"},
-          std::pair{space, "found one of default/virt-scout-agent"},
-          std::pair{unbound, "expected one that is bound to a pod on a node, found no pod in it"},
+                    "expected service account scout/virt-scout-agent, found scout/other: run the "
+                    "agent under that account"},
+          std::pair{space, "found default/virt-scout-agent"},
+          std::pair{unbound, "expected a token bound to a pod on a node, found no pod in it"},
           std::pair{homeless, "found no node in it: project it into the agent's pod"},
           std::pair{audience, "found one for other"}}) {
         const auto error = refusal(signer.sign(said));
@@ -166,7 +166,7 @@ TEST_F(ClusterTokenOwnersTest, WhatTheApiServerRefusesIsAskedAgainOnlyAfterAWhil
     for (int i = 0; i < 3; ++i) {
         const auto error = refusal(text);
         EXPECT_EQ(error.code, Errc::refused);
-        EXPECT_THAT(error.message, HasSubstr("the API server does not take it (\"pod is gone\")"));
+        EXPECT_THAT(error.message, HasSubstr("rejected by the API server (\"pod is gone\")"));
     }
     EXPECT_EQ(api.reviews.size(), 1U);
     clock.advance(10s);

@@ -128,7 +128,8 @@ TEST(FrontProxySubjectTest, WithoutTheProxysCertificateHeadersAreNothing) {
 
     for (const auto& [client, reason] :
          {std::pair{"", "expected a certificate of the API server's front proxy, found none"},
-          std::pair{"admin", "found one of admin: requestheader-allowed-names"}}) {
+          std::pair{"admin",
+                    "found one for admin: this name is not in requestheader-allowed-names"}}) {
         const auto subject = subject_of(settings, request(admin, client));
         ASSERT_FALSE(subject);
         EXPECT_EQ(subject.error().code, Errc::refused);
@@ -215,7 +216,7 @@ TEST_F(FrontProxyTest, NobodyIsBelievedOnceTheSettingsAreGone) {
 
     const auto user = jane();
     ASSERT_FALSE(user);
-    EXPECT_THAT(user.error().message, HasSubstr("found none: the API server makes it"));
+    EXPECT_THAT(user.error().message, HasSubstr("found none: the API server creates it"));
     EXPECT_THAT(authorities, ElementsAre("proxies", ""));
 }
 

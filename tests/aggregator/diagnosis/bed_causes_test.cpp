@@ -207,7 +207,7 @@ TEST_F(BedCausesTest, WhoWantedAMigrationIsWrittenOnItThroughTheFence) {
     EXPECT_EQ(note(evacuation, "virt-scout.io/migration-cause"), "drain");
     EXPECT_EQ(note(evacuation, "kubevirt.io/evacuationMigration"), node);
     ASSERT_TRUE(run_until([this] { return !told("MigrationRequested").empty(); }));
-    EXPECT_THAT(told("MigrationRequested"), HasSubstr("wanted by drain"));
+    EXPECT_THAT(told("MigrationRequested"), HasSubstr("requested by drain"));
 
     set_status(
         kube::resources::migrations(), evacuation,

@@ -84,7 +84,7 @@ TEST_F(MigrationCausesTest, OnEachMigrationItIsWrittenWhoWantedIt) {
     ASSERT_TRUE(run_until([this] { return !told("MigrationRequested").empty(); }));
     EXPECT_THAT(told("MigrationRequested"),
                 ElementsAre(AllOf(HasSubstr("web: migration kubevirt-evacuation-x"),
-                                  HasSubstr("wanted by drain"))));
+                                  HasSubstr("requested by drain"))));
     EXPECT_EQ(history.moves("shop", "web").size(), 1U);
 }
 
@@ -208,7 +208,7 @@ TEST_F(MigrationCausesTest, WhatIsSeenLateOfATaintPutsItRightOnce) {
     ASSERT_TRUE(run_until([this] { return written(evacuation).size() == 2; }));
     EXPECT_EQ(cause_of(evacuation), "taint");
     ASSERT_TRUE(run_until([this] { return told("MigrationRequested").size() == 2; }));
-    EXPECT_THAT(told("MigrationRequested").back(), HasSubstr("wanted by taint"));
+    EXPECT_THAT(told("MigrationRequested").back(), HasSubstr("requested by taint"));
     EXPECT_EQ(history.moves("shop", "web").front().request.requester, Requester::taint);
 
     evacuate({{"phase", "Running"}}, {{"virt-scout.io/migration-cause", "taint"}});

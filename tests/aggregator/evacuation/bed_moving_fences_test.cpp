@@ -114,12 +114,13 @@ TEST_F(BedMovingFencesTest, OfPluginsTheHookThatAsksOurAgentsIsLeft) {
     EXPECT_EQ(apply(with("condition", without_two)), "");
 
     for (const auto& condition : {R"(1 / 0 == 1)", R"(vmi.status.phase == "Running")", ""}) {
-        EXPECT_THAT(apply(with("condition", condition)), HasSubstr("node hook asks")) << condition;
+        EXPECT_THAT(apply(with("condition", condition)), HasSubstr("node hook may only call"))
+            << condition;
     }
-    EXPECT_THAT(apply(with("socket", "/var/run/other.sock")), HasSubstr("node hook asks"));
-    EXPECT_THAT(apply(with("timeout", "300s")), HasSubstr("node hook asks"));
+    EXPECT_THAT(apply(with("socket", "/var/run/other.sock")), HasSubstr("node hook may only call"));
+    EXPECT_THAT(apply(with("timeout", "300s")), HasSubstr("node hook may only call"));
     EXPECT_THAT(apply(with("permittedHooks", {"PreVMStop", "PreVMStart"})),
-                HasSubstr("node hook asks"));
+                HasSubstr("node hook may only call"));
     auto more = good;
     more.at("spec").as_object()["domainHooks"] = json::array{json::object{}};
     EXPECT_NE(apply(more), "");
@@ -129,24 +130,25 @@ TEST_F(BedMovingFencesTest, OfAVmiTheMarkAndOurAnnotationAreLeft) {
     EXPECT_EQ(patch(R"({"metadata":{"annotations":{"virt-scout.io/released":"now"}}})"), "");
     EXPECT_EQ(patch(R"({"status":{"evacuationNodeName":"n1"}})"), "");
 
-    EXPECT_THAT(patch(R"({"status":{"evacuationNodeName":"n2"}})"), HasSubstr("but the one"));
+    EXPECT_THAT(patch(R"({"status":{"evacuationNodeName":"n2"}})"),
+                HasSubstr("only from its current node"));
     EXPECT_THAT(patch(R"({"status":{"nodeName":"n2"}})"), HasSubstr("only evacuationNodeName"));
     EXPECT_THAT(patch(R"({"status":{"phase":null}})"), HasSubstr("only evacuationNodeName"));
     EXPECT_THAT(patch(R"({"metadata":{"annotations":{"kubevirt.io/eviction-source":"x"}}})"),
-                HasSubstr("changes only virt-scout.io/released"));
-    EXPECT_THAT(patch(R"({"metadata":{"annotations":{"a":null}}})"), HasSubstr("changes only"));
-    EXPECT_THAT(patch(R"({"metadata":{"labels":{"a":"b"}}})"), HasSubstr("nothing else of it"));
+                HasSubstr("may change only these VMI annotations: virt-scout.io/released"));
+    EXPECT_THAT(patch(R"({"metadata":{"annotations":{"a":null}}})"), HasSubstr("may change only"));
+    EXPECT_THAT(patch(R"({"metadata":{"labels":{"a":"b"}}})"), HasSubstr("and nothing else"));
     EXPECT_THAT(patch(R"({"metadata":{"finalizers":["a.example/b"]}})"),
-                HasSubstr("nothing else of it"));
-    EXPECT_THAT(patch(R"({"spec":{"evictionStrategy":"None"}})"), HasSubstr("nothing else of it"));
+                HasSubstr("and nothing else"));
+    EXPECT_THAT(patch(R"({"spec":{"evictionStrategy":"None"}})"), HasSubstr("and nothing else"));
 }
 
 TEST_F(BedMovingFencesTest, PlainMigrationsAreMadeAndRemovedUntilTheyEnd) {
     EXPECT_EQ(make_move({{"generateName", "virt-scout-"}}, {{"vmiName", "web"}}), "");
-    EXPECT_THAT(make_move({{"name", "other"}}, {{"vmiName", "web"}}), HasSubstr("is called"));
+    EXPECT_THAT(make_move({{"name", "other"}}, {{"vmiName", "web"}}), HasSubstr("must be named"));
     EXPECT_THAT(make_move({{"generateName", "virt-scout-"}},
                           {{"vmiName", "web"}, {"priority", "system-critical"}}),
-                HasSubstr("no more"));
+                HasSubstr("may specify only its VMI"));
     for (const auto* phase : {"Running", "Succeeded"}) {
         const std::string name = phase[0] == 'R' ? "runs" : "over";
         create(kube::resources::migrations(), shop,
@@ -184,19 +186,20 @@ TEST_F(BedMovingFencesTest, OfAMigrationOfOthersTheAnnotationsThatSayWhoWantedIt
     EXPECT_EQ(note(R"({"metadata":{"annotations":{"virt-scout.io/migration-cause":null}}})"), "");
 
     EXPECT_THAT(note(R"({"metadata":{"annotations":{"virt-scout.io/migration-cause":"moon"}}})"),
-                HasSubstr("words that there are"));
+                HasSubstr("must use known values"));
     EXPECT_THAT(note(R"({"metadata":{"annotations":{"virt-scout.io/migration-mode":"Fast"}}})"),
-                HasSubstr("words that there are"));
+                HasSubstr("must use known values"));
     EXPECT_THAT(note(R"({"metadata":{"annotations":{"virt-scout.io/requested-by":")" +
                      std::string(300, 'x') + R"("}}})"),
-                HasSubstr("words that there are"));
-    EXPECT_THAT(note(R"({"metadata":{"annotations":{"kubevirt.io/evacuationMigration":"n1"}}})"),
-                HasSubstr("changes only virt-scout.io/migration-cause"));
-    EXPECT_THAT(note(R"({"metadata":{"annotations":{"a":null}}})"), HasSubstr("changes only"));
-    EXPECT_THAT(note(R"({"metadata":{"labels":{"a":"b"}}})"), HasSubstr("nothing else of it"));
+                HasSubstr("must use known values"));
+    EXPECT_THAT(
+        note(R"({"metadata":{"annotations":{"kubevirt.io/evacuationMigration":"n1"}}})"),
+        HasSubstr("may change only these migration annotations: virt-scout.io/migration-cause"));
+    EXPECT_THAT(note(R"({"metadata":{"annotations":{"a":null}}})"), HasSubstr("may change only"));
+    EXPECT_THAT(note(R"({"metadata":{"labels":{"a":"b"}}})"), HasSubstr("and nothing else"));
     EXPECT_THAT(note(R"({"metadata":{"finalizers":["a.example/b"]}})"),
-                HasSubstr("nothing else of it"));
-    EXPECT_THAT(note(R"({"spec":{"vmiName":"db"}})"), HasSubstr("nothing else of it"));
+                HasSubstr("and nothing else"));
+    EXPECT_THAT(note(R"({"spec":{"vmiName":"db"}})"), HasSubstr("and nothing else"));
     EXPECT_THAT(refusal(call(own->merge_patch({.resource = kube::resources::migrations(),
                                                .object = theirs.object,
                                                .subresource = "status"},
@@ -224,8 +227,8 @@ TEST_F(BedMovingFencesTest, OfPoliciesThoseOfSingleMovesAreMadeAndRemoved) {
     };
     ASSERT_TRUE(run_until([&] { return !make(other("theirs")).empty(); }));
     EXPECT_EQ(make(good), "");
-    EXPECT_THAT(make(other("theirs")), HasSubstr("is called virt-scout-move-"));
-    EXPECT_THAT(make(other("virt-scout-move-u-2")), HasSubstr("is called virt-scout-move-"));
+    EXPECT_THAT(make(other("theirs")), HasSubstr("must be named virt-scout-move-"));
+    EXPECT_THAT(make(other("virt-scout-move-u-2")), HasSubstr("must be named virt-scout-move-"));
     policy.selectors.vmi.erase("kubevirt.io/nodeName");
     EXPECT_THAT(make(cluster::move_policy_body(policy, "u-1", {})), HasSubstr("one node"));
     policy.selectors.space.clear();
@@ -281,7 +284,7 @@ TEST_F(BedMovingFencesTest, OfPoliciesOfUsersThoseAreRemovedThatSayWhenTheyEnd) 
         {"spec", {{"selectors", json::object{}}}}};
     EXPECT_THAT(
         refusal(call(own->create({.resource = kind, .object = {}}, json::serialize(made), trial))),
-        HasSubstr("is called virt-scout-move-"))
+        HasSubstr("must be named virt-scout-move-"))
         << "users make them, with their own rights";
 }
 
@@ -295,11 +298,11 @@ TEST_F(BedMovingFencesTest, OfPodsLaunchersAreEvictedAndTargetsRemoved) {
         return answer ? std::string{} : answer.error().text;
     };
     EXPECT_EQ(evict("virt-launcher-web-a"), "");
-    EXPECT_THAT(evict("etcd-0"), HasSubstr("launchers alone"));
+    EXPECT_THAT(evict("etcd-0"), HasSubstr("only launcher pods"));
     EXPECT_EQ(remove(kube::resources::pods(), "virt-launcher-web-b"), "");
     EXPECT_THAT(remove(kube::resources::pods(), "virt-launcher-web-a"),
-                HasSubstr("but targets of migrations"));
-    EXPECT_THAT(remove(kube::resources::pods(), "etcd-0"), HasSubstr("but targets"));
+                HasSubstr("only the target pods of migrations"));
+    EXPECT_THAT(remove(kube::resources::pods(), "etcd-0"), HasSubstr("only the target pods"));
 }
 
 TEST_F(BedMovingFencesTest, MigrationsAheadOfPressureAreOurs) {

@@ -107,7 +107,7 @@ TEST_F(EvacuationDeskTest, OfTooManyMessagesTheLastCountsALittleLater) {
     EXPECT_FALSE(desk->names("vmi db"));
     order(1, 1, "dry-run", {}, "db");
     EXPECT_EQ(result(1, 1).outcome(), v1::EvacuationResult::UNAVAILABLE);
-    EXPECT_THAT(result(1, 1).text(), HasSubstr("too many messages"));
+    EXPECT_THAT(result(1, 1).text(), HasSubstr("too many evacuation reports"));
     EXPECT_EQ(desk->counters().foreign, 0U);
 
     clock.advance(1s);

@@ -156,7 +156,7 @@ TEST_F(EvacuationOrdersTest, ALauncherThatIsNamedAnewIsProvenAnew) {
     begin();
     name_as("db", "vmi web", "pod of web");
     order(1, 1, "read-vmi");
-    expect_refused("no launcher of VMI");
+    expect_refused("not a launcher pod of VMI");
 }
 
 TEST_F(EvacuationOrdersTest, AVmOfAnotherNodeIsRefused) {
@@ -165,7 +165,7 @@ TEST_F(EvacuationOrdersTest, AVmOfAnotherNodeIsRefused) {
     begin();
     name(1, "held", {"db"});
     order(1, 1, "evict", {}, "db");
-    expect_refused("no launcher of VMI");
+    expect_refused("not a launcher pod of VMI");
 }
 
 TEST_F(EvacuationOrdersTest, AVmThatRunsElsewhereByNowIsRefused) {
@@ -181,7 +181,7 @@ TEST_F(EvacuationOrdersTest, AVmThatWasNotNamedIsRefused) {
     put_pod("virt-launcher-db-a", "db", "n1");
     begin();
     order(1, 1, "create-move", {}, "db");
-    expect_refused("not among the evacuations of node n1");
+    expect_refused("not being evacuated from node n1");
 }
 
 TEST_F(EvacuationOrdersTest, TheLauncherOfAnotherVmIsRefused) {
@@ -190,7 +190,7 @@ TEST_F(EvacuationOrdersTest, TheLauncherOfAnotherVmIsRefused) {
     begin();
     name_as("web", "vmi web", "pod of db");
     order(1, 1, "evict");
-    expect_refused("no launcher of VMI");
+    expect_refused("not a launcher pod of VMI");
 }
 
 TEST_F(EvacuationOrdersTest, OnlyItsOwnMigrationsAreDeleted) {
@@ -199,7 +199,7 @@ TEST_F(EvacuationOrdersTest, OnlyItsOwnMigrationsAreDeleted) {
     put_move("of-web", "web", "Running");
     begin();
     order(1, 1, "delete-move", "of-db");
-    expect_refused("migration of-db is of VMI db");
+    expect_refused("migration of-db belongs to VMI db");
     order(1, 2, "delete-move", "none");
     EXPECT_EQ(result(1, 2).outcome(), Result::UNAVAILABLE);
     order(1, 3, "delete-move", "of-web");

@@ -148,7 +148,7 @@ TEST_F(MovePoliciesTest, NoneIsMadeForAMoveThatWasHandedOff) {
     EXPECT_TRUE(facts(1).back().vmi().handed_off());
     order(1, 1, "escalate", "2");
     EXPECT_EQ(result(1, 1).outcome(), Result::REFUSED);
-    EXPECT_THAT(result(1, 1).text(), HasSubstr("handed off already"));
+    EXPECT_THAT(result(1, 1).text(), HasSubstr("already handed off"));
     EXPECT_TRUE(made.empty());
 
     handed_off["completed"] = true;

@@ -321,7 +321,7 @@ TEST_F(BedFirstPlacementTest, ALevelThatNoNodeHasIsToldOnTheVmiButNotByADryRun) 
     EXPECT_EQ(at(ours[0], "/regarding/uid"), json::value(vmi_uid));
     EXPECT_THAT(
         json::serialize(at(ours[0], "/note")),
-        testing::AllOf(HasSubstr("the best there is is 50, on 2 of "), Not(HasSubstr(space))));
+        testing::AllOf(HasSubstr("the highest level is 50, on 2 of "), Not(HasSubstr(space))));
 }
 
 /// Of a KubeVirt whose object has the proposal's fields, and that is upgraded to one while we run.

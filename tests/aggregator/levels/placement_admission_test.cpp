@@ -251,7 +251,7 @@ TEST_F(PlacementAdmissionTest, UntilTheClusterIsKnownPodsPassWithAWarning) {
     const auto response = ask({});
 
     EXPECT_EQ(patch_of(response), "");
-    EXPECT_THAT(warnings_of(response), ElementsAre(HasSubstr("has been read yet")));
+    EXPECT_THAT(warnings_of(response), ElementsAre(HasSubstr("not fully loaded yet")));
     EXPECT_THAT(warnings_of(ask({.affinity = "null"})), IsEmpty());
     EXPECT_EQ(admission.counters().warned, 1U);
 }
@@ -264,8 +264,8 @@ TEST_F(PlacementAdmissionTest, ALevelThatNoNodeHasIsToldToTheVmi) {
 
     EXPECT_NE(patch_of(response), "");
     EXPECT_THAT(warnings_of(response),
-                ElementsAre(HasSubstr("51 or above, which the KubeVirt object requires; the best "
-                                      "there is is 50, on 2 of 3;")));
+                ElementsAre(HasSubstr("51 or above, which the KubeVirt object requires; the "
+                                      "highest level is 50, on 2 of 3;")));
     const auto& told = written();
     ASSERT_EQ(told.size(), 1U);
     const auto& note = told[0].note;
@@ -276,7 +276,7 @@ TEST_F(PlacementAdmissionTest, ALevelThatNoNodeHasIsToldToTheVmi) {
                                                      .uid = "v1"}));
     EXPECT_TRUE(note.warning);
     EXPECT_EQ(note.reason, "NoNodeWithMigratabilityLevel");
-    EXPECT_THAT(note.note, HasSubstr("best there is is 50, on 2 of 3;"));
+    EXPECT_THAT(note.note, HasSubstr("highest level is 50, on 2 of 3;"));
 }
 
 TEST_F(PlacementAdmissionTest, TheVmiIsToldOnceThoughTheServerAsksTwice) {
@@ -314,7 +314,7 @@ TEST_F(PlacementAdmissionTest, ADryRunTellsOnlyWhoeverAsks) {
     const auto response = ask({.dry_run = true});
 
     EXPECT_NE(patch_of(response), "");
-    EXPECT_THAT(warnings_of(response), ElementsAre(HasSubstr("best there is is 50")));
+    EXPECT_THAT(warnings_of(response), ElementsAre(HasSubstr("highest level is 50")));
     EXPECT_EQ(events.waiting(), 0U);
 }
 

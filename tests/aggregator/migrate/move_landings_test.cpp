@@ -121,9 +121,9 @@ TEST_F(MoveLandingsTest, AnotherNodeIsToldWithWhatItLacksAndWhy) {
     EXPECT_EQ(note.reason, "MigrationLandedElsewhere");
     EXPECT_EQ(note.regarding.name, "web");
     EXPECT_TRUE(note.warning);
-    EXPECT_THAT(note.note, AllOf(HasSubstr("m1 brought it to node n2"),
+    EXPECT_THAT(note.note, AllOf(HasSubstr("m1 placed the VM on node n2"),
                                  HasSubstr("disk=ssd (it has disk=hdd)"), Not(HasSubstr("zone")),
-                                 HasSubstr("what the VM asks for itself wins: disk")));
+                                 HasSubstr("the VM's own constraints take precedence: disk")));
 }
 
 TEST_F(MoveLandingsTest, TermsCountWhicheverCarrierTheyAreIn) {

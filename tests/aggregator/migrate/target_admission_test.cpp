@@ -157,7 +157,7 @@ TEST_F(TargetAdmissionTest, TheStateOfTheWorldIsWarnedOf) {
     EXPECT_TRUE(to_itself.at("allowed").as_bool());
     EXPECT_NE(patch_of(to_itself), "");
     EXPECT_THAT(warnings_of(to_itself),
-                ElementsAre(HasSubstr("only the node on which the VM runs has disk In (ssd)")));
+                ElementsAre(HasSubstr("only the VM's current node has disk In (ssd)")));
 
     const auto nowhere =
         ask_about_move(migration_with("matchExpressions: [{key: gpu, operator: Exists}]"));
@@ -217,7 +217,7 @@ TEST_F(TargetAdmissionTest, WhatTakesLongHasItsShareOfTheLoop) {
 
     const auto refused = ask(large);
     EXPECT_FALSE(refused.at("allowed").as_bool());
-    EXPECT_THAT(json::serialize(refused), HasSubstr("try again in some seconds"));
+    EXPECT_THAT(json::serialize(refused), HasSubstr("try again in a few seconds"));
     const auto small = ask(migration_with(on_ssd));
     EXPECT_TRUE(small.at("allowed").as_bool());
     EXPECT_THAT(warnings_of(small), IsEmpty()) << "the scheduler says it";
@@ -230,7 +230,7 @@ TEST_F(TargetAdmissionTest, WhatTakesLongHasItsShareOfTheLoop) {
     server.then_body(200, json::serialize(large));
     const auto not_now = ask_pod();
     EXPECT_FALSE(not_now.at("allowed").as_bool()) << "virt-controller makes it again";
-    EXPECT_THAT(json::serialize(not_now), HasSubstr("try again in some seconds"));
+    EXPECT_THAT(json::serialize(not_now), HasSubstr("try again in a few seconds"));
     know_migration(migration_with(on_ssd));
     EXPECT_NE(patch_of(ask_pod()), "");
     EXPECT_EQ(server.requests().size(), 1U) << "a small one is aimed by what is known";
@@ -326,7 +326,7 @@ TEST_F(TargetAdmissionTest, OtherQuestionsChangeNothing) {
     EXPECT_THAT(warnings_of(response_of(post_move(test::review({.kind = "Pod", .object = {}})))),
                 ElementsAre(HasSubstr("see the rules of the webhook")));
     EXPECT_THAT(warnings_of(response_of(post_pod(test::review({.kind = "Pod", .object = {}})))),
-                ElementsAre(HasSubstr("not of a migration that carries a term")));
+                ElementsAre(HasSubstr("does not belong to a targeted migration")));
     EXPECT_EQ(admission.moves().refused, 1U);
     EXPECT_EQ(admission.pods().refused, 1U);
 }

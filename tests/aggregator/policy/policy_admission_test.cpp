@@ -232,7 +232,7 @@ TEST_F(PolicyAdmissionTest, UntilOthersAreKnownItIsSaidThatTheyAreNot) {
 
     EXPECT_TRUE(response.at("allowed").as_bool());
     EXPECT_THAT(warnings_of(response), ElementsAre(HasSubstr("m is milli"), HasSubstr("no limit"),
-                                                   HasSubstr("not compared with others")));
+                                                   HasSubstr("not compared with other policies")));
 }
 
 TEST_F(PolicyAdmissionTest, WhatIsNoQuestionIsRefused) {
@@ -258,7 +258,7 @@ TEST_F(PolicyAdmissionTest, WhatNoPolicyLooksLikePassesSoon) {
     }
 
     EXPECT_THAT(warnings_of(ask_about(policy("a", deep))),
-                ElementsAre(HasSubstr("the policy is not looked at: expected a map as JSON")));
+                ElementsAre(HasSubstr("the policy was not checked: expected a JSON object")));
     const std::string large(std::size_t{1} << 20U, 'x');
     EXPECT_THAT(warnings_of(ask_about(policy("a", choosing({{"large", large}})))),
                 ElementsAre(HasSubstr("expected at most 131072 bytes, found 10")));

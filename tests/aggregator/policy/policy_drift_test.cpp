@@ -87,7 +87,7 @@ TEST_F(PolicyDriftTest, AnotherChoiceIsToldAndCounted) {
     EXPECT_EQ(note.regarding.name, "web");
     EXPECT_TRUE(note.warning);
     EXPECT_THAT(note.note, HasSubstr("with policy a"));
-    EXPECT_THAT(note.note, HasSubstr("it would be policy b"));
+    EXPECT_THAT(note.note, HasSubstr("virt-scout predicted policy b"));
 
     compared = 2;
     hand_off("m-2", "");

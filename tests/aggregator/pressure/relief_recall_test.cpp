@@ -113,7 +113,7 @@ TEST_F(ReliefRecallTest, AMoveThatIsPendingWithATargetPodIsNotInVain) {
     pass(5min);
     ASSERT_THAT(deletes, SizeIs(1));
     ASSERT_TRUE(run_until([this] { return recorded.records.size() >= 2; }));
-    EXPECT_THAT(recorded.records[1].note.note, HasSubstr("not expected to run short"));
+    EXPECT_THAT(recorded.records[1].note.note, HasSubstr("pressure is no longer expected"));
 }
 
 TEST_F(ReliefRecallTest, AMoveOnWhichAStoppingVmReliesIsNotTakenBack) {

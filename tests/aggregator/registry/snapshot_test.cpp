@@ -245,7 +245,7 @@ TEST(SnapshotFileTest, WhatWouldNotBeReadAgainIsNotWritten) {
     const auto stored = store_snapshot(path, text);
 
     ASSERT_FALSE(stored);
-    EXPECT_NE(stored.error().message.find("would be read again"), std::string::npos);
+    EXPECT_NE(stored.error().message.find("can be loaded"), std::string::npos);
     EXPECT_EQ(load_snapshot(path).value(), "before");
 }
 

@@ -70,7 +70,7 @@ TEST_F(BedScoutConfigTest, TheServerRefusesWhatWouldNotBeObeyed) {
     };
 
     EXPECT_EQ(refusal("default", {}), "");
-    EXPECT_THAT(refusal("other", {}), HasSubstr("only the ScoutConfig 'default' is in force"));
+    EXPECT_THAT(refusal("other", {}), HasSubstr("the ScoutConfig must be named 'default'"));
     EXPECT_THAT(refusal("default", levels("layer", "all")), HasSubstr("spec.levels.layer"));
     EXPECT_THAT(refusal("default", levels("cordonedFor", "10")), HasSubstr("cordonedFor"));
     EXPECT_THAT(refusal("default", levels("notReadyFor", "25h")), HasSubstr("24h at most"));

@@ -431,7 +431,7 @@ TEST_F(HttpsClientsTest, WithoutReadableAuthoritiesNobodyIsKnown) {
         ASSERT_FALSE(used);
         EXPECT_EQ(used.error().code, Errc::invalid);
         EXPECT_THAT(used.error().message,
-                    StartsWith("authorities of clients: expected certificates in PEM form"));
+                    StartsWith("client CAs: expected certificates in PEM form"));
         EXPECT_EQ(who(), unknown);
     }
 }

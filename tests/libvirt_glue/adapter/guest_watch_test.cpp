@@ -172,7 +172,7 @@ TEST(StuckLibvirtTest, CostsOneThreadAndACounterUntilItComesBack) {
 
     EXPECT_EQ(live.hypervisor->counters().stuck_calls, 1U);
     EXPECT_EQ(live.pool.abandoned(), 1U);
-    EXPECT_THAT(live.hypervisor->connection().reason, HasSubstr("has not come back"));
+    EXPECT_THAT(live.hypervisor->connection().reason, HasSubstr("has not returned"));
     auto free_thread = [] { return Result<int>(7); };
     EXPECT_EQ(live.ask(offload(live.pool, 10s, std::move(free_thread))).value(), 7);
 

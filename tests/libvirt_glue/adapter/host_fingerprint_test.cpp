@@ -56,7 +56,7 @@ TEST(HostFingerprintTest, NamesAChangeAndWhatItMeansForLabels) {
 
     EXPECT_THAT(changes, ElementsAre(AllOf(StartsWith("microcode changed 0x1 -> 0x2: "),
                                            HasSubstr("until virt-handler restarts")),
-                                     HasSubstr("what the hypervisor can run here changed")));
+                                     HasSubstr("the hypervisor's capabilities changed")));
 }
 
 TEST(HostFingerprintTest, TellsAProfileThatChangedWithoutAnyKnownCause) {

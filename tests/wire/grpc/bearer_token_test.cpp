@@ -35,9 +35,8 @@ TEST(ReadTokenTest, RefusesWhatIsNoTokenAndDoesNotQuoteIt) {
     };
     for (const auto& [text, reason] :
          {Case{"", "found nothing"}, Case{"\n", "found nothing"},
-          Case{"sec ret", "characters that no token has"},
-          Case{"sec\nret", "characters that no token has"},
-          Case{"secret\xff", "characters that no token has"},
+          Case{"sec ret", "invalid characters"}, Case{"sec\nret", "invalid characters"},
+          Case{"secret\xff", "invalid characters"},
           Case{std::string(token_limit + 1, 's'), "at most 6144 bytes, found 6145"},
           Case{std::string(100'000, 's'), "at most 6160"}}) {
         const auto token = read_token(folder.write("token", text));
@@ -99,7 +98,7 @@ TEST_F(TokenOfCallTest, AnythingElseIsRefusedWithWhatToDo) {
     for (const std::string value : {"Basic abc", "Bearer", "abc"}) {
         EXPECT_THAT(call_with({value}), HasSubstr("expected one value \"Bearer\" and a token"));
     }
-    EXPECT_THAT(call_with({"Bearer a b"}), HasSubstr("characters that no token has"));
+    EXPECT_THAT(call_with({"Bearer a b"}), HasSubstr("invalid characters"));
     EXPECT_THAT(call_with({"Bearer " + std::string(token_limit + 1, 's')}),
                 HasSubstr("at most 6144 bytes"));
     EXPECT_THAT(call_with({"Bearer a", "Bearer b"}), HasSubstr("expected"));

@@ -83,7 +83,7 @@ TEST(EndpointTest, PlaintextIsOnlyForWhoAsksForItByName) {
     const auto silent = check_security(loopback, Security{});
     ASSERT_FALSE(silent);
     EXPECT_EQ(silent.error().code, Errc::refused);
-    EXPECT_NE(silent.error().message.find("plaintext by name"), std::string::npos);
+    EXPECT_NE(silent.error().message.find("explicitly enable plaintext"), std::string::npos);
     EXPECT_TRUE(check_security(parse_endpoint("unix:/run/a.sock").value(), Security{}));
 }
 
@@ -104,7 +104,7 @@ TEST(EndpointTest, TlsTakesAllThreeFilesOrNone) {
     ASSERT_FALSE(checked);
     EXPECT_EQ(checked.error().code, Errc::invalid);
     EXPECT_EQ(checked.error().message,
-              "TLS takes tls-ca, tls-cert and tls-key together, expected also tls-cert tls-key");
+              "TLS requires tls-ca, tls-cert and tls-key together; missing: tls-cert tls-key");
 }
 
 TEST(EndpointTest, EachSideTakesItsOwnFilesAndNoOthers) {
@@ -115,13 +115,13 @@ TEST(EndpointTest, EachSideTakesItsOwnFilesAndNoOthers) {
     const Case cases[] = {
         {{.ca = "/ca", .side = TlsSide::client}, ""},
         {{.ca = "/ca", .key = "/k", .side = TlsSide::client},
-         "TLS takes tls-ca alone here, found also tls-key: leave that out"},
-        {{.side = TlsSide::client}, "TLS takes tls-ca alone, expected also tls-ca"},
+         "TLS requires only tls-ca here; unexpected: tls-key; remove it"},
+        {{.side = TlsSide::client}, "TLS requires only tls-ca; missing: tls-ca"},
         {{.certificate = "/c", .key = "/k", .side = TlsSide::server}, ""},
         {{.ca = "/ca", .certificate = "/c", .key = "/k", .side = TlsSide::server},
-         "TLS takes tls-cert and tls-key together here, found also tls-ca: leave that out"},
+         "TLS requires tls-cert and tls-key together here; unexpected: tls-ca; remove it"},
         {{.certificate = "/c", .side = TlsSide::server},
-         "TLS takes tls-cert and tls-key together, expected also tls-key"}};
+         "TLS requires tls-cert and tls-key together; missing: tls-key"}};
     for (const auto& one : cases) {
         Security security;
         security.tls = one.files;
@@ -140,7 +140,7 @@ TEST(EndpointTest, TlsFilesForAUnixSocketAreRefusedAndNotIgnored) {
 
     ASSERT_FALSE(checked);
     EXPECT_EQ(checked.error().code, Errc::refused);
-    EXPECT_NE(checked.error().message.find("leave the TLS files out"), std::string::npos);
+    EXPECT_NE(checked.error().message.find("remove the TLS files"), std::string::npos);
 }
 
 }  // namespace

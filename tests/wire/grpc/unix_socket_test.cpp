@@ -173,12 +173,13 @@ TEST_F(UnixSocketPlaceTest, MissingFolderAndLongPathAreRefused) {
     const auto over = UnixSocketPlace::claim("/" + std::string(107, 'x'));
 
     ASSERT_FALSE(missing);
-    EXPECT_NE(missing.error().message.find("folder must exist"), std::string::npos);
+    EXPECT_NE(missing.error().message.find("directory must exist"), std::string::npos);
     ASSERT_FALSE(over);
     EXPECT_EQ(over.error().code, Errc::invalid);
     const auto tight = UnixSocketPlace::claim("/" + std::string(104, 'x') + "/a");
     ASSERT_FALSE(tight);
-    EXPECT_NE(tight.error().message.find("its folder is 8 bytes too long"), std::string::npos)
+    EXPECT_NE(tight.error().message.find("its directory path is 8 bytes too long"),
+              std::string::npos)
         << tight.error().message;
 }
 
