@@ -227,7 +227,7 @@ class UnknownModelName(CpuTest):
         self.assertEqual(self.compare(new, old, cpu_map), ("cannot", []))
         self.assertEqual(self.compare(old, new, cpu_map), ("can", []))
         advice = self.answer("upgrade-impact", "--before", old, "--after", new, *cpu_map)["advice"]
-        self.assertIn("have CPU model New and cannot go to hosts that were not changed yet", advice)
+        self.assertIn("have CPU model New and cannot migrate to unchanged hosts", advice)
         advice = self.answer("upgrade-impact", "--before", new, "--after", old, *cpu_map)["advice"]
         self.assertRegex(advice, "^restart .* no longer knows CPU model New")
         self.assertNotIn("none needed", advice)
@@ -256,7 +256,7 @@ class LabelsWithoutAMap(CpuTest):
         (answer,) = self.answer("where", "prod/app", *source, exit_code=0)["nodes"]
         self.assertEqual((answer["verdict"], answer["map"]), ("can", None))
         self.scoutctl("migrate", "prod/app", "--dry-run", *source, exit_code=0)
-        self.assertIn("moves 1 of 1", self.scoutctl("drain-plan", "n1", *source).stdout)
+        self.assertIn("migrates 1 of 1", self.scoutctl("drain-plan", "n1", *source).stdout)
         nodes = self.answer("nodes", "--layer", "truth", *source)["nodes"]
         self.assertEqual([(each["level"], each["comparable"]) for each in nodes], [(100, True)] * 2)
 
@@ -418,7 +418,7 @@ class Arm64(CpuTest):
         for words in (["where", "shop/db"], ["why-not", "shop/db", "n2"]):
             self.assertIn("only the stock gate was checked", self.scoutctl(*words, *source, exit_code=0).stdout)
         self.scoutctl("migrate", "shop/db", "--dry-run", *source, exit_code=0)
-        self.assertIn("moves 1 of 1", self.scoutctl("drain-plan", "n1", *source).stdout)
+        self.assertIn("migrates 1 of 1", self.scoutctl("drain-plan", "n1", *source).stdout)
 
     def test_signs_of_different_cpus_leave_it_unknown(self):
         for key in ("node.kubernetes.io/instance-type", "feature.node.kubernetes.io/cpu-cpuid.SVE"):

@@ -273,7 +273,7 @@ class UnknownTest(TwoNodes):
                          ("pending", True, None))
         said = self.table("migrate", VM, "--dry-run", exit_code=3)
         self.assertIn("\nunknown: ", said)
-        self.assertNotRegex(said.split("note:")[0], "pending|wait|given up|fail|cannot take")
+        self.assertNotRegex(said.split("note:")[0], "pending|wait|given up|fail|cannot accept")
 
     def test_an_unknown_node(self):
         self.pod["spec"]["nodeSelector"]["added.example/by-a-webhook"] = "true"

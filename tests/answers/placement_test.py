@@ -127,7 +127,7 @@ class FailedMigrationsTest(PlacementTest):
         find(self.objects, VMI)["status"]["migrationState"] = state
         (step,) = self.ask("drain-plan", "n1")["vms"]
         self.assertEqual(step["target"], "n3")
-        self.assertIn("may send it to n2", step["why"])
+        self.assertIn("may migrate it to n2", step["why"])
 
     def test_kinds_of_refusal(self):
         for message, code, keys, elsewhere in [
@@ -323,7 +323,7 @@ class MissingPodTest(PlacementTest):
     def test_a_vm_that_is_not_migratable_does_not_put_the_others_in_doubt(self):
         vmi, _ = add_vm(self.objects, "pinned", "n1")
         vmi["status"]["conditions"][1] |= {"status": "False", "reason": "DisksNotLiveMigratable"}
-        self.assertNotIn("free resources are not judged", " ".join(self.ask("drain-plan", "n1")["notes"]))
+        self.assertNotIn("free resources are not checked", " ".join(self.ask("drain-plan", "n1")["notes"]))
 
     def test_an_exhausted_quota_is_a_reason_in_every_command(self):
         self.objects.append(quota("prod", {"requests.memory": "100Gi"}, {"requests.memory": "65Gi"}))

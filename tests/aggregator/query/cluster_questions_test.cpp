@@ -226,12 +226,12 @@ TEST_F(GuestWishesTest, ItsOwnAffinityIsObeyed) {
 TEST_F(GuestWishesTest, WhatCannotBeReadIsNotJudgedAndThatIsSaid) {
     const auto answer = where();
     EXPECT_EQ(verdict(answer), "CAN");
-    EXPECT_THAT(json::serialize(answer.at("notes")), HasSubstr("taints other than a cordon's"));
+    EXPECT_THAT(json::serialize(answer.at("notes")), HasSubstr("taints (except cordons)"));
 }
 
 TEST_F(GuestWishesTest, AVmOfTheNameThatWasMadeAnewIsAnotherOne) {
     serve_vmi({}, "another");
-    EXPECT_THAT(json::serialize(where().at("notes")), HasSubstr("taints other than a cordon's"));
+    EXPECT_THAT(json::serialize(where().at("notes")), HasSubstr("taints (except cordons)"));
 }
 
 /// Affinity may go by names of nodes, which are numbers there.

@@ -126,8 +126,8 @@ TEST_F(DrainPlanTest, WhatLeavesTakesRoomOnItsTarget) {
     const auto too_many = plan();
     EXPECT_EQ(steps(too_many).back(), "shop/none: cannot");
     EXPECT_THAT(too_many.steps.back().why,
-                testing::AllOf(HasSubstr("VMs that go before it take its places"),
-                               HasSubstr("memory: 1.0 GiB are asked for")));
+                testing::AllOf(HasSubstr("VMs that migrate earlier fill its targets"),
+                               HasSubstr("memory: 1.0 GiB requested")));
 }
 
 TEST_F(DrainPlanTest, TheHardestToPlaceGoesFirst) {
@@ -158,7 +158,7 @@ TEST_F(DrainPlanTest, SoManyMoveAtOnce) {
     EXPECT_EQ(answer.steps[1].begins, std::chrono::seconds{0});
     EXPECT_EQ(answer.steps[2].begins, std::min(answer.steps[0].takes, answer.steps[1].takes));
     EXPECT_EQ(answer.takes, *answer.steps[2].begins + *answer.steps[2].takes);
-    EXPECT_THAT(summary(answer), HasSubstr("a drain moves 3 of 3 VMs, in about "));
+    EXPECT_THAT(summary(answer), HasSubstr("a drain migrates 3 of 3 VMs, in about "));
 }
 
 TEST_F(DrainPlanTest, WhatStaysComesLastWithTheReason) {
@@ -175,9 +175,10 @@ TEST_F(DrainPlanTest, WhatStaysComesLastWithTheReason) {
     EXPECT_EQ(steps(answer).back(), "shop/stays: cannot");
     EXPECT_THAT(answer.steps.back().why, HasSubstr("DisksNotLiveMigratable"));
     EXPECT_EQ(answer.steps.back().in_drain, InDrain::moved) << "a drain waits for it";
-    EXPECT_THAT(summary(answer),
-                HasSubstr("a drain moves 0 of 2 VMs; 1 would be shut down by a drain; "
-                          "1 stays"));
+    EXPECT_THAT(
+        summary(answer),
+        HasSubstr(
+            "a drain migrates 0 of 2 VMs; 1 would be shut down by a drain; 1 cannot migrate"));
 }
 
 TEST_F(DrainPlanTest, WhatADrainShutsDownIsCountedApartAndGoesAfterTheOthers) {
@@ -191,11 +192,11 @@ TEST_F(DrainPlanTest, WhatADrainShutsDownIsCountedApartAndGoesAfterTheOthers) {
     EXPECT_EQ(answer.steps[1].in_drain, InDrain::shut_down);
     EXPECT_FALSE(answer.steps[1].begins) << "nobody begins it";
     EXPECT_THAT(answer.steps[1].why, HasSubstr("its eviction strategy is None"));
-    EXPECT_THAT(summary(answer), testing::StartsWith("a drain moves 1 of 2 VMs, in about "));
-    EXPECT_THAT(summary(answer), testing::EndsWith("at once; 1 would be shut down by a drain"));
+    EXPECT_THAT(summary(answer), testing::StartsWith("a drain migrates 1 of 2 VMs, in about "));
+    EXPECT_THAT(summary(answer), testing::EndsWith("in parallel; 1 would be shut down by a drain"));
 
     objects.kubevirts.front().eviction_strategy = {};
-    EXPECT_EQ(summary(plan()), "a drain moves 0 of 2 VMs; 2 would be shut down by a drain");
+    EXPECT_EQ(summary(plan()), "a drain migrates 0 of 2 VMs; 2 would be shut down by a drain");
 }
 
 TEST_F(DrainPlanTest, WhatMayBeMovedIfPossibleIsShutDownUnlessItIsMigratable) {
@@ -222,10 +223,11 @@ TEST_F(DrainPlanTest, WhatSomebodyElseHasToMoveIsCountedApartAndBeginsNotByTheDr
     EXPECT_EQ(answer.steps[1].in_drain, InDrain::awaited);
     EXPECT_FALSE(answer.steps[1].begins);
     EXPECT_EQ(answer.steps[1].why,
-              "its eviction strategy is External: a drain waits for somebody else to move it");
+              "its eviction strategy is External: a drain waits for an external controller to "
+              "migrate it");
     EXPECT_THAT(summary(answer),
-                AllOf(testing::StartsWith("a drain moves 1 of 2 VMs, in about "),
-                      testing::EndsWith("; 1 would be waited for until somebody else moves them")));
+                AllOf(testing::StartsWith("a drain migrates 1 of 2 VMs, in about "),
+                      testing::EndsWith("; 1 would wait for an external controller")));
 }
 
 TEST_F(DrainPlanTest, WithoutTheKubeVirtObjectAStrategyOfTheClusterIsNotKnown) {
@@ -238,9 +240,8 @@ TEST_F(DrainPlanTest, WithoutTheKubeVirtObjectAStrategyOfTheClusterIsNotKnown) {
     EXPECT_THAT(steps(answer), ElementsAre("shop/said > b", "shop/unsaid > c"));
     EXPECT_EQ(answer.steps[1].in_drain, InDrain::unknown);
     EXPECT_THAT(answer.steps[1].why, HasSubstr("without the KubeVirt object it is not known"));
-    EXPECT_THAT(summary(answer),
-                AllOf(testing::StartsWith("a drain moves 1 of 2 VMs"),
-                      testing::EndsWith("; of 1 it is not known what a drain does with them")));
+    EXPECT_THAT(summary(answer), AllOf(testing::StartsWith("a drain migrates 1 of 2 VMs"),
+                                       testing::EndsWith("; 1 with unknown eviction strategy")));
     add("huge", 100);
     EXPECT_THAT(plan().steps.back().why,
                 testing::EndsWith("a drain waits for it or shuts it down"));
@@ -260,8 +261,8 @@ TEST_F(DrainPlanTest, LimitOfNoneLetsNoneLeave) {
     EXPECT_FALSE(answer.steps[0].begins);
     EXPECT_EQ(answer.takes.count(), 0);
     EXPECT_EQ(summary(answer),
-              "a drain moves 0 of 2 VMs; 2 stay; parallelOutboundMigrationsPerNode of the KubeVirt "
-              "object is 0: KubeVirt begins no migration");
+              "a drain migrates 0 of 2 VMs; 2 cannot migrate; parallelOutboundMigrationsPerNode of "
+              "the KubeVirt object is 0: KubeVirt starts no migrations");
     limits.outbound_per_node = 2;
     limits.per_cluster = 0;
     EXPECT_THAT(summary(plan()), HasSubstr("; parallelMigrationsPerCluster of "));
@@ -321,9 +322,9 @@ TEST_F(DrainPlanTest, WhatMovesAlreadyGoesWhereItGoes) {
     const auto answer = plan();
 
     EXPECT_THAT(steps(answer), ElementsAre("shop/moving > c"));
-    EXPECT_EQ(answer.steps.front().why, "it moves there already");
+    EXPECT_EQ(answer.steps.front().why, "it is already migrating there");
     objects.vmis.front().eviction_strategy = text("External");
-    EXPECT_THAT(summary(plan()), HasSubstr("a drain moves 1 of 1 VM"));
+    EXPECT_THAT(summary(plan()), HasSubstr("a drain migrates 1 of 1 VM"));
 }
 
 TEST_F(DrainPlanTest, WhatMovesAlreadyIsWaitedFor) {
@@ -349,8 +350,9 @@ TEST_F(DrainPlanTest, MigrationsOfOtherNodesTakeItsPlaces) {
             {.vmi_name = text(std::to_string(i)), .phase = text("Running")});
     }
 
-    EXPECT_THAT(plan().notes, testing::Contains(HasSubstr("5 of the cluster's 5 places: times")));
-    EXPECT_THAT(plan().notes, testing::Not(testing::Contains(HasSubstr("its migration"))));
+    EXPECT_THAT(plan().notes,
+                testing::Contains(HasSubstr("5 of the cluster's 5 migration slots: times")));
+    EXPECT_THAT(plan().notes, testing::Not(testing::Contains(HasSubstr("the migration would"))));
 }
 
 TEST_F(DrainPlanTest, NamesNodesThatKubeVirtMayChooseInVain) {
@@ -358,7 +360,7 @@ TEST_F(DrainPlanTest, NamesNodesThatKubeVirtMayChooseInVain) {
     objects.nodes[2] = test::node_object("c", test::plain_labels("Small"));
 
     EXPECT_THAT(steps(plan()), ElementsAre("shop/one > b"));
-    EXPECT_EQ(plan().steps[0].why, "KubeVirt may send it to c, and it would fail there");
+    EXPECT_EQ(plan().steps[0].why, "KubeVirt may migrate it to c, where it would fail");
 }
 
 /// Its migration has a target pod, and its VMI does not tell of it yet.
@@ -382,7 +384,7 @@ TEST_F(DrainPlanTest, WhatBeginsToMoveTakesRoomOnce) {
 }
 
 TEST_F(DrainPlanTest, WithoutAnyVmiItIsSaidThatNoneIsKnown) {
-    EXPECT_THAT(plan().notes, testing::Contains(HasSubstr("no VMIs at all are known")));
+    EXPECT_THAT(plan().notes, testing::Contains(HasSubstr("no VMIs were found at all")));
 }
 
 TEST_F(DrainPlanTest, OtherVmsAreNoneOfIt) {

@@ -83,7 +83,7 @@ TEST(LabelCheckTest, ALevelThatTheOtherLabelsDoNotComeToIsTold) {
 
     EXPECT_THAT(told(nodes), ElementsAre("wrong: note level: " + std::string{level_label}));
     EXPECT_THAT(nodes.back().findings[0].text,
-                HasSubstr("is 3, by the other labels here it would be 100 (layer stock)"));
+                HasSubstr("is 3, but the other labels give 100 (layer stock)"));
 }
 
 TEST(RealLabelCheckTest, NodesOfARunningKubeVirt) {

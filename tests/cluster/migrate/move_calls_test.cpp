@@ -165,14 +165,14 @@ TEST_F(MoveCallsTest, WhereKubeVirtMakesAnotherOneEachTimeThatIsSaid) {
     const auto endless = cancel();
 
     ASSERT_FALSE(endless);
-    EXPECT_THAT(endless.error().error.message, HasSubstr("m3 goes on"));
+    EXPECT_THAT(endless.error().error.message, HasSubstr("m3 is still running"));
 }
 
 TEST_F(MoveCallsTest, NothingIsDoneInPostCopyNorWithoutAMigration) {
     answer(200, vmi(R"({"migrationState":{"migrationUid":"of m","mode":"PostCopy"}})"));
     const auto post_copy = cancel();
     ASSERT_FALSE(post_copy);
-    EXPECT_THAT(post_copy.error().error.message, HasSubstr("an abort would lose it"));
+    EXPECT_THAT(post_copy.error().error.message, HasSubstr("aborting would lose it"));
 
     answer(200, vmi());
     answer(200, list({move("old", "Succeeded")}));

@@ -243,7 +243,7 @@ TEST_F(MoveForecastTest, WhatCannotBeToldIsNeverACandidate) {
     EXPECT_TRUE(found.uncertain);
     EXPECT_FALSE(found.give_up_seconds);
     EXPECT_THAT(codes(found), ElementsAre("no-candidate", "not-certain"));
-    EXPECT_THAT(texts(found), HasSubstr("b, c, d: it cannot be told"));
+    EXPECT_THAT(texts(found), HasSubstr("b, c, d: unknown"));
 }
 
 TEST_F(MoveForecastTest, CertainNodesSufficeAndTheOthersAreTold) {
@@ -256,7 +256,7 @@ TEST_F(MoveForecastTest, CertainNodesSufficeAndTheOthersAreTold) {
     EXPECT_EQ(found.verdict, MoveVerdict::ok);
     EXPECT_THAT(found.candidates, ElementsAre("b", "d"));
     EXPECT_THAT(codes(found), ElementsAre("gap")) << "KubeVirt would take c, and fail there";
-    EXPECT_THAT(texts(found), HasSubstr("c: KubeVirt would send it there"));
+    EXPECT_THAT(texts(found), HasSubstr("c: KubeVirt would allow the migration"));
 
     to("c");
     EXPECT_EQ(forecast().verdict, MoveVerdict::refused) << "it would not wait, it would fail";

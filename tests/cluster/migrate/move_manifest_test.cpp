@@ -97,7 +97,7 @@ TEST(MoveManifestTest, PatienceIsTheMigrationsOwn) {
     EXPECT_EQ(with("'+-6'").give_up_seconds, 300);
     EXPECT_EQ(with("'-5'").give_up_seconds, 0);
     EXPECT_EQ(with("'9223372036854775808'").give_up_seconds, 300);
-    EXPECT_THAT(with("'1m'").notes, ElementsAre(HasSubstr("passes it over")));
+    EXPECT_THAT(with("'1m'").notes, ElementsAre(HasSubstr("ignores it")));
     EXPECT_EQ(with("'1200'").give_up_seconds, 900) << "the time-out of all pending pods is first";
     const std::string both = ", kubevirt.io/migrationPendingPodTimeoutSeconds: ";
     EXPECT_EQ(with("'1200'" + both + "'1000'").give_up_seconds, 1000);
@@ -188,10 +188,11 @@ INSTANTIATE_TEST_SUITE_P(
 TEST(MoveManifestTest, WhatIsNotOneMigrationIsAnError) {
     const std::vector<std::pair<std::string, const char*>> rows{
         {"", "expected one VirtualMachineInstanceMigration, found nothing"},
-        {manifest_of("") + "---\n" + manifest_of(""), "found 2 documents: judge each by itself"},
+        {manifest_of("") + "---\n" + manifest_of(""),
+         "found 2 documents: check each one separately"},
         {"kind: Pod", "found kind 'Pod'"},
-        {"[1]", "found what has no kind"},
-        {"{}", "found what has no kind"},
+        {"[1]", "found a document without a kind"},
+        {"{}", "found a document without a kind"},
         {"kind: VirtualMachineInstanceMigrationList\nitems: []", "found kind 'Virtual"},
         {"kind: [", "line "},
         {R"({"kind": "VirtualMachineInstanceMigration")", "no JSON"}};

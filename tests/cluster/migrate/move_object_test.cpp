@@ -61,7 +61,7 @@ TEST(AddedSelectorTest, WhatLabelsCannotSayIsRefusedAndNamed) {
     EXPECT_THAT(why(of_term({{"zone", "In", {"a", "b"}}})), HasSubstr("'zone In (a, b)'"));
     EXPECT_THAT(why(of_term({{"disk", "Exists", {}}})), HasSubstr("'disk Exists'"));
     EXPECT_THAT(why(of_term({{"disk", "In", {"ssd"}}, {"disk", "In", {"hdd"}}})),
-                HasSubstr("two values of the label disk"));
+                HasSubstr("two values for the label disk"));
     const auto named = [&why](const char* name) {
         return why(of_term({}, {{"metadata.name", "In", {name}}}));
     };

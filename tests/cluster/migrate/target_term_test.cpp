@@ -113,7 +113,8 @@ TEST(TargetTermTest, AMigrationThatIsMadeGetsASingleKey) {
 }
 
 TEST(TargetTermTest, GrammarIsRefusedInTheWordsOfTheApiServer) {
-    EXPECT_THAT(refusals(move_with("{}")), ElementsAre(HasSubstr("matches no node at all")));
+    EXPECT_THAT(refusals(move_with("{}")),
+                ElementsAre(HasSubstr("matches no node: add a requirement")));
     EXPECT_THAT(refusals(move_with("matchExpressions: [{key: disk, operator: In}]")),
                 ElementsAre(HasSubstr("must be specified when `operator` is 'In' or 'NotIn'")));
     EXPECT_THAT(refusals(move_with("matchExpressions: [{key: disk, operator: Maybe}]")),
@@ -122,8 +123,9 @@ TEST(TargetTermTest, GrammarIsRefusedInTheWordsOfTheApiServer) {
                 ElementsAre(HasSubstr("not a valid field selector key")));
     EXPECT_THAT(refusals(move_with("[{}, {}]")), ElementsAre(HasSubstr("one term")));
     EXPECT_THAT(refusals(move_with("any: thing")), ElementsAre(HasSubstr("unknown field")));
-    EXPECT_THAT(refusals(move_with("", {{sentinel, "x"}})),
-                ElementsAre(HasSubstr("stands for a term, and the migration has none")));
+    EXPECT_THAT(
+        refusals(move_with("", {{sentinel, "x"}})),
+        ElementsAre(HasSubstr("is a placeholder for a term, but the migration has no term")));
     EXPECT_THAT(refusals(move_with(on_ssd_text, {{"zone", "no/value"}})),
                 ElementsAre(HasSubstr("spec.addedNodeSelector: value")));
 }
@@ -174,12 +176,14 @@ TEST(TargetTermTest, APodIsNotAimedByATermThatItWasNotMadeFor) {
     const auto value = sentinel_of(on_ssd);
     EXPECT_THAT(
         why(target_pod(value), move_with("matchExpressions: [{key: disk, operator: Exists}]")),
-        HasSubstr("was changed after it was made"));
-    EXPECT_THAT(why(target_pod(value), move_with("")), HasSubstr("was changed after it was made"));
+        HasSubstr("was changed after the migration was created"));
+    EXPECT_THAT(why(target_pod(value), move_with("")),
+                HasSubstr("was changed after the migration was created"));
     EXPECT_THAT(why(target_pod(value), move_with("[")), HasSubstr("migration move: "));
     auto of_another = target_pod(value);
     of_another.migration_uid = "m2";
-    EXPECT_THAT(why(of_another, move_with(on_ssd_text)), HasSubstr("not of migration move"));
+    EXPECT_THAT(why(of_another, move_with(on_ssd_text)),
+                HasSubstr("does not belong to the current migration move"));
     auto of_none = target_pod(value);
     of_none.migration_uid = std::nullopt;
     EXPECT_THAT(why(of_none, move_with(on_ssd_text)), Not(HasSubstr("aimed")));

@@ -85,7 +85,8 @@ TEST(CpuProfileTest, AnObjectThatIsNotNamedAsItsContentIsPassedOver) {
 
     ASSERT_FALSE(read);
     EXPECT_EQ(read.error().code, Errc::invalid);
-    EXPECT_THAT(read.error().message, HasSubstr("expected the name of its content, cpu-"));
+    EXPECT_THAT(read.error().message,
+                HasSubstr("expected the name derived from its content, cpu-"));
 }
 
 TEST(CpuProfileTest, FaultsAreNamedByTheirPath) {

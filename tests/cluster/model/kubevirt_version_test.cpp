@@ -106,10 +106,10 @@ TEST(KubeVirtVersionTest, VersionsOutsideTheTableGetANote) {
     };
     EXPECT_THAT(note(installed("v1.12.1")), HasSubstr("KubeVirt 1.12 is newer than 1.9"));
     EXPECT_THAT(note(installed("v1.10.0-alpha.0")), HasSubstr("KubeVirt 1.10 is newer than 1.9"));
-    EXPECT_THAT(note(installed("v0.59.2")), HasSubstr("judged as 1.6"));
+    EXPECT_THAT(note(installed("v0.59.2")), HasSubstr("treated as 1.6"));
     EXPECT_EQ(behaviour(installed("v0.59.2")), rows[0].expected);
     EXPECT_THAT(note(installed("latest", "v0.0.0-master+$Format:%h$")),
-                HasSubstr("latest names no release"));
+                HasSubstr("latest is not a release version"));
     EXPECT_EQ(note(installed("v1.9.7")), "");
     EXPECT_EQ(note(installed("")), "");
     EXPECT_EQ(kubevirt_version_note(nullptr), "");

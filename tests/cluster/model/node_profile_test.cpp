@@ -105,6 +105,28 @@ TEST_F(NodeProfileTest, TheProfileServesTheTruthLayerAndTheLabelsTheStockLayer) 
     EXPECT_EQ(level(Layer::truth, 0), 100U);
 }
 
+TEST_F(NodeProfileTest, AMissingFeatureIsAttributedToTheLabelsOrTheHypervisor) {
+    const auto map = scout::test::small_map();
+    const auto poor = object_of(scout::test::host({.model = "Large", .disable = {"avx"}}));
+    auto labels = plain_labels();
+    ASSERT_EQ(labels.erase("cpu-feature.node.kubevirt.io/avx"), 1U);
+    Objects objects;
+    objects.nodes = {node_object("a"), naming(node_object("b", labels), poor)};
+    const auto reason = [&objects, &map] {
+        const auto placement =
+            place_host_model(objects, "a", now, {.layer = Layer::truth, .map = &map}).value();
+        std::string text;
+        for (const auto& each : placement.nodes.front().comparison.reasons) {
+            text += each.layer == Layer::truth ? each.text : "";
+        }
+        return text;
+    };
+
+    EXPECT_EQ(reason(), "the node has no label for the CPU feature avx");
+    objects.profiles = {poor};
+    EXPECT_EQ(reason(), "the target's hypervisor cannot enable avx");
+}
+
 TEST_F(NodeProfileTest, TheKeeperCountsByWhatItKnowsNodes) {
     LevelKeeper keeper({}, {});
     keeper.put(naming(node_object("a"), large), now, &large);

@@ -87,7 +87,7 @@ TEST(NodeStateTest, ACordonWithoutATimeMayBeOldUnlessItWasSeen) {
     auto node = node_object("a");
     cordon(node, std::nullopt);
 
-    EXPECT_EQ(node_state(node, now).not_counted, "it is cordoned, nobody knows since when");
+    EXPECT_EQ(node_state(node, now).not_counted, "it has been cordoned for an unknown time");
     const auto seen = node_state(node, now + minutes{9}, {}, now);
     EXPECT_EQ(seen.not_counted, "");
     EXPECT_EQ(seen.counts_until, now + minutes{10});

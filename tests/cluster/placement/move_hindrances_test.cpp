@@ -37,10 +37,10 @@ TEST_F(MoveHindrancesTest, ItWaitsForMigrationsThatTakeThePlacesOfItsNode) {
         move_another("a", phase);
     }
     move_another("b", "Running");
-    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("would wait"))));
+    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("would stay Pending"))));
 
     move_another("a", "Scheduling");
-    EXPECT_THAT(place().notes, Contains(HasSubstr("2 under way out of its node")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("2 in progress from its node")));
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
 }
 
@@ -51,12 +51,12 @@ TEST_F(MoveHindrancesTest, ItWaitsForThoseOfTheCluster) {
     EXPECT_THAT(place().notes, Contains(HasSubstr("parallelMigrationsPerCluster is 1")));
 
     objects.migrations[0].vmi_name = text("web");
-    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("would wait")))) << "for itself";
+    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("would stay Pending")))) << "for itself";
 }
 
 TEST_F(MoveHindrancesTest, UnderALimitOfZeroNoMigrationIsOk) {
     objects.kubevirts[0].migrations.outbound_per_node = 0;
-    EXPECT_THAT(place().notes, Contains(HasSubstr("KubeVirt begins no migration")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("KubeVirt starts no migrations")));
 
     migration::MoveRequest request;
     request.vmi = "web";
@@ -75,7 +75,7 @@ TEST_F(MoveHindrancesTest, AKubeletThatIsShortOfDiskRefusesWhateverIsTolerated) 
 
     wishes().tolerations = {{.op = "Exists"}};
     EXPECT_THAT(answers(), ElementsAre("b: unschedulable", "c: unschedulable"));
-    EXPECT_THAT(summary(place()), HasSubstr("free what its kubelet is short of"));
+    EXPECT_THAT(summary(place()), HasSubstr("relieve the node's disk or PID pressure"));
     migration::MoveRequest request;
     request.vmi = "web";
     EXPECT_EQ(forecast_move(objects, request, &map).value().verdict, MoveVerdict::refused)
@@ -111,7 +111,7 @@ TEST_F(MoveHindrancesTest, VersionsThatDifferAreTold) {
     EXPECT_THAT(place().notes, Not(Contains(HasSubstr("version"))));
 
     vmi().labels = {{"kubevirt.io/outdatedLauncherImage", ""}};
-    EXPECT_THAT(place().notes, Contains(HasSubstr("an earlier version of KubeVirt")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("an earlier KubeVirt version")));
 
     kubevirt.target_version = text("v1.9.0");
     EXPECT_THAT(place().notes, Contains(HasSubstr("from v1.8.0 to v1.9.0")));

@@ -80,8 +80,9 @@ TEST_F(UpgradeAnswerTest, ComparesTheTwoProfilesThatTheNodeNames) {
 }
 
 TEST_F(UpgradeAnswerTest, NamesTheVmisThatCanNoLongerComeToTheNode) {
-    EXPECT_THAT(notes(), Contains("VMIs: running elsewhere, could go to b before and cannot now: "
-                                  "shop/mover"));
+    EXPECT_THAT(
+        notes(),
+        Contains("VMIs: running on other nodes and no longer able to migrate to b: shop/mover"));
 }
 
 TEST_F(UpgradeAnswerTest, NamesNoneThatCouldNotGoThereAnyway) {
@@ -93,8 +94,9 @@ TEST_F(UpgradeAnswerTest, NamesNoneThatCouldNotGoThereAnyway) {
     movable.status = text("False");
     objects.vmis.back().conditions = {movable};
 
-    EXPECT_THAT(notes(), Contains("VMIs: running elsewhere, could go to b before and cannot now: "
-                                  "shop/mover"));
+    EXPECT_THAT(
+        notes(),
+        Contains("VMIs: running on other nodes and no longer able to migrate to b: shop/mover"));
 }
 
 TEST_F(UpgradeAnswerTest, NamesThoseWhoseModelTheNodeHasNoLabelForAnyMore) {
@@ -108,7 +110,7 @@ TEST_F(UpgradeAnswerTest, NamesThoseWhoseModelTheNodeHasNoLabelForAnyMore) {
     std::sort(objects.profiles.begin(), objects.profiles.end(),
               [](const auto& x, const auto& y) { return x.meta.name < y.meta.name; });
 
-    EXPECT_THAT(notes(), Contains(HasSubstr("cannot now: shop/small")));
+    EXPECT_THAT(notes(), Contains(HasSubstr("no longer able to migrate to b: shop/small")));
 }
 
 TEST_F(UpgradeAnswerTest, NamesTheVmisThatStartedThereAndLoseTargets) {
@@ -117,16 +119,16 @@ TEST_F(UpgradeAnswerTest, NamesTheVmisThatStartedThereAndLoseTargets) {
     renamed["host-model-required-features.node.kubevirt.io/vmx-ept"] = "true";
     objects.nodes[1].labels = kube::Labels(renamed);
 
-    EXPECT_THAT(notes(), Contains("VMIs: running on b, if started before the change can no longer "
-                                  "go to a, c: shop/there"));
+    EXPECT_THAT(notes(), Contains("VMIs: running on b and, if started before the change, no longer "
+                                  "able to migrate to a, c: shop/there"));
 }
 
 TEST_F(UpgradeAnswerTest, SaysThatNoneLosesATargetOrThatThereAreNone) {
     objects.vmis.erase(objects.vmis.begin());
-    EXPECT_THAT(notes(), Contains("VMIs: none of those that run loses a target by the change"));
+    EXPECT_THAT(notes(), Contains("VMIs: no running VMI loses a target because of the change"));
 
     objects.vmis.clear();
-    EXPECT_THAT(notes(), Contains(HasSubstr("there are none among the objects")));
+    EXPECT_THAT(notes(), Contains(HasSubstr("the input has none")));
 }
 
 TEST_F(UpgradeAnswerTest, OfManyVmisTheFirstAreNamed) {
@@ -137,7 +139,7 @@ TEST_F(UpgradeAnswerTest, OfManyVmisTheFirstAreNamed) {
 }
 
 TEST_F(UpgradeAnswerTest, WithoutHistoryItSaysWhatIsMissing) {
-    EXPECT_THAT(ask("a").error().message, HasSubstr("no agent has told its CPU profile yet"));
+    EXPECT_THAT(ask("a").error().message, HasSubstr("no agent has reported its CPU profile yet"));
     EXPECT_EQ(ask("x").error().code, Errc::not_found);
 
     objects.profiles.clear();
@@ -145,7 +147,8 @@ TEST_F(UpgradeAnswerTest, WithoutHistoryItSaysWhatIsMissing) {
 
     objects.nodes[1].annotations = kube::Labels{{profile_annotation, after.meta.name}};
     objects.profiles = {after};
-    EXPECT_THAT(ask().error().message, HasSubstr("has not changed since virt-scout keeps it"));
+    EXPECT_THAT(ask().error().message,
+                HasSubstr("has not changed since virt-scout first recorded it"));
 }
 
 TEST_F(UpgradeAnswerTest, AnEventSaysWhatWasAndIsAndWhatThatMeans) {
@@ -153,12 +156,11 @@ TEST_F(UpgradeAnswerTest, AnEventSaysWhatWasAndIsAndWhatThatMeans) {
 
     EXPECT_EQ(note, "the CPU profile changed from " + before.meta.name + " (host-model Large) to " +
                         after.meta.name +
-                        " (host-model Large); features that guests started before have and it no "
-                        "longer offers: avx; features that guests started now have and it did not "
-                        "offer: none");
+                        " (host-model Large); features removed (used by VMs started before the "
+                        "change): avx; features added (used by VMs started from now on): none");
     const auto other = object_of(scout::test::host({.model = "Other", .vendor = "AMD"}));
-    EXPECT_THAT(profile_change_note(before, other, &map), HasSubstr("this is another machine"));
-    EXPECT_THAT(note, Not(HasSubstr("cannot be told")));
+    EXPECT_THAT(profile_change_note(before, other, &map), HasSubstr("this is a different machine"));
+    EXPECT_THAT(note, Not(HasSubstr("the impact is not known")));
 }
 
 }  // namespace

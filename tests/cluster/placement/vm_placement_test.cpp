@@ -101,10 +101,11 @@ TEST_F(VmPlacementTest, GoesToNodesThatAreEqual) {
     ASSERT_EQ(placement.nodes.size(), 2U);
     EXPECT_EQ(answer(placement, "b").verdict, Verdict::can);
     EXPECT_EQ(answer(placement, "c").verdict, Verdict::can);
-    EXPECT_THAT(placement.notes, Contains(HasSubstr("affinity, taints other than a cordon's, and "
-                                                    "free resources are not judged")));
-    EXPECT_THAT(placement.notes, Contains(HasSubstr("devices are not judged")));
-    EXPECT_THAT(placement.notes, Contains(HasSubstr("CPU is taken to be Large")));
+    EXPECT_THAT(placement.notes,
+                Contains(HasSubstr(
+                    "affinity, taints (except cordons) and free resources are not checked")));
+    EXPECT_THAT(placement.notes, Contains(HasSubstr("devices are not checked")));
+    EXPECT_THAT(placement.notes, Contains(HasSubstr("CPU is assumed to be Large")));
 }
 
 TEST_F(VmPlacementTest, NodesThatTakeNoVmsNowAreRefusedWithTheReason) {
@@ -186,7 +187,9 @@ TEST_F(VmPlacementTest, StaleSelectorsFitNoNode) {
                             "cpu-model-migration.node.kubevirt.io/Generic"));
     EXPECT_THAT(placement.notes, Contains(HasSubstr("no node fits: stale selectors Generic, f1")));
     const auto& reasons = answer(placement, "b").reasons;
-    EXPECT_THAT(reasons.back().text, HasSubstr("the guest may have f1 since its start"))
+    EXPECT_THAT(
+        reasons.back().text,
+        HasSubstr("the node has no label for the CPU feature f1, which the guest may still use"))
         << "then dropping the selectors does not help";
 }
 
@@ -258,10 +261,10 @@ TEST_F(VmPlacementTest, MigrationThatIsUnderWayIsNoted) {
     migration.vmi_name = text("web");
     migration.phase = text("Scheduling");
     objects.migrations.push_back(migration);
-    EXPECT_THAT(place().notes, Contains(HasSubstr("migration move is under way (Scheduling)")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("migration move is in progress (Scheduling)")));
 
     objects.migrations[0].phase = text("Failed");
-    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("under way"))));
+    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("in progress"))));
 }
 
 TEST_F(VmPlacementTest, VmisAreFoundByNameNamespaceUidAndNode) {
@@ -339,7 +342,7 @@ TEST_F(LivePlacementTest, ExplicitFeatureIsAllThatIsAskedFor) {
     EXPECT_THAT(stock_reasons(placement, "node-b"), ElementsAre("unschedulable"));
     EXPECT_THAT(stock_reasons(placement, "node-c"),
                 ElementsAre("feature: cpu-feature.node.kubevirt.io/avx2"));
-    EXPECT_THAT(placement.notes, Contains(HasSubstr("asks for CPU features itself")));
+    EXPECT_THAT(placement.notes, Contains(HasSubstr("lists CPU features itself")));
 }
 
 TEST_F(LivePlacementTest, NewerHostModelFindsNoNodeThatKnowsIt) {
@@ -354,8 +357,8 @@ TEST_F(LivePlacementTest, NewerHostModelFindsNoNodeThatKnowsIt) {
 
 TEST_F(LivePlacementTest, VmOnItsWayIsSaidToBe) {
     EXPECT_THAT(place("evac-1").notes, Contains(HasSubstr("(PreparingTarget, to node-a)")));
-    EXPECT_THAT(place("stuck-1").notes, Contains(HasSubstr("is under way (Pending)")));
-    EXPECT_THAT(place("web-2").notes, Not(Contains(HasSubstr("under way"))));
+    EXPECT_THAT(place("stuck-1").notes, Contains(HasSubstr("is in progress (Pending)")));
+    EXPECT_THAT(place("web-2").notes, Not(Contains(HasSubstr("in progress"))));
 }
 
 }  // namespace

@@ -77,8 +77,9 @@ TEST_F(VmReachTest, CountsEachNodeByWhatDecides) {
     EXPECT_THAT(all.vms[0].cannot,
                 testing::ElementsAre(testing::Pair(migration::ReasonCode::resources, 1),
                                      testing::Pair(migration::ReasonCode::unschedulable, 1)));
-    EXPECT_EQ(summary(all),
-              "0 of 1 running VMs can go to another node, each if it went alone; 1 cannot");
+    EXPECT_EQ(
+        summary(all),
+        "0 of 1 running VMs can migrate to another node (each evaluated separately); 1 cannot");
 }
 
 TEST_F(VmReachTest, CountsTheNotesThatItLeavesOut) {
@@ -117,7 +118,7 @@ TEST_F(VmReachTest, SaysOfEachVmWhatIsSaidOfItAlone) {
         EXPECT_EQ(vm.unknown, alone[Verdict::unknown]) << vm.vmi;
     }
     EXPECT_EQ(seen.size(), 3U);
-    EXPECT_THAT(summary(all), testing::HasSubstr("where they fail"));
+    EXPECT_THAT(summary(all), testing::HasSubstr("where the migration fails"));
     EXPECT_TRUE(std::ranges::is_sorted(all.vms, {}, &VmReach::can));
 }
 

@@ -28,7 +28,7 @@ using testing::Not;
 
 TEST_F(VmSchedulingTest, WhatItsLauncherTakesMustBeFreeThere) {
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
-    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("not judged: free"))));
+    EXPECT_THAT(place().notes, Not(Contains(HasSubstr("free resources"))));
 
     add("big", "b").pod.requests = {{"cpu", 3000}};
     EXPECT_THAT(answers(), ElementsAre("b: resources", "c: can"));
@@ -218,11 +218,11 @@ TEST_F(VmSchedulingTest, WhatNobodyToldIsSaid) {
     for (auto& room : told.rooms) {
         room.allocatable.reset();
     }
-    EXPECT_THAT(place().notes, Contains(HasSubstr("no node tells what it has for pods")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("no node reports allocatable resources")));
 
     told.rooms.front().allocatable = scheduling::Resources{{"cpu", 1000}};
     std::erase_if(told.pods, [](const auto& pod) { return !pod.launcher; });
-    EXPECT_THAT(place().notes, Contains(HasSubstr("of all pods only launchers are known")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("only launcher pods are known")));
 
     told.pods.clear();
     EXPECT_THAT(place().notes, Contains(HasSubstr("no other pods are known")));
@@ -422,7 +422,7 @@ TEST_F(VmSchedulingTest, TheTargetPodMustFitTheQuotaBesideTheSource) {
     EXPECT_THAT(answers(), ElementsAre("b: resources", "c: resources"));
     EXPECT_THAT(
         place().nodes[0].comparison.reasons.at(0).text,
-        HasSubstr("ResourceQuota q has no room for the target pod: requests.cpu: needs 2000m"));
+        HasSubstr("ResourceQuota q has no capacity for the target pod: requests.cpu: needs 2000m"));
     told.quotas[0].meta.space = text("other");
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
 }

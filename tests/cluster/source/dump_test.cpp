@@ -147,7 +147,7 @@ TEST_F(DumpTest, ObjectsOfTwoClustersAreTold) {
     EXPECT_EQ(dump.objects.nodes.size(), 1U);
     ASSERT_EQ(dump.left_out.size(), 1U);
     EXPECT_EQ(dump.left_out[0].place, "n1");
-    EXPECT_NE(dump.left_out[0].reason.find("of two clusters"), std::string::npos);
+    EXPECT_NE(dump.left_out[0].reason.find("from two clusters"), std::string::npos);
 }
 
 TEST_F(DumpTest, OneKubeVirtCountsAndTheOtherIsTold) {
@@ -165,7 +165,7 @@ TEST_F(DumpTest, OneKubeVirtCountsAndTheOtherIsTold) {
     EXPECT_EQ(dump.objects.kubevirts.size(), 2U);
     ASSERT_EQ(dump.left_out.size(), 1U);
     EXPECT_EQ(dump.left_out[0].place, "b/kv");
-    EXPECT_NE(dump.left_out[0].reason.find("a/kv counts"), std::string::npos);
+    EXPECT_NE(dump.left_out[0].reason.find("a/kv is used"), std::string::npos);
 }
 
 /// An entry of a tar archive.
@@ -225,7 +225,7 @@ TEST_F(DumpTest, OnlyListsAreTakenApart) {
 
     EXPECT_EQ(dump.other_kinds, 1U);
     ASSERT_EQ(dump.left_out.size(), 1U);
-    EXPECT_NE(dump.left_out[0].reason.find("lists within lists"), std::string::npos);
+    EXPECT_NE(dump.left_out[0].reason.find("nested lists are not supported"), std::string::npos);
 }
 
 TEST_F(DumpTest, MomentIsTheLatestThatANodeSpeaksOf) {

@@ -53,7 +53,7 @@ TEST(BaselineTest, HasNoneWhereAVendorIsNotKnown) {
     auto nameless = host({.model = "Generic", .vendor = "", .usable = {"Generic"}});
 
     EXPECT_THAT(find_baseline({{"i", intel}, {"n", nameless}}, &map).reason,
-                HasSubstr("i is of Intel, n of unstated"));
+                HasSubstr("i is Intel, n is unstated"));
     EXPECT_EQ(find_baseline({{"n", nameless}, {"m", nameless}}, &map).model, std::nullopt);
     nameless.host_model->name = "Small";
     EXPECT_EQ(find_baseline({{"i", intel}, {"n", nameless}}, &map).model, "Generic")
@@ -104,10 +104,10 @@ TEST(BaselineTest, SaysWhichModelsItDidNotRank) {
     const auto unknown = host({.usable = {"Newest"}});
 
     EXPECT_EQ(find_baseline({{"a", mixed}}, &map).reason,
-              "the largest of 2 models that are usable on every host; not ranked, for the cpu_map "
-              "does not know them: Newest");
+              "the largest of 2 models that are usable on every host; not ranked because the "
+              "cpu_map does not know them: Newest");
     const auto unranked = find_baseline({{"a", unknown}}, &map);
-    EXPECT_THAT(unranked.reason, HasSubstr("the cpu_map knows no model that they share"));
+    EXPECT_THAT(unranked.reason, HasSubstr("the cpu_map knows none of them"));
     EXPECT_THAT(unranked.losses.at("a").why, HasSubstr("does not know Newest"));
     EXPECT_THAT(find_baseline({{"a", mixed}}, nullptr).reason, HasSubstr("there is no cpu_map"));
 }

@@ -313,7 +313,8 @@ TEST_F(CpuTruthTest, WhatTheGuestPerhapsHasIsNoFirmNo) {
     EXPECT_EQ(open.verdict, Verdict::unknown);
     EXPECT_THAT(open.missing, IsEmpty());
     ASSERT_EQ(open.reasons.size(), 1U);
-    EXPECT_THAT(open.reasons[0].text, HasSubstr("the guest may have arat since its start"));
+    EXPECT_THAT(open.reasons[0].text,
+                HasSubstr("hypervisor cannot enable arat, which the guest may still use"));
 
     const auto firm = ask(guest, host({.model = "Small"}));
     EXPECT_EQ(firm.verdict, Verdict::cannot);
@@ -389,9 +390,11 @@ TEST_F(CpuTruthTest, MoreVcpusThanTheMachineTypeTakesCannotRunThere) {
 
     EXPECT_EQ(answer.verdict, Verdict::cannot);
     EXPECT_EQ(answer.reasons.front().code, ReasonCode::machine_type);
-    EXPECT_THAT(answer.reasons.front().text, HasSubstr("300 vCPUs, the target takes at most 288"));
+    EXPECT_THAT(answer.reasons.front().text,
+                HasSubstr("300 vCPUs, the target supports at most 288"));
     EXPECT_EQ(another_type.verdict, Verdict::unknown);
-    EXPECT_THAT(another_type.reasons.front().text, HasSubstr("of the guest, pc-i440fx-7.2"));
+    EXPECT_THAT(another_type.reasons.front().text,
+                HasSubstr("the guest's machine type, pc-i440fx-7.2"));
 }
 
 TEST_F(CpuTruthTest, WhatTiesAGuestToItsHostIsNeverAPlainYes) {
@@ -405,7 +408,7 @@ TEST_F(CpuTruthTest, WhatTiesAGuestToItsHostIsNeverAPlainYes) {
     ASSERT_EQ(answer.reasons.size(), 1U);
     EXPECT_EQ(answer.reasons[0].code, ReasonCode::not_comparable);
     EXPECT_THAT(answer.reasons[0].text,
-                HasSubstr("not judged: the guest has hostdev mdev, launchSecurity sev; check"));
+                HasSubstr("not checked: the guest has hostdev mdev, launchSecurity sev; verify"));
     EXPECT_THAT(answer.reasons[0].keys, ElementsAre("hostdev mdev", "launchSecurity sev"));
     EXPECT_EQ(lacking.verdict, Verdict::cannot);
 }

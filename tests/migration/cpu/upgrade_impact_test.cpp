@@ -78,7 +78,7 @@ TEST(UpgradeImpactTest, NamesMachineTypesThatAreGoneAndThoseThatAreNew) {
     EXPECT_THAT(impact.notes, ElementsAre(HasSubstr("no longer offered: pc-q35-4.2; guests"),
                                           HasSubstr("new: pc-q35-9.1; guests")));
     EXPECT_THAT(impact.advice, StartsWith("none needed for CPU features"));
-    EXPECT_THAT(impact.advice, HasSubstr("machine types that are gone need another one"));
+    EXPECT_THAT(impact.advice, HasSubstr("a removed machine type need a different one"));
     EXPECT_THAT(same.machines_missing_after, Optional(IsEmpty()));
     EXPECT_THAT(same.notes, IsEmpty());
     EXPECT_THAT(same.advice, Not(HasSubstr("notes")));
@@ -96,13 +96,14 @@ TEST(UpgradeImpactTest, JudgesTscAndWidthOfAddresses) {
 
     EXPECT_THAT(worse.notes,
                 ElementsAre(AllOf(HasSubstr("from 3000000000 Hz (scalable) to 2000000000 Hz"),
-                                  HasSubstr("before cannot migrate to it; those pinned to lower")),
-                            HasSubstr("fixed width over 46 bits cannot migrate to it")));
+                                  HasSubstr("old frequency cannot migrate to the host; guests "
+                                            "pinned to a lower frequency")),
+                            HasSubstr("fixed width over 46 bits cannot migrate to the host")));
     EXPECT_THAT(better.notes,
-                ElementsAre(AllOf(HasSubstr("the frequency before still fit; guests pinned to the "
-                                            "new one cannot go to hosts that were not changed"),
-                                  HasSubstr("lower than both cannot go")),
-                            HasSubstr("over 46 bits cannot go to hosts that were not changed")));
+                ElementsAre(AllOf(HasSubstr("the old frequency still fit; guests pinned to the new "
+                                            "frequency cannot migrate to unchanged hosts"),
+                                  HasSubstr("below both frequencies cannot migrate")),
+                            HasSubstr("over 46 bits cannot migrate to unchanged hosts")));
 }
 
 TEST(UpgradeImpactTest, AsksTscBothWays) {
@@ -114,12 +115,13 @@ TEST(UpgradeImpactTest, AsksTscBothWays) {
     const HostFacts scaling{.tsc_hz = 2'000'000'000, .tsc_scalable = true};
     const HostFacts faster{.tsc_hz = 3'000'000'000, .tsc_scalable = true};
     const HostFacts fixed{.tsc_hz = 2'000'000'000};
-    constexpr auto back = "pinned to the new one cannot go to hosts that were not changed";
+    constexpr auto back = "pinned to the new frequency cannot migrate to unchanged hosts";
 
     EXPECT_THAT(note(scaling, faster), AllOf(HasSubstr("still fit"), HasSubstr(back)));
-    EXPECT_THAT(note(faster, scaling), AllOf(HasSubstr("cannot migrate"), Not(HasSubstr(back))));
-    EXPECT_THAT(note(fixed, scaling),
-                AllOf(HasSubstr("still fit"), Not(HasSubstr(back)), HasSubstr("do not scale")));
+    EXPECT_THAT(note(faster, scaling),
+                AllOf(HasSubstr("old frequency cannot migrate"), Not(HasSubstr(back))));
+    EXPECT_THAT(note(fixed, scaling), AllOf(HasSubstr("still fit"), Not(HasSubstr(back)),
+                                            HasSubstr("which cannot scale")));
 }
 
 TEST(UpgradeImpactTest, SaysWhatADocumentDoesNotTellInsteadOfTakingItForEqual) {
@@ -137,11 +139,11 @@ TEST(UpgradeImpactTest, SaysWhatADocumentDoesNotTellInsteadOfTakingItForEqual) {
     EXPECT_TRUE(both.comparable);
     EXPECT_EQ(both.machines_missing_after, std::nullopt);
     EXPECT_EQ(both.machines_missing_before, std::nullopt);
-    EXPECT_THAT(both.advice, EndsWith("see the notes for the rest"));
+    EXPECT_THAT(both.advice, EndsWith("see the notes for other changes"));
     EXPECT_THAT(both.notes,
-                ElementsAre(HasSubstr("machine types: not known, for the documents do not list"),
-                            HasSubstr("TSC: not known, for the documents do not tell"),
-                            HasSubstr("width not known, for the documents do not tell")));
+                ElementsAre(HasSubstr("machine types: not known because the documents do not list"),
+                            HasSubstr("TSC: not known because the documents do not report"),
+                            HasSubstr("width not known because the documents do not report")));
     EXPECT_THAT(before.notes, Each(HasSubstr("the document before the change does not")));
     EXPECT_THAT(after.notes, Each(HasSubstr("the document after the change does not")));
     EXPECT_THAT(impact_of(main_frame, main_frame, map).notes, SizeIs(1)) << "facts of x86";
@@ -159,7 +161,7 @@ TEST(UpgradeImpactTest, SaysWhyTwoSidesCannotBeCompared) {
     const auto other_arch = impact_of(host({.model = "Newest"}), arm, map);
 
     EXPECT_THAT(other_arch.advice,
-                HasSubstr("the architecture changed from x86_64 to aarch64: this is another"));
+                HasSubstr("the architecture changed from x86_64 to aarch64: this is a different"));
     EXPECT_THAT(impact_of(host({.model = "Newest"}), host({.vendor = "AMD"}), map).advice,
                 HasSubstr("vendor changed"))
         << "not the map's fault";

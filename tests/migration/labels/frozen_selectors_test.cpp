@@ -46,7 +46,7 @@ TEST_F(FrozenSelectorsTest, HardwareLacksWhatTheSourceStillHas) {
     EXPECT_EQ(found.state, FrozenState::lacking);
     EXPECT_THAT(found.stale, IsEmpty());
     EXPECT_THAT(found.lacking, ElementsAre("OldModel", "f1"));
-    EXPECT_THAT(found.text, HasSubstr("hardware of the others lacks it"));
+    EXPECT_THAT(found.text, HasSubstr("the other nodes lack the hardware"));
 }
 
 TEST_F(FrozenSelectorsTest, DroppingSelectorsDoesNotHelpALiveDomainThatRequiresTheFeature) {
@@ -55,8 +55,9 @@ TEST_F(FrozenSelectorsTest, DroppingSelectorsDoesNotHelpALiveDomainThatRequiresT
     const auto found = judge_frozen_selectors(guest, {{"n1", today}, {"n2", today}});
 
     EXPECT_EQ(found.still_required, (FeatureSet{"f1"}));
-    EXPECT_THAT(found.text, HasSubstr("dropping the selectors alone does not help: the live domain "
-                                      "still requires f1"));
+    EXPECT_THAT(
+        found.text,
+        HasSubstr("removing the selectors alone does not help: the live domain still requires f1"));
 }
 
 TEST_F(FrozenSelectorsTest, DroppingSelectorsMayHelpALiveDomainWithoutTheFeature) {
@@ -94,7 +95,7 @@ TEST_F(FrozenSelectorsTest, WithoutTheSourceNodeTheCauseIsNotGuessed) {
 
     EXPECT_EQ(found.state, FrozenState::unknown);
     EXPECT_THAT(found.stale, IsEmpty());
-    EXPECT_THAT(found.text, HasSubstr("cannot be told"));
+    EXPECT_THAT(found.text, HasSubstr("the selectors may be stale"));
 }
 
 TEST_F(FrozenSelectorsTest, NodesThatHaveItOnlyTogetherDoNotFit) {
@@ -105,7 +106,7 @@ TEST_F(FrozenSelectorsTest, NodesThatHaveItOnlyTogetherDoNotFit) {
         judge_frozen_selectors(guest, {{"n1", before}, {"n2", model}, {"n3", feature}});
 
     EXPECT_EQ(found.state, FrozenState::lacking);
-    EXPECT_THAT(found.text, HasSubstr("no other node has all that is asked for together"));
+    EXPECT_THAT(found.text, HasSubstr("no other node matches all selectors"));
 }
 
 TEST_F(FrozenSelectorsTest, ALabelWithAnotherValueIsNotTheOneAskedFor) {

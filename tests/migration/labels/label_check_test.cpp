@@ -198,9 +198,9 @@ TEST(LabelCheckTest, TheStaleVendorIsTheOneThatTheHostModelIsNotOf) {
     const auto without = check_one(labels);
 
     ASSERT_THAT(with_map, SizeIs(1));
-    EXPECT_THAT(with_map[0].text, HasSubstr("the stale one (Large is of Intel): kubectl label node "
-                                            "n1 " +
-                                            vendor + "AMD-"));
+    EXPECT_THAT(
+        with_map[0].text,
+        HasSubstr("the stale one (Large is Intel): kubectl label node n1 " + vendor + "AMD-"));
     ASSERT_THAT(without, SizeIs(1));
     EXPECT_THAT(without[0].text, Not(HasSubstr("the stale one")));
 }

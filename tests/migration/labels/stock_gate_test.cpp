@@ -191,7 +191,7 @@ TEST_P(StockGateReadingTest, IsUnknownWhereOnlyAHostModelGuestWouldBeRefused) {
 
     EXPECT_EQ(answer.verdict, Verdict::unknown);
     ASSERT_EQ(answer.reasons.size(), 1U);
-    EXPECT_THAT(answer.reasons[0].text, HasSubstr("as one with model Small it passes"));
+    EXPECT_THAT(answer.reasons[0].text, HasSubstr("with model Small it passes"));
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -231,7 +231,7 @@ TEST(StockGateTest, KnowsNeitherTheVendorNorTheFeaturesThatLiveXmlLeavesOpen) {
     guest.require = {"explicit"};
     const auto answer = pass_gate(stock_guest(guest, node), node);
     EXPECT_EQ(answer.verdict, Verdict::unknown) << "the guest may have asked for it by name";
-    EXPECT_THAT(answer.reasons.at(0).text, HasSubstr("explicit, which KubeVirt may ask for"));
+    EXPECT_THAT(answer.reasons.at(0).text, HasSubstr("explicit, which KubeVirt may require"));
 }
 
 TEST(StockGateTest, TakesALiveGuestWithTheSourcesHostModelForAHostModelGuest) {

@@ -32,10 +32,10 @@ TEST(CheapestChangeTest, TheNodeWithTheLeastInItsWay) {
     EXPECT_EQ(change({refused("a", {ReasonCode::resources}),
                       refused("b", {ReasonCode::taint, ReasonCode::unschedulable}),
                       refused("c", {ReasonCode::stale_selector})}),
-              "on b: take the taint away, or let the VM tolerate it, and uncordon it");
+              "on b: remove the taint or add a toleration to the VM, and uncordon it");
     EXPECT_EQ(change({refused("a", {ReasonCode::stale_selector}),
                       refused("b", {ReasonCode::resources, ReasonCode::resources})}),
-              "on b: move other pods away");
+              "on b: move other pods off the node");
 }
 
 TEST(CheapestChangeTest, OnlyACordonIsTakenAway) {
@@ -48,11 +48,10 @@ TEST(CheapestChangeTest, OnlyACordonIsTakenAway) {
         return change({answer, refused("b", {ReasonCode::stale_selector})});
     };
     EXPECT_EQ(closed({}), "on a: uncordon it");
-    EXPECT_EQ(closed({"node.kubernetes.io/not-ready"}),
-              "on a: mend what keeps it from being ready");
-    EXPECT_EQ(closed({"kubevirt.io/schedulable"}), "on a: see why virt-handler does not run there");
+    EXPECT_EQ(closed({"node.kubernetes.io/not-ready"}), "on a: make the node ready");
+    EXPECT_EQ(closed({"kubevirt.io/schedulable"}), "on a: check why virt-handler is not running");
     const auto* const asked =
-        "on a: change what the KubeVirt object asks of nodes, or the node's labels";
+        "on a: change the node placement in the KubeVirt object or the node's labels";
     EXPECT_EQ(closed({"zone"}), asked);
     EXPECT_EQ(closed({"node.kubernetes.io/instance-type"}), asked) << "no state of the node";
 }
@@ -68,12 +67,12 @@ TEST(CheapestChangeTest, ATaintOfANodesStateIsMendedAndNotTakenAway) {
         return answer;
     };
     EXPECT_EQ(change({tainted("node.kubernetes.io/memory-pressure")}),
-              "on a: mend what the node's own taint says of it");
+              "on a: fix the node condition that causes the taint");
     EXPECT_EQ(change({tainted("example.org/gpu"), refused("b", {ReasonCode::resources})}),
-              "on a: take the taint away, or let the VM tolerate it");
+              "on a: remove the taint or add a toleration to the VM");
     EXPECT_EQ(
         change({tainted("node.kubernetes.io/not-ready"), refused("b", {ReasonCode::resources})}),
-        "on b: move other pods away");
+        "on b: move other pods off the node");
 }
 
 /// A node that is not ready has the taint that says so, too.
@@ -100,7 +99,7 @@ TEST(CheapestChangeTest, WhatNoChangeMendsIsNoWay) {
 TEST(CheapestChangeTest, ANodeOfWhichItCannotBeToldIsTheLastChoice) {
     auto open = refused("a", {ReasonCode::unschedulable}, Verdict::unknown);
     EXPECT_EQ(change({open, refused("b", {ReasonCode::stale_selector})}).substr(0, 5), "on b:");
-    EXPECT_EQ(change({open}), "on a: uncordon it; whether it can run there is not known");
+    EXPECT_EQ(change({open}), "on a: uncordon it; it is not known whether the VM can run there");
     EXPECT_EQ(change({open, refused("b", {}, Verdict::unknown)}), "none")
         << "of that it cannot be told as it is";
     open.comparison.truth = Verdict::can;

@@ -120,7 +120,7 @@ TEST(ComparisonTest, TakesNoMissingModelOrVendorForANoOnABareCpu) {
 
 TEST(ComparisonTest, SaysOnceWhatNoAnswerJudges) {
     GuestCpu guest{.model = "Small"};
-    EXPECT_EQ(not_judged(guest), "devices are not judged: they are not told of this guest");
+    EXPECT_EQ(not_judged(guest), "devices are not checked: the guest's devices are not known");
 
     guest.ties = FeatureSet{"hostdev pci"};
     EXPECT_EQ(not_judged(guest), "") << "each answer says it";
@@ -129,15 +129,15 @@ TEST(ComparisonTest, SaysOnceWhatNoAnswerJudges) {
 
 TEST(ComparisonTest, SummaryCountsWhatMatters) {
     Placement placement;
-    EXPECT_EQ(summary(placement), "can go to 0 of 0 nodes");
+    EXPECT_EQ(summary(placement), "can migrate to 0 of 0 nodes");
     placement.nodes.resize(3);
     placement.nodes[0].comparison.verdict = Verdict::can;
     placement.nodes[1].comparison = {
         .verdict = Verdict::cannot, .gate = Verdict::can, .truth = Verdict::cannot};
 
     EXPECT_EQ(summary(placement),
-              "can go to 1 of 3 nodes; 1 cannot be compared; 1 would be let through by KubeVirt's "
-              "labels and fail");
+              "can migrate to 1 of 3 nodes; 1 cannot be compared; 1 would pass KubeVirt's label "
+              "check and then fail");
 }
 
 }  // namespace

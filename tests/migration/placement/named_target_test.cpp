@@ -79,7 +79,7 @@ TEST(RequestFaultsTest, EmptyTermIsNotAnywhere) {
     const auto faults = request_faults(with_term({}));
 
     ASSERT_THAT(codes(faults), ElementsAre("term-empty"));
-    EXPECT_THAT(faults[0].text, HasSubstr("an empty term matches no node at all"));
+    EXPECT_THAT(faults[0].text, HasSubstr("an empty term matches no node: add a requirement"));
 }
 
 TEST(RequestFaultsTest, HugeTermsAreRefusedByTheirSizeAlone) {
@@ -265,7 +265,7 @@ TEST(WishTest, NodesMustHaveAllOfIt) {
     EXPECT_EQ(lacking({.added = {{"disk", "hdd"}, {"rack", "1"}}, .term = named("n2")}, node, "n1"),
               "disk=hdd (it has disk=ssd), rack=1 (it has no such label), metadata.name In (n2)");
     EXPECT_EQ(lacking({.added = {}, .term = NodeSelectorTerm{}}, node, "n1"),
-              "an empty term, which no node meets");
+              "an empty term, which matches no node");
     EXPECT_EQ(lacking({.added = {{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d", "1"}}}, node, "n1"),
               "a=1 (it has no such label), b=1 (it has no such label), c=1 (it has no such label)");
 }

@@ -49,20 +49,20 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(SelectorFaultTest, SaysWhatWasExpectedAndWhere) {
     const std::vector<std::pair<const char*, const char*>> rows{
-        {"", "expected a label's name at character 1, found the end"},
-        {"a,", "expected a label's name at character 3, found the end"},
-        {",a", "expected a label's name at character 1, found ','"},
+        {"", "expected a label name at character 1, found the end"},
+        {"a,", "expected a label name at character 3, found the end"},
+        {",a", "expected a label name at character 1, found ','"},
         {"a b", "expected =, !=, in, notin, <, > or ',' at character 3, found 'b'"},
         {"a=b c", "expected ',' at character 5, found 'c'"},
         {"a in b", "expected '(' and values at character 6, found 'b'"},
         {"a in (b", "expected ',' or ')' at character 8, found the end"},
         {"a in (b c)", "expected ',' or ')' at character 9, found 'c'"},
         {"a in (b))", "expected ',' at character 9, found ')'"},
-        {"!", "expected a label's name at character 2, found the end"},
-        {"!!a", "expected a label's name at character 2, found '!'"},
+        {"!", "expected a label name at character 2, found the end"},
+        {"!!a", "expected a label name at character 2, found '!'"},
         {"a!b", "expected =, !=, in, notin, <, > or ',' at character 2, found '!'"},
         {"a===b", "expected ',' at character 4, found '='"},
-        {"(a)", "expected a label's name at character 1, found '('"}};
+        {"(a)", "expected a label name at character 1, found '('"}};
     for (const auto& [text, expected] : rows) {
         const auto term = parse_selector(text);
         ASSERT_FALSE(term) << text;

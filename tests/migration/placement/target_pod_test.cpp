@@ -147,8 +147,8 @@ TEST_F(TargetPodTest, StaleSelectorsAreToldFromWhatTheHardwareLacks) {
     EXPECT_THAT(answer.missing, ElementsAre("avx"));
     const auto stale = std::ranges::find(answer.reasons, ReasonCode::stale_selector, &Reason::code);
     ASSERT_NE(stale, answer.reasons.end());
-    EXPECT_THAT(stale->text,
-                HasSubstr("no longer: the target node has no " + feature + "f1, " + known + "Old"));
+    EXPECT_THAT(stale->text, HasSubstr("no longer has; the target node has no " + feature + "f1, " +
+                                       known + "Old"));
     auto kept = node_labels("Large", {"avx", "f1", "f2"});
     kept[known + "Old"] = "true";
     EXPECT_EQ(ask(kept).gate, Verdict::can) << "a node that was not upgraded has them still";
@@ -164,7 +164,7 @@ TEST_F(TargetPodTest, ExplicitFeaturesTakeThePlaceOfTheHostModel) {
     EXPECT_TRUE(pod.frozen);
     EXPECT_EQ(pod.stock.host_model, "");
     ASSERT_THAT(pod.notes, SizeIs(1));
-    EXPECT_THAT(pod.notes[0], HasSubstr("only the CPU truth tells"));
+    EXPECT_THAT(pod.notes[0], HasSubstr("only the CPU truth shows"));
     EXPECT_EQ(ask(target).gate, Verdict::can);
     EXPECT_EQ(ask(target).truth, Verdict::cannot) << "as it has no avx";
     target[std::string{label::obsolete}] = "true";
@@ -344,7 +344,7 @@ TEST_F(TargetPodTest, StaleFeaturesLeaveTheTruthOpenOnNodesLikeItsOwn) {
     EXPECT_EQ(answer.reasons.front().code, ReasonCode::stale_selector);
     EXPECT_EQ(
         cheapest_change({.subject = "", .source = "", .nodes = {{"n2", answer}}, .notes = {}}),
-        "on n2: restart the VM, so that it asks for what nodes have now");
+        "on n2: restart the VM to reset its CPU selectors");
     EXPECT_EQ(ask(node_labels("Large", small, {"avx"})).truth, Verdict::cannot) << "of avx";
 }
 
@@ -362,7 +362,8 @@ TEST_F(TargetPodTest, CpuThatMovedWithExplicitFeaturesIsNotGuessed) {
     vm.pod = Labels{{feature + "aes", "true"}};
     vm.moved = true;
 
-    EXPECT_THAT(assumed_guest(vm, target_pod(vm), &map).doubt, HasSubstr("may have moved before"));
+    EXPECT_THAT(assumed_guest(vm, target_pod(vm), &map).doubt,
+                HasSubstr("may have migrated before"));
 }
 
 TEST_F(TargetPodTest, EmulatedAndPassedThroughGuestsAreNotCompared) {

@@ -92,9 +92,8 @@ TEST_F(FiltersTest, WhatPodsOfANodeAskForIsNotFree) {
     pod.requests = {{"cpu", 1500}, {"memory", gibi / 2}};
 
     EXPECT_THAT(found(), ElementsAre("a: resources: cpu", "b: resources: memory"));
-    EXPECT_EQ(text(0),
-              "cpu: 1.5 cores are asked for, and 1 cores of 4 cores are not requested yet");
-    EXPECT_EQ(text(1), "memory: 512.0 MiB are asked for, and 0 B of 8.0 GiB are not requested yet");
+    EXPECT_EQ(text(0), "cpu: 1.5 cores requested, 1 cores of 4 cores available");
+    EXPECT_EQ(text(1), "memory: 512.0 MiB requested, 0 B of 8.0 GiB available");
 }
 
 TEST_F(FiltersTest, EveryResourceThatIsTooLittleIsNamed) {
@@ -229,7 +228,10 @@ TEST_F(FiltersTest, PodsAreSpreadOverTheTopology) {
     pod.spread.push_back({.topology = zone, .pods = app("web"), .label_keys = {}});
     EXPECT_THAT(found(), ElementsAre(std::string{"a: topology-spread: "} + zone,
                                      std::string{"b: topology-spread: "} + zone));
-    EXPECT_THAT(text(0), HasSubstr("1 such pods run at topology.kubernetes.io/zone=1 and 0 where"));
+    EXPECT_THAT(
+        text(0),
+        HasSubstr(
+            "1 matching pods run in topology.kubernetes.io/zone=1 and 0 in the emptiest domain"));
 
     pod.spread.front().max_skew = 2;
     EXPECT_THAT(found(), IsEmpty());
@@ -324,15 +326,15 @@ TEST_F(VolumesTest, AClaimMustBeThereAndBoundAndNotOnItsWayOut) {
     EXPECT_THAT(found(), ElementsAre("a?: not-comparable: disk"));
     claim().bound = true;
     claim().lost = true;
-    EXPECT_THAT(text(0), HasSubstr("bound to a volume that is no more"));
+    EXPECT_THAT(text(0), HasSubstr("bound to a volume that no longer exists"));
     claim().lost = false;
     claim().deleting = true;
     EXPECT_THAT(text(0), HasSubstr("is being deleted"));
     claim().deleting = false;
     claim().volume = "other";
-    EXPECT_THAT(text(0), HasSubstr("the volume other of the claim disk is not there"));
+    EXPECT_THAT(text(0), HasSubstr("the volume other of the claim disk does not exist"));
     cluster.claims->clear();
-    EXPECT_THAT(text(0), HasSubstr("the claim disk is not there"));
+    EXPECT_THAT(text(0), HasSubstr("the claim disk does not exist"));
     cluster.claims.reset();
     EXPECT_THAT(found(), IsEmpty()) << "who asks says that claims were not told";
 }
