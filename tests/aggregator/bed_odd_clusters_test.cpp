@@ -257,7 +257,7 @@ TEST_F(BedCredentialsTest, ATokenThatIsRefusedIsNamedAndItsSuccessorTaken) {
     make_node("token", "a", "x");
 
     auto side = start(who, space);
-    ASSERT_TRUE(run_until([&] { return names(*side, "does not take these credentials"); }));
+    ASSERT_TRUE(run_until([&] { return names(*side, "rejected the credentials"); }));
     EXPECT_FALSE(side->facts().synced);
     folder.write("token", token_of(space, "default", ""));
 
@@ -281,7 +281,7 @@ TEST_F(BedCredentialsTest, ACertificateThatHasExpiredIsNamedAndItsSuccessorTaken
     make_node("shown", "a", "x");
 
     auto side = start(who, space);
-    ASSERT_TRUE(run_until([&] { return names(*side, "does not take these credentials"); }));
+    ASSERT_TRUE(run_until([&] { return names(*side, "rejected the credentials"); }));
     const auto good = authority.make(Authority::Spec{.common_name = "shown", .names = "DNS:shown"});
     folder.write("certificate.pem", good.certificate);
     folder.write("key.pem", good.key);

@@ -93,8 +93,8 @@ class CrowdTest(CrowdStories):
         reasons = [next((reason for state, reason in decisions.get(name, []) if state in ("given-up", "released")), "")
                    for name in stopped]
         print("reasons:", Counter(re.sub(r"[\d.]+ s", "N s", reason) for reason in reasons))
-        self.assertIn("too many VMs of this node wait to be moved", reasons)
-        at_deadline = [reason for reason in reasons if reason.startswith(("time is over", "there is no time left"))]
+        self.assertIn("too many VMs on this node are waiting to migrate", reasons)
+        at_deadline = [reason for reason in reasons if reason.startswith(("time ran out", "there is no time left"))]
         self.assertLess(len(at_deadline), len(stopped) / 2)
         for name in names:
             self.assertLessEqual(len(self.told(name, "evacuation-created")), 2, name)

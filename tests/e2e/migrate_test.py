@@ -138,7 +138,7 @@ class AimedTest(AimedStories):
 
     def test_03_grammar_is_refused_and_the_world_warned_of(self):
         self.vm()
-        for term, why in (("{}", "matches no node at all"), ("[{}, {}]", "expected one term"),
+        for term, why in (("{}", "matches no node: add a requirement"), ("[{}, {}]", "expected one term"),
                           ("matchExpressions: [{key: a, operator: In}]", "must be specified when `operator`"),
                           ("matchExpressions: [{key: a, operator: Maybe}]", "not a valid selector operator"),
                           ("matchFields: [{key: spec.a, operator: In, values: [b]}]", "not a valid field selector"),
@@ -195,7 +195,7 @@ class AimedTest(AimedStories):
         self.kubectl("delete", "-f", MANIFEST)
         done = self.scoutctl(f"{self.space}/vm", "--where", "kubernetes.io/hostname in (n2,n3)")
         self.assertEqual(done.returncode, 2, self.said)
-        self.assertIn("labels and their values alone", done.stderr)
+        self.assertIn("accepts only key=value selectors", done.stderr)
         self.assertIn("are not in this cluster", done.stderr)
         self.kubectl("apply", "-f", MANIFEST)  # by a Service, of which there is none
         self.until(lambda: "failed calling webhook" in self.try_to_make("any: thing")[1]["message"])

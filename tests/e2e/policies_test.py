@@ -27,7 +27,7 @@ class PoliciesTest(MoveStories):
     def setUpClass(cls):
         super().setUpClass()
         cls.call_by_address(WEBHOOK)
-        cls.until(lambda: "no limit at all" in cls.try_to_make("first").stderr)
+        cls.until(lambda: "which means no limit" in cls.try_to_make("first").stderr)
 
     @classmethod
     def try_to_make(cls, name, dry_run=True, **spec):
@@ -56,7 +56,7 @@ class PoliciesTest(MoveStories):
         self.addCleanup(lambda: self.api.merge(CONFIG, {"spec": {"policies": None}}))
         self.until(lambda: self.try_to_make("refused").returncode != 0)
         refused = self.try_to_make("refused")
-        self.assertIn("no limit at all", refused.stderr)
+        self.assertIn("which means no limit", refused.stderr)
         self.assertEqual(self.try_to_make("taken", bandwidthPerMigration="64Mi").returncode, 0)
 
     def test_3_one_for_a_while_ends_by_itself(self):
@@ -66,7 +66,7 @@ class PoliciesTest(MoveStories):
         self.kubectl("label", "vmi", "-n", self.space, "vm", "of=fine")
         outranked = self.scoutctl(*words, command="policy")
         self.assertEqual(outranked.returncode, 1, self.said)
-        self.assertIn("policy fine names as many labels, and more of the VMI's", outranked.stdout)
+        self.assertIn("policy fine selects as many labels, but more VMI labels", outranked.stdout)
         self.kubectl("label", "vmi", "-n", self.space, "vm", "of-")
         self.assertEqual(self.scoutctl(*words, "--dry-run", command="policy").returncode, 0, self.said)
         self.assertIsNone(self.api.get(policies("a-drain")))

@@ -149,7 +149,7 @@ class Faults(TwoClustersTest):
         East.api.merge(VMI, {"spec": {"networks": [{"name": "a", "multus": {"networkName": "kubevirt/lan"}}]}})
         self.assertIn("was not read", self.check()["message"])
         East.api.merge(VMI, {"spec": {"networks": None}})
-        self.assertIn("does not let", self.check("--target-namespace=kubevirt")["error"])
+        self.assertIn("does not allow this cluster to query", self.check("--target-namespace=kubevirt")["error"])
         West.know(East, "--allow-namespace=*", "--allow-node-names")
         result = self.check("--throughput")
         self.assertEqual(details(result, "Scheduling")["nodeNames"], "w1, w2")
@@ -406,7 +406,7 @@ class Faults(TwoClustersTest):
             West.kubectl("delete", *words)
         result = self.check()
         self.assertEqual(codes(result), {"rights"})
-        self.assertIn("admission not tried", json.dumps(result))
+        self.assertIn("admission was not checked", json.dumps(result))
 
     def test_prometheus_tells_the_room_of_a_pool(self):
         def serve(peer):

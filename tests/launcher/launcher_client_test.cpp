@@ -181,7 +181,7 @@ TEST_F(LauncherClientTest, FiftyMegabytesAreNotWaitedFor) {
     const auto domain = run(client->domain());
 
     EXPECT_EQ(domain.error().code, Errc::invalid);
-    EXPECT_THAT(domain.error().message, HasSubstr("expected an answer of at most 4198400 bytes"));
+    EXPECT_THAT(domain.error().message, HasSubstr("expected a response of at most 4198400 bytes"));
     EXPECT_FALSE(run(client->ping())) << "the connection is over";
     const auto next = open();
     launcher.answer(test::domain_text({.name = "vm-1"}));

@@ -99,7 +99,7 @@ TEST_F(EvacuationTimeTest, WhereVirtHandlerStopsWithTheNodeNobodyIsHeldNorMoved)
     say("pa", marked("a"));
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler with it"));
+    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler is presumably stopping too"));
     EXPECT_THAT(steps, ElementsAre("read-vmi"));
     evacuations->node_stays();
     say("pb", marked("b"));
@@ -114,7 +114,7 @@ TEST_F(EvacuationTimeTest, WhereNobodyWaitsForPodsNobodyIsHeldNorMoved) {
     say("pa", marked("a"));
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler with it"));
+    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler is presumably stopping too"));
     EXPECT_THAT(steps, ElementsAre("read-vmi"));
 }
 

@@ -74,9 +74,9 @@ TEST_F(EvacuationsTest, LetsGoWhatNobodyShallMove) {
              one.vmi.facts.not_migratable = "DisksNotLiveMigratable";
          },
          "DisksNotLiveMigratable"},
-        {"ill", [](auto& one, auto&) { one.ill = true; }, "its liveness probe had it killed"},
+        {"ill", [](auto& one, auto&) { one.ill = true; }, "its liveness probe failed"},
         {"without Node", [](auto& one, auto&) { one.vmi.facts.node_gone = true; },
-         "no Node object"},
+         "Node object no longer exists"},
     };
     for (const auto& row : rows) {
         SCOPED_TRACE(row.what);
@@ -288,7 +288,7 @@ TEST_F(EvacuationsTest, GuestThatWasAskedToShutDownIsLeftInPeace) {
     say("p1", domain);
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("p1"), HasSubstr("asked to shut down already"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("already asked to shut down"));
     EXPECT_THAT(steps, Contains("cancel-mark"));
 }
 

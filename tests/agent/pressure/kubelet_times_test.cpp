@@ -94,9 +94,12 @@ TEST_F(KubeletTimesTest, MoreTimeIsAdvisedInTheWordsOfTheKubeletsConfiguration) 
          "shutdownGracePeriodByPodPriority: [{priority: 0, shutdownGracePeriodSeconds: 20}]\n");
     launchers = {{.pod_uid = "aa-1", .guest = "shop/db", .vm_grace = 180s}};
     look();
-    EXPECT_THAT(log.str(), AllOf(HasSubstr("raise the step of the kubelet's "
-                                           "shutdownGracePeriodByPodPriority"),
-                                 Not(HasSubstr("shutdownGracePeriod "))));
+    EXPECT_THAT(
+        log.str(),
+        AllOf(
+            HasSubstr(
+                "raise the step for priority 0 in the kubelet's shutdownGracePeriodByPodPriority"),
+            Not(HasSubstr("shutdownGracePeriod "))));
 }
 
 TEST_F(KubeletTimesTest, AKubeletWithoutAFileIsNotKnown) {

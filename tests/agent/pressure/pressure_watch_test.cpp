@@ -266,7 +266,7 @@ TEST_F(PressureWatchTest, LookThatWaitedInVainForAThreadKeepsNoOtherFromBeginnin
     std::promise<void> release;
     ASSERT_TRUE(pool.post([&] { release.get_future().wait(); }));
     look();
-    EXPECT_THAT(health.text(), HasSubstr("no answer within"));
+    EXPECT_THAT(health.text(), HasSubstr("no response within"));
     release.set_value();
     EXPECT_TRUE(test::wait_until([this] {
         look();

@@ -82,7 +82,7 @@ TEST_F(BedTokensTest, OtherTokensOfTheClusterAreRefusedWithTheirReasons) {
     const auto other = pod_on("three", "default");
 
     EXPECT_THAT(reason(token_of(space, "virt-scout-agent", "", bound)),
-                HasSubstr("expected one for audience virt-scout, found one for "));
+                HasSubstr("expected a token for audience virt-scout, found audience "));
     EXPECT_THAT(reason(token_of(space, "default", "virt-scout", other)),
                 HasSubstr("expected service account " + space + "/virt-scout-agent, found " +
                           space + "/default"));

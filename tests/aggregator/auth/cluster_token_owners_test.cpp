@@ -147,7 +147,7 @@ TEST_F(ClusterTokenOwnersTest, TokensThatAreRefusedHereCostTheApiServerNothing) 
           std::pair{space, "found default/virt-scout-agent"},
           std::pair{unbound, "expected a token bound to a pod on a node, found no pod in it"},
           std::pair{homeless, "found no node in it: project it into the agent's pod"},
-          std::pair{audience, "found one for other"}}) {
+          std::pair{audience, "found audience other"}}) {
         const auto error = refusal(signer.sign(said));
         EXPECT_EQ(error.code, Errc::refused);
         EXPECT_THAT(error.message, HasSubstr("token: "));
@@ -217,7 +217,7 @@ TEST_F(ClusterTokenOwnersTest, AConfirmedTokenEndsWithItsTime) {
     ASSERT_TRUE(ask(text));
     clock.advance(61min);
 
-    EXPECT_THAT(refusal(text).message, HasSubstr("it was in force until"));
+    EXPECT_THAT(refusal(text).message, HasSubstr("the token expired at"));
 }
 
 TEST_F(ClusterTokenOwnersTest, FewAreReviewedAtATimeAndAllAreAnswered) {

@@ -127,7 +127,7 @@ TEST(FrontProxySubjectTest, WithoutTheProxysCertificateHeadersAreNothing) {
                                     {"X-Remote-Group", "system:masters"}};
 
     for (const auto& [client, reason] :
-         {std::pair{"", "expected a certificate of the API server's front proxy, found none"},
+         {std::pair{"", "expected a valid certificate of the API server's front proxy, found none"},
           std::pair{"admin",
                     "found one for admin: this name is not in requestheader-allowed-names"}}) {
         const auto subject = subject_of(settings, request(admin, client));

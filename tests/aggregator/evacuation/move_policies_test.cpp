@@ -122,7 +122,7 @@ TEST_F(MovePoliciesTest, WhatIsNotAllowedOrWouldBeForOthersIsRefused) {
     begin();
     order(1, 1, "escalate", "2");
     EXPECT_EQ(result(1, 1).outcome(), Result::REFUSED);
-    EXPECT_THAT(result(1, 1).text(), HasSubstr("for both"));
+    EXPECT_THAT(result(1, 1).text(), HasSubstr("would match both"));
 
     put_web({{"app", "web"}, {"one", "more"}, {"kubevirt.io/nodeName", "n1"}});
     settle();

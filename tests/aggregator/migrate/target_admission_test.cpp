@@ -144,7 +144,7 @@ TEST_F(TargetAdmissionTest, GrammarIsRefused) {
 
     EXPECT_FALSE(response.at("allowed").as_bool());
     EXPECT_THAT(std::string{response.at("status").at("message").as_string()},
-                HasSubstr("an empty term matches no node at all"));
+                HasSubstr("an empty term matches no node: add a requirement"));
     EXPECT_EQ(patch_of(response), "");
     EXPECT_EQ(admission.moves().denied, 1U);
 }
@@ -302,7 +302,8 @@ TEST_F(TargetAdmissionTest, AfterAChangeOfTheTermThePodStaysAndItIsSaid) {
     ASSERT_EQ(port.records.size(), 1U);
     EXPECT_EQ(port.records[0].note.regarding.name, "move");
     EXPECT_EQ(port.records[0].note.reason, "TargetNotAimed");
-    EXPECT_THAT(port.records[0].note.note, HasSubstr("was changed after it was made"));
+    EXPECT_THAT(port.records[0].note.note,
+                HasSubstr("was changed after the migration was created"));
 }
 
 TEST_F(TargetAdmissionTest, WithoutTheMigrationThePodStays) {

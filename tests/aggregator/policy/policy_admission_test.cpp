@@ -153,11 +153,11 @@ TEST_F(PolicyAdmissionTest, WhatIsWrongIsWarnedOfUnlessItIsToBeRefused) {
 
     set("refuse");
     response = ask_about(loses);
-    EXPECT_THAT(refusal_of(response), HasSubstr("b: is never applied: of policies with equal"));
+    EXPECT_THAT(refusal_of(response), HasSubstr("b: is never applied: among policies with equal"));
     EXPECT_THAT(warnings_of(response), IsEmpty());
     EXPECT_NE(refusal_of(ask_about(policy("c", unlimited))), "");
     EXPECT_THAT(warnings_of(ask_about(policy("c", choosing({{"db", ""}})))),
-                ElementsAre(HasSubstr("an empty value stands for the empty value only")))
+                ElementsAre(HasSubstr("an empty value matches only an empty label value")))
         << "it does what it says";
     EXPECT_EQ(admission.counters().denied, 2U);
 }
@@ -176,7 +176,7 @@ TEST_F(PolicyAdmissionTest, OnesThatTakeThePlaceOfOthersAreToldWhich) {
     know({policy("b", choosing({{"db", "pg"}}))});
 
     EXPECT_THAT(warnings_of(ask_about(policy("a", choosing({{"db", "pg"}})))),
-                ElementsAre(HasSubstr("a: takes the place of b, never applied")));
+                ElementsAre(HasSubstr("a: overrides b, never applied")));
     EXPECT_THAT(warnings_of(ask_about(policy("b", choosing({{"db", "pg"}})))), IsEmpty())
         << "that is itself";
 }

@@ -54,7 +54,7 @@ TEST_F(PressureReliefTest, VmsAreMovedByAMigrationThatLeavesPressedNodesOut) {
     EXPECT_EQ(note.regarding.name, "web");
     EXPECT_EQ(note.regarding.uid, "vmi web");
     EXPECT_FALSE(note.warning);
-    EXPECT_THAT(note.note, AllOf(HasSubstr("memory.available of node n1"), HasSubstr("1000"),
+    EXPECT_THAT(note.note, AllOf(HasSubstr("memory.available on node n1"), HasSubstr("1000"),
                                  HasSubstr(rfc3339(clock.wall() + 5min))));
 }
 
