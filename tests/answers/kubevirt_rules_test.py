@@ -362,7 +362,7 @@ class VersionTest(TwoNodes):
                                       ("v1.9.0", "MigrationStallDetection", True),
                                       ("v1.8.4", "MigrationStallDetection", False)):
             self.install(version, gate)
-            self.assertEqual("is not obeyed" not in self.table("policy", VM), obeyed, (version, gate))
+            self.assertEqual("maxDowntimeMs has no effect" not in self.table("policy", VM), obeyed, (version, gate))
 
 
 class CompletionTimeoutTest(AnswerTest):

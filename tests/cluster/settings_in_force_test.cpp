@@ -100,7 +100,7 @@ TEST(SettingsInForceTest, HowLongWhatBecameOfVmsIsKeptIsSaid) {
 TEST(SettingsInForceTest, PoliciesAreWarnedOfUnlessSomebodyWantsThemRefused) {
     auto object = config();
     EXPECT_EQ(settings_in_force(given, nullptr, nullptr).policy_lint, PolicyLintMode::warn);
-    EXPECT_THAT(summary(settings_in_force(given, &object, nullptr)), HasSubstr("are warned of"));
+    EXPECT_THAT(summary(settings_in_force(given, &object, nullptr)), HasSubstr("get a warning"));
     object.policy_lint = SharedText{"off"};
     EXPECT_EQ(settings_in_force(given, &object, nullptr).policy_lint, PolicyLintMode::off);
     object.policy_lint = SharedText{"refuse"};
@@ -126,7 +126,7 @@ TEST(SettingsInForceTest, NothingIsMovedForExpectedPressureUnlessSomebodyAsksFor
     const auto acts = settings_in_force(given, &object, nullptr);
     EXPECT_EQ(acts.relief, (ReliefRules{.mode = ReliefMode::act, .moves_per_minute = 60}));
     EXPECT_THAT(acts.faults, IsEmpty());
-    EXPECT_THAT(summary(acts), HasSubstr("60 in a minute at most"));
+    EXPECT_THAT(summary(acts), HasSubstr("at most 60 per minute"));
     const auto body = boost::json::parse(status_body(object, acts, protection, now));
     EXPECT_EQ(body.at("status").at("inForce").at("pressure"),
               boost::json::parse(R"({"mode":"act","movesPerMinute":60})"));

@@ -231,8 +231,9 @@ TEST_F(BedQueryTest, HeadersAreNothingWithoutTheProxysCertificate) {
     stranger.client_certificate = {};
     stranger.client_key = {};
 
-    EXPECT_THAT(refusal(401, stranger, base + "/nodes"),
-                HasSubstr("expected a certificate of the API server's front proxy, found none"));
+    EXPECT_THAT(
+        refusal(401, stranger, base + "/nodes"),
+        HasSubstr("expected a valid certificate of the API server's front proxy, found none"));
     // An admin's own certificate is of another authority.
     EXPECT_THAT(refusal(401, straight(access), base + "/nodes"), HasSubstr("found none"));
     EXPECT_EQ(questions.answered, 0);

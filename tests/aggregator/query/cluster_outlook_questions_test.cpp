@@ -51,7 +51,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhichVmsWouldBeMoved) {
     const auto& lost = answer->vms[0];
     EXPECT_EQ(lost.vmi, "shop/lost");
     EXPECT_EQ(lost.answer.verdict, migration::ProtectionVerdict::no_hook);
-    EXPECT_THAT(lost.answer.why, HasSubstr("no agent"));
+    EXPECT_THAT(lost.answer.why, HasSubstr("no live agent"));
     const auto& web = answer->vms[1];
     EXPECT_EQ(web.vmi, "shop/web");
     EXPECT_EQ(web.node, "east");

@@ -101,10 +101,9 @@ TEST_F(QueriesTest, NodeWhoseProfileIsOnItsWaySaysSo) {
     v1::BaselineRequest request;
     request.add_nodes("new");
 
-    EXPECT_EQ(
-        ask().baseline(request, fleet.now()).error().message,
-        "node new has no profile: the profile is still on its way: leave it out, or ask again "
-        "when it reports");
+    EXPECT_EQ(ask().baseline(request, fleet.now()).error().message,
+              "node new has no profile: the profile has not been received yet: leave it out, or "
+              "ask again when it reports");
 }
 
 TEST_F(QueriesTest, GuestsOfAllNodesOrOfOneAndWhoseAreNotKnown) {

@@ -195,7 +195,7 @@ TEST(MoveManifestTest, WhatIsNotOneMigrationIsAnError) {
         {"{}", "found a document without a kind"},
         {"kind: VirtualMachineInstanceMigrationList\nitems: []", "found kind 'Virtual"},
         {"kind: [", "line "},
-        {R"({"kind": "VirtualMachineInstanceMigration")", "no JSON"}};
+        {R"({"kind": "VirtualMachineInstanceMigration")", "invalid JSON"}};
     for (const auto& [text, expected] : rows) {
         const auto request = read_move_manifest(text);
         ASSERT_FALSE(request) << text;

@@ -170,7 +170,7 @@ TEST_F(RecordsTest, LimitsAreCountedAsKubeVirtCountsThem) {
     ASSERT_EQ(found.size(), 2U);
     EXPECT_EQ(found[0].state, StuckState::target_not_ready) << "Scheduling for ten minutes";
     EXPECT_EQ(found[1].state, StuckState::queued);
-    EXPECT_THAT(found[1].waiting_for, HasSubstr("2 of 2 migrations leave node n1"));
+    EXPECT_THAT(found[1].waiting_for, HasSubstr("2 of 2 migrations are leaving node n1"));
 }
 
 TEST_F(RecordsTest, WhatAPendingMigrationWaitsForIsFound) {
@@ -303,7 +303,7 @@ TEST_F(RecordsTest, LauncherThatItsVmLeftIsNoneThatEndedAlsoWithoutTheMigration)
         const auto story = find_story(all().records, asked).value();
         EXPECT_EQ(story.answer.cause, std::nullopt) << asked;
         EXPECT_TRUE(story.answer.ended) << asked;
-        EXPECT_THAT(story.answer.evidence, testing::Contains("its VM runs on node n2")) << asked;
+        EXPECT_THAT(story.answer.evidence, testing::Contains("the VM runs on node n2")) << asked;
     }
 }
 
