@@ -129,7 +129,7 @@ Result<documents::FeatureLists> features_of(const std::vector<Feature>& features
         if (feature.name.empty() || !documents::is_plain_name(feature.name)) {
             return fail(Errc::invalid,
                         feature.name.empty()
-                            ? "expected a name of every CPU feature, found none"
+                            ? "expected a name for every CPU feature, found none"
                             : documents::name_fault(feature.name, "Spec.CPU.Features"));
         }
         auto added =
@@ -191,7 +191,7 @@ std::string doubt_of(const Domain& domain, CpuMode mode, const documents::Featur
     if (features.optional) {
         return std::string{documents::optional_features};
     }
-    return is_alive(domain) ? std::string{} : "the guest does not run";
+    return is_alive(domain) ? std::string{} : "the guest is not running";
 }
 
 Result<GuestCpu> guest_cpu(const Domain& domain, const Hardware& hardware) {

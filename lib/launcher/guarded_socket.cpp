@@ -31,7 +31,7 @@ Result<GuardedSocket::Made> GuardedSocket::make(const asio::any_io_executor& loo
     std::array<int, 2> pair{-1, -1};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair.data()) != 0) {
         const int error = errno;
-        return fail(Errc::unavailable, "no pair of sockets: " + system_text(error));
+        return fail(Errc::unavailable, "failed to create a socket pair: " + system_text(error));
     }
     UniqueFd inside{pair[0]};
     UniqueFd end{pair[1]};

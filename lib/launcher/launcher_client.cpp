@@ -40,12 +40,12 @@ constexpr std::size_t version_limit = 256;
 Error failure(const grpc::Status& status, bool exceeded, std::string_view method) {
     const std::string name{method};
     if (exceeded) {
-        return {Errc::invalid, name + ": expected an answer of at most " +
+        return {Errc::invalid, name + ": expected a response of at most " +
                                    std::to_string(answer_limit) + " bytes, found more"};
     }
     switch (status.error_code()) {
         case grpc::StatusCode::UNIMPLEMENTED:
-            return {Errc::not_found, name + ": this launcher does not know the call: it is older"};
+            return {Errc::not_found, name + ": this launcher is too old to support the call"};
         case grpc::StatusCode::RESOURCE_EXHAUSTED:
             return failure({}, true, method);
         default:
@@ -63,7 +63,7 @@ Status outcome(const cmd::Response& response, std::string_view method) {
         return {};
     }
     return fail(Errc::unavailable,
-                std::string{method} + ": the launcher says: " +
+                std::string{method} + ": the launcher reported: " +
                     (response.message().empty() ? "no reason"
                                                 : wire::cut(response.message(), words_limit)));
 }
@@ -104,7 +104,7 @@ public:
         const auto& versions = answer.response.supportedcmdversions();
         if (std::find(versions.begin(), versions.end(), our_version) == versions.end()) {
             co_return fail(Errc::refused,
-                           "Info: expected version 1 among those of the launcher, " +
+                           "Info: expected the launcher to support version 1, " +
                                (versions.empty() ? std::string{"found none"}
                                                  : "found " + std::to_string(versions[0]) +
                                                        (versions.size() > 1 ? ", …" : "")));

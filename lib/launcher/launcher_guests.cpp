@@ -71,15 +71,15 @@ LauncherGuests::LauncherGuests(LauncherConfig config, asio::any_io_executor loop
 
 Task<Result<hypervisor::HostDocuments>> LauncherGuests::probe() {
     co_return fail(Errc::refused,
-                   "launchers tell of their guests, not of what their host can run: KubeVirt's "
-                   "labeller files or another libvirt do");
+                   "launchers report their guests, not what the host can run: use KubeVirt's "
+                   "node-labeller files or a separate libvirt");
 }
 
 Result<std::vector<GuestState>> LauncherGuests::guests() const {
     if (state_.reach == Reach::connecting) {
-        return fail(Errc::unavailable, "guests below " + config_.pods_dir.string() +
-                                           " are not known since " + rfc3339(state_.since) +
-                                           (state_.reason.empty() ? ": launchers are being asked"
+        return fail(Errc::unavailable, "guests under " + config_.pods_dir.string() +
+                                           " have been unknown since " + rfc3339(state_.since) +
+                                           (state_.reason.empty() ? ": launchers are being queried"
                                                                   : ": " + state_.reason));
     }
     return inventory_.guests();
@@ -101,8 +101,8 @@ Task<Status> LauncherGuests::resync() {
     if (auto& outcome = waiter->outcome; outcome.has_value()) {
         co_return std::move(outcome.value());
     }
-    co_return error ? fail(Errc::cancelled, "gave up waiting for the launchers")
-                    : fail(Errc::timed_out, "not all launchers could be asked in time");
+    co_return error ? fail(Errc::cancelled, "cancelled while waiting for the launchers")
+                    : fail(Errc::timed_out, "timed out querying the launchers");
 }
 
 Task<> LauncherGuests::run() {
@@ -185,7 +185,7 @@ std::chrono::milliseconds LauncherGuests::until_next() const {
 }
 
 Task<> LauncherGuests::ask(Question question) {
-    Result<std::optional<Domain>> answer = fail(Errc::internal, "the call ended by itself");
+    Result<std::optional<Domain>> answer = fail(Errc::internal, "the call ended without a result");
     const AtEnd end([this, &question, &answer] {
         count(question, answer);
         if (table_.answered(question, std::move(answer), clock_.steady())) {
@@ -205,10 +205,10 @@ void LauncherGuests::count(const Question& question, const Result<std::optional<
         ++counters_.stuck_calls;
     }
     if (answer && question.failing) {
-        spdlog::info("launcher answers again pod={}", log_value(question.socket.pod_uid));
+        spdlog::info("launcher is responding again pod={}", log_value(question.socket.pod_uid));
     } else if (!answer && !question.failing && answer.error().code != Errc::cancelled) {
-        spdlog::warn("launcher does not answer pod={} error={}", log_value(question.socket.pod_uid),
-                     log_value(answer.error().message));
+        spdlog::warn("launcher is not responding pod={} error={}",
+                     log_value(question.socket.pod_uid), log_value(answer.error().message));
     }
 }
 
@@ -305,7 +305,8 @@ Task<Result<std::shared_ptr<LauncherGuests::Link>>> LauncherGuests::link_to_pod(
     std::string pod_uid) {
     const auto known = table_.launchers().find(pod_uid);
     if (known == table_.launchers().end() || known->second.socket.state != SocketState::ready) {
-        co_return fail(Errc::not_found, "launcher of pod " + pod_uid + ": it cannot be asked");
+        co_return fail(Errc::not_found,
+                       "launcher of pod " + pod_uid + ": not available for queries");
     }
     auto linked = co_await link_to(known->second.socket);
     co_return linked;

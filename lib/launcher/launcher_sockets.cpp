@@ -41,7 +41,7 @@ Result<UniqueFd> open_sockets(const UniqueFd& pods, const std::string& pod_uid) 
         if (!next) {
             const int error = errno;
             return fail(says_none(error) ? Errc::not_found : Errc::unavailable,
-                        "folders of pod " + pod_uid + ": " + system_text(error));
+                        "directories of pod " + pod_uid + ": " + system_text(error));
         }
         folder = std::move(next);
     }
@@ -100,7 +100,7 @@ Result<UniqueFd> connect_to(const UniqueFd& place, const std::string& pod_uid) {
         const int error = errno;
         return fail(Errc::unavailable,
                     "launcher of pod " + pod_uid + ": cannot connect: " +
-                        (error == EAGAIN ? "it takes no connections" : system_text(error)));
+                        (error == EAGAIN ? "it is not accepting connections" : system_text(error)));
     }
     return own;
 }
@@ -150,14 +150,14 @@ Result<UniqueFd> connect_launcher(const std::filesystem::path& pods_dir,
     }
     if (!S_ISSOCK(info.st_mode) || info.st_dev != socket.device || info.st_ino != socket.inode) {
         return fail(Errc::refused, "launcher of pod " + socket.pod_uid +
-                                       ": something else is under the name of its socket by now");
+                                       ": its socket has been replaced by another file");
     }
     return connect_to(place, socket.pod_uid);
 }
 
 Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
                                     const std::string& pod_uid) {
-    const auto no_hook = [] { return fail(Errc::not_found, "no preStop hook runs"); };
+    const auto no_hook = [] { return fail(Errc::not_found, "no preStop hook is running"); };
     // One cheap call settles the usual case. It follows links, so it proves nothing.
     // access() would ignore the capability that lets a confined agent into the kubelet's folders.
     struct stat info{};
@@ -166,7 +166,7 @@ Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,
         return error == ENOENT || error == ENOTDIR
                    ? no_hook()
                    : fail(Errc::unavailable,
-                          "folders of pod " + pod_uid + ": " + system_text(error));
+                          "directories of pod " + pod_uid + ": " + system_text(error));
     }
     const auto folder = open_pods(pods_dir).and_then(
         [&pod_uid](const UniqueFd& pods) { return open_sockets(pods, pod_uid); });

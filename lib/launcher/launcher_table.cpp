@@ -66,14 +66,14 @@ std::string Launcher::unknown_because() const {
         case SocketState::unresponsive:
             return "virt-handler found that it does not respond";
         case SocketState::foreign:
-            return "what lies under the name of its socket is no socket";
+            return "its socket path is not a socket";
         case SocketState::ready:
             break;
     }
     if (misses < misses_until_unknown) {
         return {};
     }
-    return fault.empty() ? "it does not answer" : fault;
+    return fault.empty() ? "it is not responding" : fault;
 }
 
 bool LauncherTable::found(const std::vector<LauncherSocket>& sockets, SteadyTime now) {
