@@ -64,7 +64,7 @@ class EvacuationTest(StoryTest):
     def test_02_a_vm_that_cannot_be_moved_in_time_gets_all_of_it(self):
         self.vm(memory="4Ti")
         self.tell("mark")
-        self.expect_stop_let_go("a migration of it (needs|does not end)")
+        self.expect_stop_let_go("its migration (needs|would not converge)")
         self.expect_no_request()
         self.assertLessEqual(len(self.our_calls()), MOST_CALLS_IN_VAIN)
 

@@ -278,7 +278,7 @@ class FleetTest(ClusterTest):
         # The API server hears of rights a moment later.
         self.until(lambda: self.run_scoutctl(*question, kubeconfig=viewer).returncode == CAN)
         where = self.scoutctl(*question, kubeconfig=viewer)
-        self.assertIn("can go to 4 of 5 nodes", where)
+        self.assertIn("can migrate to 4 of 5 nodes", where)
         self.assertNotRegex(where, "|".join(self.nodes), "who may not list nodes is not told their names")
         said = self.scoutctl("where", "vault/web", "--aggregator", "kube:", kubeconfig=viewer, code=ERROR)
         self.assertIn('cannot get resource "virtualmachineinstances/where" in API group "query.virt-scout.io" in the '

@@ -180,7 +180,7 @@ class Faults(TwoClustersTest):
 
     def test_garbage_of_a_known_peer_is_refused_in_words(self):
         self.certify("peer", "virt-scout-aggregator")
-        for text, words in ((b"\xff{", b"expected JSON"), (b'{"objects": 1}', b"another type"),
+        for text, words in ((b"\xff{", b"expected JSON"), (b'{"objects": 1}', b"unexpected type"),
                             (b'{"objects": "[[["}', b"expected an offer")):
             self.assertIn(words, self.call((West.address, 9287), "Preflight/Check", "peer", bytes([10, len(text)]) + text))
         self.assertEqual(self.check()["overallResult"], "Pass")

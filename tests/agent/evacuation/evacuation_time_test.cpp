@@ -461,7 +461,7 @@ TEST_F(EvacuationTimeTest, WhereTheEvacuationThatIsThereWaitsTooLongOneOfOursTak
         } else {
             EXPECT_THAT(steps,
                         ElementsAre("read-vmi", "cancel-mark", "delete-move", "create-move"));
-            EXPECT_THAT(reason_of("p1"), HasSubstr("migration ours-2 is under way"));
+            EXPECT_THAT(reason_of("p1"), HasSubstr("migration ours-2 is in progress"));
         }
     }
 }
