@@ -253,7 +253,7 @@ TEST_F(EvacuationTimeTest, GuestThatWritesTooFastIsMovedByAPolicyOfItsOwnWhereTh
             EXPECT_THAT(steps,
                         ElementsAre("read-vmi", "list-moves", "escalate", "dry-run", "evict"));
         } else {
-            EXPECT_THAT(reason_of("p1"), HasSubstr("does not end"));
+            EXPECT_THAT(reason_of("p1"), HasSubstr("would not converge"));
             EXPECT_THAT(steps, testing::Not(Contains("evict")));
         }
     }
@@ -277,7 +277,7 @@ TEST_F(EvacuationTimeTest, OnlyADirtyRateMeasuredSinceTheStopCounts) {
     numbers.dirty_rate_start = 900;
     live(10s);
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("p1"), HasSubstr("does not end"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("would not converge"));
     EXPECT_FALSE(evacuations->take_dirty_rate_turn("p1")) << "it is over";
 }
 
