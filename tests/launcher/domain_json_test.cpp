@@ -175,7 +175,7 @@ TEST(DomainJsonTest, TiesPinnedTscAndWhatIsNotSettled) {
     EXPECT_THAT(read(test::domain_text({.mode = "host-model"})).cpu->doubt,
                 HasSubstr("not resolved"));
     EXPECT_THAT(read(test::domain_text({.status = "Shutoff"})).cpu->doubt,
-                HasSubstr("does not run"));
+                HasSubstr("is not running"));
     EXPECT_EQ(read(test::domain_text({.mode = "maximum"})).cpu->mode, CpuMode::host_passthrough);
 }
 

@@ -92,7 +92,7 @@ TEST_F(LauncherGuestsTest, FindsGuestsFollowsThemAndLosesThemWithTheirPods) {
     auto first = launcher("p1", text("vm-1"));
     std::unique_ptr<test::FakeLauncher> second;
     tell([&]() -> Task<> {
-        EXPECT_THAT(seen(), HasSubstr("launchers are being asked"));
+        EXPECT_THAT(seen(), HasSubstr("launchers are being queried"));
         co_await expect_guests("shop/vm-1:running");
         EXPECT_EQ(guests->connection().reach, Reach::connected);
         second = launcher("p2", text("vm-2", "Paused", "User"));
@@ -155,7 +155,7 @@ TEST_F(LauncherGuestsTest, LauncherOfAnotherVersionIsNotAsked) {
     tell([&]() -> Task<> {
         co_await expect_guests("");
         const auto fault = guests->launchers().launchers().at("p1").fault;
-        EXPECT_THAT(fault, HasSubstr("expected version 1"));
+        EXPECT_THAT(fault, HasSubstr("expected the launcher to support version 1"));
         EXPECT_EQ(first->asked(), 0U);
         first->speak({1});
         co_await expect_guests("shop/vm-1:running");

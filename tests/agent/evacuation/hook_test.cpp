@@ -282,7 +282,8 @@ TEST_F(HookTest, StaleSocketIsReplacedAndAnotherFileIsNot) {
         TaskScope running(loop.get_executor());
         running.spawn("server", [&] { return server.run(); });
         asio::steady_timer timer(loop);
-        for (int i = 0; i < 6000 && server.trouble().find("no socket") == std::string::npos; ++i) {
+        for (int i = 0; i < 6000 && server.trouble().find("not a socket") == std::string::npos;
+             ++i) {
             timer.expires_after(10ms);
             co_await timer.async_wait(as_result);
         }
