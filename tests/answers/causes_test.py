@@ -98,7 +98,7 @@ class DeletedPodTest(CauseTest):
     def test_the_kubelets_last_delete_overwrites_the_time(self):
         ended = pod("Succeeded", deletionTimestamp=at(2), deletionGracePeriodSeconds=0)
         answer = self.expect([node(), vmi("Succeeded"), ended, killing(-11)], "pod-delete", at(-11))
-        self.assertNotIn("nobody had deleted", str(answer))
+        self.assertNotIn("had not been deleted", str(answer))
         self.expect([node(), vmi("Succeeded"), ended, SHUT_DOWN], "guest-shutdown")
 
     def test_a_forced_deletion(self):
@@ -145,6 +145,16 @@ class DrainTest(CauseTest):
         self.expect(self.drained(self.cordoned(600)), "pod-delete")
         self.expect(self.drained(self.cordoned(-8000)), "unknown")
         self.expect(self.drained(self.cordoned(-11), strategy="LiveMigrate"), "pod-delete")
+
+    def test_a_forced_deletion_after_a_cordon(self):
+        failed = vmi("Failed", NO_POD)
+        for cordon in ([self.cordoned(-40)], [node(), event("Node", "NodeNotSchedulable", "", -40)]):
+            with self.subTest(cordon[-1]["kind"]):
+                self.expect([*cordon, failed, killing(1)], "pod-delete", "deleted the pod by force", certain=False)
+                for stop in (0, -2):
+                    answer = self.expect([*cordon, failed, killing(stop)], "unknown")
+                    self.assert_mentions(answer, "deleted the pod, or drained the node")
+                self.expect([*cordon, failed, killing(-30)], "api-eviction", at(-40), certain=False)
 
     def test_a_cordon_that_was_lifted(self):
         def history(cordon, lifted):
@@ -198,7 +208,7 @@ class LivenessTest(CauseTest):
 
     def test_a_kill_under_way(self):
         self.expect([node(), vmi("Running"), pod("Running"), probe(5), killing(5)], "liveness")
-        self.expect([node(), vmi("Running"), pod("Running"), probe(5)], None, "has not ended it")
+        self.expect([node(), vmi("Running"), pod("Running"), probe(5)], None, "the launcher has not ended")
 
     def test_a_guest_that_stops_within_the_second(self):
         self.expect([node(), vmi("Succeeded"), pod("Succeeded"), probe(0), killing(0)], "liveness")

@@ -149,19 +149,19 @@ class Faults(TwoClustersTest):
         East.api.merge(VMI, {"spec": {"networks": [{"name": "a", "multus": {"networkName": "kubevirt/lan"}}]}})
         self.assertIn("was not read", self.check()["message"])
         East.api.merge(VMI, {"spec": {"networks": None}})
-        self.assertIn("does not let", self.check("--target-namespace=kubevirt")["error"])
+        self.assertIn("does not allow this cluster to query", self.check("--target-namespace=kubevirt")["error"])
         West.know(East, "--allow-namespace=*", "--allow-node-names")
         result = self.check("--throughput")
         self.assertEqual(details(result, "Scheduling")["nodeNames"], "w1, w2")
         self.assertIn("does not allow", result["message"])
 
     def test_only_imported_peers_are_dialled_and_no_local_addresses(self):
-        self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
-        self.assertIn("give --to", East.scoutctl("preflight", "shop/db").stderr)
+        self.assertIn("only connects to imported peers", East.scoutctl("preflight", "shop/db", "--to=10.83.0.9:1").stderr)
+        self.assertIn("set --to", East.scoutctl("preflight", "shop/db").stderr)
         self.assertIn("name of a node", East.scoutctl("probe", "e1", "e2,metadata.name!=x").stderr)
         self.addCleanup(East.know, West)
         East.know(West, "--host=10.83.0.240/28", hosts=[])
-        self.assertIn("only imported peers", East.scoutctl("preflight", "shop/db", f"--to={East.address}:22").stderr)
+        self.assertIn("only connects to imported peers", East.scoutctl("preflight", "shop/db", f"--to={East.address}:22").stderr)
         self.assertEqual(self.check()["overallResult"], "Pass")
         dialled = []
         self.listen(("127.0.0.1", 9287), dialled.append)
@@ -180,7 +180,7 @@ class Faults(TwoClustersTest):
 
     def test_garbage_of_a_known_peer_is_refused_in_words(self):
         self.certify("peer", "virt-scout-aggregator")
-        for text, words in ((b"\xff{", b"expected JSON"), (b'{"objects": 1}', b"another type"),
+        for text, words in ((b"\xff{", b"expected JSON"), (b'{"objects": 1}', b"unexpected type"),
                             (b'{"objects": "[[["}', b"expected an offer")):
             self.assertIn(words, self.call((West.address, 9287), "Preflight/Check", "peer", bytes([10, len(text)]) + text))
         self.assertEqual(self.check()["overallResult"], "Pass")
@@ -406,7 +406,7 @@ class Faults(TwoClustersTest):
             West.kubectl("delete", *words)
         result = self.check()
         self.assertEqual(codes(result), {"rights"})
-        self.assertIn("admission not tried", json.dumps(result))
+        self.assertIn("admission was not checked", json.dumps(result))
 
     def test_prometheus_tells_the_room_of_a_pool(self):
         def serve(peer):

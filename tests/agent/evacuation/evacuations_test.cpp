@@ -74,9 +74,9 @@ TEST_F(EvacuationsTest, LetsGoWhatNobodyShallMove) {
              one.vmi.facts.not_migratable = "DisksNotLiveMigratable";
          },
          "DisksNotLiveMigratable"},
-        {"ill", [](auto& one, auto&) { one.ill = true; }, "its liveness probe had it killed"},
+        {"ill", [](auto& one, auto&) { one.ill = true; }, "its liveness probe failed"},
         {"without Node", [](auto& one, auto&) { one.vmi.facts.node_gone = true; },
-         "no Node object"},
+         "Node object no longer exists"},
     };
     for (const auto& row : rows) {
         SCOPED_TRACE(row.what);
@@ -130,7 +130,7 @@ TEST_F(EvacuationsTest, NothingIsHeldWithoutRulesOrInAnotherMode) {
     tell("a");
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("p1"), HasSubstr("it would be held and moved"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("the stop would be delayed and the VM migrated"));
     EXPECT_EQ(state_of("p1"), "released");
     EXPECT_THAT(steps, IsEmpty());
 
@@ -151,7 +151,7 @@ TEST_F(EvacuationsTest, ObservedVmThatWouldNotBeMovedSaysWhy) {
     settle();
     tell("a");
     settle();
-    EXPECT_THAT(reason_of("p1"), HasSubstr("would not be held: its eviction strategy is None"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("would not be delayed: its eviction strategy is None"));
 }
 
 TEST_F(EvacuationsTest, LeaderThatDoesNotAnswerIsWaitedForNoLongerThanASecond) {
@@ -186,7 +186,7 @@ TEST_F(EvacuationsTest, LeaderThatIsLostReleasesAfterItsPatience) {
     EXPECT_EQ(allowed("a"), false);
     live(2s);
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(evacuations->text(), HasSubstr("no leader"));
+    EXPECT_THAT(evacuations->text(), HasSubstr("no aggregator leader"));
 }
 
 TEST_F(EvacuationsTest, OrdersOfALostStreamAreGivenAnewAndOldAnswersPassedOver) {
@@ -288,7 +288,7 @@ TEST_F(EvacuationsTest, GuestThatWasAskedToShutDownIsLeftInPeace) {
     say("p1", domain);
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("p1"), HasSubstr("asked to shut down already"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("already asked to shut down"));
     EXPECT_THAT(steps, Contains("cancel-mark"));
 }
 
