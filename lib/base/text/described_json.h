@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -45,13 +46,17 @@ inline constexpr std::ptrdiff_t most_values = 1'000'000;
 template <class T>
 using Members = boost::describe::describe_members<T, boost::describe::mod_public>;
 
-/// Empty texts and optionals are left out; enumerations are written by their to_string().
+/// Whether empty strings and optionals are left out, or written as "" and null.
+enum class Empty : std::uint8_t { omit, keep };
+
+/// Enumerations are written by their to_string().
 template <class T>
-[[nodiscard]] json::value write(const T& from) {
+[[nodiscard]] json::value write(const T& from, Empty empty = Empty::omit) {
     if constexpr (boost::describe::has_describe_members<T>::value) {
         json::object out;
-        boost::mp11::mp_for_each<Members<T>>([&from, &out](auto member) {
-            if (auto value = write(from.*member.pointer); !value.is_null() && value != "") {
+        boost::mp11::mp_for_each<Members<T>>([&from, &out, empty](auto member) {
+            auto value = write(from.*member.pointer, empty);
+            if (empty == Empty::keep || (!value.is_null() && value != "")) {
                 out[key_of(member.name)] = std::move(value);
             }
         });
@@ -59,11 +64,11 @@ template <class T>
     } else if constexpr (std::is_enum_v<T>) {
         return json::string{to_string(from)};
     } else if constexpr (requires { from.has_value(); }) {
-        return from ? write(*from) : json::value();
+        return from ? write(*from, empty) : json::value();
     } else if constexpr (requires(T list) { list.emplace_back(); }) {
         json::array out;
         for (const auto& each : from) {
-            out.push_back(write(each));
+            out.push_back(write(each, empty));
         }
         return out;
     } else {
@@ -74,15 +79,16 @@ template <class T>
 /// What is absent or null, and a word that an enumeration does not have, leaves the member as it
 /// is. False for a value of another type; `key` names it then.
 template <class T>
-[[nodiscard]] bool read(const json::value& from, T& into, std::string& key) {
+[[nodiscard]] bool read(const json::value& from, T& into, std::string& key,
+                        std::size_t max_entries = most_entries) {
     if constexpr (boost::describe::has_describe_members<T>::value) {
         bool good = from.is_object();
-        boost::mp11::mp_for_each<Members<T>>([&from, &into, &key, &good](auto member) {
+        boost::mp11::mp_for_each<Members<T>>([&from, &into, &key, &good, max_entries](auto member) {
             if (good) {
                 key = key_of(member.name);
                 const auto* value = from.get_object().if_contains(key);
-                good =
-                    value == nullptr || value->is_null() || read(*value, into.*member.pointer, key);
+                good = value == nullptr || value->is_null() ||
+                       read(*value, into.*member.pointer, key, max_entries);
             }
         });
         return good;
@@ -91,11 +97,11 @@ template <class T>
             [&from, &into](auto each) { into = from == write(each.value) ? each.value : into; });
         return from.is_string();
     } else if constexpr (requires { into.has_value(); }) {
-        return read(from, into.emplace(), key);
+        return read(from, into.emplace(), key, max_entries);
     } else if constexpr (requires { into.emplace_back(); }) {
-        return from.is_array() && from.get_array().size() <= most_entries &&
-               std::ranges::all_of(from.get_array(), [&into, &key](const auto& each) {
-                   return read(each, into.emplace_back(), key);
+        return from.is_array() && from.get_array().size() <= max_entries &&
+               std::ranges::all_of(from.get_array(), [&into, &key, max_entries](const auto& each) {
+                   return read(each, into.emplace_back(), key, max_entries);
                });
     } else {
         auto value = json::try_value_to<T>(from);
@@ -106,9 +112,9 @@ template <class T>
     }
 }
 
-/// Errors: invalid.
+/// `max_entries` limits each list. Errors: invalid.
 template <class T>
-[[nodiscard]] Result<T> parse(std::string_view text) {
+[[nodiscard]] Result<T> parse(std::string_view text, std::size_t max_entries = most_entries) {
     if (std::ranges::count(text, '{') + std::ranges::count(text, '[') > most_objects ||
         std::ranges::count(text, ',') > most_values) {
         return fail(Errc::invalid,
@@ -120,7 +126,7 @@ template <class T>
         return fail(Errc::invalid, "expected JSON, found: " + error.message());
     }
     T out;
-    if (std::string key = "the document"; !read(value, out, key)) {
+    if (std::string key = "the document"; !read(value, out, key, max_entries)) {
         return fail(Errc::invalid, key + ": found a value of another type or size than expected");
     }
     return out;
