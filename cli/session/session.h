@@ -152,7 +152,20 @@ public:
     /// Writes the answer in the chosen format; `code` unless it cannot be written.
     template <class Answer>
     [[nodiscard]] int show(const Answer& answer, int code = exit_code::can) {
-        return show_text(text_of(answer, gaps_for(code)), code);
+        return show(
+            answer, [](const Answer& each) { return to_json(each); },
+            [](const Answer& each, const TableStyle& style) { return to_table(each, style); },
+            code);
+    }
+    /// The same with the command's own functions for JSON and for the table.
+    template <class Answer, class Json, class Text>
+    [[nodiscard]] int show(const Answer& answer, Json json, Text table, int code = exit_code::can) {
+        const auto gaps = gaps_for(code);
+        auto form = gaps.empty() ? IncompleteForm{} : incomplete_form(answer);
+        if (!for_people()) {
+            return show_text(serialize(json(answer), gaps, std::move(form)), code);
+        }
+        return show_text(form.instead.empty() ? table(answer, style()) : form.instead + "\n", code);
     }
     /// The same of one that may be too long to be held.
     [[nodiscard]] int show(const AnyMatrix& answer);
@@ -188,14 +201,6 @@ public:
     [[nodiscard]] int fail_with(const Error& error) const;
 
 private:
-    template <class Answer>
-    [[nodiscard]] std::string text_of(const Answer& answer, const Gaps& gaps) const {
-        auto form = gaps.empty() ? IncompleteForm{} : incomplete_form(answer);
-        if (for_people()) {
-            return form.instead.empty() ? to_table(answer, style()) : form.instead + "\n";
-        }
-        return serialize(to_json(answer), gaps, std::move(form));
-    }
     /// JSON or YAML, with the gaps and the note about KubeVirt's version.
     [[nodiscard]] std::string serialize(boost::json::value answer, const Gaps& gaps,
                                         IncompleteForm form) const;
