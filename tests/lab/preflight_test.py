@@ -388,7 +388,7 @@ class Faults(TwoClustersTest):
         self.assertEqual((codes(result), details(result, "Network")["pathMtuBytes"]), (set(), "1450"))
         self.addCleanup(East.api.merge, VMI, {"spec": {"networks": None}})
         East.api.merge(VMI, {"spec": {"networks": [{"name": "default", "pod": {}}]}})
-        self.assertIn("default has MTU 9000, and MTU 1450 in the target", self.check()["message"])
+        self.assertIn("default has MTU 9000 in the source and MTU 1450 in the target", self.check()["message"])
 
     def test_delay_and_loss_are_no_black_hole(self):
         if not os.path.exists("/dev/net/tun"):
