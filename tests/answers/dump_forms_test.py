@@ -184,7 +184,7 @@ class TreeTest(FormTest):
     def test_damaged_objects_are_reported_with_their_place(self):
         self.assert_left_out(self.write("a.zip", zipped({"x/a.yaml": "apiVersion: v1\nkind: [\n"})), "a.zip/x/a.yaml: line")
         self.assert_left_out(self.write("b.zip", zipped({"vmis.yaml": "Error from server (Forbidden): no\n"})), "vmis.yaml")
-        self.assert_left_out(self.write("c.zip", zipped({"a.yaml": self.text.split("\nkind: List")[0]})), "cut off")
+        self.assert_left_out(self.write("c.zip", zipped({"a.yaml": self.text.split("\nkind: List")[0]})), "truncated")
 
     def test_damaged_archives_are_reported(self):
         files = self.must_gather()

@@ -183,7 +183,7 @@ class StoredFilesTest(Standalone):
             self.start_aggregator()
             self.start_agent(f"--libvirt-uri={uri}", "--labeller-dir=")
             self.until(lambda: self.node().get("digest"))
-            self.assertNotIn("damaged", self.log_of("agent"))
+            self.assertNotIn("corrupt", self.log_of("agent"))
 
             current = json.loads(copy.read_text())
             self.assertEqual(current["kernel"], "99.0.0")
@@ -194,7 +194,7 @@ class StoredFilesTest(Standalone):
                 if stored[key] not in ("", current[key])
             ]
             if stored["profileDigest"] != current["profileDigest"]:
-                expected.append("what the hypervisor can run here changed")
+                expected.append("the hypervisor's capabilities changed")
             notices = self.node()["notices"]
             self.assertEqual(len(notices), len(expected), notices)
             for notice, start in zip(notices, expected):
