@@ -155,7 +155,7 @@ TEST_F(ClusterTokenOwnersTest, TokensThatAreRefusedHereCostTheApiServerNothing) 
     }
     EXPECT_EQ(refusal("x").code, Errc::refused);
     const TokenSigner stranger{TokenSigner::Kind::p256, "key"};
-    EXPECT_THAT(refusal(stranger.sign(claims())).message, HasSubstr("not one of key key"));
+    EXPECT_THAT(refusal(stranger.sign(claims())).message, HasSubstr("does not match key key"));
     EXPECT_TRUE(api.reviews.empty());
 }
 
