@@ -17,12 +17,27 @@ need_python_linters() {
     cp "$pins" "$lint_tools/installed.txt"
 }
 
+# tidy_file FILE: runs clang-tidy, unless the file passed before and nothing that the check reads has changed.
+# Each new header is checked as a file of its own, so findings in included headers are left out.
+tidy_file() {
+    local sums=build/tidy/passed/$1.sha256 status=0
+    sha256sum --check --status "$sums" 2>/dev/null && return
+    mkdir -p "$(dirname "$sums")"
+    # With -H, the compiler names each included file on stderr, after one dot for each level.
+    clang-tidy-19 --quiet -p build/tidy --header-filter='^$' --extra-arg=-fno-caret-diagnostics --extra-arg=-H "$1" \
+        2>"$sums.log" || status=$?
+    grep -v '^\.\+ ' "$sums.log" >&2 || true
+    ((status == 0)) || return 1
+    sed -n 's/^\.\+ //p' "$sums.log" | sort -u |
+        xargs -d '\n' sha256sum "$1" {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
+            "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
+}
+
 lint_cpp() {
     clang-format-19 --dry-run --Werror "$@" || return
     build tidy scout_proto_sources || return
-    # Each new header is checked as a file of its own, so findings in included headers are left out.
-    printf '%s\0' "$@" | xargs -0 -n 1 -P "$(jobs_for_build)" \
-        clang-tidy-19 --quiet -p build/tidy --header-filter='^$' --extra-arg=-fno-caret-diagnostics
+    export -f tidy_file
+    printf '%s\0' "$@" | xargs -0 -n 1 -P "$(jobs_for_build)" bash -c 'tidy_file "$@"' tidy_file
 }
 
 # go vet checks whole packages.
