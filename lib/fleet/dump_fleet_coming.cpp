@@ -7,6 +7,7 @@
 
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/source/collection.h"
 #include "fleet/dump_fleet.h"
 
 namespace scout::fleet {
@@ -59,11 +60,6 @@ cluster::KubeletWords kubelet_words(const std::optional<ToldPressures>& pressure
     return words;
 }
 
-/// An API server says of each kind whether there is any; of a dump it may have been left out.
-bool is_live(const cluster::Dump& dump) {
-    return dump.files == 0;
-}
-
 }  // namespace
 
 Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& question) {
@@ -86,7 +82,7 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
         }
     }
     const auto kubelets = kubelet_words(options_.pressures);
-    const bool plugins_known = is_live(dump_) || !dump_.objects.plugins.empty();
+    const bool plugins_known = cluster::has_whole_lists(dump_) || !dump_.objects.plugins.empty();
     ProtectionListing answer{.vms = cluster::vm_protections(dump_.objects, kubelets, plugins_known),
                              .notes = {forecast_note, target_note}};
     std::erase_if(answer.vms, [&wanted, &question](const cluster::VmProtection& each) {

@@ -56,7 +56,11 @@ Dump DumpReader::take() {
                     .policies = policies_.take(),
                     .namespaces = namespaces_.take(),
                     .plugins = plugins_.take()};
-    std::vector<LeftOut> left_out;
+    auto left_out = collection().losses({"Node", "KubeVirt", "VirtualMachineInstance",
+                                         "VirtualMachineInstanceMigration", "Pod", "CPUProfile",
+                                         "ScoutConfig", "MigrationPolicy", "Namespace", "Plugin",
+                                         "PersistentVolumeClaim", "PersistentVolume", "CSINode",
+                                         "StorageClass", "VolumeAttachment", "ResourceQuota"});
     TakeApart apart(objects, *scheduling, left_out);
     apart.take(nodes_.take());
     apart.take(vmis_.take());
@@ -68,7 +72,7 @@ Dump DumpReader::take() {
     return {.objects = std::move(objects),
             .left_out = walk_.take_left_out(),
             .files = walk_.files(),
-            .moment = moment_,
+            .moment = std::max(moment_, collection().time),
             .other_kinds = walk_.other_kinds(),
             .kinds = walk_.kinds()};
 }

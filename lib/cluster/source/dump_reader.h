@@ -30,6 +30,7 @@ public:
     }
     /// Objects and lists that come from elsewhere.
     void read_json(const std::string& place, std::string text) { walk_.read_json(place, text); }
+    [[nodiscard]] const Collection& collection() const noexcept { return walk_.collection(); }
     [[nodiscard]] Dump take();
 
 private:

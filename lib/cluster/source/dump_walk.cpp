@@ -75,6 +75,7 @@ Status DumpWalk::read(const std::vector<std::filesystem::path>& paths,
                       const DumpProgress& progress) {
     auto read = read_dump_files(paths, limits_, progress,
                                 [this](const DumpFile& file) { read_file(file); });
+    check_collection();
     read_hyperconverged();
     if (auto uncollected = bundle_.left_out()) {
         leave_out(*std::move(uncollected));
@@ -227,6 +228,11 @@ void DumpWalk::read_item(const std::string& place, kube::PaddedText text, std::s
         keep_hyperconverged(place, text);
         return;
     }
+    if (kind == collection_kind) {
+        keep_collection(place);
+        return;
+    }
+    ++counts_[std::string{kind}];
     // read_object() has just parsed the text, and has read some of its strings.
     auto object = reader_->again();
     const auto done =
@@ -239,6 +245,30 @@ void DumpWalk::read_item(const std::string& place, kube::PaddedText text, std::s
         ++other_kinds_;
     } else if (!kinds_.contains(kind)) {
         kinds_.emplace(kind);
+    }
+}
+
+void DumpWalk::keep_collection(const std::string& place) {
+    auto object = reader_->again();
+    auto found = object ? decode_collection(*object) : fail(std::move(object.error()));
+    if (!found) {
+        leave_out(place, fmt::format("{}: {}", collection_kind, found.error().message));
+        return;
+    }
+    kinds_.emplace(collection_kind);
+    collection_.time = std::max(collection_.time, found->time);
+    collection_.kinds.insert(collection_.kinds.end(), found->kinds.begin(), found->kinds.end());
+}
+
+void DumpWalk::check_collection() {
+    for (auto& each : collection_.kinds) {
+        if (each.error.empty() && counts_[each.kind] < each.objects) {
+            each.error = fmt::format("the dump has only {} of the {} objects that were collected",
+                                     counts_[each.kind], each.objects);
+        }
+        if (each.error.empty()) {
+            kinds_.emplace(each.kind);
+        }
     }
 }
 

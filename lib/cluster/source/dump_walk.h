@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "cluster/source/bundle_coverage.h"
+#include "cluster/source/collection.h"
 #include "cluster/source/distributions.h"
 #include "cluster/source/dump.h"
 #include "kube/client/resource_version.h"
@@ -54,6 +56,8 @@ public:
     void leave_out(LeftOut left_out);
 
     [[nodiscard]] const KindNames& kinds() const noexcept { return kinds_; }
+    /// Empty unless `scoutctl collect` wrote one of the files.
+    [[nodiscard]] const Collection& collection() const noexcept { return collection_; }
     /// Files that were read so far, also in vain.
     [[nodiscard]] std::size_t files() const noexcept { return files_; }
     [[nodiscard]] std::size_t other_kinds() const noexcept { return other_kinds_; }
@@ -80,12 +84,18 @@ private:
     /// Reads the KubeVirt object that stands for a HyperConverged one, if the dump has no other.
     void read_hyperconverged();
 
+    void keep_collection(const std::string& place);
+    /// Marks the collected kinds from which objects were removed afterwards.
+    void check_collection();
+
     DumpLimits limits_;
     Decode decode_;
     kube::TextPool texts_;
     std::unique_ptr<kube::JsonReader> reader_;
     std::vector<LeftOut> left_out_;
     KindNames kinds_;
+    Collection collection_;
+    std::map<std::string, std::int64_t, std::less<>> counts_;  ///< objects of each kind
     BundleCoverage bundle_;
     std::optional<std::pair<std::string, DerivedKubeVirt>> hyperconverged_;  ///< with its place
     std::size_t files_ = 0;

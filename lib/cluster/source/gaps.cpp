@@ -11,6 +11,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "cluster/source/collection.h"
 #include "cluster/source/records.h"
 
 namespace scout::cluster {
@@ -233,7 +234,7 @@ std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
     GapFinder finder(needs);
     finder.check_kinds(dump);
     // An API server's lists are complete, and they are not of exactly the same moment.
-    if (dump.files > 0) {
+    if (!has_whole_lists(dump)) {
         finder.check_references(objects.vmis, objects.launchers, objects.nodes);
         finder.check_target_pods(objects.vmis, objects.launchers, objects.migrations);
     }
@@ -241,7 +242,7 @@ std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
         for (const auto* kind : {"PersistentVolumeClaim", "PersistentVolume", "CSINode"}) {
             finder.drop(kind);
         }
-    } else if (objects.scheduling && dump.files > 0) {
+    } else if (objects.scheduling && !has_whole_lists(dump)) {
         finder.check_storage(objects);
     }
     return finder.take();
@@ -251,7 +252,7 @@ std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
     const auto& records = dump.records;
     GapFinder finder(needs);
     finder.check_kinds(dump);
-    if (dump.files == 0) {
+    if (has_whole_lists(dump)) {
         return finder.take();
     }
     finder.check_references(records.vmis, records.launchers, records.nodes);

@@ -152,10 +152,16 @@ RecordDump RecordReader::take() {
                     .launchers = launchers_.take(),
                     .handlers = handlers_.take(),
                     .events = events_.take()};
+    for (auto& each :
+         walk_.collection().losses({"Node", "KubeVirt", "VirtualMachine", "VirtualMachineInstance",
+                                    "VirtualMachineInstanceMigration", "Pod", "Event"})) {
+        walk_.leave_out(std::move(each));
+    }
     dump.left_out = walk_.take_left_out();
     dump.files = walk_.files();
     dump.kinds = walk_.kinds();
     Moment moment;
+    moment.see(walk_.collection().time);
     see_times(moment, dump.records);
     dump.moment = moment.latest();
     return dump;

@@ -87,6 +87,24 @@ std::string digest_of(Json object) {
     return sha256_hex(boost::json::serialize(boost::json::value_from(sorted))).substr(0, 4);
 }
 
+/// A dump that `scoutctl collect` wrote proves absence as an API server does, except for Secrets
+/// and ConfigMaps, which it leaves out.
+void take_collection(const cluster::Collection& collection, Snapshot& snapshot) {
+    for (const auto& each : collection.kinds) {
+        std::erase_if(snapshot.dump.left_out,
+                      [&each](const auto& lost) { return lost.place == each.resource; });
+        for (const auto& [kind, row] : rows()) {
+            if (!each.error.empty() && row.resource.kind == each.kind) {
+                snapshot.unread.emplace(kind, each.error);
+            }
+        }
+    }
+    if (!collection.kinds.empty() && cluster::has_whole_lists(snapshot.dump)) {
+        snapshot.live = true;
+        snapshot.closed = {{Kind::secret, {}}, {Kind::config_map, {}}};
+    }
+}
+
 }  // namespace
 
 const kube::Resource& resource_of(Kind kind) {
@@ -114,7 +132,8 @@ std::vector<Json> Snapshot::all(Kind kind, const std::string& space) const {
 }
 
 bool Snapshot::knows(Kind kind, const std::string& space) const {
-    return live ? !unread.contains(kind) && !closed.contains({kind, space})
+    return live ? !unread.contains(kind) && !closed.contains({kind, space}) &&
+                      !closed.contains({kind, {}})
                 : !all(kind, space).empty();
 }
 
@@ -158,6 +177,7 @@ void SnapshotReader::read_json(const std::string& place, std::string text) {
 
 Snapshot SnapshotReader::take() {
     made_.dump = reader_->take();
+    take_collection(reader_->collection(), made_);
     return std::move(made_);
 }
 
