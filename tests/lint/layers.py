@@ -19,6 +19,7 @@ LIBRARIES = {
     "cluster": COMMON | {"kube"},
     "fleet": COMMON | {"cluster"},
     "preflight": COMMON | {"cluster", "kube", "probe"},
+    "collect": COMMON | {"cluster", "fleet", "kube", "preflight"},
     "libvirt_glue": COMMON | {"documents"},
     "wire": COMMON | {"proto", "documents", "fleet", "cluster"},
     "launcher": COMMON | {"libvirt_glue", "documents", "kube/json", "wire", "proto"},

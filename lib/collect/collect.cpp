@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "collect/collect.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+#include <fmt/format.h>
+
+#include "collect/lists.h"
+#include "collect/redact.h"
+#include "fleet/status.h"
+#include "kube/client/query.h"
+#include "kube/json/json.h"
+#include "kube/json/list_document.h"
+#include "kube/kubevirt/records.h"
+#include "preflight/model/json.h"
+
+namespace scout::collect {
+namespace {
+
+constexpr const char* page_size = "250";
+
+/// Later requests would fail in the same way.
+bool is_fatal(const kube::ApiError& failure) {
+    return failure.status == 401 ||
+           (failure.status == 0 && failure.error.code == Errc::unavailable);
+}
+
+/// Names the request as "list pods" rather than by its path and continue token.
+std::string list_error(const List& list, const std::string& path, std::string message) {
+    const auto sent = kube::to_text({.verb = "get", .resource = {.plural = path}});
+    if (message.starts_with(sent)) {
+        message.replace(0, sent.size(), kube::to_text({.verb = "list", .resource = list.resource}));
+    }
+    return message;
+}
+
+class Collector {
+public:
+    Collector(Get get, Write write, cluster::LiveProgress progress)
+        : get_(std::move(get)), write_(std::move(write)), progress_(std::move(progress)) {}
+
+    [[nodiscard]] Result<cluster::CollectedKind> collect_list(const List& list) {
+        cluster::CollectedKind result{.kind = list.resource.kind,
+                                      .resource = kube::display_name(list.resource)};
+        std::string token;
+        for (bool first = true; first || (!token.empty() && result.error.empty()); first = false) {
+            progress_(result.resource, static_cast<std::size_t>(result.objects));
+            if (auto read = read_page(list, token, result); !read) {
+                return fail(std::move(read.error()));
+            }
+            if (result.kind == "Node" && (!result.error.empty() || !result.served)) {
+                return fail(Errc::unavailable,
+                            result.served ? result.error : "the server does not serve nodes");
+            }
+            if (auto written = flush(); !written) {
+                return fail(std::move(written.error()));
+            }
+        }
+        if (result.objects == 0 && result.error.empty()) {
+            add(fmt::format(R"({{"apiVersion":"{}","kind":"{}List","items":[]}})",
+                            api_version_of(list.resource), result.kind));
+        }
+        return result;
+    }
+
+    /// What the aggregator reports about the installation, for `doctor`.
+    void collect_status() {
+        boost::json::object item;
+        item["apiVersion"] = "query.virt-scout.io/v1alpha1";
+        item["kind"] = "AggregatorStatus";
+        item["metadata"].emplace_object()["name"] = "status";
+        // Only the leading replica has the agents' reports.
+        constexpr int attempts = 5;
+        for (int attempt = 0; attempt < attempts; ++attempt) {
+            const auto text = get_(std::string{fleet::status_path});
+            if (!text) {
+                if (attempt == 0) {
+                    item["error"] = without_url_credentials(text.error().error.message);
+                }
+                break;
+            }
+            const auto status = preflight::Document::parse(*text);
+            item["status"] = status.root().copy();
+            if (status.root()["hearsAgents"] == "true") {
+                break;
+            }
+        }
+        add(boost::json::serialize(item));
+    }
+
+    [[nodiscard]] Status finish(const cluster::Collection& collection) {
+        pending_ += cluster::encode_collection(collection) + "\n]}\n";
+        return flush();
+    }
+
+private:
+    /// Reads the page that `token` names, and sets `token` to the next one.
+    [[nodiscard]] Status read_page(const List& list, std::string& token,
+                                   cluster::CollectedKind& result) {
+        const auto path = kube::collection_path(list.resource, {}) +
+                          kube::Query{}
+                              .add("limit", page_size)
+                              .add("continue", token)
+                              .add("labelSelector", list.selection.labels)
+                              .add("fieldSelector", list.selection.fields)
+                              .text();
+        auto body = get_(path);
+        if (!body) {
+            auto message = list_error(list, path, body.error().error.message);
+            if (is_fatal(body.error())) {
+                return fail(body.error().error.code, std::move(message));
+            }
+            result.served = body.error().status != 404 || !token.empty();
+            result.error = result.served ? without_url_credentials(message) : "";
+            return {};
+        }
+        const auto page = kube::split_list(kube::PaddedText::of(*body));
+        if (!page) {
+            result.error = page.error().message;
+        } else if (page->version.empty()) {
+            result.error = "expected a list with a resourceVersion, found none";
+        } else if (!token.empty() && page->continue_token == token) {
+            result.error = "expected a new continue token, found the previous one";
+        } else {
+            token = page->continue_token;
+            add_objects(list, page->items, result);
+        }
+        if (!result.error.empty()) {
+            result.error = fmt::format("list {}: {}", result.resource, result.error);
+        }
+        return {};
+    }
+
+    void add_objects(const List& list, const std::vector<kube::PaddedText>& items,
+                     cluster::CollectedKind& result) {
+        for (const auto item : items) {
+            if (!is_wanted(list, item)) {
+                continue;
+            }
+            if (const auto text = redact(list, item.view())) {
+                add(*text);
+                ++result.objects;
+            } else {
+                result.error = text.error().message;
+            }
+        }
+    }
+
+    [[nodiscard]] bool is_wanted(const List& list, kube::PaddedText item) {
+        if (list.resource.kind == "Event") {
+            auto object = reader_.parse(item);
+            const auto event = object ? kube::decode_seen_event(*object) : fail(object.error());
+            return !event || !event->kind.empty();
+        }
+        return list.name_prefix.empty() ||
+               preflight::Document::parse(item.view()).root().name().starts_with(list.name_prefix);
+    }
+
+    void add(std::string_view item) { pending_.append(item).append(",\n"); }
+    [[nodiscard]] Status flush() { return write_(std::exchange(pending_, {})); }
+
+    Get get_;
+    Write write_;
+    cluster::LiveProgress progress_;
+    kube::TextPool texts_;
+    kube::JsonReader reader_{texts_};
+    std::string pending_ = "{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n";
+};
+
+/// Adds the result, or merges it with an earlier list of the same resource.
+void record(cluster::CollectedKind result, std::vector<cluster::CollectedKind>& kinds) {
+    const auto known = std::ranges::find(kinds, result.resource, &cluster::CollectedKind::resource);
+    if (known == kinds.end()) {
+        kinds.push_back(std::move(result));
+        return;
+    }
+    known->objects += result.objects;
+    if (known->error.empty()) {
+        known->error = std::move(result.error);
+    }
+}
+
+}  // namespace
+
+Result<cluster::Collection> collect(const Get& get, const Write& write, const Clock& clock,
+                                    const cluster::LiveProgress& progress) {
+    // The start, so that a slow run does not make the nodes' heartbeats look old.
+    cluster::Collection collection{.time = clock.wall(), .kinds = {}};
+    Collector collector(get, write, progress);
+    for (const auto& list : lists()) {
+        auto result = collector.collect_list(list);
+        if (!result) {
+            return fail(std::move(result.error()));
+        }
+        record(*std::move(result), collection.kinds);
+    }
+    collector.collect_status();
+    if (auto written = collector.finish(collection); !written) {
+        return fail(std::move(written.error()));
+    }
+    return collection;
+}
+
+}  // namespace scout::collect

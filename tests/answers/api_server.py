@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A mock API server on loopback that lists objects, with pages and selectors."""
+
+import json
+import re
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl, urlsplit
+
+EVENT_FIELDS = {
+    "involvedObject": "regarding",
+    "message": "note",
+    "source": "deprecatedSource",
+    "reportingComponent": "reportingController",
+    "firstTimestamp": "deprecatedFirstTimestamp",
+    "lastTimestamp": "deprecatedLastTimestamp",
+}
+
+
+def plural(kind):
+    if kind == "NetworkAttachmentDefinition":
+        return "network-attachment-definitions"
+    return re.sub(r"ys$", "ies", re.sub(r"sss$", "sses", kind.lower() + "s"))
+
+
+def selects(query, item):
+    """Supports the selectors KEY=VALUE, KEY in (A,B) and metadata.name=NAME."""
+    metadata = item["metadata"]
+    if "labelSelector" in query:
+        key, values = re.fullmatch(r"(\S+?)(?:=| in \()(.*?)\)?", query["labelSelector"]).groups()
+        if metadata.get("labels", {}).get(key) not in values.split(","):
+            return False
+    return query.get("fieldSelector") in (None, f"metadata.name={metadata['name']}")
+
+
+def as_served(item):
+    """List items have no kind, and Events are those of events.k8s.io."""
+    names = EVENT_FIELDS if item["kind"] == "Event" else {}
+    return {names.get(key, key): value for key, value in item.items() if key not in ("apiVersion", "kind")}
+
+
+class Handler(BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        url = urlsplit(self.path)
+        resource, query = url.path.rpartition("/")[2], dict(parse_qsl(url.query))
+        start = int(query.get("continue", 0))
+        self.server.requests.append((resource, query))
+        code = self.server.failures.get(resource) or self.server.failures.get((resource, start), 200)
+        if "watch" in query and code == 200:
+            code = 422
+        if url.path.startswith("/apis/query.virt-scout.io"):
+            code = 404
+        answer = {"kind": "Status", "code": code, "message": "refused"}
+        if code == 200:
+            items = [o for o in self.server.objects if plural(o["kind"]) == resource and selects(query, o)]
+            end = start + min(int(query["limit"]), self.server.page_size)
+            metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
+            answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
+        body = json.dumps(answer).encode()
+        self.send_response(code)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class ApiServer(ThreadingHTTPServer):
+    """`failures` maps a resource, or a resource and the offset of a page, to an HTTP status."""
+
+    request_queue_size = 64
+    page_size = 4
+
+    def __init__(self, objects):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.objects, self.failures, self.requests = objects, {}, []
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_):
+        """A client closes its watches without waiting for the answer."""
+
+    def kubeconfig(self):
+        config = {
+            "current-context": "c",
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server_port}"}}],
+            "users": [{"name": "u", "user": {"token": "t"}}],
+        }
+        return json.dumps(config)
