@@ -344,10 +344,18 @@ void add_limits(const Objects& objects, DrainPlan& plan) {
     }
 }
 
-void add_notes(const Placement& placement, std::vector<std::string>& notes) {
-    for (const auto& note : placement.notes) {
-        if (std::find(notes.begin(), notes.end(), note) == notes.end()) {
-            notes.push_back(note);
+/// Adds each note once, with the most important kind that it has for any VM.
+void add_notes(const Leaving& one, DrainPlan& plan) {
+    using migration::NoteKind;
+    for (const auto& note : one.placement.notes) {
+        auto kind = kind_of_note(one.placement.note_kinds, note);
+        if (kind == NoteKind::assumption && one.step.verdict == Verdict::cannot) {
+            kind = NoteKind::background;
+        }
+        const auto [known, is_new] = plan.note_kinds.emplace(note, kind);
+        known->second = std::min(known->second, kind);
+        if (is_new) {
+            plan.notes.push_back(note);
         }
     }
 }
@@ -384,7 +392,7 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
     }
     for (auto& one : all) {
         std::erase(one.placement.notes, queue_note(objects, *one.vmi));  // the plan has its times
-        add_notes(one.placement, plan.notes);
+        add_notes(one, plan);
         plan.steps.push_back(std::move(one.step));
     }
     return plan;

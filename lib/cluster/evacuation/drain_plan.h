@@ -13,6 +13,7 @@
 #include "cluster/model/objects.h"
 #include "migration/core/verdict.h"
 #include "migration/cpu/cpu_map.h"
+#include "migration/placement/notes.h"
 
 namespace scout::cluster {
 
@@ -48,6 +49,7 @@ struct DrainPlan {
     std::string none_begins;        ///< why KubeVirt begins none at all; empty: it does
     std::chrono::seconds takes{0};  ///< until the last that has a time has moved
     std::vector<std::string> notes;
+    migration::NoteKinds note_kinds{};
 };
 
 /// VMs that a drain moves go first, of them those with the fewest candidates, and each to the node

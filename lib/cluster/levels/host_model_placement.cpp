@@ -41,7 +41,8 @@ Result<migration::Placement> place_host_model(const Objects& objects, std::strin
         placement.nodes.push_back({.node = target.meta.name, .comparison = std::move(answer)});
     }
     if (!placement.nodes.empty()) {
-        placement.notes.emplace_back(
+        add_note(
+            placement, migration::NoteKind::assumption,
             "taints, affinity and free resources are not checked because they depend on the VM: "
             "query a VM by name");
     }

@@ -300,11 +300,12 @@ private:
     /// What else may keep a migration that is made from its end (dossier §6.5).
     void note_unseen() {
         if (!knows_quotas(objects_, vmi_) || launcher_of(objects_, vmi_) == nullptr) {
-            out_.notes.push_back(
+            add_note(
+                out_, migration::NoteKind::assumption,
                 "ResourceQuotas of namespace " + vmi_.meta.space.str() +
-                " are not known: the source and target pods both count, and if a quota is "
-                "exceeded, KubeVirt creates no target pod and the migration waits without a "
-                "timeout (migrationRejectedByResourceQuota)");
+                    " are not known: the source and target pods both count, and if a quota is "
+                    "exceeded, KubeVirt creates no target pod and the migration waits without a "
+                    "timeout (migrationRejectedByResourceQuota)");
         }
     }
 
@@ -328,6 +329,7 @@ private:
         auto placement = place_without_obstacles(objects_, vmi_, map, wish_, nullptr);
         apply_obstacles(obstacles, placement);
         std::move(placement.notes.begin(), placement.notes.end(), std::back_inserter(out_.notes));
+        out_.note_kinds.merge(placement.note_kinds);
         const auto met = sort_nodes(placement);
         if (!out_.candidates.empty()) {
             out_.verdict = MoveVerdict::ok;

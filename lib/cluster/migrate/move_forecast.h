@@ -11,6 +11,7 @@
 #include "cluster/model/objects.h"
 #include "migration/cpu/cpu_map.h"
 #include "migration/placement/named_target.h"
+#include "migration/placement/notes.h"
 
 /// What would become of a migration, before it is made.
 namespace scout::cluster {
@@ -37,6 +38,7 @@ struct MoveForecast {
     std::vector<std::string> notes;
     bool uncertain =
         false;  ///< the outcome is not known; `verdict` is pending and predicts nothing
+    migration::NoteKinds note_kinds{};
 };
 
 /// Judges as place_vmi() does. Errors: invalid, if several VMIs are meant. Pure.

@@ -189,6 +189,7 @@ std::vector<Obstacle> Obstacles::of(const kube::Vmi& vmi, bool evacuation) const
         out.push_back({Effect::note, "paused",
                        full_name(vmi.meta) +
                            " is paused: that does not prevent a migration, and it stays paused"});
+        out.back().note_kind = migration::NoteKind::background;
     }
     return out;
 }
@@ -203,7 +204,7 @@ void apply_obstacles(const std::vector<Obstacle>& obstacles, migration::Placemen
     for (const auto& obstacle : obstacles) {
         placement.blocked = placement.blocked || obstacle.effect == Effect::blocks;
         if (obstacle.effect == Effect::note || placement.nodes.empty()) {
-            placement.notes.push_back(obstacle.text);
+            add_note(placement, obstacle.note_kind, obstacle.text);
         } else {
             (obstacle.effect == Effect::blocks ? blocking : doubts)
                 .push_back(obstacle_reason(obstacle));

@@ -25,6 +25,7 @@ struct Obstacle {
     std::string_view code;  ///< the reason code of `migrate --dry-run`; refers to a literal
     std::string text;
     std::string key = {};  ///< KubeVirt's own name for the reason; empty: it has none
+    migration::NoteKind note_kind = migration::NoteKind::warning;  ///< if it is shown as a note
 };
 
 /// Finds the obstacles of many VMs, in constant time for each. Refers to the objects.

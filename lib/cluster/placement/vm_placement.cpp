@@ -93,33 +93,26 @@ std::optional<std::string> underway_note(const Objects& objects, const kube::Vmi
     return std::nullopt;
 }
 
-std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
-                                  const migration::MovingVm& vm, const CpuDemand& demand,
-                                  const VmSearch& search) {
-    std::vector<std::string> notes;
-    if (auto underway = underway_note(objects, vmi)) {
-        notes.push_back(std::move(*underway));
+void add_vm_notes(const Objects& objects, const kube::Vmi& vmi, const migration::MovingVm& vm,
+                  const CpuDemand& demand, const VmSearch& search, migration::Placement& out) {
+    using migration::NoteKind;
+    add_note(out, NoteKind::warning, underway_note(objects, vmi).value_or(""));
+    add_note(out, NoteKind::warning, frozen_note(objects, vm).value_or(""));
+    for (const auto& note : demand.pod.notes) {
+        add_note(out, NoteKind::assumption, note);
     }
-    if (auto frozen = frozen_note(objects, vm)) {
-        notes.push_back(std::move(*frozen));
-    }
-    const auto& of_pod = demand.pod.notes;
-    notes.insert(notes.end(), of_pod.begin(), of_pod.end());
     if (vm.cpu_model == "host-model" && demand.cpu.doubt.empty()) {
-        notes.push_back("the VM's CPU is assumed to be " + demand.cpu.model +
-                        ", based on its selectors or the labels of " + vm.node +
-                        "; only its live XML shows the actual CPU");
+        add_note(out, NoteKind::assumption,
+                 "the VM's CPU is assumed to be " + demand.cpu.model +
+                     ", based on its selectors or the labels of " + vm.node +
+                     "; only its live XML shows the actual CPU");
     }
     for (auto& note : search.notes()) {
-        notes.push_back(std::move(note));
+        add_note(out, NoteKind::assumption, std::move(note));
     }
-    if (auto devices = migration::not_judged(demand.cpu); !devices.empty()) {
-        notes.push_back(std::move(devices));
-    }
-    if (auto copied = copied_disks_text(vmi); !copied.empty()) {
-        notes.push_back(std::move(copied));
-    }
-    return notes;
+    // KubeVirt's LiveMigratable condition already covers devices that prevent a migration.
+    add_note(out, NoteKind::background, migration::not_judged(demand.cpu));
+    add_note(out, NoteKind::background, copied_disks_text(vmi));
 }
 
 /// It can be migrated nowhere. Each node's further reasons tell why it does not start there.
@@ -232,8 +225,7 @@ migration::Placement place_without_obstacles(const Objects& objects, const kube:
     }
     if (runs) {
         placement.notes = hindrance_notes(objects, vmi, placement);
-        std::ranges::move(notes_of(objects, vmi, vm, demand, search),
-                          std::back_inserter(placement.notes));
+        add_vm_notes(objects, vmi, vm, demand, search, placement);
         std::ranges::copy(failures.notes, std::back_inserter(placement.notes));
     }
     return placement;

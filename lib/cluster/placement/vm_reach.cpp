@@ -53,7 +53,7 @@ const kube::LauncherPod* find_launcher(const Objects& objects, const LaunchersBy
     return found;
 }
 
-Sorts sorts_of(const Objects& objects, const NodeClasses& classes) {
+Sorts sorts_of(const Objects& objects, const NodeClasses& classes, const VmSelector& selects) {
     std::unordered_map<std::string_view, std::size_t> nodes;
     for (std::size_t i = 0; i < objects.nodes.size(); ++i) {
         nodes.emplace(objects.nodes[i].meta.name, i);
@@ -64,7 +64,7 @@ Sorts sorts_of(const Objects& objects, const NodeClasses& classes) {
     }
     Sorts out;
     for (const auto& vmi : objects.vmis) {
-        if (vmi.phase != "Running") {
+        if (vmi.phase != "Running" || (selects && !selects(full_name(vmi.meta)))) {
             continue;
         }
         Guest guest{.vmi = &vmi, .launcher = find_launcher(objects, launchers, vmi)};
@@ -135,8 +135,8 @@ public:
         }
     }
 
-    [[nodiscard]] ClusterReach count() && {
-        for (const auto& [node_class, sorts] : sorts_of(objects_, classes_)) {
+    [[nodiscard]] ClusterReach count(const VmSelector& selects) && {
+        for (const auto& [node_class, sorts] : sorts_of(objects_, classes_, selects)) {
             for (const auto& sort : sorts) {
                 const auto& first = sort.guests.front();
                 const auto vm = moving_vm(objects_, *first.vmi, first.launcher, first.node);
@@ -147,7 +147,12 @@ public:
                 }
             }
         }
-        return {.vms = std::move(vms_), .notes = commonest(notes_)};
+        ClusterReach out;
+        out.vms = std::move(vms_);
+        for (auto& note : commonest(notes_)) {
+            add_note(out, migration::NoteKind::assumption, std::move(note));
+        }
+        return out;
     }
 
 private:
@@ -204,8 +209,9 @@ Verdict VmReach::verdict() const noexcept {
     return unknown > 0 ? Verdict::unknown : Verdict::cannot;
 }
 
-ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map) {
-    auto out = Counter(objects, map).count();
+ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map,
+                          const VmSelector& selects) {
+    auto out = Counter(objects, map).count(selects);
     std::ranges::sort(out.vms, {},
                       [](const VmReach& vm) { return std::tie(vm.can, vm.unknown, vm.vmi); });
     if (auto none = why_none_begins(objects); !none.empty()) {

@@ -2,13 +2,16 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/model/objects.h"
 #include "migration/core/verdict.h"
 #include "migration/cpu/cpu_map.h"
+#include "migration/placement/notes.h"
 
 /// To how many nodes each VM of a cluster can go: place_vmi() of all of them, counted. Pure.
 namespace scout::cluster {
@@ -30,11 +33,16 @@ struct VmReach {
 struct ClusterReach {
     std::vector<VmReach> vms;        ///< those that run; with the fewest places first
     std::vector<std::string> notes;  ///< what was not judged, one sentence each
+    migration::NoteKinds note_kinds{};
 };
+
+/// Selects VMs by NAMESPACE/NAME. An empty function selects all.
+using VmSelector = std::function<bool(std::string_view)>;
 
 /// CPUs are compared once for each sort of VM and class of nodes; what kube-scheduler goes by is
 /// judged once for each shape of VM and node (VmSearch::outcomes()). `map` may be null.
-[[nodiscard]] ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map);
+[[nodiscard]] ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map,
+                                        const VmSelector& selects = {});
 
 /// "4 of 6 running VMs can go to another node; …"
 [[nodiscard]] std::string summary(const ClusterReach& reach);

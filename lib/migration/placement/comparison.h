@@ -8,6 +8,7 @@
 #include "migration/cpu/cpu_truth.h"
 #include "migration/labels/labels.h"
 #include "migration/labels/stock_gate.h"
+#include "migration/placement/notes.h"
 
 /// Both layers in one answer. Pure; any thread; nothing here fails: what cannot be told is
 /// Verdict::unknown with a reason.
@@ -86,6 +87,7 @@ struct Placement {
     std::vector<NodeAnswer> nodes;   ///< sorted by name
     std::vector<std::string> notes;  ///< what to know of the answer as a whole, one sentence each
     bool blocked = false;            ///< the guest cannot migrate, whichever nodes there are
+    NoteKinds note_kinds{};
 };
 
 /// The note on what no answer about this guest judges; empty if everything is judged, or each
