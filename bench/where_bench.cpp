@@ -9,7 +9,7 @@
 #include "bench/fleet.h"
 #include "bench/fleet_objects.h"
 #include "bench/report.h"
-#include "cli/output/render_table.h"
+#include "cli/placement/where_table.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_reach.h"
 #include "wire/messages/convert.h"
@@ -134,7 +134,7 @@ bool measure_one() {
     const double shown = grouped + bench::best_cpu_seconds(runs, [&] {
                              wire::v1::WhereResponse message;
                              if (wire::from_json(answer, message)) {
-                                 table = cli::to_table(
+                                 table = cli::where_table(
                                      wire::from_wire(message).value_or(migration::Placement{}), {});
                              }
                          });

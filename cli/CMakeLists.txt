@@ -18,16 +18,16 @@ scout_library(cli
         evacuation/pressure_command.cpp evacuation/protection_command.cpp evacuation/render_coming.cpp
         evacuation/render_pressure.cpp
 
-        migrate/commands_migrate.cpp migrate/follow_move.cpp migrate/make_move.cpp migrate/migrate_command.cpp
-        migrate/move_numbers.cpp migrate/render_migrate.cpp
+        migrate/cancel_move.cpp migrate/follow_move.cpp migrate/forecast_output.cpp migrate/make_move.cpp
+        migrate/migrate_command.cpp migrate/move_numbers.cpp migrate/move_output.cpp
 
         output/answers.cpp output/json_parts.cpp output/json_text.cpp output/matrix_rows.cpp output/object_stream.cpp
         output/progress.cpp output/render_gaps.cpp output/render_json.cpp output/render_table.cpp output/settings.cpp
         output/style.cpp output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp
         output/yaml_text.cpp
 
-        placement/commands_drain.cpp placement/commands_where.cpp placement/drain_plan_command.cpp
-        placement/render_drain.cpp placement/render_reach.cpp placement/where_command.cpp placement/why_not_command.cpp
+        placement/drain_plan_command.cpp placement/placement_output.cpp placement/placement_query.cpp
+        placement/where_all.cpp placement/where_command.cpp placement/where_table.cpp placement/why_not_command.cpp
 
         policy/commands_policy.cpp policy/commands_tune.cpp policy/policy_command.cpp policy/render_policy.cpp
         policy/render_tune.cpp

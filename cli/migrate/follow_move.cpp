@@ -96,7 +96,7 @@ void MoveFollower::look() {
     if (synced && trouble.empty()) {
         well_at_ = now;
     } else if (now - well_at_ > patience) {
-        out_.lost = trouble.empty() ? "the API server does not answer" : trouble;
+        out_.lost = trouble.empty() ? "the API server does not respond" : trouble;
         end();
         return;
     }
@@ -107,7 +107,7 @@ void MoveFollower::look() {
     const bool gone = !seen || seen->meta.uid != uid_;
     last_ = gone ? last_ : seen;
     if (!last_) {
-        out_.lost = "it is not there any more";
+        out_.lost = "the migration object no longer exists";
         end();
         return;
     }

@@ -6,10 +6,12 @@
 
 #include "cli/backend/api_server.h"
 #include "cli/backend/run_task.h"
+#include "cli/migrate/forecast_output.h"
+#include "cli/migrate/move_output.h"
 #include "cli/output/text.h"
 #include "cli/session/printed_commands.h"
-#include "cli/session/request.h"
 #include "cli/session/session.h"
+#include "cluster/migrate/move_calls.h"
 #include "cluster/migrate/move_object.h"
 
 namespace scout::cli {
@@ -27,7 +29,8 @@ Sent object_of(migration::MoveRequest asked, const std::string& manifest,
     const std::string path{asked.term_path};
     if (!manifest.empty()) {
         return {.body = cluster::move_object(manifest),
-                .needs_term = asked.wish.term ? path + ": KubeVirt takes labels alone" : ""};
+                .needs_term =
+                    asked.wish.term ? path + ": KubeVirt accepts only key=value selectors" : ""};
     }
     auto labels = cluster::as_added_selector(asked.wish, objects.nodes);
     if (!labels) {
@@ -51,7 +54,7 @@ Status ensure_obeyed(ApiServer& server, const std::string& space, Sent& sent) {
     if (!rehearsed->added_node_selector.find(migration::sentinel_key)) {
         return fail(Errc::refused,
                     sent.needs_term +
-                        "; and virt-scout's webhooks, which have it obey a term, are not in this "
+                        "; virt-scout's webhooks, which enforce other selectors, are not in this "
                         "cluster (MutatingWebhookConfiguration virt-scout-target)");
     }
     sent.body = cluster::with_sentinel(sent.body);
@@ -80,9 +83,8 @@ int exit_code_of(const MadeMove& move) {
 
 }  // namespace
 
-int make_move(Session& session, const Request& request, const cluster::Objects& objects,
-              const std::string& manifest, migration::MoveRequest asked,
-              cluster::MoveForecast forecast) {
+int make_move(Session& session, const cluster::Objects& objects, const std::string& manifest,
+              migration::MoveRequest asked, cluster::MoveForecast forecast, bool wait) {
     // A manifest need not name its namespace.
     const auto space =
         asked.space.empty() ? forecast.vmi.substr(0, forecast.vmi.find('/')) : asked.space;
@@ -92,7 +94,8 @@ int make_move(Session& session, const Request& request, const cluster::Objects& 
         return session.fail_with(Error{access.error()}.within("migrate"));
     }
     // Before anything is made, where somebody reads along.
-    if (session.for_people() && session.show(forecast) != exit_code::can) {
+    if (session.for_people() &&
+        session.show_text(move_forecast_text(forecast, session.style())) != exit_code::can) {
         return exit_code::error;
     }
     ApiServer server(*access, session.clock());
@@ -108,36 +111,13 @@ int make_move(Session& session, const Request& request, const cluster::Objects& 
                     .name = made->meta.space.str() + "/" + made->meta.name,
                     .end = std::nullopt,
                     .commands = printed_commands(session.input())};
-    if (request.move.wait) {
+    if (wait) {
         if (session.for_people()) {
-            static_cast<void>(session.show_text("made " + shown(answer.name) + "\n"));
+            static_cast<void>(session.show_text("created migration " + shown(answer.name) + "\n"));
         }
         answer.end = follow(session, server, *made);
     }
     return session.show(answer, exit_code_of(answer));
-}
-
-int cancel_moves(Session& session, const Request& request) {
-    const auto slash = request.subject.find('/');
-    if (slash == std::string::npos || slash == 0 || slash + 1 == request.subject.size()) {
-        return session.fail_with(
-            {Errc::invalid,
-             "migrate --cancel: expected NAMESPACE/NAME, found '" + shown(request.subject) + "'"});
-    }
-    const auto access = access_to_change(session.input().access);
-    if (!access) {
-        return session.fail_with(access.error());
-    }
-    ApiServer server(*access, session.clock());
-    cluster::MoveCalls calls(server.client);
-    auto done = run_task(server.loop, calls.cancel(request.subject.substr(0, slash),
-                                                   request.subject.substr(slash + 1)));
-    if (!done) {
-        return session.fail_with(Error{done.error().error}.within("migrate --cancel"));
-    }
-    const bool any = done->mark || !done->moves.empty();
-    return session.show(CancelledMoves{.vmi = request.subject, .done = *std::move(done)},
-                        any ? exit_code::can : exit_code::cannot);
 }
 
 }  // namespace scout::cli

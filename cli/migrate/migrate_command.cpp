@@ -1,41 +1,241 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <CLI/CLI.hpp>
+#include <array>
+#include <string>
+#include <utility>
 
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "base/os/files.h"
+#include "cli/backend/offline.h"
+#include "cli/backend/subject.h"
+#include "cli/migrate/cancel_move.h"
+#include "cli/migrate/forecast_output.h"
+#include "cli/migrate/make_move.h"
+#include "cli/output/progress.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cli/session/request.h"
+#include "cluster/migrate/move_forecast.h"
+#include "cluster/migrate/move_manifest.h"
+#include "cluster/model/find_vmi.h"
+#include "migration/placement/selector_syntax.h"
 
 namespace scout::cli {
+namespace {
+
+using migration::MoveRequest;
+
+struct MigrateOptions {
+    std::string vm;
+    std::string manifest_path;
+    std::string target_node;
+    std::string target_selector;
+    bool dry_run = false;
+    bool wait = false;
+    bool cancel = false;
+};
+
+struct Expectation {
+    bool holds = false;
+    const char* otherwise = "";
+};
+
+Status check_migrate_options(const Session& session, const MigrateOptions& options) {
+    const bool named = !options.vm.empty();
+    const bool manifest = !options.manifest_path.empty();
+    const bool to = !options.target_node.empty();
+    const bool where = !options.target_selector.empty();
+    const bool dump = !session.asks_live();
+    const bool alone =
+        named && !manifest && !to && !where && !options.dry_run && !options.wait && !dump;
+    const std::array<Expectation, 7> expectations{
+        {{!options.cancel || alone,
+          "--cancel needs a VM, and cannot be used with -f, --to, --where, --dry-run, --wait or "
+          "--from"},
+         {manifest || named, "expected a VM, or -f and a manifest"},
+         {!manifest || !named, "expected a VM, or -f and a manifest, found both"},
+         {!manifest || !(to || where),
+          "--to and --where cannot be used with -f: set the target in the manifest"},
+         {!(to && where), "expected --to or --where, found both"},
+         {options.dry_run || !dump, "--from needs --dry-run: a VM in a dump cannot be migrated"},
+         {!options.dry_run || !options.wait, "expected --dry-run or --wait, found both"}}};
+    for (const auto& [holds, otherwise] : expectations) {
+        if (!holds) {
+            return fail(Errc::invalid, std::string{"migrate: "} + otherwise);
+        }
+    }
+    return {};
+}
+
+/// Returns empty text without -f.
+Result<std::string> read_manifest(const std::string& path) {
+    if (path.empty()) {
+        return std::string{};
+    }
+    return path == standard_input ? read_descriptor(STDIN_FILENO, document_limit) : read_file(path);
+}
+
+Result<MoveRequest> read_request(const std::string& path, const std::string& text) {
+    auto request = cluster::read_move_manifest(text);
+    if (!request) {
+        return fail(
+            std::move(request.error()).within(path == standard_input ? "standard input" : path));
+    }
+    return request;
+}
+
+/// The request that --to or --where makes. It names no VMI yet.
+Result<MoveRequest> request_from_flags(const MigrateOptions& options) {
+    MoveRequest request;
+    if (!options.target_node.empty()) {
+        const auto node = node_name(options.target_node);
+        if (auto named = check_node_name("migrate --to", node); !named) {
+            return fail(std::move(named.error()));
+        }
+        request.term_path = "--to";
+        request.wish.term = migration::NodeSelectorTerm{
+            .expressions = {}, .fields = {{.key = "metadata.name", .op = "In", .values = {node}}}};
+    } else if (!options.target_selector.empty()) {
+        auto term = migration::parse_selector(options.target_selector);
+        if (!term) {
+            return fail(std::move(term.error()).within("migrate --where"));
+        }
+        request.term_path = "--where";
+        request.wish.term = std::move(*term);
+    }
+    return request;
+}
+
+Status name_vmi(const Session& session, const cluster::Objects& objects, const std::string& text,
+                MoveRequest& request) {
+    const auto name = session.vm(text);
+    if (!name) {
+        return fail(name.error());
+    }
+    const auto vmi = cluster::find_vmi(objects, *name);
+    if (!vmi) {
+        return fail(vmi.error());
+    }
+    request.space = (*vmi)->meta.space.str();
+    request.vmi = (*vmi)->meta.name;
+    return {};
+}
+
+/// As in kubectl, -n and the context supply the namespace that a manifest leaves out.
+Status set_manifest_namespace(const Session& session, MoveRequest& request) {
+    const auto& ns = session.input().selection.ns;
+    if (request.space.empty()) {
+        const auto name = session.vm(request.vmi).value_or(request.vmi);
+        if (name.ends_with("/" + request.vmi)) {
+            request.space = name.substr(0, name.size() - request.vmi.size() - 1);
+        }
+    } else if (!ns.empty() && ns != request.space) {
+        return fail(Errc::invalid, fmt::format("the manifest is in namespace '{}', but -n is '{}'",
+                                               request.space, ns));
+    }
+    return {};
+}
+
+int forecast_exit_code(const cluster::MoveForecast& forecast) {
+    if (forecast.verdict == cluster::MoveVerdict::ok) {
+        return exit_code::can;
+    }
+    return forecast.uncertain ? exit_code::unknown : exit_code::cannot;
+}
+
+/// Completes the request with its VMI, and evaluates it.
+Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOptions& options,
+                                               const cluster::Objects& objects,
+                                               const migration::CpuMap* map, MoveRequest& request) {
+    if (objects.nodes.empty() && objects.vmis.empty()) {
+        return fail(Errc::invalid, "expected Node objects (kubectl get nodes -o yaml), found none");
+    }
+    auto named = options.manifest_path.empty() ? name_vmi(session, objects, options.vm, request)
+                                               : set_manifest_namespace(session, request);
+    if (!named) {
+        return fail(std::move(named.error()));
+    }
+    request.awaits_launchers = !options.dry_run;
+    const Progress progress(session.waits_for(), session.progress());
+    return cluster::forecast_move(objects, request, map);
+}
+
+std::string not_created_text(const cluster::MoveForecast& forecast, const TableStyle& style) {
+    return move_forecast_text(forecast, style) + "No migration was created.\n";
+}
+
+int migrate_command(Session& session, const MigrateOptions& options) {
+    if (options.dry_run) {
+        session.expect(needs::question(needs::placement_kinds(needs::target_nodes), options.vm));
+    }
+    if (auto checked = check_migrate_options(session, options); !checked) {
+        return session.fail_with(checked.error());
+    }
+    if (options.cancel) {
+        return cancel_moves(session, options.vm);
+    }
+    const auto& path = options.manifest_path;
+    const auto manifest = read_manifest(path);
+    if (!manifest) {
+        return session.fail_with(manifest.error());
+    }
+    auto request = path.empty() ? request_from_flags(options) : read_request(path, *manifest);
+    const auto map = session.map();
+    if (!request || !map) {
+        return session.fail_with(request ? map.error() : request.error());
+    }
+    const auto dump = session.objects_of_places();
+    if (!dump) {
+        return session.fail_with(Error{dump.error()}.within("migrate"));
+    }
+    auto forecast = evaluate_request(session, options, dump->objects, *map, *request);
+    if (!forecast) {
+        return session.fail_with(Error{forecast.error()}.within("migrate"));
+    }
+    const int code = forecast_exit_code(*forecast);
+    if (forecast->verdict == cluster::MoveVerdict::refused) {
+        session.ignore_missing_nodes();
+    }
+    if (options.dry_run || code != exit_code::can) {
+        return session.show(*forecast, &move_forecast_json,
+                            options.dry_run ? &move_forecast_text : &not_created_text, code);
+    }
+    return make_move(session, dump->objects, *manifest, *std::move(request), *std::move(forecast),
+                     options.wait);
+}
+
+}  // namespace
 
 void add_migrate_command(Commands& commands) {
-    auto [migrate, request] = commands.add(
+    auto [migrate, options] = commands.add(
         {.name = "migrate",
          .group = Group::migration,
-         .summary = "move a VM, or say what would become of that (--dry-run)",
-         .examples = "  scoutctl migrate shop/web-2 --to n2 --wait\n"
-                     "  scoutctl migrate shop/web-2 --cancel\n"
-                     "  scoutctl migrate shop/web-2 --to n2 --dry-run --live\n"
+         .summary = "Migrate a VM after checking that it can succeed",
+         .examples = "  scoutctl migrate web-2 -n shop --to n2 --wait\n"
+                     "  scoutctl migrate vm/web-2 -n shop --to node/n2 --dry-run\n"
+                     "  scoutctl migrate web-2 -n shop --cancel\n"
                      "  scoutctl migrate -f move.yaml --dry-run --from must-gather/ -o json\n"
-                     "  scoutctl migrate web-2 --dry-run --from must-gather/\n"
                      "  scoutctl migrate web-2 --where kubernetes.io/arch=amd64 --dry-run --from "
                      "must-gather/\n"},
-        run_migrate);
-    auto& move = request.move;
-    migrate.add_option("VM", request.subject,
-                       "a VM, NAMESPACE/NAME or a name that only one has; or -f");
+        migrate_command);
+    migrate.add_option("VM", options.vm, "NAME, vm/NAME or NAMESPACE/NAME; omit it with -f")
+        ->type_name("VM");
     migrate
-        .add_option("-f,--filename", move.manifest,
-                    "a VirtualMachineInstanceMigration, YAML or JSON; - is standard input")
+        .add_option("-f,--filename", options.manifest_path,
+                    "a VirtualMachineInstanceMigration in YAML or JSON; - is standard input")
         ->type_name("FILE|-");
-    migrate.add_option("--to", move.to, "only to this node")->type_name("NODE");
+    migrate.add_option("--to", options.target_node, "migrate only to this node")->type_name("NODE");
     migrate
-        .add_option("--where", move.where,
-                    "only to nodes with these labels, as kubectl has selectors: 'disktype=ssd,zone "
-                    "in (a,b)'; also !=, notin, KEY, !KEY, KEY>N, KEY<N")
+        .add_option("--where", options.target_selector,
+                    "migrate only to nodes that match this label selector, such as "
+                    "'disktype=ssd,zone in (a,b)'; also !=, notin, KEY, !KEY, KEY>N, KEY<N")
         ->type_name("LABELS");
-    migrate.add_flag("--dry-run", move.dry_run, "make nothing, say what would become of it");
-    migrate.add_flag("--wait", move.wait, "then follow it to its end; Ctrl-C leaves it running");
-    migrate.add_flag("--cancel", move.cancel, "take back the migrations of the VM that go on");
+    migrate.add_flag("--dry-run", options.dry_run, "only check the migration, and create nothing");
+    migrate.add_flag("--wait", options.wait,
+                     "watch the migration until it ends; Ctrl-C leaves it running");
+    migrate.add_flag("--cancel", options.cancel, "cancel the VM's migrations that are in progress");
+    commands.add_namespace_option(migrate);
     commands.add_source_options(migrate);
 }
 

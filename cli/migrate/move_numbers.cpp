@@ -25,7 +25,7 @@ std::string why_none(const kube::ApiError& failure) {
     constexpr unsigned not_found = 404;
     // Of what nobody serves there is no Status object with a reason.
     return failure.status == not_found && failure.reason.empty()
-               ? "the cluster has no query API of virt-scout (daemonset/query-api)"
+               ? "the query API of virt-scout is not installed (daemonset/query-api)"
                : failure.error.message;
 }
 
@@ -42,7 +42,7 @@ kube::ClientConfig asking() {
 void HeardNumbers::heard(const cluster::RunningMove& told, SteadyTime now) {
     const bool mine = told.job && (told.job->move_uid.empty() || told.job->move_uid == move_uid_);
     if (!mine) {
-        miss(told.job ? "its launcher tells of another migration" : told.why);
+        miss(told.job ? "the launcher pod reports another migration" : told.why);
         return;
     }
     job_ = told.job;
@@ -57,7 +57,7 @@ void HeardNumbers::failed(std::string why, bool may_pass) {
 
 void HeardNumbers::miss(std::string why) {
     ++misses_;
-    trouble_ = why.empty() ? "the aggregator does not say why" : std::move(why);
+    trouble_ = why.empty() ? "the aggregator reports no reason" : std::move(why);
 }
 
 std::optional<migration::MoveJob> HeardNumbers::job(SteadyTime now) const {

@@ -170,31 +170,6 @@ json::value to_json(const MatrixAnswer& answer) {
     return object;
 }
 
-json::value to_json(const migration::Placement& answer) {
-    auto object = json_answer();
-    object["subject"] = json_text(answer.subject);
-    object["source"] = json_text_or_null(answer.source);
-    json::array nodes;
-    nodes.reserve(answer.nodes.size());
-    for (const auto& node : answer.nodes) {
-        const auto& comparison = node.comparison;
-        json::object line;
-        line["node"] = json_text(node.node);
-        line["verdict"] = json_text(to_string(comparison.verdict));
-        line["stock"] = json_text(to_string(comparison.gate));
-        line["truth"] = json_text(to_string(comparison.truth));
-        line["gap"] = comparison.gap();
-        line["reasons"] = json_reasons(comparison.reasons);
-        line["map"] = json_text_or_null(comparison.map);
-        line["assumed"] = comparison.assumed;
-        nodes.push_back(std::move(line));
-    }
-    object["nodes"] = std::move(nodes);
-    object["summary"] = json_text(summary(answer));
-    object["notes"] = json_sentences(answer.notes);
-    return object;
-}
-
 json::value cpu_stanza(const migration::Baseline& baseline) {
     if (!baseline.model || !baseline.custom_features) {
         return nullptr;

@@ -8,9 +8,6 @@
 #include "cli/output/answers.h"
 
 namespace scout::cluster {
-struct ClusterReach;
-struct DrainPlan;
-struct MoveForecast;
 struct PolicyAnswer;
 struct PolicyLint;
 }  // namespace scout::cluster
@@ -32,12 +29,8 @@ inline constexpr int schema_version = 1;
 [[nodiscard]] boost::json::value to_json(const ProtectionListing& answer);
 [[nodiscard]] boost::json::value to_json(const PressureListing& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::CauseStory& answer);
-[[nodiscard]] boost::json::value to_json(const cluster::MoveForecast& answer);
-[[nodiscard]] boost::json::value to_json(const cluster::ClusterReach& answer);
-[[nodiscard]] boost::json::value to_json(const cluster::DrainPlan& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::PolicyAnswer& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::PolicyLint& answer);
-[[nodiscard]] boost::json::value to_json(const migration::Placement& answer);
 [[nodiscard]] boost::json::value to_json(const migration::Baseline& answer);
 [[nodiscard]] boost::json::value to_json(const migration::UpgradeImpact& answer);
 

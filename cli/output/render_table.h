@@ -7,9 +7,6 @@
 #include "cli/output/style.h"
 
 namespace scout::cluster {
-struct ClusterReach;
-struct DrainPlan;
-struct MoveForecast;
 struct PolicyAnswer;
 struct PolicyLint;
 }  // namespace scout::cluster
@@ -26,12 +23,8 @@ namespace scout::cli {
 [[nodiscard]] std::string to_table(const ProtectionListing& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const PressureListing& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const cluster::CauseStory& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const cluster::MoveForecast& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const cluster::ClusterReach& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const cluster::DrainPlan& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const cluster::PolicyAnswer& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const cluster::PolicyLint& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const migration::Placement& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const migration::Baseline& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const migration::UpgradeImpact& answer, const TableStyle& style);
 
@@ -44,9 +37,6 @@ namespace scout::cli {
 
 /// One line of `debug watch`, without its newline.
 [[nodiscard]] std::string to_table(const WatchLine& line, const TableStyle& style);
-
-/// The full story of one answer of `where`, as `why-not` tells it.
-[[nodiscard]] std::string explain(const migration::Placement& answer, const TableStyle& style);
 
 /// The header and one line of `compare --all`, without their newlines. Columns have fixed widths,
 /// so that lines can be written before the last pair is known.

@@ -1,24 +1,165 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
 
+#include <CLI/CLI.hpp>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "cli/output/json_parts.h"
+#include "cli/output/progress.h"
+#include "cli/output/table_parts.h"
+#include "cli/output/text.h"
+#include "cli/placement/placement_output.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cli/session/request.h"
+#include "cluster/evacuation/drain_plan.h"
 
 namespace scout::cli {
+namespace {
+
+namespace json = boost::json;
+using std::chrono::seconds;
+
+struct DrainPlanOptions {
+    std::string node;
+};
+
+json::value json_seconds(const std::optional<seconds>& time) {
+    return time ? json::value(std::int64_t{time->count()}) : json::value(nullptr);
+}
+
+std::string time_text(const std::optional<seconds>& time) {
+    return time ? age_text(*time) : "-";
+}
+
+json::value drain_json(const cluster::DrainPlan& answer) {
+    auto object = json_answer();
+    object["node"] = json_text(answer.node);
+    json::array vms;
+    for (const auto& step : answer.steps) {
+        json::object vm;
+        vm["vmi"] = json_text(step.vmi);
+        vm["verdict"] = json_text(to_string(step.verdict));
+        vm["target"] = json_text_or_null(step.target);
+        vm["candidates"] = step.candidates;
+        vm["beginsAfterSeconds"] = json_seconds(step.begins);
+        vm["seconds"] = json_seconds(step.takes);
+        vm["drain"] = json_text(to_string(step.in_drain));
+        vm["shutDown"] = step.in_drain == cluster::InDrain::shut_down;
+        vm["why"] = step.why.empty() ? json::value(nullptr) : json_text(shortened(step.why));
+        vms.push_back(std::move(vm));
+    }
+    object["vms"] = std::move(vms);
+    object["atOnce"] = answer.at_once;
+    object["seconds"] = std::int64_t{answer.takes.count()};
+    object["summary"] = json_text(summary(answer));
+    object["notes"] = json_sentences(answer.notes);
+    return object;
+}
+
+Cell drain_verdict(const cluster::DrainPlan& plan, bool incomplete) {
+    using cluster::DrainStep;
+    using cluster::InDrain;
+    using migration::Verdict;
+    const auto has_verdict = [&plan](Verdict verdict) {
+        return std::ranges::count(plan.steps, verdict, &DrainStep::verdict) > 0;
+    };
+    const auto has_strategy = [&plan](InDrain in_drain) {
+        return std::ranges::count(plan.steps, in_drain, &DrainStep::in_drain) > 0;
+    };
+    if (has_verdict(Verdict::cannot)) {
+        return {.text = fmt::format("Node {} cannot be emptied by live migration", plan.node),
+                .tone = Tone::bad};
+    }
+    if (has_verdict(Verdict::unknown) || incomplete) {
+        return {.text = fmt::format(
+                    "It is unknown whether node {} can be emptied by live migration", plan.node),
+                .tone = Tone::doubtful};
+    }
+    const auto can = fmt::format("Node {} can be emptied by live migration", plan.node);
+    if (has_strategy(InDrain::shut_down) || has_strategy(InDrain::awaited)) {
+        return {.text = can + ", but not by a drain alone", .tone = Tone::doubtful};
+    }
+    if (has_strategy(InDrain::unknown)) {
+        return {.text = can + ", but a drain may shut VMs down", .tone = Tone::doubtful};
+    }
+    if (std::ranges::any_of(plan.steps, [](const auto& step) { return !step.why.empty(); })) {
+        return {.text = can + ", but check the details below first", .tone = Tone::doubtful};
+    }
+    return {.text = can, .tone = Tone::good};
+}
+
+Table drain_rows(const cluster::DrainPlan& plan) {
+    Table table({"VM", "VERDICT", "TARGET", "CANDIDATES", "START", "DURATION", "DETAILS"});
+    for (const auto& step : plan.steps) {
+        table.add({{.text = step.vmi},
+                   {.text = std::string{to_string(step.verdict)}, .tone = tone_of(step.verdict)},
+                   {.text = step.target},
+                   {.text = std::to_string(step.candidates)},
+                   {.text = time_text(step.begins)},
+                   {.text = time_text(step.takes)},
+                   {.text = step.why}});
+    }
+    return table;
+}
+
+std::string drain_table(const cluster::DrainPlan& plan, const TableStyle& style) {
+    if (!style.headers) {
+        return drain_rows(plan).text(style);
+    }
+    // drain_plan() has already demoted the assumptions about VMs that cannot migrate.
+    const auto notes = relevant_notes(plan.notes, plan.note_kinds, true, style);
+    if (plan.steps.empty()) {
+        return prose_lines(fmt::format("No VM runs on node {}.", plan.node), style) + notes;
+    }
+    const auto verdict = drain_verdict(plan, style.incomplete);
+    return prose_lines(verdict.text, style, verdict.tone) +
+           prose_lines("Plan: " + summary(plan), style) + "\n" + drain_rows(plan).text(style) +
+           (notes.empty() ? "" : "\n" + notes);
+}
+
+int drain_plan_command(Session& session, const DrainPlanOptions& options) {
+    const auto node = node_name(options.node);
+    session.expect(needs::question(needs::placement_kinds(needs::all_nodes), {}, node));
+    const auto map = session.map();
+    if (!map) {
+        return session.fail_with(map.error());
+    }
+    const auto dump = session.objects_of_places();
+    if (!dump) {
+        return session.fail_with(Error{dump.error()}.within("drain-plan"));
+    }
+    Progress progress(session.waits_for(), session.progress());
+    const auto plan = cluster::drain_plan(dump->objects, node, *map);
+    progress.end();
+    return plan ? session.show(*plan, &drain_json, &drain_table)
+                : session.fail_with(Error{plan.error()}.within("drain-plan"));
+}
+
+}  // namespace
 
 void add_drain_plan_command(Commands& commands) {
-    auto [drain, request] = commands.add(
-        {.name = "drain-plan",
-         .group = Group::placement,
-         .summary = "say which VMs of a node can leave it by live migration, where to, in which "
-                    "order, how "
-                    "long it takes, and which cannot and why",
-         .examples =
-             "  scoutctl drain-plan n1 --live\n  scoutctl drain-plan n1 --from must-gather/ -o "
-             "json\n"},
-        run_drain_plan);
-    drain.add_option("NODE", request.subject, "the node that is to be emptied")->required();
+    auto [drain, options] =
+        commands.add({.name = "drain-plan",
+                      .group = Group::placement,
+                      .summary = "Show whether live migration can empty a node, and how",
+                      .examples = "  scoutctl drain-plan n1\n"
+                                  "  scoutctl drain-plan node/n1 -o wide\n"
+                                  "  scoutctl drain-plan n1 --from must-gather/ -o json\n"},
+                     drain_plan_command);
+    drain
+        .add_option("NODE", options.node,
+                    "NAME or node/NAME; the plan covers its VMs in all namespaces")
+        ->type_name("NODE")
+        ->required();
     commands.add_source_options(drain);
 }
 

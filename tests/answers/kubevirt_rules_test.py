@@ -273,7 +273,7 @@ class UnknownTest(TwoNodes):
                          ("pending", True, None))
         said = self.table("migrate", VM, "--dry-run", exit_code=3)
         self.assertIn("\nunknown: ", said)
-        self.assertNotRegex(said.split("note:")[0], "pending|wait|given up|fail|cannot accept")
+        self.assertNotRegex(said.split("note:")[0], "pending|wait|time out|fail|cannot accept")
 
     def test_an_unknown_node(self):
         self.pod["spec"]["nodeSelector"]["added.example/by-a-webhook"] = "true"
@@ -293,7 +293,7 @@ class UnknownTest(TwoNodes):
     def test_a_certain_wait_is_still_predicted(self):
         self.target["spec"]["unschedulable"] = True
         self.assertFalse(self.dry_run(exit_code=1)["uncertain"])
-        self.assertIn("pending: it would wait", self.table("migrate", VM, "--dry-run"))
+        self.assertIn(f"pending: the migration of {VM} would wait", self.table("migrate", VM, "--dry-run"))
 
 
 class RequestTest(TwoNodes):

@@ -26,7 +26,7 @@ class MigrateTest(MoveStories):
         self.vm()
         done = self.scoutctl(f"{self.space}/vm", "--to", "n3", "--wait")
         self.assertEqual(done.returncode, 0, self.said)
-        self.assertIn("moved to n3", done.stdout)
+        self.assertIn("migrated to n3", done.stdout)
         self.assertEqual(self.read()["status"]["nodeName"], "n3")
         (move,) = self.moves()
         self.assertEqual(move["spec"]["addedNodeSelector"], {"kubernetes.io/hostname": "n3"})
@@ -58,8 +58,8 @@ class MigrateTest(MoveStories):
 
     def test_04_ctrl_c_leaves_it_running(self):
         self.vm(**{TAKES: LONGER_THAN_ANY})
-        told = self.follow_until("how much is left is not shown")
-        self.assertIn("the cluster has no query API of virt-scout", told)
+        told = self.follow_until("progress is not available")
+        self.assertIn("the query API of virt-scout is not installed", told)
         self.assertEqual(len(self.moves()), 1)
         self.assertEqual(self.scoutctl(f"{self.space}/vm", "--cancel").returncode, 0, self.said)
 
@@ -73,7 +73,7 @@ class MigrateTest(MoveStories):
         said = Lines(process)
         told = said.wait(lambda line: words in line)
         process.send_signal(signal.SIGINT)
-        end = said.wait(lambda line: "the migration goes on" in line)
+        end = said.wait(lambda line: "the migration continues" in line)
         self.assertEqual(process.wait(timeout=30), 3)
         self.assertIn(f"to cancel it: scoutctl migrate {self.space}/vm --cancel", end)
         return told
@@ -115,7 +115,7 @@ class AimedTest(AimedStories):
         self.vm()
         done = self.scoutctl(f"{self.space}/vm", "--where", "kubernetes.io/hostname notin (n2)", "--wait")
         self.assertEqual(done.returncode, 0, self.said)
-        self.assertIn("moved to n3", done.stdout)
+        self.assertIn("migrated to n3", done.stdout)
         (move,) = self.moves()
         self.assertRegex(move["spec"]["addedNodeSelector"][SENTINEL], "^[0-9a-f]{40}$")
         (pod,) = self.target_pods()

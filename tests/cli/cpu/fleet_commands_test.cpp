@@ -102,12 +102,14 @@ TEST_F(FleetCommandsTest, WhereCarriesBothLayersAndTheGap) {
         "summary":")" + summary(fleet.placement) +
                                             R"(","notes":["devices are not judged"]})"));
     ASSERT_EQ(run_with({"where", "vm-7"}), exit_code::can);
-    EXPECT_NE(out.find("Note:         devices are not judged\n"), std::string::npos) << out;
-    EXPECT_NE(out.find("CPU map:      /maps\n"), std::string::npos) << out;
-    EXPECT_NE(out.find("Assumed:      n2: known by a bare <cpu>"), std::string::npos) << out;
+    EXPECT_NE(out.find("note: devices are not judged\n"), std::string::npos) << out;
+    EXPECT_NE(out.find("WILL FAIL  n2"), std::string::npos) << out;
+    ASSERT_EQ(run_with({"where", "vm-7", "-o", "wide"}), exit_code::can);
+    EXPECT_NE(out.find("CPU map: /maps\n"), std::string::npos) << out;
+    EXPECT_NE(out.find("only a bare <cpu> element describes n2"), std::string::npos) << out;
     ASSERT_EQ(run_with({"why-not", "vm-7", "n2"}), exit_code::can);
-    EXPECT_NE(out.find("Assumed:      known by a bare <cpu>"), std::string::npos) << out;
-    EXPECT_NE(out.find("Note:         devices are not judged\n"), std::string::npos) << out;
+    EXPECT_NE(out.find("only a bare <cpu> element describes n2"), std::string::npos) << out;
+    EXPECT_NE(out.find("note: devices are not judged\n"), std::string::npos) << out;
 }
 
 TEST_F(FleetCommandsTest, WhereAnswersWithItsExitCode) {

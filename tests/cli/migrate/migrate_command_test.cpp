@@ -120,13 +120,14 @@ TEST(MigrateCommandTest, TableSaysTheSameInWords) {
                                  "cluster", "--cpu-map", "cpu_map"});
 
     EXPECT_EQ(table.code, 0) << table.err;
-    EXPECT_THAT(table.out,
-                AllOf(HasSubstr("Candidates:"), HasSubstr("n2"), HasSubstr("ok: it can go to 1"),
-                      HasSubstr("ignored-key  kubernetes.io/arch=arm64 has no effect"),
-                      HasSubstr("metadata.name In (n2)")));
+    EXPECT_THAT(table.out, AllOf(HasSubstr("ok: shop/web-2 can migrate to 1 node: n2\n"),
+                                 HasSubstr("ignored-key: kubernetes.io/arch=arm64 has no effect"),
+                                 HasSubstr("metadata.name In (n2)")));
     const auto pending = scoutctl({"migrate", "-f", "moves/cordoned.yaml", "--dry-run", "--from",
                                    "cluster", "--cpu-map", "cpu_map"});
-    EXPECT_THAT(pending.out, HasSubstr("pending: it would wait, and be given up after 60 s"));
+    EXPECT_THAT(
+        pending.out,
+        HasSubstr("pending: the migration of shop/web-2 would wait and time out after 60 s"));
 }
 
 TEST(MigrateCommandTest, RealDumpIsAnsweredAsItsDescriptionSays) {
@@ -142,12 +143,13 @@ TEST(MigrateCommandTest, RealDumpIsAnsweredAsItsDescriptionSays) {
 
 TEST(MigrateCommandTest, RefusesWhatCannotBeAnswered) {
     const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
-        {{"web-2", "--from", "cluster"}, "in a dump nothing can be moved"},
+        {{"web-2", "--from", "cluster"}, "--from needs --dry-run"},
         {{"web-2", "--dry-run", "--wait", "--from", "cluster"}, "expected --dry-run or --wait"},
-        {{"shop/web-2", "--cancel", "--to", "n2"}, "expected --cancel with a VM alone"},
-        {{"shop/web-2", "--cancel", "--from", "cluster"}, "expected --cancel with a VM alone"},
-        {{"--cancel"}, "expected --cancel with a VM alone"},
-        {{"web-2", "--cancel"}, "migrate --cancel: expected NAMESPACE/NAME"},
+        {{"shop/web-2", "--cancel", "--to", "n2"}, "--cancel needs a VM"},
+        {{"shop/web-2", "--cancel", "--from", "cluster"}, "--cancel needs a VM"},
+        {{"--cancel"}, "--cancel needs a VM"},
+        {{"shop/", "--cancel"}, "migrate --cancel: expected NAME or NAMESPACE/NAME"},
+        {{"web-2", "--cancel"}, "kubeconfig"},
         {{"web-2", "--kubeconfig", "no-such-file"}, "no-such-file"},
         {{"--dry-run", "--from", "cluster"}, "expected a VM, or -f and a manifest"},
         {{"web-2", "-f", "moves/aimed.yaml", "--dry-run"}, "found both"},
@@ -155,7 +157,7 @@ TEST(MigrateCommandTest, RefusesWhatCannotBeAnswered) {
         {{"web-2", "--to", "n2", "--where", "a", "--dry-run"}, "expected --to or --where"},
         {{"web-2", "--to", "a/b", "--dry-run"}, "migrate --to"},
         {{"web-2", "--where", "a b", "--dry-run"}, "migrate --where: expected ="},
-        {{"web-2", "--dry-run"}, "migrate: expected --from with a dump of a cluster, or --live"},
+        {{"web-2", "--dry-run"}, "kubeconfig"},
         {{"web-3", "--dry-run", "--from", "cluster"}, "did you mean 'web-2'?"},
         {{"-f", "no-such-file", "--dry-run", "--from", "cluster"}, "no-such-file"},
         {{"-f", "cluster/nodes.yaml", "--dry-run", "--from", "cluster"}, "found kind 'List'"},

@@ -9,7 +9,7 @@
 #include <boost/json/object.hpp>
 #include <gmock/gmock.h>
 
-#include "cli/migrate/make_move.h"
+#include "cli/migrate/move_output.h"
 #include "cluster/migrate/running_move.h"
 
 namespace scout::cli::move_numbers_test {
@@ -127,17 +127,18 @@ TEST(MoveNumbersTest, TheLineSaysWhatTheRatesMean) {
               "at this rate");
     auto busy = job();
     busy.dirty_rate = busy.copy_rate;
-    EXPECT_THAT(job_text(busy), HasSubstr("does not converge at this rate: more is written"));
+    EXPECT_THAT(job_text(busy),
+                HasSubstr("does not converge at this rate: the guest writes faster"));
     auto first = job();
     first.dirty_rate = 0;
     EXPECT_THAT(job_text(first), HasSubstr("about 3 s left at this rate, if the guest writes"));
     auto switched = job();
     switched.source_stopped = true;
     EXPECT_THAT(job_text(switched), AllOf(HasSubstr("about 3 s"), Not(HasSubstr("dirty"))));
-    EXPECT_EQ(job_text({}), "an unknown rest left: how fast it is copied is not told");
+    EXPECT_EQ(job_text({}), "an unknown amount left: the copy rate is not reported");
     auto disks = job();
     disks.copy_rate = 0;
-    EXPECT_THAT(job_text(disks), testing::EndsWith("no memory is copied just now"));
+    EXPECT_THAT(job_text(disks), testing::EndsWith("no memory is being copied at the moment"));
 }
 
 TEST(MoveNumbersTest, ProgressIsOneLineWithOrWithoutThem) {
@@ -150,8 +151,8 @@ TEST(MoveNumbersTest, ProgressIsOneLineWithOrWithoutThem) {
     EXPECT_THAT(progress_text(news), HasSubstr("to n2; 1.5 GiB of 8.0 GiB left, copied"));
     news.job.reset();
     news.trouble = "no agent\x1b";
-    EXPECT_THAT(progress_text(news), AllOf(HasSubstr("  how much is left is not shown: no agent"),
-                                           Not(HasSubstr("\x1b"))));
+    EXPECT_THAT(progress_text(news),
+                AllOf(HasSubstr("  progress is not available: no agent"), Not(HasSubstr("\x1b"))));
 }
 
 TEST(MoveNumbersTest, JsonOfAMigrationThatGoesOnTellsThem) {

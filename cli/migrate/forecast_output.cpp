@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/migrate/forecast_output.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+#include <fmt/format.h>
+
+#include "cli/output/json_parts.h"
+#include "cli/output/text.h"
+#include "cli/placement/placement_output.h"
+
+namespace scout::cli {
+namespace {
+
+namespace json = boost::json;
+using cluster::MoveVerdict;
+
+Tone forecast_tone(MoveVerdict verdict) {
+    if (verdict == MoveVerdict::pending) {
+        return Tone::doubtful;
+    }
+    return verdict == MoveVerdict::ok ? Tone::good : Tone::bad;
+}
+
+std::string forecast_verdict(const cluster::MoveForecast& answer, bool wide) {
+    constexpr std::size_t max_names = 8;
+    const auto vm = answer.vmi.empty() ? "the VM" : answer.vmi;
+    if (answer.uncertain) {
+        return fmt::format("unknown: {} may or may not migrate", vm);
+    }
+    const auto count = answer.candidates.size();
+    switch (answer.verdict) {
+        case MoveVerdict::ok:
+            return fmt::format("ok: {} can migrate to {} {}: {}", vm, count,
+                               count == 1 ? "node" : "nodes",
+                               short_list(answer.candidates, wide ? count : max_names));
+        case MoveVerdict::refused:
+            return fmt::format("refused: {} cannot migrate as requested", vm);
+        case MoveVerdict::pending:
+            break;
+    }
+    if (std::ranges::count(answer.reasons, "other-cluster", &migration::MoveReason::code) > 0) {
+        return "pending: the outcome depends on the other cluster: 'scoutctl preflight' checks "
+               "both";
+    }
+    return fmt::format("pending: the migration of {} would wait {}", vm,
+                       answer.give_up_seconds
+                           ? fmt::format("and time out after {} s", *answer.give_up_seconds)
+                           : "without a timeout");
+}
+
+}  // namespace
+
+json::value move_forecast_json(const cluster::MoveForecast& answer) {
+    auto object = json_answer();
+    object["vmi"] = json_text_or_null(answer.vmi);
+    object["source"] = json_text_or_null(answer.source);
+    object["verdict"] = json_text(to_string(answer.verdict));
+    object["uncertain"] = answer.uncertain;
+    object["candidates"] = json_list(answer.candidates);
+    object["ignoredKeys"] = json_list(answer.ignored_keys);
+    object["giveUpSeconds"] =
+        answer.give_up_seconds ? json::value(*answer.give_up_seconds) : json::value(nullptr);
+    json::array reasons;
+    for (const auto& reason : answer.reasons) {
+        json::object entry;
+        entry["code"] = json_text(reason.code);
+        entry["text"] = json_text(shortened(reason.text));
+        reasons.push_back(std::move(entry));
+    }
+    object["reasons"] = std::move(reasons);
+    object["notes"] = json_sentences(answer.notes);
+    return object;
+}
+
+std::string move_forecast_text(const cluster::MoveForecast& answer, const TableStyle& style) {
+    auto out =
+        prose_lines(forecast_verdict(answer, style.wide), style, forecast_tone(answer.verdict));
+    for (const auto& reason : answer.reasons) {
+        out += prose_lines(fmt::format("  {}: {}", reason.code, reason.text), style);
+    }
+    if (!answer.source.empty()) {
+        out += prose_lines("Current node: " + answer.source, style);
+    }
+    if (!answer.wish.empty()) {
+        out += prose_lines("Requested target: " + answer.wish, style);
+    }
+    const bool may_start = answer.verdict == MoveVerdict::ok || answer.uncertain;
+    return out + relevant_notes(answer.notes, answer.note_kinds, may_start, style);
+}
+
+}  // namespace scout::cli

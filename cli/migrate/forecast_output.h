@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include <boost/json/fwd.hpp>
+
+#include "cli/output/style.h"
+#include "cluster/migrate/move_forecast.h"
+
+/// Shows what would become of a migration.
+namespace scout::cli {
+
+[[nodiscard]] boost::json::value move_forecast_json(const cluster::MoveForecast& answer);
+[[nodiscard]] std::string move_forecast_text(const cluster::MoveForecast& answer,
+                                             const TableStyle& style);
+
+}  // namespace scout::cli

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/placement/placement_output.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+#include <fmt/format.h>
+
+#include "cli/output/json_parts.h"
+#include "cli/output/text.h"
+
+namespace scout::cli {
+namespace {
+
+using migration::Reason;
+
+/// The CPU truth names a feature, model or machine type. The stock gate names its label.
+std::string_view without_label_prefix(std::string_view key) {
+    const auto slash = key.rfind('/');
+    return slash == std::string_view::npos ? key : key.substr(slash + 1);
+}
+
+bool repeats_reason(const Reason& later, const Reason& earlier) {
+    using migration::ReasonCode;
+    const bool has_labels = later.code == ReasonCode::feature || later.code == ReasonCode::model ||
+                            later.code == ReasonCode::machine_type;
+    return has_labels && later.code == earlier.code && later.layer != earlier.layer &&
+           !later.keys.empty() && std::ranges::all_of(later.keys, [&earlier](const auto& key) {
+               return std::ranges::count(earlier.keys, without_label_prefix(key),
+                                         without_label_prefix) > 0;
+           });
+}
+
+}  // namespace
+
+boost::json::value placement_json(const migration::Placement& placement) {
+    auto object = json_answer();
+    object["subject"] = json_text(placement.subject);
+    object["source"] = json_text_or_null(placement.source);
+    boost::json::array nodes;
+    nodes.reserve(placement.nodes.size());
+    for (const auto& node : placement.nodes) {
+        const auto& comparison = node.comparison;
+        boost::json::object line;
+        line["node"] = json_text(node.node);
+        line["verdict"] = json_text(to_string(comparison.verdict));
+        line["stock"] = json_text(to_string(comparison.gate));
+        line["truth"] = json_text(to_string(comparison.truth));
+        line["gap"] = comparison.gap();
+        line["reasons"] = json_reasons(comparison.reasons);
+        line["map"] = json_text_or_null(comparison.map);
+        line["assumed"] = comparison.assumed;
+        nodes.push_back(std::move(line));
+    }
+    object["nodes"] = std::move(nodes);
+    object["summary"] = json_text(summary(placement));
+    object["notes"] = json_sentences(placement.notes);
+    return object;
+}
+
+std::string prose_lines(std::string_view text, const TableStyle& style, Tone tone) {
+    constexpr std::string_view hanging = "  ";
+    const auto indent = std::min(text.find_first_not_of(' '), text.size());
+    const auto margin = indent + hanging.size();
+    const auto safe = shown(text.substr(indent));
+    const auto lines =
+        style.columns > margin ? wrapped(safe, style.columns - margin) : std::vector{safe};
+    std::string out;
+    for (const auto& line : lines) {
+        out.append(out.empty() ? indent : margin, ' ');
+        out += paint(line, tone, style.colour) + "\n";
+    }
+    return out;
+}
+
+std::string relevant_notes(const std::vector<std::string>& notes, const migration::NoteKinds& kinds,
+                           bool may_start, const TableStyle& style) {
+    using migration::NoteKind;
+    std::string out;
+    for (const auto& note : notes) {
+        const auto kind = kind_of_note(kinds, note);
+        if (style.wide || kind == NoteKind::warning ||
+            (kind == NoteKind::assumption && may_start)) {
+            out += prose_lines("note: " + note, style);
+        }
+    }
+    return out;
+}
+
+std::string placement_notes(const migration::Placement& placement, const TableStyle& style) {
+    constexpr std::size_t max_names = 6;
+    bool may_start = false;
+    std::vector<std::string> maps;
+    std::vector<std::string> assumed;
+    for (const auto& [node, comparison] : placement.nodes) {
+        may_start = may_start || comparison.gate != migration::Verdict::cannot;
+        if (!comparison.map.empty()) {
+            maps.push_back(comparison.map);
+        }
+        if (comparison.assumed) {
+            assumed.push_back(node);
+        }
+    }
+    auto out = relevant_notes(placement.notes, placement.note_kinds, may_start, style);
+    if (!assumed.empty()) {
+        out +=
+            prose_lines(fmt::format("note: only a bare <cpu> element describes {}: the "
+                                    "hypervisor is assumed to support its features",
+                                    short_list(assumed, style.wide ? assumed.size() : max_names)),
+                        style);
+    }
+    if (style.wide && !maps.empty()) {
+        out += prose_lines(
+            "CPU map: " + migration::join(migration::make_feature_set(std::move(maps))), style);
+    }
+    return out;
+}
+
+std::vector<Reason> distinct_reasons(const migration::Comparison& comparison) {
+    std::vector<Reason> distinct;
+    for (const auto& reason : comparison.reasons) {
+        if (std::ranges::none_of(distinct, [&reason](const auto& earlier) {
+                return repeats_reason(reason, earlier);
+            })) {
+            distinct.push_back(reason);
+        }
+    }
+    return distinct;
+}
+
+}  // namespace scout::cli

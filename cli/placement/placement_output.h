@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/json/fwd.hpp>
+
+#include "cli/output/style.h"
+#include "migration/placement/comparison.h"
+#include "migration/placement/notes.h"
+
+/// Output that `where`, `why-not`, `drain-plan` and `migrate` share.
+namespace scout::cli {
+
+/// Explains why KubeVirt's choice of a node can end in a failed migration.
+inline constexpr std::string_view libvirt_will_refuse =
+    "KubeVirt's labels allow the migration, but libvirt will refuse the VM";
+
+[[nodiscard]] boost::json::value placement_json(const migration::Placement& placement);
+
+/// Escapes the text and wraps it to the terminal's width, with a hanging indent.
+[[nodiscard]] std::string prose_lines(std::string_view text, const TableStyle& style,
+                                      Tone tone = Tone::plain);
+
+/// The notes that could change the answer, or all notes with -o wide. `may_start` says that
+/// KubeVirt may accept some node.
+[[nodiscard]] std::string relevant_notes(const std::vector<std::string>& notes,
+                                         const migration::NoteKinds& kinds, bool may_start,
+                                         const TableStyle& style);
+
+/// The relevant notes, and what the comparison of CPUs rests on.
+[[nodiscard]] std::string placement_notes(const migration::Placement& placement,
+                                          const TableStyle& style);
+
+/// The reasons, without those that only repeat an earlier reason of the other layer.
+[[nodiscard]] std::vector<migration::Reason> distinct_reasons(
+    const migration::Comparison& comparison);
+
+}  // namespace scout::cli
