@@ -81,6 +81,7 @@ json::value move_forecast_json(const cluster::MoveForecast& answer) {
 std::string move_forecast_text(const cluster::MoveForecast& answer, const TableStyle& style) {
     auto out =
         prose_lines(forecast_verdict(answer, style.wide), style, forecast_tone(answer.verdict));
+    out += incomplete_warning(answer.verdict == MoveVerdict::ok, style);
     for (const auto& reason : answer.reasons) {
         out += prose_lines(fmt::format("  {}: {}", reason.code, reason.text), style);
     }

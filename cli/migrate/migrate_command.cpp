@@ -149,7 +149,9 @@ Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOp
                                                const cluster::Objects& objects,
                                                const migration::CpuMap* map, MoveRequest& request) {
     if (objects.nodes.empty() && objects.vmis.empty()) {
-        return fail(Errc::invalid, "expected Node objects (kubectl get nodes -o yaml), found none");
+        return fail(
+            Errc::invalid,
+            "expected Node objects, found none; 'scoutctl collect -o FILE' writes a complete dump");
     }
     auto named = options.manifest_path.empty() ? name_vmi(session, objects, options.vm, request)
                                                : set_manifest_namespace(session, request);

@@ -75,7 +75,7 @@ Cell drain_verdict(const cluster::DrainPlan& plan, bool incomplete) {
     const auto has_strategy = [&plan](InDrain in_drain) {
         return std::ranges::count(plan.steps, in_drain, &DrainStep::in_drain) > 0;
     };
-    if (has_verdict(Verdict::cannot)) {
+    if (has_verdict(Verdict::cannot) && !incomplete) {
         return {.text = fmt::format("Node {} cannot be emptied by live migration", plan.node),
                 .tone = Tone::bad};
     }

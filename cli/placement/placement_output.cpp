@@ -77,6 +77,12 @@ std::string prose_lines(std::string_view text, const TableStyle& style, Tone ton
     return out;
 }
 
+std::string incomplete_warning(bool positive, const TableStyle& style) {
+    return positive && style.incomplete
+               ? prose_lines("Warning: the input is incomplete.", style, Tone::doubtful)
+               : "";
+}
+
 std::string relevant_notes(const std::vector<std::string>& notes, const migration::NoteKinds& kinds,
                            bool may_start, const TableStyle& style) {
     using migration::NoteKind;

@@ -16,13 +16,16 @@ namespace scout::cli {
 
 /// Explains why KubeVirt's choice of a node can end in a failed migration.
 inline constexpr std::string_view libvirt_will_refuse =
-    "KubeVirt's labels allow the migration, but libvirt will refuse the VM";
+    "KubeVirt's label check allows the migration, but libvirt will refuse the VM";
 
 [[nodiscard]] boost::json::value placement_json(const migration::Placement& placement);
 
 /// Escapes the text and wraps it to the terminal's width, with a hanging indent.
 [[nodiscard]] std::string prose_lines(std::string_view text, const TableStyle& style,
                                       Tone tone = Tone::plain);
+
+/// The warning under a positive verdict if the input has gaps; otherwise empty.
+[[nodiscard]] std::string incomplete_warning(bool positive, const TableStyle& style);
 
 /// The notes that could change the answer, or all notes with -o wide. `may_start` says that
 /// KubeVirt may accept some node.

@@ -79,7 +79,7 @@ std::string reach_table(const cluster::ClusterReach& answer, const std::string& 
     if (answer.vms.empty()) {
         return prose_lines(fmt::format("No running VMs found{}.", scope), style);
     }
-    auto out = prose_lines(summary(answer), style, Tone::strong);
+    auto out = prose_lines(summary(answer), style, Tone::strong) + incomplete_warning(true, style);
     if (!scope.empty()) {
         out += prose_lines(fmt::format("Only VMs{} are counted.", scope), style);
     }

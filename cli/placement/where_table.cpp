@@ -92,6 +92,7 @@ std::string where_verdict(const Placement& placement) {
 
 std::string where_headline(const Placement& placement, const TableStyle& style) {
     auto out = prose_lines(where_verdict(placement), style, tone_of(overall(placement)));
+    out += incomplete_warning(overall(placement) == Verdict::can, style);
     if (const auto failing = nodes_with(placement, NodeOutcome::will_fail); !failing.empty()) {
         out +=
             prose_lines(fmt::format("Warning: a migration to {} will fail. {}.",

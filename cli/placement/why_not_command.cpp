@@ -33,6 +33,7 @@ std::string why_not_text(const migration::Placement& placement, const TableStyle
         const auto& comparison = answer.comparison;
         out += prose_lines(why_not_verdict(placement.subject, answer), style,
                            tone_of(comparison.verdict));
+        out += incomplete_warning(comparison.verdict == migration::Verdict::can, style);
         for (const auto& reason : distinct_reasons(comparison)) {
             const auto origin =
                 fmt::format(" [{} {}]", to_string(reason.layer), to_string(reason.code));

@@ -256,7 +256,7 @@ class ObstacleTest(TwoNodes):
     def test_a_paused_vm_migrates(self):
         self.status["conditions"].append({"type": "Paused", "status": "True"})
         self.expect_free()
-        self.assertIn("stays paused", self.table("where", VM))
+        self.assertIn("stays paused", self.table("where", VM, "-o", "wide"))
 
     def test_all_waits_are_listed(self):
         self.backup()
@@ -272,7 +272,7 @@ class UnknownTest(TwoNodes):
         self.assertEqual((forecast["verdict"], forecast["uncertain"], forecast["giveUpSeconds"]),
                          ("pending", True, None))
         said = self.table("migrate", VM, "--dry-run", exit_code=3)
-        self.assertIn("\nunknown: ", said)
+        self.assertRegex(said, "^unknown: ")
         self.assertNotRegex(said.split("note:")[0], "pending|wait|time out|fail|cannot accept")
 
     def test_an_unknown_node(self):

@@ -49,7 +49,7 @@ class MigrateTest(MoveStories):
         refused = self.scoutctl(f"{self.space}/vm")
         self.assertEqual(refused.returncode, 1, self.said)
         self.assertIn("under-way", refused.stdout)
-        done = self.scoutctl(f"{self.space}/vm", "--cancel")
+        done = self.scoutctl("vm/vm", "-n", self.space, "--cancel")
         self.assertEqual(done.returncode, 0, self.said)
         self.assertIn(name.split("/")[1], done.stdout)
         self.until(lambda: not self.moves())

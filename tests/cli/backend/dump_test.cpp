@@ -403,19 +403,18 @@ TEST(DumpCommandsTest, ABaselineIsOfTheArchitectureThatMostNodesHave) {
                 testing::Not(HasSubstr("cannot be compared")));
 }
 
-TEST(DumpTest, TheTableOfWhereCountsReasonsAndAWideOneHasThemAll) {
+TEST(DumpTest, WhereShowsTheFirstReasonAndWideOutputShowsAll) {
     const std::vector<std::string> question{"where", "shop/db", "--from", "crowded"};
-    const auto memory = "memory: 4.2 GiB are asked for";
+    const auto memory = "memory: 4.2 GiB requested";
 
     const auto table = scoutctl(question).out;
     auto wide_question = question;
     wide_question.insert(wide_question.end(), {"-o", "wide"});
     const auto wide = scoutctl(wide_question).out;
 
-    EXPECT_THAT(table, HasSubstr("1.5 cores of 8 cores are not requested yet (and 1 more)\n"));
+    EXPECT_THAT(table, HasSubstr("1.5 cores of 8 cores available (more with -o wide)\n"));
     EXPECT_THAT(table, testing::Not(HasSubstr(memory)));
-    EXPECT_THAT(wide,
-                HasSubstr("1.5 cores of 8 cores are not requested yet; " + std::string{memory}));
+    EXPECT_THAT(wide, HasSubstr("1.5 cores of 8 cores available; " + std::string{memory}));
 }
 
 }  // namespace
