@@ -6,23 +6,25 @@ scout_library(cli
         backend/api_server.cpp backend/cluster_access.cpp backend/offline.cpp backend/offline_matrix.cpp
         backend/subject.cpp
 
-        cpu/baseline_command.cpp cpu/commands_documents.cpp cpu/commands_fleet.cpp cpu/compare_command.cpp
-        cpu/guests_command.cpp cpu/labels_command.cpp cpu/matrix_command.cpp cpu/node_command.cpp cpu/nodes_command.cpp
-        cpu/pair_stream.cpp cpu/profile_command.cpp cpu/render_cluster.cpp cpu/render_json_fleet.cpp
-        cpu/render_table_fleet.cpp cpu/render_table_matrix.cpp cpu/upgrade_impact_command.cpp
+        cpu/baseline_command.cpp cpu/compare_command.cpp cpu/guest_output.cpp cpu/guests_command.cpp
+        cpu/host_documents.cpp cpu/labels_command.cpp cpu/matrix_command.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp
+        cpu/node_command.cpp cpu/node_output.cpp cpu/nodes_command.cpp cpu/pair_output.cpp cpu/pair_stream.cpp
+        cpu/profile_command.cpp cpu/profile_output.cpp cpu/render_cluster.cpp cpu/upgrade_impact_command.cpp
 
         diagnosis/commands_debug.cpp diagnosis/commands_records.cpp diagnosis/debug_command.cpp
         diagnosis/render_records.cpp diagnosis/render_why.cpp diagnosis/stuck_command.cpp diagnosis/why_command.cpp
         diagnosis/why_details.cpp
 
-        evacuation/pressure_command.cpp evacuation/protection_command.cpp evacuation/render_coming.cpp
-        evacuation/render_pressure.cpp
+        evacuation/installation.cpp evacuation/pressure_command.cpp evacuation/pressure_report.cpp
+        evacuation/protection_command.cpp evacuation/protection_report.cpp
+
+        listing/listing.cpp
 
         migrate/commands_migrate.cpp migrate/follow_move.cpp migrate/make_move.cpp migrate/migrate_command.cpp
         migrate/move_numbers.cpp migrate/render_migrate.cpp
 
-        output/answers.cpp output/json_parts.cpp output/json_text.cpp output/matrix_rows.cpp output/object_stream.cpp
-        output/progress.cpp output/render_gaps.cpp output/render_json.cpp output/render_table.cpp output/settings.cpp
+        output/answers.cpp output/json_parts.cpp output/json_text.cpp output/object_stream.cpp
+        output/progress.cpp output/prose.cpp output/render_gaps.cpp output/render_json.cpp output/render_table.cpp output/settings.cpp
         output/style.cpp output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp
         output/yaml_text.cpp
 

@@ -1,22 +1,136 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <string>
+#include <utility>
+#include <vector>
+
 #include <CLI/CLI.hpp>
 
+#include "cli/cpu/guest_output.h"
+#include "cli/listing/listing.h"
+#include "cli/output/prose.h"
+#include "cli/output/json_parts.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cli/session/request.h"
 
 namespace scout::cli {
+namespace {
+
+namespace json = boost::json;
+
+struct GuestsOptions {
+    std::string node;
+    bool watch = false;
+};
+
+json::value guests_json(const GuestsAnswer& answer) {
+    auto object = json_answer();
+    object["guests"] = json_guests(answer.guests);
+    object["errors"] = json_list(answer.errors);
+    return object;
+}
+
+int watch_guests(Session& session, const std::string& node) {
+    if (!session.input().selection.selector.empty()) {
+        return session.fail_with(
+            {Errc::invalid, "--selector cannot be used with --watch: events have no labels"});
+    }
+    const auto fleet = session.fleet();
+    if (!fleet) {
+        return session.fail_with(fleet.error());
+    }
+    const auto filter = session.vm_filter();
+    if (!filter) {
+        return session.fail_with(filter.error());
+    }
+    int code = exit_code::can;
+    const auto ended =
+        (*fleet)->watch_guests(node, [&session, &filter, &code](const GuestEvent& event) {
+            if (filter->includes(event.guest.name)) {
+                code = session.format() == Format::name
+                           ? show_vm_names(session, *filter, {event.guest.name})
+                           : session.show_event(event);
+            }
+            return code == exit_code::can;
+        });
+    return ended ? code : session.fail_with(ended.error());
+}
+
+int show_guests(Session& session, const GuestsAnswer& answer, const NameFilter& filter,
+                const std::string& node) {
+    std::vector<std::string> remarks;
+    const auto scope = scope_text(session, filter, node);
+    if (answer.guests.empty() && (!scope.empty() || session.for_people())) {
+        remarks.push_back(none_found("VMs", scope, filter));
+    }
+    if (session.for_people() || session.format() == Format::name) {
+        for (const auto& error : answer.errors) {
+            remarks.push_back("This list may be incomplete: " + error);
+        }
+    }
+    std::string footer;
+    for (const auto& remark : remarks) {
+        if (prints_prose(session)) {
+            footer += prose(remark, session.style());
+        } else {
+            session.tell(remark);
+        }
+    }
+    if (session.format() == Format::name) {
+        std::vector<std::string> names;
+        names.reserve(answer.guests.size());
+        for (const auto& guest : answer.guests) {
+            names.push_back(guest.name);
+        }
+        return show_vm_names(session, filter, std::move(names));
+    }
+    return session.show(
+        answer, &guests_json, [&footer](const GuestsAnswer& list, const TableStyle& style) {
+            return list.guests.empty() ? footer : guest_rows(list.guests, style) + footer;
+        });
+}
+
+int run_guests(Session& session, const GuestsOptions& options) {
+    const auto node = node_option(options.node);
+    if (!node) {
+        return session.fail_with(node.error());
+    }
+    auto wanted = needs::listing({needs::all_vmis}, *node);
+    wanted.works_without_nodes = true;
+    session.expect(wanted);
+    if (options.watch) {
+        return watch_guests(session, *node);
+    }
+    auto answer = query_fleet(session, session.fleet(),
+                              [&node](Fleet& fleet) { return fleet.guests(*node); });
+    if (!answer) {
+        return session.fail_with(answer.error());
+    }
+    const auto filter = session.vm_filter();
+    if (!filter) {
+        return session.fail_with(filter.error());
+    }
+    std::erase_if(answer->guests,
+                  [&filter](const GuestLine& guest) { return !filter->includes(guest.name); });
+    return show_guests(session, *answer, *filter, *node);
+}
+
+}  // namespace
 
 void add_guests_command(Commands& commands) {
-    auto [guests, request] = commands.add(
-        {.name = "guests",
-         .group = Group::placement,
-         .summary = "list the guests, or follow what happens to them",
-         .examples = "  scoutctl guests --node n1\n  scoutctl guests --watch -o json\n"},
-        run_guests);
-    guests.add_option("--node", request.node, "only guests of this node")->type_name("NAME");
-    guests.add_flag("--watch", request.watch, "then write a line for every change, until stopped");
-    commands.add_source_options(guests);
+    auto [command, options] = commands.add({.name = "guests",
+                                            .group = Group::placement,
+                                            .summary = "List or watch the running VMs",
+                                            .examples = "  scoutctl vms -n shop\n"
+                                                        "  scoutctl guests -A --node n1\n"
+                                                        "  scoutctl guests -A --watch -o json\n",
+                                            .extra_format = Format::name},
+                                           run_guests);
+    command.alias("vms")->alias("vmis");
+    commands.add_vm_filter_options(command);
+    command.add_option("--node", options.node, "only VMs on this node")->type_name("NODE");
+    command.add_flag("-w,--watch", options.watch,
+                     "after the list, print every change; needs an aggregator");
+    commands.add_source_options(command);
 }
 
 }  // namespace scout::cli

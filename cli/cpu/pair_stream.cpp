@@ -4,10 +4,12 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+#include <fmt/format.h>
 
+#include "cli/cpu/pair_output.h"
+#include "cli/output/prose.h"
 #include "cli/output/json_text.h"
 #include "cli/output/render_json.h"
-#include "cli/output/render_table.h"
 #include "cli/output/table_parts.h"
 
 namespace scout::cli {
@@ -50,7 +52,7 @@ std::string PairStream::head(const std::vector<DocumentState>& documents) const 
         case Format::wide:
             break;
     }
-    return left_out_lines(documents) + pair_header(style_) + "\n";
+    return left_out_lines(documents) + (style_.headers ? pair_header(style_) + "\n" : "");
 }
 
 std::string PairStream::pair(const PairAnswer& answer) {
@@ -59,9 +61,9 @@ std::string PairStream::pair(const PairAnswer& answer) {
     cannot_ += answer.comparison.truth == migration::Verdict::cannot ? 1U : 0U;
     switch (format_) {
         case Format::json:
-            return (first ? "\n    " : ",\n    ") + to_json_line(to_json(answer));
+            return (first ? "\n    " : ",\n    ") + to_json_line(pair_json(answer));
         case Format::yaml:
-            return (first ? "\n" : "") + to_yaml_text(json::array{to_json(answer)});
+            return (first ? "\n" : "") + to_yaml_text(json::array{pair_json(answer)});
         case Format::name:
         case Format::junit:
         case Format::table:
@@ -83,9 +85,14 @@ std::string PairStream::tail() const {
         case Format::wide:
             break;
     }
-    return std::to_string(pairs_) + " pairs: " + std::to_string(can_) + " can, " +
-           std::to_string(cannot_) + " cannot, " + std::to_string(pairs_ - can_ - cannot_) +
-           " cannot be compared\n";
+    if (!style_.headers) {
+        return {};
+    }
+    return fmt::format("\n{}: {} can, {} cannot, {} unknown.\n", count_of(pairs_, "pair"), can_,
+                       cannot_, pairs_ - can_ - cannot_) +
+           legend_lines({"CPU: whether the target can run a VM from the source.",
+                         "LABELS: whether KubeVirt's node labels allow the migration."},
+                        style_);
 }
 
 }  // namespace scout::cli

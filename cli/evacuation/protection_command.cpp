@@ -1,25 +1,179 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
 #include <CLI/CLI.hpp>
 
+#include "cli/evacuation/installation.h"
+#include "cli/evacuation/protection_report.h"
+#include "cli/listing/listing.h"
+#include "cli/output/json_parts.h"
+#include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cli/session/request.h"
 
 namespace scout::cli {
+namespace {
+
+namespace json = boost::json;
+
+struct ProtectionOptions {
+    std::vector<std::string> vms;
+    std::string node;
+};
+
+json::value json_estimate_seconds(const migration::MigrationCourse& course) {
+    return course.moved()
+               ? json::value(std::chrono::ceil<std::chrono::seconds>(course.duration).count())
+               : json::value(nullptr);
+}
+
+json::value json_forecast(const std::optional<migration::MigrationForecast>& forecast) {
+    if (!forecast) {
+        return nullptr;
+    }
+    json::object object;
+    object["optimisticSeconds"] = json_estimate_seconds(forecast->optimistic);
+    object["expectedSeconds"] = json_estimate_seconds(forecast->expected);
+    object["pessimisticSeconds"] = json_estimate_seconds(forecast->pessimistic);
+    return object;
+}
+
+json::object json_vm(const cluster::VmProtection& vm) {
+    const auto& answer = vm.answer;
+    json::object object;
+    object["vmi"] = json_text(vm.vmi);
+    object["node"] = json_text_or_null(vm.node);
+    object["strategy"] = json_text(to_string(vm.strategy));
+    object["strategyOf"] = vm.strategy_of_cluster ? "cluster" : "vmi";
+    object["verdict"] = json_text(to_string(answer.verdict));
+    object["why"] = json_text(shortened(answer.why));
+    object["advice"] = json_text_or_null(vm.advice);
+    object["budgetSeconds"] = answer.budget.ends.count();
+    object["budgetLimit"] = json_text(to_string(answer.budget.limit));
+    object["forecast"] = json_forecast(answer.forecast);
+    object["neededSeconds"] =
+        answer.needed ? json::value(answer.needed->count()) : json::value(nullptr);
+    object["memoryBytes"] = vm.memory > 0 ? json::value(vm.memory) : json::value(nullptr);
+    object["withOthers"] = vm.with_others ? json::value(*vm.with_others) : json::value(nullptr);
+    object["mechanism"] = json_text(to_string(vm.mechanism));
+    object["needsHook"] = vm.needs_hook;
+    return object;
+}
+
+json::value protection_json(const ProtectionListing& answer) {
+    json::array vms;
+    for (const auto& vm : answer.vms) {
+        vms.push_back(json_vm(vm));
+    }
+    auto object = json_answer();
+    object["vms"] = std::move(vms);
+    object["notes"] = json_sentences(answer.notes);
+    return object;
+}
+
+Result<ProtectionListing> read_protection(Session& session, const std::vector<std::string>& names,
+                                          const std::string& node) {
+    const auto opened = session.protected_fleet();
+    if (!opened) {
+        return fail(opened.error());
+    }
+    fleet::ProtectionQuestion question{.vms = {}, .node = node};
+    for (const auto& name : names) {
+        auto vm = session.vm(name);
+        if (!vm) {
+            return fail(std::move(vm.error()));
+        }
+        question.vms.push_back(std::move(*vm));
+    }
+    return query_fleet(session, opened,
+                       [&question](Fleet& fleet) { return fleet.protection(question); });
+}
+
+bool has_hook(const cluster::VmProtection& vm) {
+    return vm.mechanism == cluster::Mechanism::prestop ||
+           vm.mechanism == cluster::Mechanism::plugin;
+}
+
+int show_protection(Session& session, const ProtectionListing& answer, const NameFilter& filter,
+                    const std::string& node) {
+    const auto scope = scope_text(session, filter, node);
+    const ProtectionContext context{.scope = scope,
+                                    .none_found = none_found("running VMs", scope, filter),
+                                    .not_installed = prints_prose(session) &&
+                                                     std::ranges::none_of(answer.vms, has_hook) &&
+                                                     scout_is_absent(session)};
+    if (answer.vms.empty() && !scope.empty() && !prints_prose(session)) {
+        session.tell(context.none_found);
+    }
+    if (session.format() == Format::name) {
+        std::vector<std::string> names;
+        names.reserve(answer.vms.size());
+        for (const auto& vm : answer.vms) {
+            names.push_back(vm.vmi);
+        }
+        return show_vm_names(session, filter, std::move(names));
+    }
+    return session.show(answer, &protection_json,
+                        [&context](const ProtectionListing& list, const TableStyle& style) {
+                            return protection_report(list, context, style);
+                        });
+}
+
+int run_protection(Session& session, const ProtectionOptions& options) {
+    if (!options.vms.empty() && !options.node.empty()) {
+        return session.fail_with(
+            {Errc::invalid, "protection: expected VM names or --node, found both"});
+    }
+    if (const auto checked = check_names_or_selector(session, options.vms); !checked) {
+        return session.fail_with(checked.error());
+    }
+    const auto node = node_option(options.node);
+    if (!node) {
+        return session.fail_with(node.error());
+    }
+    session.expect(needs::question(
+        {needs::all_vmis, needs::all_pods, needs::kubevirt_object, needs::any_policies},
+        options.vms.size() == 1 ? options.vms.front() : "", *node));
+    auto answer = read_protection(session, options.vms, *node);
+    if (!answer) {
+        return session.fail_with(answer.error());
+    }
+    // A VM that is named is shown even if it is outside the context's namespace.
+    const Result<NameFilter> filter =
+        options.vms.empty()
+            ? session.vm_filter()
+            : Result<NameFilter>{NameFilter{.ns = session.input().selection.ns, .names = {}}};
+    if (!filter) {
+        return session.fail_with(filter.error());
+    }
+    std::erase_if(answer->vms, [&filter](const auto& vm) { return !filter->includes(vm.vmi); });
+    return show_protection(session, *answer, *filter, *node);
+}
+
+}  // namespace
 
 void add_protection_command(Commands& commands) {
-    auto [protection, request] = commands.add(
-        {.name = "protection",
-         .group = Group::protection,
-         .summary = "say which VMs would be moved if their node told them to stop, and why not",
-         .examples =
-             "  scoutctl protection --live\n  scoutctl protection shop/web-2 --from must-gather/\n"
-             "  scoutctl protection --node n1 --from must-gather/ -o json\n"},
-        run_protection);
-    protection.add_option("VM", request.items, "VMs, NAMESPACE/NAME (default: all that run)")
+    auto [command, options] =
+        commands.add({.name = "protection",
+                      .group = Group::protection,
+                      .summary = "Show which VMs would migrate if their node stopped them",
+                      .examples = "  scoutctl protection -n shop\n"
+                                  "  scoutctl protection web-2 -n shop\n"
+                                  "  scoutctl protection -A --node n1 -o wide\n"
+                                  "  scoutctl protection --from must-gather/ -o json\n",
+                      .extra_format = Format::name},
+                     run_protection);
+    command
+        .add_option("VM", options.vms, "VMs to check (default: all running VMs in the namespace)")
         ->type_name("VM");
-    protection.add_option("--node", request.node, "only VMs of this node")->type_name("NAME");
-    commands.add_source_options(protection);
+    commands.add_vm_filter_options(command);
+    command.add_option("--node", options.node, "only VMs on this node")->type_name("NODE");
+    commands.add_source_options(command);
 }
 
 }  // namespace scout::cli

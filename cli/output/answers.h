@@ -43,15 +43,6 @@ struct PairAnswer {
     migration::Comparison comparison;
 };
 
-struct LabelsAnswer {
-    std::string document;
-    migration::Labels labels;
-    std::vector<std::string> left_out;  ///< keys that these documents cannot tell; sorted; with a
-                                        ///< `/` at the end: all that begin so
-    std::string map;                    ///< cpu_map that the supported features needed; empty: none
-    bool assumed = false;  ///< a bare `<cpu>`: models and support are assumed (design §5)
-};
-
 /// `stuck`: what waits, in the order of namespaces and names.
 struct StuckListing {
     std::vector<migration::StuckAnswer> stuck;

@@ -11,20 +11,6 @@ namespace {
 
 namespace json = boost::json;
 
-std::string_view mode_text(migration::CpuMode mode) {
-    switch (mode) {
-        case migration::CpuMode::custom:
-            return "custom";
-        case migration::CpuMode::host_model:
-            return "host-model";
-        case migration::CpuMode::host_passthrough:
-            return "host-passthrough";
-        case migration::CpuMode::unstated:
-            return {};
-    }
-    return {};
-}
-
 }  // namespace
 
 json::value json_text(std::string_view text) {
@@ -84,22 +70,6 @@ json::array json_reasons(const std::vector<migration::Reason>& reasons) {
 json::object json_answer() {
     json::object object;
     object["schema"] = schema_version;
-    return object;
-}
-
-json::object json_guest_cpu(const migration::GuestCpu& cpu) {
-    json::object object;
-    object["mode"] = json_text_or_null(mode_text(cpu.mode));
-    object["arch"] = json_text_or_null(cpu.arch);
-    object["domain"] = json_text_or_null(cpu.virt_type);
-    object["vendor"] = json_text_or_null(cpu.vendor);
-    object["model"] = json_text_or_null(cpu.model);
-    object["require"] = json_list(cpu.require);
-    object["disable"] = json_list(cpu.disable);
-    object["machine"] = json_text_or_null(cpu.machine);
-    object["tscHz"] = cpu.tsc_hz ? json::value(*cpu.tsc_hz) : json::value(nullptr);
-    object["vcpus"] = cpu.vcpus == 0 ? json::value(nullptr) : json::value(cpu.vcpus);
-    object["ties"] = json_list_or_null(cpu.ties);
     return object;
 }
 

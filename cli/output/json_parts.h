@@ -35,7 +35,4 @@ namespace scout::cli {
 /// An object that starts with `schema`.
 [[nodiscard]] boost::json::object json_answer();
 
-/// A guest's CPU as `node` and `guests` show it.
-[[nodiscard]] boost::json::object json_guest_cpu(const migration::GuestCpu& cpu);
-
 }  // namespace scout::cli

@@ -2,6 +2,7 @@
 #include "cli/output/table_parts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/output/text.h"
 
@@ -41,7 +42,14 @@ std::string reason_lines(const std::vector<migration::Reason>& reasons, const Ta
 std::string field(std::string_view title, std::string_view text, const TableStyle& style) {
     auto head = std::string(title) + ":";
     head.resize(std::max(head.size() + 1, title_width), ' ');
-    return paint(head, Tone::strong, style.colour) + (text.empty() ? "-" : shown(text)) + "\n";
+    const auto columns =
+        style.columns > 2 * head.size() ? style.columns - head.size() : std::string::npos;
+    auto out = paint(head, Tone::strong, style.colour);
+    std::size_t indent = 0;
+    for (const auto& line : wrapped(text.empty() ? "-" : shown(text), columns)) {
+        out.append(std::exchange(indent, head.size()), ' ').append(line).append("\n");
+    }
+    return out;
 }
 
 std::string note_lines(const std::vector<std::string>& notes) {

@@ -31,8 +31,4 @@ namespace scout::cli {
 /// A line for each document that could not be used.
 [[nodiscard]] std::string left_out_lines(const std::vector<DocumentState>& documents);
 
-/// The rows of `guests`, for `node` too.
-[[nodiscard]] std::string guest_table(const std::vector<GuestLine>& guests,
-                                      const TableStyle& style);
-
 }  // namespace scout::cli

@@ -34,17 +34,6 @@ std::string valid_utf8(std::string_view text) {
     return replace_strays(text, [](std::string& out, char) { out += replacement; });
 }
 
-bool is_valid_utf8(std::string_view text) noexcept {
-    for (std::size_t at = 0; at < text.size();) {
-        const auto decoded = first_character(text.substr(at));
-        if (decoded.length == 0) {
-            return false;
-        }
-        at += decoded.length;
-    }
-    return true;
-}
-
 std::string printable(std::string_view text) {
     std::string out;
     out.reserve(text.size());

@@ -11,8 +11,6 @@ namespace scout::cli {
 /// take nothing else.
 [[nodiscard]] std::string valid_utf8(std::string_view text);
 
-[[nodiscard]] bool is_valid_utf8(std::string_view text) noexcept;
-
 /// Safe on a terminal: valid UTF-8 with control characters (C0, DEL, C1, line and paragraph
 /// separators, bidirectional overrides) written as `\n`, `\x1b`, `\u202e`.
 [[nodiscard]] std::string printable(std::string_view text);

@@ -13,7 +13,9 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+#include <fmt/format.h>
 
+#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/object_stream.h"
 #include "cli/output/render_json.h"
@@ -95,9 +97,24 @@ void write_object(const LevelsAnswer& answer, Format format, TextSink& sink) {
 std::string level_reasons_text(const std::vector<migration::Reason>& reasons) {
     std::string out;
     for (const auto& reason : reasons) {
-        out += (out.empty() ? "" : "; ") + std::string(to_string(reason.code)) + ": " + reason.text;
+        out += (out.empty() ? "" : "; ") + reason.text;
     }
     return out;
+}
+
+/// Without `wide`, a pair that the labels refuse is not listed again for its CPU.
+std::vector<cluster::Refusal> refusals_to_show(const Levels& levels, std::size_t from, bool wide) {
+    auto refusals = levels.refused(from);
+    if (!wide) {
+        std::vector<bool> by_labels(levels.nodes.size());
+        for (const auto& each : refusals) {
+            by_labels[each.to] = by_labels[each.to] || each.layer == migration::Layer::stock;
+        }
+        std::erase_if(refusals, [&by_labels](const cluster::Refusal& each) {
+            return each.layer == migration::Layer::truth && by_labels[each.to];
+        });
+    }
+    return refusals;
 }
 
 using Names = std::vector<std::string_view>;
@@ -105,11 +122,12 @@ using Names = std::vector<std::string_view>;
 /// Sources of what is refused alike: by target, layer and text.
 class Refusals {
 public:
-    explicit Refusals(const Levels& levels) {
+    Refusals(const Levels& levels, bool wide) {
         for (std::size_t from = 0; from < levels.nodes.size(); ++from) {
-            for (const auto& each : levels.refused(from)) {
-                by_target_[{levels.nodes[each.to].name, to_string(each.layer), text_of(each)}]
-                    .push_back(levels.nodes[from].name);
+            for (const auto& each : refusals_to_show(levels, from, wide)) {
+                const auto* check = each.layer == migration::Layer::stock ? "labels" : "CPU";
+                by_target_[{levels.nodes[each.to].name, check, text_of(each)}].push_back(
+                    levels.nodes[from].name);
             }
         }
     }
@@ -121,7 +139,7 @@ public:
             const auto& [target, layer, text] = key;
             lines[{layer, text, sources}].push_back(target);
         }
-        Table table({"FROM", "NOT TO", "LAYER", "WHY"});
+        Table table({"FROM", "TO", "BLOCKED-BY", "REASON"});
         for (const auto& [key, targets] : lines) {
             const auto& [layer, text, sources] = key;
             table.add({{.text = list(sources, style)},
@@ -159,26 +177,27 @@ std::string note_of(const cluster::NodeLevel& node) {
     }
     std::string note = node.still_counted;
     if (node.truth_not_known > 0) {
-        note += (note.empty() ? "" : "; ") + std::string{"CPU truth not known for "} +
-                std::to_string(node.truth_not_known) + ": where host-model@" + node.name +
-                " says why";
+        note +=
+            (note.empty() ? "" : "; ") +
+            fmt::format("CPU compatibility with {} is unknown: see 'scoutctl where host-model@{}'",
+                        count_of(node.truth_not_known, "node"), node.name);
     }
     return note;
 }
 
 Table nodes_table(const Levels& levels, const TableStyle& style) {
     constexpr std::size_t most_names = 8;
-    Table table({"NODE", "STATE", "LEVEL", "TO", "UNKNOWN", "DESTINATIONS", "NOTE"});
+    Table table({"NAME", "STATUS", "TARGETS", "LEVEL", "UNKNOWN", "TARGET-NODES", "NOTE"});
     for (std::size_t place = 0; place < levels.nodes.size(); ++place) {
         const auto& node = levels.nodes[place];
         const auto out = levels.out(place);
         const auto unknown = levels.unknown(place).size();
         table.add(
             {{.text = node.name},
-             {.text = node.schedulable ? "open" : "closed",
+             {.text = node.schedulable ? "schedulable" : "unschedulable",
               .tone = node.schedulable ? Tone::good : Tone::doubtful},
+             {.text = node.level ? std::to_string(out.size()) : std::string{}},
              {.text = node.level ? std::to_string(*node.level) : std::string{}},
-             {.text = std::to_string(out.size())},
              {.text = std::to_string(unknown), .tone = unknown == 0 ? Tone::plain : Tone::doubtful},
              {.text = style.wide ? migration::join(out) : short_list(out, most_names)},
              {.text = note_of(node)}});
@@ -186,21 +205,46 @@ Table nodes_table(const Levels& levels, const TableStyle& style) {
     return table;
 }
 
+std::string levels_verdict(const LevelsAnswer& answer) {
+    const auto& nodes = answer.levels.nodes;
+    const auto usable =
+        std::ranges::count_if(nodes, [](const auto& node) { return node.level.has_value(); });
+    const auto with_target = std::ranges::count_if(
+        nodes, [](const auto& node) { return node.level && node.destinations > 0; });
+    return fmt::format(
+        "{} of {} usable nodes have a migration target for host-model VMs, based on {}.",
+        with_target, usable,
+        answer.layer == migration::Layer::stock ? "node labels alone" : "node labels and CPUs");
+}
+
 void write_tables(const LevelsAnswer& answer, const TableStyle& style, TextSink& sink) {
     const auto& levels = answer.levels;
+    if (!style.headers) {
+        nodes_table(levels, style).write(style, sink);
+        return;
+    }
+    sink.add(prose(levels_verdict(answer), style, 0, Tone::strong) + "\n");
     nodes_table(levels, style).write(style, sink);
-    if (std::any_of(levels.nodes.begin(), levels.nodes.end(),
-                    [](const auto& node) { return node.refusals > 0; })) {
+    sink.add(legend_lines({targets_legend, level_legend,
+                           "UNKNOWN: the number of nodes that could not be evaluated as targets."},
+                          style));
+    if (std::ranges::any_of(levels.nodes, [](const auto& node) { return node.refusals > 0; })) {
         sink.add("\n");
-        Refusals(levels).write(style, sink);
+        Refusals(levels, style.wide).write(style, sink);
+        sink.add(legend_lines(
+            {"BLOCKED-BY labels: KubeVirt does not schedule the VM on that node.",
+             "BLOCKED-BY CPU: that node cannot run the VM, so a migration to it fails."},
+            style));
     }
     if (levels.not_listed > 0) {
-        sink.add("and " + std::to_string(levels.not_listed) +
-                 " more: ask for one node with 'where host-model@NODE'\n");
+        sink.add(
+            prose(fmt::format("{} not listed. Use 'scoutctl where host-model@NODE' for one node.",
+                              count_of(levels.not_listed, "more blocked pair")),
+                  style));
     }
-    sink.add("\n" +
-             field("Layer", std::string(to_string(answer.layer)) + " (of LEVEL and TO)", style));
-    sink.add(answer.map.empty() ? std::string{} : field("CPU map", answer.map, style));
+    if (style.wide && !answer.map.empty()) {
+        sink.add(field("CPU map", answer.map, style));
+    }
 }
 
 }  // namespace

@@ -26,8 +26,8 @@ TEST(TextTest, ReplacesEachInvalidByte) {
     EXPECT_EQ(valid_utf8("\xc3"), "\xef\xbf\xbd");
     EXPECT_EQ(valid_utf8("\xed\xa0\x80"), "\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd");  // surrogate
     EXPECT_EQ(valid_utf8("\xc0\xaf"), "\xef\xbf\xbd\xef\xbf\xbd");                  // overlong
-    EXPECT_TRUE(is_valid_utf8("\xf0\x9f\x90\xa7"));
-    EXPECT_FALSE(is_valid_utf8("\xf5\x80\x80\x80"));
+    EXPECT_EQ(valid_utf8("\xf0\x9f\x90\xa7"), "\xf0\x9f\x90\xa7");
+    EXPECT_NE(valid_utf8("\xf5\x80\x80\x80"), "\xf5\x80\x80\x80");
 }
 
 TEST(TextTest, EscapesWhatWouldSteerATerminal) {

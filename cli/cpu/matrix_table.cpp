@@ -2,10 +2,14 @@
 #include <algorithm>
 #include <numeric>
 
-#include "cli/output/matrix_rows.h"
+#include <fmt/format.h>
+
+#include "cli/cpu/matrix_rows.h"
+#include "cli/output/prose.h"
 #include "cli/output/render_table.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
+#include "cli/output/write_levels.h"
 #include "migration/levels/matrix_cell.h"
 
 /// The table of `matrix`: node by node while a terminal can show it, else class by class.
@@ -16,8 +20,9 @@ namespace matrix_cell = migration::matrix_cell;
 
 constexpr std::size_t most_columns = 64;  ///< cells of a row that fit a terminal, with their spaces
 constexpr std::size_t most_names = 3;
-constexpr const char* legend =
-    "y can  n cannot  ! stock gate passes, CPU truth says no  ? cannot be compared\n";
+constexpr const char* cell_legend =
+    "y: can migrate; n: cannot; ?: unknown; !: KubeVirt's labels allow it, but the target cannot "
+    "run the VM.";
 
 Tone tone_of_cell(char cell) {
     switch (cell) {
@@ -48,13 +53,8 @@ std::string padded(std::string text, std::size_t columns) {
     return text;
 }
 
-std::string counted(std::size_t count, std::string_view what) {
-    const std::string_view ending = count == 1 ? "" : (what.ends_with('s') ? "es" : "s");
-    return std::to_string(count) + " " + std::string(what) + std::string(ending);
-}
-
 std::string level_and_destinations(const MatrixAnswer::Row& row) {
-    return padded(std::to_string(row.level), 7) + padded(std::to_string(row.destinations), 7);
+    return padded(std::to_string(row.destinations), 9) + padded(std::to_string(row.level), 7);
 }
 
 std::string node_grid(const MatrixAnswer& answer, const TableStyle& style) {
@@ -63,16 +63,19 @@ std::string node_grid(const MatrixAnswer& answer, const TableStyle& style) {
     for (const auto& row : answer.rows) {
         widest = std::max(widest, width(shown(row.node)));
     }
-    auto out = paint(padded("#", 5) + padded("NODE", widest + 2) + "LEVEL  TO     CELLS",
+    auto out = paint(padded("#", 5) + padded("NAME", widest + 2) + "TARGETS  LEVEL  TO",
                      Tone::strong, style.colour) +
                "\n";
+    if (!style.headers) {
+        out.clear();
+    }
     for (std::size_t row = 0; row < answer.rows.size(); ++row) {
         out += padded(std::to_string(row + 1), 5) +
                padded(shown(answer.rows[row].node), widest + 2) +
                level_and_destinations(answer.rows[row]) +
                cells_text(spread.cells(row), style.colour) + "\n";
     }
-    return out + "\ncolumns are the nodes in the same order: . itself  " + legend;
+    return out;
 }
 
 std::string names_of(const MatrixAnswer& answer, const std::vector<std::size_t>& rows, bool wide) {
@@ -94,9 +97,12 @@ std::string class_grid(const MatrixAnswer& answer, const TableStyle& style) {
         return members[a].size() > members[b].size();
     });
     const auto cells_width = std::max<std::size_t>(2 * order.size() + 1, 7);
-    auto out = paint("NODES  LEVEL  TO     " + padded("CELLS", cells_width) + "NAMES", Tone::strong,
+    auto out = paint("NODES  TARGETS  LEVEL  " + padded("TO", cells_width) + "NAMES", Tone::strong,
                      style.colour) +
                "\n";
+    if (!style.headers) {
+        out.clear();
+    }
     for (const auto line : order) {
         std::string cells;
         for (const auto column : order) {
@@ -105,7 +111,7 @@ std::string class_grid(const MatrixAnswer& answer, const TableStyle& style) {
         const auto& rows = members[line];
         out +=
             padded(std::to_string(rows.size()), 7) +
-            (rows.empty() ? padded("-", 14) : level_and_destinations(answer.rows[rows.front()])) +
+            (rows.empty() ? padded("-", 16) : level_and_destinations(answer.rows[rows.front()])) +
             cells_text(cells, style.colour) + "  " + names_of(answer, rows, style.wide) + "\n";
     }
     const auto outsiders = spread.outsiders();
@@ -114,23 +120,36 @@ std::string class_grid(const MatrixAnswer& answer, const TableStyle& style) {
                " cannot be compared with any other: " + names_of(answer, outsiders, style.wide) +
                "\n";
     }
-    return out + "\nlines and columns are classes of equal nodes, in the same order: " + legend;
+    return out;
 }
 
 }  // namespace
 
 std::string to_table(const MatrixAnswer& answer, const TableStyle& style) {
     const auto nodes = answer.rows.size();
+    const auto left_out = left_out_lines(answer.left_out);
+    if (nodes == 0) {
+        return (style.headers ? "No nodes found.\n" : "") + left_out;
+    }
     const bool by_node = nodes <= (style.wide ? most_cell_nodes : most_columns);
-    std::string out;
-    if (nodes > 0) {
-        out = by_node ? node_grid(answer, style) : class_grid(answer, style);
+    const auto grid = by_node ? node_grid(answer, style) : class_grid(answer, style);
+    if (!style.headers) {
+        return grid + left_out;
     }
-    out += counted(nodes, "node") + " in " + counted(answer.classes.size(), "class") + "\n";
-    if (!answer.map.empty()) {
-        out += field("CPU map", answer.map, style);
-    }
-    return out + left_out_lines(answer.left_out);
+    const auto with_target =
+        std::ranges::count_if(answer.rows, [](const auto& row) { return row.destinations > 0; });
+    const auto verdict = fmt::format(
+        "{} of {} nodes have a migration target for host-model VMs. The nodes form {} of equal "
+        "CPUs.",
+        with_target, nodes, count_of(answer.classes.size(), "class"));
+    const auto* columns =
+        by_node
+            ? "TO: one column for each node, in the order of the rows; a dot is the node itself."
+            : "TO: one column for each class, in the order of the rows.";
+    return prose(verdict, style, 0, Tone::strong) + "\n" + grid +
+           legend_lines({targets_legend, level_legend, columns, cell_legend}, style) +
+           (style.wide && !answer.map.empty() ? field("CPU map", answer.map, style) : "") +
+           left_out;
 }
 
 }  // namespace scout::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/output/matrix_rows.h"
+#include "cli/cpu/matrix_rows.h"
 
 #include <cstdint>
 #include <unordered_map>

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <boost/json/array.hpp>
+
+#include "cli/output/answers.h"
+#include "cli/output/style.h"
+
+namespace scout::cli {
+
+[[nodiscard]] boost::json::array json_guests(const std::vector<GuestLine>& guests);
+[[nodiscard]] std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style);
+
+}  // namespace scout::cli

@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/evacuation/pressure_report.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/clock.h"
+#include "base/text/byte_text.h"
+#include "base/text/duration.h"
+#include "cli/listing/listing.h"
+#include "cli/output/prose.h"
+#include "migration/pressure/eviction_order.h"
+#include "migration/pressure/forecast_text.h"
+
+namespace scout::cli {
+namespace {
+
+using migration::EvictionLine;
+using migration::PressureLine;
+using migration::PressureReport;
+using migration::PressureSignal;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+enum class PressureStatus : std::uint8_t { normal, warning, pressure, unknown };
+
+PressureStatus pressure_status(const PressureNode& node) {
+    const auto has_condition = [&node](std::string_view status) {
+        return std::ranges::any_of(node.conditions,
+                                   [status](const auto& each) { return each.status == status; });
+    };
+    const auto has_line = [&node](auto matches) {
+        return node.told && std::ranges::any_of(node.told->report->lines, matches);
+    };
+    if (has_condition("True") ||
+        has_line([](const PressureLine& line) { return line.passed_for.has_value(); })) {
+        return PressureStatus::pressure;
+    }
+    if (has_line([](const PressureLine& line) { return line.warned; })) {
+        return PressureStatus::warning;
+    }
+    const bool measured =
+        has_line([](const PressureLine& line) { return line.room.has_value(); }) &&
+        node.told->freshness == "fresh";
+    return !has_condition("Unknown") && (measured || has_condition("False"))
+               ? PressureStatus::normal
+               : PressureStatus::unknown;
+}
+
+Cell pressure_cell(PressureStatus status) {
+    switch (status) {
+        case PressureStatus::normal:
+            return {.text = "normal", .tone = Tone::good};
+        case PressureStatus::warning:
+            return {.text = "warning", .tone = Tone::doubtful};
+        case PressureStatus::pressure:
+            return {.text = "pressure", .tone = Tone::bad};
+        case PressureStatus::unknown:
+            break;
+    }
+    return {.text = "unknown", .tone = Tone::doubtful};
+}
+
+/// "1.5 GiB" for signals in bytes, otherwise the number.
+std::string amount(PressureSignal signal, std::uint64_t value) {
+    const auto word = to_string(signal);
+    if (!word.ends_with("available") || signal == PressureSignal::pid_available) {
+        return std::to_string(value);
+    }
+    return byte_text(value);
+}
+
+std::string reached_text(const PressureLine& line) {
+    if (line.passed_for) {
+        return "passed " + age_text(*line.passed_for) + " ago";
+    }
+    if (!line.reached) {
+        return {};
+    }
+    return age_text(line.reached->in) + " (" +
+           std::to_string(std::lround(migration::confidence_percent(line.reached->confidence))) +
+           " %)";
+}
+
+/// "shop/a, shop/b (+3)"
+std::string first_text(const PressureReport& report, PressureSignal signal) {
+    for (const auto& order : report.order) {
+        if (order.signal != migration::ranked_as(signal)) {
+            continue;
+        }
+        std::vector<std::string> names;
+        const auto shown = std::min(order.first.size(), migration::told_launchers);
+        for (std::size_t i = 0; i < shown; ++i) {
+            const auto& one = order.first[i];
+            names.push_back(one.vmi.empty() ? one.pod_uid : one.vmi);
+        }
+        const auto others = order.others + order.first.size() - shown;
+        return migration::join(names) +
+               (others > 0 ? " (+" + std::to_string(others) + ")" : std::string{});
+    }
+    return {};
+}
+
+/// The share of the capacity that is left above the threshold.
+double headroom(const PressureLine& line) {
+    if (!line.room || line.room->capacity == 0) {
+        return 1;
+    }
+    return (static_cast<double>(line.room->available) - static_cast<double>(line.at)) /
+           static_cast<double>(line.room->capacity);
+}
+
+/// The thresholds that are passed, approached or unreadable, or else the nearest one.
+std::vector<PressureLine> thresholds_to_show(const PressureReport& report, bool wide) {
+    auto lines = report.lines;
+    std::erase_if(lines, [wide](const PressureLine& line) {
+        return !wide && line.room && !line.warned && !line.passed_for && !line.reached;
+    });
+    if (lines.empty() && !report.lines.empty()) {
+        lines.push_back(*std::ranges::min_element(report.lines, {}, headroom));
+    }
+    return lines;
+}
+
+struct PressureRows {
+    std::vector<std::vector<Cell>> cells;
+    bool has_thresholds = false;
+    bool has_disk_order = false;
+};
+
+void add_pressure_rows(const PressureNode& node, bool wide, PressureRows& rows) {
+    const auto status = pressure_cell(pressure_status(node));
+    if (!node.told || node.told->report->lines.empty()) {
+        rows.cells.push_back({{.text = node.name}, status});
+        return;
+    }
+    const auto& report = *node.told->report;
+    for (const auto& line : thresholds_to_show(report, wide)) {
+        const auto first = first_text(report, line.signal);
+        const auto warning = line.warned ? Tone::doubtful : Tone::plain;
+        rows.has_thresholds = true;
+        rows.has_disk_order =
+            rows.has_disk_order || (!first.empty() && is_of_filesystem(line.signal));
+        rows.cells.push_back(
+            {{.text = node.name},
+             status,
+             {.text = std::string(to_string(line.signal)),
+              .tone = line.passed_for ? Tone::bad : warning},
+             {.text = line.room ? amount(line.signal, line.room->available) : "unknown"},
+             {.text = fmt::format("{} ({})", amount(line.signal, line.at),
+                                  line.soft_grace ? "soft" : "hard")},
+             {.text = reached_text(line)},
+             {.text = line.evicts_in ? age_text(*line.evicts_in) : ""},
+             {.text = first}});
+    }
+}
+
+std::string kubelet_line(const PressureReport& report, bool wide) {
+    if (!report.graces || (!wide && report.short_guests == 0)) {
+        return {};
+    }
+    const auto& graces = *report.graces;
+    const auto time = [](const std::optional<seconds>& grace, const char* none) {
+        return grace ? fmt::format("{} s", grace->count()) : none;
+    };
+    auto line = fmt::format("the kubelet gives pods {} at an eviction and {} at a node shutdown",
+                            time(graces.soft, "no time (it has no soft threshold)"),
+                            time(graces.shutdown, "no time"));
+    if (graces.shutdown && graces.handler_stops) {
+        line += "; no VM can migrate during a shutdown, because virt-handler stops too";
+    }
+    if (report.short_guests > 0) {
+        line += fmt::format("; the shutdown time is too short for {} (up to {} s needed)",
+                            count_of(report.short_guests, "VM"), report.longest_wanted.count());
+    }
+    return line;
+}
+
+/// True if the agent lacks the priority of a launcher pod that it ranked.
+bool is_guessed(const PressureReport& report) {
+    return std::any_of(report.order.begin(), report.order.end(), [](const EvictionLine& order) {
+        return std::any_of(order.first.begin(), order.first.end(),
+                           [](const auto& one) { return !one.priority; });
+    });
+}
+
+/// What the table has no column for. Entries may be empty.
+std::vector<std::string> pressure_remarks(const PressureNode& node, bool wide) {
+    std::vector<std::string> remarks;
+    if (node.told) {
+        const auto& report = *node.told->report;
+        remarks = {kubelet_line(report, wide), report.trouble};
+        if (is_guessed(report)) {
+            remarks.emplace_back(
+                "the eviction order is a guess, because the agent does not know the priority and "
+                "requests of some launcher pods");
+        }
+        if (node.told->freshness != "fresh") {
+            remarks.push_back(fmt::format("the agent is {}; its last report is {} old",
+                                          node.told->freshness,
+                                          age_text(milliseconds(node.told->age_ms))));
+        }
+    }
+    for (const auto& condition : node.conditions) {
+        if (condition.status != "False") {
+            const auto since =
+                condition.since_unix_ms > 0
+                    ? " since " + rfc3339(WallTime{milliseconds{condition.since_unix_ms}})
+                    : "";
+            remarks.push_back(
+                fmt::format("the condition {} is {}{}", condition.type, condition.status, since));
+        }
+    }
+    if (wide && !node.taints.empty()) {
+        remarks.push_back("taints: " + migration::join(node.taints));
+    }
+    return remarks;
+}
+
+std::string pressure_verdict(const PressureListing& answer, std::string_view scope) {
+    const auto count = [&answer](PressureStatus status) {
+        return static_cast<std::size_t>(std::ranges::count(answer.nodes, status, pressure_status));
+    };
+    auto line = fmt::format("{} of {} nodes{} are under pressure.", count(PressureStatus::pressure),
+                            answer.nodes.size(), scope);
+    if (const auto warned = count(PressureStatus::warning); warned > 0) {
+        line += fmt::format(" An eviction threshold is near on {}.", count_of(warned, "node"));
+    }
+    if (const auto unknown = count(PressureStatus::unknown); unknown > 0) {
+        line += fmt::format(" The status of {} is unknown.", count_of(unknown, "node"));
+    }
+    return line;
+}
+
+/// Nodes with the same remark share a line.
+std::string pressure_notes(const PressureListing& answer, bool has_disk_order,
+                           const TableStyle& style) {
+    std::map<std::string, std::vector<std::string>> nodes_by_remark;
+    for (const auto& node : answer.nodes) {
+        for (const auto& remark : pressure_remarks(node, style.wide)) {
+            nodes_by_remark[remark].push_back(node.name);
+        }
+    }
+    nodes_by_remark.erase("");
+    std::string out;
+    for (const auto& [remark, nodes] : nodes_by_remark) {
+        out += prose(fmt::format("{}: {}", some_names(nodes, style), remark), style);
+    }
+    for (const auto& note : answer.notes) {
+        out += prose("Note: " + note, style);
+    }
+    if (has_disk_order) {
+        out += prose(fmt::format("Note: {}", migration::filesystem_order_caveat), style);
+    }
+    return out.empty() ? out : "\n" + out;
+}
+
+}  // namespace
+
+std::string pressure_text(const PressureListing& answer, std::string_view scope,
+                          const TableStyle& style) {
+    PressureRows rows;
+    for (const auto& node : answer.nodes) {
+        add_pressure_rows(node, style.wide, rows);
+    }
+    const std::vector<std::string> headers{"NAME",      "STATUS",     "SIGNAL",    "AVAILABLE",
+                                           "THRESHOLD", "REACHED-IN", "EVICTS-IN", "FIRST-EVICTED"};
+    auto table =
+        compact_table(headers, std::move(rows.cells), rows.has_thresholds ? headers.size() : 2)
+            .text(style);
+    if (!style.headers) {
+        return table;
+    }
+    if (rows.has_thresholds) {
+        std::vector<std::string> legend{
+            "REACHED-IN: forecast time until the threshold, with its confidence."};
+        if (!style.wide) {
+            legend.emplace_back(
+                "Only the nearest thresholds are shown. Use -o wide for all of them.");
+        }
+        table += legend_lines(legend, style);
+    }
+    return prose(pressure_verdict(answer, scope), style, 0, Tone::strong) + "\n" + table +
+           pressure_notes(answer, rows.has_disk_order, style);
+}
+
+}  // namespace scout::cli

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/evacuation/protection_report.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "cli/output/prose.h"
+
+namespace scout::cli {
+namespace {
+
+using cluster::VmProtection;
+using migration::ProtectionVerdict;
+
+/// VM names by a text that applies to them.
+using VmsByText = std::map<std::string, std::vector<std::string>>;
+
+constexpr std::size_t most_vm_names = 10;
+constexpr std::size_t group_indent = 2;
+constexpr const char* queue_caveat =
+    "if all VMs on its node stop at once, others migrate first and it may not finish in time";
+
+Tone verdict_tone(ProtectionVerdict verdict) {
+    switch (verdict) {
+        case ProtectionVerdict::guarded:
+            return Tone::good;
+        case ProtectionVerdict::unknown:
+            return Tone::doubtful;
+        case ProtectionVerdict::too_big:
+        case ProtectionVerdict::not_migratable:
+        case ProtectionVerdict::strategy:
+        case ProtectionVerdict::no_hook:
+            break;
+    }
+    return Tone::bad;
+}
+
+std::string_view group_heading(ProtectionVerdict verdict) {
+    switch (verdict) {
+        case ProtectionVerdict::guarded:
+            return "Protected";
+        case ProtectionVerdict::too_big:
+            return "Not protected: the migration would take too long";
+        case ProtectionVerdict::not_migratable:
+            return "Not protected: live migration is not possible";
+        case ProtectionVerdict::strategy:
+            return "Not protected: the eviction strategy does not start a migration";
+        case ProtectionVerdict::no_hook:
+            return "Not protected: nothing delays the shutdown for a migration";
+        case ProtectionVerdict::unknown:
+            break;
+    }
+    return "Protection unknown";
+}
+
+std::string fix_of(const VmProtection& vm) {
+    if (!vm.advice.empty()) {
+        return vm.advice;
+    }
+    if (vm.answer.verdict == ProtectionVerdict::not_migratable) {
+        return "remove what prevents the migration from the VM, then restart it";
+    }
+    if (vm.answer.verdict == ProtectionVerdict::strategy) {
+        return "if no external controller migrates it, set evictionStrategy: LiveMigrate in the "
+               "VM's template";
+    }
+    return {};
+}
+
+std::string heading_line(ProtectionVerdict verdict, std::size_t vms, const TableStyle& style) {
+    return "\n" + prose(fmt::format("{} ({})", group_heading(verdict), count_of(vms, "VM")), style,
+                        0, verdict_tone(verdict));
+}
+
+/// One line "PREFIX NAMES: TEXT" for each text.
+std::string lines_by_text(const VmsByText& groups, std::string_view prefix,
+                          const TableStyle& style) {
+    std::string out;
+    for (const auto& [text, names] : groups) {
+        out += prose(fmt::format("{}{}{}{}", prefix, some_names(names, style, most_vm_names),
+                                 text.empty() ? "" : ": ", text),
+                     style, group_indent);
+    }
+    return out;
+}
+
+/// One group for each verdict and fix, the largest first.
+std::string unprotected_groups(const std::vector<VmProtection>& vms, bool not_installed,
+                               const TableStyle& style) {
+    struct ReasonGroup {
+        std::size_t size = 0;
+        VmsByText reasons;
+    };
+    std::map<std::pair<ProtectionVerdict, std::string>, ReasonGroup> groups;
+    for (const auto& vm : vms) {
+        const auto verdict = vm.answer.verdict;
+        if (verdict != ProtectionVerdict::guarded) {
+            // The first line of the report already gives this reason.
+            const bool needs_install = not_installed && verdict == ProtectionVerdict::no_hook;
+            auto& group = groups[{verdict, needs_install ? "install virt-scout" : fix_of(vm)}];
+            ++group.size;
+            group.reasons[needs_install ? "" : vm.answer.why].push_back(vm.vmi);
+        }
+    }
+    std::multimap<std::size_t, std::string, std::greater<>> by_size;
+    for (const auto& [key, group] : groups) {
+        const auto& [verdict, fix] = key;
+        by_size.emplace(
+            group.size,
+            heading_line(verdict, group.size, style) + lines_by_text(group.reasons, "", style) +
+                (fix.empty() ? "" : prose("Fix: " + fix, style, group_indent, Tone::strong)));
+    }
+    std::string out;
+    for (const auto& entry : by_size) {
+        out += entry.second;
+    }
+    return out;
+}
+
+/// The clauses of a protected VM's reason that follow its timing. They limit the protection.
+std::vector<std::string> limits_of(const VmProtection& vm) {
+    constexpr std::string_view separator = "; ";
+    const std::string_view why = vm.answer.why;
+    // The timing ends with the clause about the reserved time.
+    const auto reserve = why.find("reserved for");
+    const auto end = why.find(separator, reserve == std::string_view::npos ? 0 : reserve);
+    std::vector<std::string> limits;
+    if (end != std::string_view::npos) {
+        limits.emplace_back(why.substr(end + separator.size()));
+    }
+    if (vm.with_others == false) {
+        limits.emplace_back(queue_caveat);
+    }
+    return limits;
+}
+
+std::string protected_group(const std::vector<VmProtection>& vms, const TableStyle& style) {
+    std::vector<std::string> names;
+    VmsByText limits;
+    VmsByText advice;
+    for (const auto& vm : vms) {
+        if (vm.answer.verdict == ProtectionVerdict::guarded) {
+            names.push_back(vm.vmi);
+            for (const auto& limit : limits_of(vm)) {
+                limits[limit].push_back(vm.vmi);
+            }
+            if (!vm.advice.empty()) {
+                advice[vm.advice].push_back(vm.vmi);
+            }
+        }
+    }
+    if (names.empty()) {
+        return {};
+    }
+    return heading_line(ProtectionVerdict::guarded, names.size(), style) +
+           lines_by_text({{"", names}}, "", style) + lines_by_text(limits, "Note for ", style) +
+           lines_by_text(advice, "Recommended for ", style);
+}
+
+/// VMs that lack the preStop hook, unless their group's fix already says so.
+std::string hook_line(const std::vector<VmProtection>& vms, const TableStyle& style) {
+    std::vector<std::string> names;
+    for (const auto& vm : vms) {
+        if (vm.needs_hook && vm.advice != cluster::get_hook_advice) {
+            names.push_back(vm.vmi);
+        }
+    }
+    return names.empty() ? ""
+                         : "\n" + prose(fmt::format("Recommended for {}: {}",
+                                                    some_names(names, style, most_vm_names),
+                                                    cluster::get_hook_advice),
+                                        style);
+}
+
+/// The best, expected and worst duration, such as "3/5/22 s".
+std::string forecast_text(const std::optional<migration::MigrationForecast>& forecast) {
+    if (!forecast) {
+        return {};
+    }
+    const auto part = [](const migration::MigrationCourse& course) {
+        return course.moved()
+                   ? std::to_string(
+                         std::chrono::ceil<std::chrono::seconds>(course.duration).count())
+                   : "never";
+    };
+    return fmt::format("{}/{}/{} s", part(forecast->optimistic), part(forecast->expected),
+                       part(forecast->pessimistic));
+}
+
+std::string vm_table(const std::vector<VmProtection>& vms, const TableStyle& style) {
+    Table table(
+        {"NAME", "NODE", "VERDICT", "STRATEGY", "TIME-LIMIT", "MIGRATION", "HOOK", "REASON"});
+    for (const auto& vm : vms) {
+        const auto verdict = vm.answer.verdict;
+        table.add({{.text = vm.vmi},
+                   {.text = vm.node},
+                   {.text = std::string(to_string(verdict)), .tone = verdict_tone(verdict)},
+                   {.text = fmt::format("{}{}", to_string(vm.strategy),
+                                        vm.strategy_of_cluster ? " (cluster)" : "")},
+                   {.text = fmt::format("{} s", vm.answer.budget.ends.count())},
+                   {.text = forecast_text(vm.answer.forecast)},
+                   {.text = std::string(to_string(vm.mechanism))},
+                   {.text = vm.answer.why +
+                            (vm.with_others == false ? fmt::format("; {}", queue_caveat) : "")}});
+    }
+    return table.text(style);
+}
+
+std::size_t vms_with(const std::vector<VmProtection>& vms, ProtectionVerdict verdict) {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        vms, [verdict](const auto& vm) { return vm.answer.verdict == verdict; }));
+}
+
+std::string protection_verdict(const std::vector<VmProtection>& vms, std::string_view scope,
+                               const TableStyle& style) {
+    auto line = fmt::format("{} of {} VMs{} are protected.",
+                            vms_with(vms, ProtectionVerdict::guarded), vms.size(), scope);
+    if (const auto unknown = vms_with(vms, ProtectionVerdict::unknown); unknown > 0) {
+        line += fmt::format(" The protection of {} is unknown.", count_of(unknown, "VM"));
+    }
+    if (style.incomplete) {
+        line += " The input is incomplete; see the end of this report.";
+    }
+    return prose(line, style, 0, Tone::strong) +
+           prose(
+               "A protected VM live-migrates instead of shutting down when its node stops its pod.",
+               style, 0, Tone::faint);
+}
+
+/// The notes matter only where a verdict depends on a forecast. Two of them are in every answer,
+/// and one short sentence replaces them.
+std::string protection_notes(const ProtectionListing& answer, const TableStyle& style) {
+    const bool timed = vms_with(answer.vms, ProtectionVerdict::guarded) +
+                           vms_with(answer.vms, ProtectionVerdict::too_big) >
+                       0;
+    std::string out = "\n";
+    for (const auto& note : answer.notes) {
+        const bool general = note.starts_with("a VM's memory usage") ||
+                             note.starts_with("target nodes are not checked");
+        if (style.wide || (timed && !general)) {
+            out += prose("Note: " + note, style);
+        }
+    }
+    if (!style.wide) {
+        out += prose(
+            fmt::format(
+                "{}Use -o wide for a table of every VM.",
+                timed ? "Migration times are estimates, and target nodes are not checked. " : ""),
+            style, 0, Tone::faint);
+    }
+    return out;
+}
+
+}  // namespace
+
+std::string protection_report(const ProtectionListing& answer, const ProtectionContext& context,
+                              const TableStyle& style) {
+    const auto& vms = answer.vms;
+    if (!style.headers) {
+        return vm_table(vms, style);
+    }
+    std::string out;
+    if (context.not_installed) {
+        out += prose(
+                   "virt-scout is not installed in this cluster. Run 'scoutctl doctor' to see what "
+                   "protection needs.",
+                   style, 0, Tone::bad) +
+               "\n";
+    }
+    if (vms.empty()) {
+        return out + prose(context.none_found, style);
+    }
+    out += protection_verdict(vms, context.scope, style) +
+           unprotected_groups(vms, context.not_installed, style) + protected_group(vms, style) +
+           hook_line(vms, style);
+    if (style.wide) {
+        out += "\n" + vm_table(vms, style) +
+               legend_lines(
+                   {"TIME-LIMIT: time from the pod's stop until the guest is killed.",
+                    "MIGRATION: best, expected and worst duration of a migration.",
+                    "HOOK: what delays the shutdown: a preStop hook, or the KubeVirt plugin."},
+                   style);
+    }
+    return out + protection_notes(answer, style);
+}
+
+}  // namespace scout::cli
