@@ -11,8 +11,8 @@
 #include "cli/cpu/host_documents.h"
 #include "cli/cpu/profile_output.h"
 #include "cli/listing/listing.h"
-#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
@@ -116,7 +116,7 @@ std::string baseline_text(const migration::Baseline& answer, const TableStyle& s
     }
     const auto hosts = answer.losses.size();
     return prose(fmt::format("{} is the best CPU model that runs on {}.", *answer.model,
-                             hosts == 1 ? "this host" : fmt::format("all {} hosts", hosts)),
+                             hosts < 2 ? "this host" : fmt::format("each of the {} hosts", hosts)),
                  style, 0, Tone::strong) +
            details + losses_table(answer, style) + custom_cpu_lines(answer, style);
 }

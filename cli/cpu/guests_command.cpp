@@ -7,8 +7,8 @@
 
 #include "cli/cpu/guest_output.h"
 #include "cli/listing/listing.h"
-#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 

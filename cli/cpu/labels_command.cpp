@@ -12,8 +12,8 @@
 
 #include "cli/backend/offline.h"
 #include "cli/cpu/profile_output.h"
-#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"

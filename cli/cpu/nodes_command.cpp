@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -7,8 +8,8 @@
 
 #include "cli/cpu/node_output.h"
 #include "cli/listing/listing.h"
-#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/write_levels.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
@@ -32,9 +33,28 @@ json::value nodes_json(const NodesAnswer& answer) {
     return object;
 }
 
+/// Why the node has no level, or cannot be compared.
+std::string node_note(const NodeLine& node) {
+    const bool both = !node.reason.empty() && !node.not_counted.empty();
+    return node.not_counted + (both ? "; " : "") + node.reason;
+}
+
+/// Nodes with the same note share a line.
+std::string node_note_lines(const std::vector<NodeLine>& nodes, const TableStyle& style) {
+    std::map<std::string, std::vector<std::string>> by_note;
+    for (const auto& node : nodes) {
+        by_note[node_note(node)].push_back(node.name);
+    }
+    by_note.erase("");
+    std::string out = by_note.empty() ? "" : "\n";
+    for (const auto& [note, names] : by_note) {
+        out += prose(some_names(names, style) + ": " + note, style);
+    }
+    return out;
+}
+
 std::vector<Cell> node_row(const NodeLine& node, bool wide) {
     constexpr std::size_t digest_length = 12;
-    const bool both = !node.reason.empty() && !node.not_counted.empty();
     const auto if_wide = [wide](std::string text) {
         return wide ? Cell{.text = std::move(text)} : Cell{};
     };
@@ -51,7 +71,7 @@ std::vector<Cell> node_row(const NodeLine& node, bool wide) {
             if_wide(node.source),
             if_wide(node.digest.substr(0, digest_length)),
             if_wide(migration::join(node.notices)),
-            {.text = node.not_counted + (both ? "; " : "") + node.reason, .tone = Tone::doubtful}};
+            if_wide(node_note(node))};
 }
 
 std::string nodes_table(const NodesAnswer& answer, const TableStyle& style) {
@@ -65,8 +85,11 @@ std::string nodes_table(const NodesAnswer& answer, const TableStyle& style) {
         compact_table({"NAME", "STATUS", "ARCH", "VENDOR", "HOST-MODEL", "VMS", "TARGETS", "LEVEL",
                        "AGENT", "DOMAIN", "SOURCE", "PROFILE", "NOTICES", "NOTE"},
                       std::move(rows), fixed_columns);
-    return table.text(style) +
-           (style.headers ? legend_lines({targets_legend, level_legend}, style) : "");
+    if (!style.headers) {
+        return table.text(style);
+    }
+    return table.text(style) + (style.wide ? "" : node_note_lines(answer.nodes, style)) +
+           legend_lines({targets_legend, level_legend}, style);
 }
 
 int run_nodes(Session& session, const NodesOptions& /*options*/) {

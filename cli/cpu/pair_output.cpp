@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "cli/cpu/profile_output.h"
-#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "cli/cpu/pair_output.h"
-#include "cli/output/prose.h"
 #include "cli/output/json_text.h"
+#include "cli/output/prose.h"
 #include "cli/output/render_json.h"
 #include "cli/output/table_parts.h"
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/output/prose.h"
 #include "cli/output/progress.h"
+#include "cli/output/prose.h"
 #include "cli/session/session.h"
 
 namespace scout::cli {

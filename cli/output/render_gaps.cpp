@@ -16,10 +16,6 @@ namespace scout::cli {
 namespace {
 
 constexpr const char* incomplete_input = "the input is incomplete";
-constexpr const char* complete_dump_command =
-    "kubectl get "
-    "nodes,kubevirts,vms,vmis,vmims,pods,events,pvc,pv,csinodes,resourcequotas,namespaces,"
-    "migrationpolicies -A -o yaml";
 
 const char* cause_code(cluster::Loss cause) {
     if (cause == cluster::Loss::unknown_group) {
@@ -88,7 +84,7 @@ std::string gap_lines(const Gaps& gaps, const TableStyle& style) {
         lines += paint("incomplete: ", Tone::doubtful, style.colour) + shown(gap.text) + "\n";
     }
     if (std::ranges::count(gaps, cluster::Loss::missing, &cluster::Gap::cause) > 0) {
-        lines += std::string{"to make a complete dump: "} + complete_dump_command + "\n";
+        lines += "to make a complete dump: scoutctl collect -o FILE\n";
     }
     return lines;
 }

@@ -15,9 +15,9 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
-#include "cli/output/prose.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/object_stream.h"
+#include "cli/output/prose.h"
 #include "cli/output/render_json.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
@@ -205,6 +205,15 @@ Table nodes_table(const Levels& levels, const TableStyle& style) {
     return table;
 }
 
+/// True if some node that counts as a target cannot run the VMs of a source.
+bool has_failing_target(const Levels& levels) {
+    return std::ranges::any_of(levels.outlooks, [](const cluster::Outlook& outlook) {
+        return std::ranges::any_of(outlook.refused, [&outlook](const cluster::Refusal& each) {
+            return std::ranges::binary_search(outlook.out, each.to);
+        });
+    });
+}
+
 std::string levels_verdict(const LevelsAnswer& answer) {
     const auto& nodes = answer.levels.nodes;
     const auto usable =
@@ -212,9 +221,12 @@ std::string levels_verdict(const LevelsAnswer& answer) {
     const auto with_target = std::ranges::count_if(
         nodes, [](const auto& node) { return node.level && node.destinations > 0; });
     return fmt::format(
-        "{} of {} usable nodes have a migration target for host-model VMs, based on {}.",
+        "{} of {} usable nodes have a migration target for host-model VMs, based on {}.{}",
         with_target, usable,
-        answer.layer == migration::Layer::stock ? "node labels alone" : "node labels and CPUs");
+        answer.layer == migration::Layer::stock ? "node labels alone" : "node labels and CPUs",
+        has_failing_target(answer.levels)
+            ? " Some of these migrations would fail: see BLOCKED-BY CPU below."
+            : "");
 }
 
 void write_tables(const LevelsAnswer& answer, const TableStyle& style, TextSink& sink) {

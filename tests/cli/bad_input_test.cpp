@@ -191,13 +191,13 @@ TEST_F(BadInputTest, CompareAllShowsGateAndGapInColumns) {
     const auto mixed = scoutctl({"compare", "--all", "mixed", "--cpu-map", "cpu_map"});
 
     EXPECT_EQ(gap.code, 0) << gap.err;
-    EXPECT_NE(gap.out.find("VERDICT  GATE     GAP  PAIR, WHY\ncannot   pass     gap  "),
+    EXPECT_NE(gap.out.find("(the migration would start and fail)\n"), std::string::npos) << gap.out;
+    EXPECT_NE(gap.out.find("CPU      LABELS   SOURCE → TARGET  REASON\ncannot   pass     "),
               std::string::npos)
         << gap.out;
     EXPECT_EQ(mixed.code, 0) << mixed.err;
-    EXPECT_NE(
-        mixed.out.find("cannot   unknown       mixed/guest.xml → mixed/labeller  missing rtm\n"),
-        std::string::npos)
+    EXPECT_NE(mixed.out.find("cannot   unknown  mixed/guest.xml → mixed/labeller  missing rtm\n"),
+              std::string::npos)
         << mixed.out;
     EXPECT_NE(mixed.out.find("left out: mixed/capabilities.xml: expected"), std::string::npos);
 }

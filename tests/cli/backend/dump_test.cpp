@@ -320,7 +320,7 @@ TEST(DumpTest, NodesWhoseLabelsTellNoOneHostModelSayWhy) {
                 HasSubstr("inconsistent: host-models A, B"));
     EXPECT_THAT(text(entry(nodes, "node", "none").at("reason")), HasSubstr("/dev/kvm"));
     EXPECT_THAT(text(entry(nodes, "node", "plain").at("reason")),
-                HasSubstr("virt-handler does not run there"));
+                HasSubstr("virt-handler does not run on it"));
     EXPECT_THAT(scoutctl({"where", "host-model@two", "--from", from}).out,
                 HasSubstr("inconsistent: host-models A, B"));
 }
@@ -335,7 +335,7 @@ TEST(DumpTest, TellsWhatTheChangeOfANodesProfileMeans) {
     EXPECT_EQ(text(impact.at("hostModel").at("before")), "Large");
     EXPECT_THAT(texts(impact.at("notes")), testing::Contains(HasSubstr("VMIs: ")));
     EXPECT_EQ(none.code, 2);
-    EXPECT_THAT(none.err, HasSubstr("no agent has told its CPU profile yet"));
+    EXPECT_THAT(none.err, HasSubstr("no agent has reported its CPU profile yet"));
 }
 
 TEST(DumpTest, RefusesWhatCannotBeAnswered) {
@@ -354,8 +354,8 @@ TEST(DumpTest, RefusesWhatCannotBeAnswered) {
         {{"where", "host-model@n9", "--from", "cluster"}, "no node 'n9'"},
         {{"where", "web-3", "--from", "cluster"}, "web-2"},
         {{"node", "m1", "--from", "cluster"}, "did you mean 'n1'?"},
-        {{"guests", "--watch", "--from", "cluster"}, "cannot answer this"},
-        {{"labels", "--check"}, "--from"},
+        {{"guests", "--watch", "--from", "cluster"}, "not enough for this query"},
+        {{"labels", "--check"}, "kubeconfig"},
         {{"labels", "hosts/new.xml", "--from", "cluster"}, "--check"},
         {{"labels"}, "expected a document"},
         {{"debug", "watch", "nodess", "--kubeconfig", "none"}, "did you mean 'nodes'?"},
@@ -397,8 +397,8 @@ TEST(DumpCommandsTest, ABaselineIsOfTheArchitectureThatMostNodesHave) {
                      node("c", "arm64", {{"cpu-feature.node.kubevirt.io/asimd", "true"}}));
     const auto outcome = scoutctl({"baseline", "--from", folder.path().string(), "-o", "json"});
     const auto reason = text(json::parse(outcome.out).at("reason"));
-    EXPECT_THAT(reason, HasSubstr("left out, for another architecture, arm64: c"));
-    EXPECT_THAT(reason, HasSubstr("left out, for its labeller has written no CPU: p"));
+    EXPECT_THAT(reason, HasSubstr("skipped (different architecture, arm64): c"));
+    EXPECT_THAT(reason, HasSubstr("skipped (no CPU labels): p"));
     EXPECT_THAT(json::serialize(json::parse(outcome.out)),
                 testing::Not(HasSubstr("cannot be compared")));
 }

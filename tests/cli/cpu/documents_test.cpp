@@ -158,8 +158,8 @@ TEST(TiedGuestTest, IsNeverAPlainYes) {
     const auto where = json_of({"where", tied.string(), "--on", "hosts/old.xml"});
 
     EXPECT_EQ(compared.code, 3);
-    EXPECT_THAT(compared.out, HasSubstr("truth not-comparable: not judged: the guest has hostdev "
-                                        "mdev, launchSecurity sev; check that"));
+    EXPECT_THAT(compared.out, HasSubstr("CPU check:    not checked: the guest has hostdev "
+                                        "mdev, launchSecurity sev; verify that"));
     const auto& node = where.at("nodes").at(0);
     EXPECT_EQ(node.at("verdict"), "unknown");
     EXPECT_EQ(node.at("reasons").at(0).at("keys"),
@@ -176,8 +176,8 @@ TEST(VcpusTest, OverTheMostOfTheMachineTypeCannotMove) {
     const auto answer = ask({"compare", guest.string(), host.string()});
 
     EXPECT_EQ(answer.code, 1) << answer.out;
-    EXPECT_THAT(answer.out, HasSubstr("truth machine-type: the guest may have 300 vCPUs, the "
-                                      "target takes at most 288"));
+    EXPECT_THAT(answer.out, HasSubstr("CPU check:    the guest may have 300 vCPUs, the "
+                                      "target supports at most 288"));
 }
 
 TEST(ProfileTest, SaysWhetherItCanBeComparedAndWhyNot) {
@@ -200,14 +200,14 @@ TEST(ProfileTest, SaysWhetherItCanBeComparedAndWhyNot) {
     EXPECT_TRUE(not_in_map.at("reason").is_null());
     EXPECT_EQ(no_model.at("comparable"), false);
     EXPECT_THAT(std::string(no_model.at("reason").as_string()),
-                HasSubstr("ask again with `virsh domcapabilities --virttype kvm`"));
+                HasSubstr("run `virsh domcapabilities --virttype kvm` again"));
 }
 
 TEST(LabelsTest, OfALoneCpuAreSaidToBeAssumed) {
     const auto bare = ask({"labels", "mixed/bare-cpu.xml"});
     const auto whole = ask({"labels", "mixed/labeller"});
 
-    EXPECT_THAT(bare.out, HasSubstr("# assumed: known by a bare <cpu>"));
+    EXPECT_THAT(bare.out, HasSubstr("# assumed: the document is only a <cpu> element"));
     EXPECT_THAT(whole.out, Not(HasSubstr("assumed")));
     EXPECT_EQ(json_of({"labels", "mixed/bare-cpu.xml"}).at("assumed"), true);
     EXPECT_EQ(json_of({"labels", "mixed/bare-cpu.xml"}).at("map"), "cpu_map");

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <chrono>
 #include <memory>
 #include <set>
 #include <string>
@@ -69,7 +70,8 @@ protected:
 
     scout::test::TemporaryFolder folder;
     std::string program = "scoutctl";
-    std::string config = folder.write("config.yaml", "").string();
+    std::string config =
+        folder.write("config.yaml", "aggregator-address: fleet.example:1\n").string();
     test::FakeFleet fleet;
     Settings used;
     std::string out;
@@ -206,6 +208,55 @@ TEST_F(FleetCommandsTest, WatchWritesOneLineAnEvent) {
     EXPECT_NE(out.find("\n{\"schema\":1,\"event\":\"removed\""), std::string::npos);
 }
 
+TEST_F(FleetCommandsTest, WatchFollowsTheNamespace) {
+    fleet.events = {{.event = "added", .guest = {.name = "shop/web"}},
+                    {.event = "added", .guest = {.name = "lab/web"}}};
+
+    run_with({"vms", "-w", "-n", "shop", "-o", "name"});
+
+    EXPECT_EQ(out, "virtualmachineinstance.kubevirt.io/web\n");
+}
+
+TEST_F(FleetCommandsTest, ProtectionNamesTheLimitsOfAProtectedVm) {
+    migration::ProtectionFacts facts;
+    facts.strategy = migration::EvictionStrategy::live_migrate;
+    facts.migratable = true;
+    facts.subject.times.vmi_grace = std::chrono::seconds{300};
+    facts.subject.memory = facts.subject.resident = 1U << 30U;
+    facts.storage_limit = "1Gi";
+    fleet.protection_answer.vms = {{.vmi = "shop/web",
+                                    .answer = migration::judge_protection(facts, {}),
+                                    .with_others = false}};
+
+    ASSERT_EQ(run_with({"protection"}), exit_code::can);
+
+    EXPECT_THAT(out, testing::StartsWith("1 of 1 VMs are protected.\n"));
+    EXPECT_THAT(out, HasSubstr("Note for shop/web: above its ephemeral-storage limit of 1Gi"));
+    EXPECT_THAT(out, HasSubstr("Note for shop/web: if all VMs on its node stop at once"));
+}
+
+TEST_F(FleetCommandsTest, PressureShowsTheNearestThresholdUnlessWide) {
+    using migration::PressureSignal;
+    migration::PressureReport report;
+    report.lines = {{.signal = PressureSignal::nodefs_available,
+                     .room = {{.available = 90, .capacity = 100}},
+                     .at = 10},
+                    {.signal = PressureSignal::pid_available,
+                     .room = {{.available = 30, .capacity = 100}},
+                     .at = 10}};
+    const auto shared = std::make_shared<const migration::PressureReport>(report);
+    fleet.pressure_answer.nodes = {
+        {.name = "n1", .told = {{.report = shared, .freshness = "fresh"}}},
+        {.name = "n2", .told = {{.report = shared, .freshness = "gone"}}}};
+
+    ASSERT_EQ(run_with({"pressure"}), exit_code::can);
+    EXPECT_THAT(out, testing::StartsWith(
+                         "0 of 2 nodes are under pressure. The status of 1 node is unknown.\n"));
+    EXPECT_THAT(out, testing::AllOf(HasSubstr("pid.available"), testing::Not(HasSubstr("nodefs"))));
+    ASSERT_EQ(run_with({"pressure", "-o", "wide"}), exit_code::can);
+    EXPECT_THAT(out, HasSubstr("nodefs.available"));
+}
+
 TEST_F(FleetCommandsTest, GuestsNamesNodesThatAreNotKnown) {
     fleet.guests_answer.guests = {{.node = "n1",
                                    .uuid = "u",
@@ -274,10 +325,11 @@ TEST_F(FleetCommandsTest, BaselineShowsWhoseLossesAreNotKnown) {
         "lossesNotKnown":{"n2":"model Beta is not known"},"custom":null,"map":null,
         "assumed":false})"));
     ASSERT_EQ(run_with({"baseline"}), exit_code::can);
-    EXPECT_NE(out.find("n1    1        avx\nn2    unknown  model Beta is not known\n"),
-              std::string::npos)
+    EXPECT_NE(
+        out.find("n1     1              avx\nn2     unknown        model Beta is not known\n"),
+        std::string::npos)
         << out;
-    EXPECT_NE(out.find("Custom:       not known"), std::string::npos) << out;
+    EXPECT_NE(out.find("Custom CPU:   unknown"), std::string::npos) << out;
 }
 
 TEST_F(FleetCommandsTest, UpgradeImpactTakesANodeOrTwoDocuments) {
@@ -299,7 +351,8 @@ TEST_F(FleetCommandsTest, UpgradeImpactTakesANodeOrTwoDocuments) {
         "missingAfter":["avx"],"missingBefore":[],"machinesMissingAfter":null,
         "machinesMissingBefore":null,"notes":[],"advice":"restart","map":"/maps",
         "assumed":true})"));
-    ASSERT_EQ(run_with({"upgrade-impact", "n1"}), exit_code::can);
+    ASSERT_EQ(run_with({"upgrade-impact", "node/n1", "-o", "wide"}), exit_code::can);
+    EXPECT_EQ(fleet.asked, "n1");
     EXPECT_NE(out.find("CPU map:      /maps\nAssumed:"), std::string::npos) << out;
     EXPECT_EQ(run_with({"upgrade-impact"}), exit_code::error);
     EXPECT_EQ(run_with({"upgrade-impact", "--before", config}), exit_code::error);
@@ -326,7 +379,7 @@ TEST_F(FleetCommandsTest, MatrixSpreadsItsClassesOverTheNodes) {
         "classRows":[{"class":7,"nodes":2,"cells":"y!"},{"class":9,"nodes":1,"cells":"n?"}],
         "leftOut":[]})"));
     ASSERT_EQ(run_with({"matrix"}), exit_code::can);
-    EXPECT_NE(out.find("1    n1    50     1      . y ! ?\n"), std::string::npos) << out;
+    EXPECT_NE(out.find("1    n1    1        50     . y ! ?\n"), std::string::npos) << out;
 }
 
 TEST_F(FleetCommandsTest, AMatrixTooLargeForCellsIsShownClassByClass) {
@@ -341,11 +394,11 @@ TEST_F(FleetCommandsTest, AMatrixTooLargeForCellsIsShownClassByClass) {
 
     for (const auto* format : {"table", "wide"}) {
         ASSERT_EQ(run_with({"matrix", "-o", format}), exit_code::can);
-        EXPECT_NE(out.find("9998   1      2      y !  n3, n4, n5"), std::string::npos)
+        EXPECT_NE(out.find("9998   2        1      y !  n3, n4, n5"), std::string::npos)
             << out.substr(0, 500);
-        EXPECT_NE(out.find("\n3      1      2      n y  n0, n1, n2\n"), std::string::npos);
+        EXPECT_NE(out.find("\n3      2        1      n y  n0, n1, n2\n"), std::string::npos);
         EXPECT_NE(out.find("1 cannot be compared with any other: tcg\n"), std::string::npos);
-        EXPECT_NE(out.find("10002 nodes in 2 classes\n"), std::string::npos);
+        EXPECT_THAT(out, testing::AllOf(HasSubstr("10001 of 10002 nodes"), HasSubstr("2 classes")));
     }
     ASSERT_EQ(run_with({"matrix", "-o", "json"}), exit_code::can);
     EXPECT_TRUE(answer().at("rows").at(0).at("cells").is_null());
@@ -511,6 +564,7 @@ TEST_F(FleetCommandsTest, PressureRoundsConfidenceDownAndCallsADiskOrderAnEstima
     run_pressure("table");
     EXPECT_THAT(out, testing::AllOf(HasSubstr("(79 %)"), HasSubstr("(29 %)"),
                                     testing::Not(HasSubstr("estimate"))));
+    report.lines.push_back({.signal = migration::PressureSignal::nodefs_available});
     report.order.push_back(
         {.signal = migration::PressureSignal::nodefs_available, .first = {{.vmi = "shop/a"}}});
     run_pressure("table");

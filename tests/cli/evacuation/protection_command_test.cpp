@@ -69,12 +69,12 @@ TEST(ProtectionCommandTest, TellsWhichWouldBeMovedAndWhatHelpsTheOthers) {
     EXPECT_THAT(verdicts({"protection", "web", "shop/big", "--from", "pressed"}),
                 ElementsAre(Pair("shop/big", "too-big"), Pair("shop/web", "protected")));
 
-    const auto table = scoutctl({"protection", "--from", "pressed"});
+    const auto table = scoutctl({"protection", "--from", "pressed", "-o", "wide"});
     EXPECT_EQ(table.code, 0) << table.err;
     EXPECT_THAT(table.out, HasSubstr("virt-scout.io/launcher-grace-seconds: \"187\""));
     EXPECT_THAT(table.out, HasSubstr("LiveMigrate (cluster)"));
-    EXPECT_THAT(table.out, HasSubstr("no agent that is alive"));
-    EXPECT_THAT(table.out, HasSubstr("note: how much of its memory"));
+    EXPECT_THAT(table.out, HasSubstr("no live agent reports"));
+    EXPECT_THAT(table.out, HasSubstr("Note: a VM's memory usage"));
 }
 
 TEST(ProtectionCommandTest, ADumpWithoutTheGateOrAScoutConfigIsUnknown) {
@@ -104,7 +104,7 @@ TEST(PressureCommandTest, WithoutAgentsOnlyWhatKubeletsSaidIsTold) {
     const auto table = scoutctl({"pressure", "--from", "pressed"});
     EXPECT_EQ(table.code, 0) << table.err;
     EXPECT_THAT(table.out, HasSubstr("MemoryPressure is True since 2026-03-02T09:58:30Z"));
-    EXPECT_THAT(table.out, HasSubstr("note: the kubelets' thresholds"));
+    EXPECT_THAT(table.out, HasSubstr("Note: kubelet eviction thresholds"));
     EXPECT_EQ(scoutctl({"pressure", "n9", "--from", "pressed"}).code, 2);
     EXPECT_EQ(scoutctl({"pressure", "n/1", "--from", "pressed"}).code, 2);
 }
