@@ -222,7 +222,8 @@ TEST_F(FleetCommandsTest, ProtectionNamesTheLimitsOfAProtectedVm) {
     facts.strategy = migration::EvictionStrategy::live_migrate;
     facts.migratable = true;
     facts.subject.times.vmi_grace = std::chrono::seconds{300};
-    facts.subject.memory = facts.subject.resident = 1U << 30U;
+    facts.subject.memory = 1U << 30U;
+    facts.subject.resident = facts.subject.memory;
     facts.storage_limit = "1Gi";
     fleet.protection_answer.vms = {{.vmi = "shop/web",
                                     .answer = migration::judge_protection(facts, {}),
