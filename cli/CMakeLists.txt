@@ -11,9 +11,9 @@ scout_library(cli
         cpu/pair_stream.cpp cpu/profile_command.cpp cpu/render_cluster.cpp cpu/render_json_fleet.cpp
         cpu/render_table_fleet.cpp cpu/render_table_matrix.cpp cpu/upgrade_impact_command.cpp
 
-        diagnosis/commands_debug.cpp diagnosis/commands_records.cpp diagnosis/debug_command.cpp
-        diagnosis/render_records.cpp diagnosis/render_why.cpp diagnosis/stuck_command.cpp diagnosis/why_command.cpp
-        diagnosis/why_details.cpp
+        diagnosis/cause_text.cpp diagnosis/debug_command.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp
+        diagnosis/stuck_command.cpp diagnosis/why_command.cpp diagnosis/why_details.cpp diagnosis/why_history.cpp
+        diagnosis/why_json.cpp diagnosis/why_text.cpp
 
         evacuation/pressure_command.cpp evacuation/protection_command.cpp evacuation/render_coming.cpp
         evacuation/render_pressure.cpp
@@ -29,11 +29,11 @@ scout_library(cli
         placement/commands_drain.cpp placement/commands_where.cpp placement/drain_plan_command.cpp
         placement/render_drain.cpp placement/render_reach.cpp placement/where_command.cpp placement/why_not_command.cpp
 
-        policy/commands_policy.cpp policy/commands_tune.cpp policy/policy_command.cpp policy/render_policy.cpp
-        policy/render_tune.cpp
+        policy/number_text.cpp policy/policy_command.cpp policy/policy_lint.cpp policy/policy_tune.cpp
+        policy/tune_output.cpp
 
-        preflight/commands_preflight.cpp preflight/commands_trust.cpp preflight/preflight_command.cpp
-        preflight/probe_command.cpp preflight/render_preflight.cpp preflight/trust_command.cpp
+        preflight/check_query.cpp preflight/preflight_command.cpp preflight/preflight_report.cpp
+        preflight/probe_command.cpp preflight/trust_command.cpp
 
         session/commands.cpp session/selection.cpp session/session.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json

@@ -60,19 +60,6 @@ json::value to_json(const LabelCheckAnswer& answer) {
     return object;
 }
 
-json::value to_json(const WatchLine& line) {
-    auto object = json_answer();
-    object["event"] = json_text(line.event);
-    object["kind"] = json_text(line.kind);
-    object["namespace"] = json_text_or_null(line.space);
-    object["name"] = json_text_or_null(line.name);
-    object["uid"] = json_text_or_null(line.uid);
-    object["resourceVersion"] = json_text_or_null(line.version);
-    object["foundBy"] = json_text_or_null(line.found_by);
-    object["objects"] = line.objects;
-    return object;
-}
-
 std::string to_table(const LabelCheckAnswer& answer, const TableStyle& style) {
     Table table({"NODE", "SEVERITY", "CODE", "FINDING"});
     std::size_t fine = 0;
@@ -90,16 +77,6 @@ std::string to_table(const LabelCheckAnswer& answer, const TableStyle& style) {
     const auto summary =
         "without findings: " + std::to_string(fine) + " of " + std::to_string(all) + " nodes\n";
     return fine == all ? summary : table.text(style) + "\n" + summary;
-}
-
-std::string to_table(const WatchLine& line, const TableStyle& style) {
-    if (line.name.empty()) {
-        return std::string(line.event) + "  " + std::to_string(line.objects) + " " +
-               shown(line.kind);
-    }
-    const auto name = (line.space.empty() ? "" : shown(line.space) + "/") + shown(line.name);
-    return std::string(line.event) + "  " + paint(name, Tone::strong, style.colour) + "  version " +
-           shown(line.version) + "  found by " + std::string(line.found_by);
 }
 
 }  // namespace scout::cli

@@ -1,23 +1,269 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include <CLI/CLI.hpp>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <fmt/format.h>
+
+#include "cli/diagnosis/report_parts.h"
+#include "cli/diagnosis/time_option.h"
+#include "cli/output/json_parts.h"
+#include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cli/session/request.h"
+#include "cli/session/printed_commands.h"
+#include "cluster/diagnosis/stuck_moves.h"
+#include "kube/client/resource.h"
 
 namespace scout::cli {
+namespace {
+
+using migration::StuckAnswer;
+
+struct StuckOptions {
+    std::string at;
+};
+
+struct StuckList {
+    std::vector<StuckAnswer> rows;  ///< by namespace and name
+    WallTime at;
+    std::string scope;         ///< " in namespace shop"; empty without a filter
+    std::size_t filtered = 0;  ///< rows that the filter removed
+};
+
+boost::json::object json_stuck(const StuckAnswer& stuck) {
+    boost::json::object cancel;
+    cancel["possible"] = stuck.cancel.possible;
+    cancel["reason"] = json_text_or_null(stuck.cancel.reason);
+    cancel["command"] = json_text_or_null(stuck.cancel.command);
+    boost::json::object object;
+    object["vmi"] = json_text(stuck.vmi);
+    object["state"] = json_text(to_string(stuck.state));
+    object["node"] = json_text_or_null(stuck.node);
+    object["mark"] = json_text_or_null(stuck.mark);
+    object["since"] = json_rfc3339(stuck.since);
+    object["migration"] = json_text_or_null(stuck.move);
+    object["phase"] = json_text_or_null(stuck.phase);
+    object["failed"] = stuck.failed;
+    object["failure"] = json_text_or_null(shortened(stuck.failure));
+    object["nextTry"] = json_rfc3339(stuck.next_try);
+    object["waitingFor"] = json_text(shortened(stuck.waiting_for));
+    object["advice"] = json_text(shortened(stuck.advice));
+    object["cancel"] = std::move(cancel);
+    return object;
+}
+
+Tone stuck_tone(migration::StuckState state) {
+    switch (state) {
+        case migration::StuckState::being_moved:
+            return Tone::good;
+        case migration::StuckState::queued:
+        case migration::StuckState::backing_off:
+        case migration::StuckState::external:
+        case migration::StuckState::already_moved:
+        case migration::StuckState::pending:
+        case migration::StuckState::blocked:
+        case migration::StuckState::unschedulable:
+        case migration::StuckState::stopping:
+            return Tone::doubtful;
+        case migration::StuckState::stale_mark:
+        case migration::StuckState::unwanted:
+        case migration::StuckState::not_migratable:
+        case migration::StuckState::may_run_twice:
+        case migration::StuckState::node_gone:
+        case migration::StuckState::two_active_pods:
+        case migration::StuckState::synchronizing:
+        case migration::StuckState::no_selinux:
+        case migration::StuckState::handed_off:
+        case migration::StuckState::deleting:
+        case migration::StuckState::target_not_ready:
+        case migration::StuckState::not_handed_over:
+        case migration::StuckState::overdue:
+        case migration::StuckState::no_migration:
+            return Tone::bad;
+    }
+    return Tone::plain;
+}
+
+boost::json::value stuck_json(const StuckList& list) {
+    boost::json::array rows;
+    for (const auto& row : list.rows) {
+        rows.push_back(json_stuck(row));
+    }
+    return rows;
+}
+
+/// Session::show() finds this by argument-dependent lookup.
+IncompleteForm incomplete_form(const StuckList& list) {
+    auto entry = json_stuck({});
+    entry["vmi"] = nullptr;
+    entry["state"] = "unknown";
+    entry["waitingFor"] = "the input is incomplete";
+    return {.instead = list.rows.empty() ? "It is unknown whether a VM or migration is stuck." : "",
+            .entry = std::move(entry)};
+}
+
+std::string stuck_vm_count(std::size_t count) {
+    return fmt::format("{} {}", count, count == 1 ? "VM is" : "VMs are");
+}
+
+std::string stuck_headline(const StuckList& list, const TableStyle& style) {
+    const auto when =
+        list.at == WallTime{} ? ", but the objects have no timestamps" : " at " + rfc3339(list.at);
+    const auto migrating = static_cast<std::size_t>(
+        std::ranges::count(list.rows, migration::StuckState::being_moved, &StuckAnswer::state));
+    const auto stuck = list.rows.size() - migrating;
+    auto text = fmt::format(
+        "{}{}{}.", stuck == 0 ? "Nothing is stuck" : stuck_vm_count(stuck) + " stuck or waiting",
+        list.scope, when);
+    if (migrating > 0) {
+        text += fmt::format(" {} being evacuated.", stuck_vm_count(migrating));
+    }
+    if (list.filtered > 0) {
+        text += fmt::format(" {} hidden by this filter; use -A without -l to see all.",
+                            stuck_vm_count(list.filtered));
+    }
+    return headline_text(text, Tone::strong, style);
+}
+
+std::string stuck_rows(const StuckList& list, const TableStyle& style) {
+    const auto time = [](const std::optional<WallTime>& at) { return at ? rfc3339(*at) : ""; };
+    std::vector<std::string> headers{"VM", "STATE", "NODE", "SINCE"};
+    if (style.wide) {
+        headers.insert(headers.end(), {"MARK", "FAILED", "NEXT TRY"});
+    }
+    headers.emplace_back("WAITING FOR");
+    Table table(std::move(headers));
+    for (const auto& row : list.rows) {
+        std::vector<Cell> cells{
+            {.text = row.vmi, .tone = Tone::strong},
+            {.text = std::string{to_string(row.state)}, .tone = stuck_tone(row.state)},
+            {.text = row.node},
+            {.text = time(row.since)}};
+        if (style.wide) {
+            cells.push_back({.text = row.mark});
+            cells.push_back({.text = std::to_string(row.failed)});
+            cells.push_back({.text = time(row.next_try)});
+        }
+        cells.push_back({.text = shortened(row.waiting_for)});
+        table.add(std::move(cells));
+    }
+    return table.text(style);
+}
+
+std::string cancel_lines(const StuckAnswer& row, const TableStyle& style) {
+    const auto& cancel = row.cancel;
+    if (row.mark.empty() || (cancel.possible && cancel.command.empty())) {
+        return {};
+    }
+    if (!cancel.possible) {
+        return prose_field(
+            "Note", fmt::format("the mark of {} cannot be cancelled: {}", row.vmi, cancel.reason),
+            style);
+    }
+    return command_field("Cancel mark", cancel.command, style) +
+           prose_field("Note", cancel.reason, style);
+}
+
+/// One paragraph for each group of VMs that get the same advice.
+std::string stuck_advice(const StuckList& list, const TableStyle& style) {
+    struct Paragraph {
+        std::string advice;
+        std::string vms;
+        std::string cancel;
+    };
+    std::vector<Paragraph> paragraphs;
+    for (const auto& row : list.rows) {
+        const auto same = std::ranges::find(paragraphs, row.advice, &Paragraph::advice);
+        if (same == paragraphs.end()) {
+            paragraphs.push_back({row.advice, row.vmi, cancel_lines(row, style)});
+        } else {
+            same->vms += ", " + row.vmi;
+            same->cancel += cancel_lines(row, style);
+        }
+    }
+    std::string out;
+    for (const auto& each : paragraphs) {
+        out += "\n" + headline_text(each.vms, Tone::strong, style) +
+               prose_field("Next step", each.advice, style) + each.cancel;
+    }
+    return out;
+}
+
+std::string stuck_table(const StuckList& list, const TableStyle& style) {
+    if (!style.headers) {
+        return list.rows.empty() ? "" : stuck_rows(list, style);
+    }
+    const auto headline = stuck_headline(list, style);
+    return list.rows.empty()
+               ? headline
+               : headline + "\n" + stuck_rows(list, style) + stuck_advice(list, style);
+}
+
+/// Whether the absence of a migration means that there is none.
+bool migrations_were_read(const cluster::RecordDump& dump) {
+    const auto kind = kube::display_name(kube::resources::migrations());
+    const bool is_live = dump.files == 0;
+    return !dump.records.moves.empty() || dump.kinds.contains("VirtualMachineInstanceMigration") ||
+           (is_live && std::ranges::count(dump.left_out, kind, &cluster::LeftOut::place) == 0);
+}
+
+int show_stuck_names(Session& session, const StuckList& list, const NameFilter& filter) {
+    std::vector<std::string> names;
+    names.reserve(list.rows.size());
+    for (const auto& row : list.rows) {
+        names.push_back(filter.ns.empty() ? row.vmi : row.vmi.substr(filter.ns.size() + 1));
+    }
+    return session.show_names("virtualmachineinstance.kubevirt.io", names);
+}
+
+int run_stuck(Session& session, const StuckOptions& options) {
+    session.expect(needs::question({needs::all_nodes, needs::all_vmis, needs::any_migrations,
+                                    needs::any_pods, needs::any_events, needs::any_kubevirt}));
+    const auto asked = parse_at_option(options.at);
+    if (!asked) {
+        return session.fail_with(asked.error());
+    }
+    const auto dump = session.records();
+    const auto filter = dump ? session.vm_filter() : fail(dump.error());
+    if (!filter) {
+        return session.fail_with(Error{filter.error()}.within("stuck"));
+    }
+    const auto at = asked->value_or(dump->moment);
+    const auto& selector = session.input().selection.selector;
+    StuckList list{.rows = cluster::stuck_moves(dump->records, at, migrations_were_read(*dump),
+                                                printed_commands(session.input())),
+                   .at = at,
+                   .scope = (filter->ns.empty() ? "" : " in namespace " + filter->ns) +
+                            (selector.empty() ? "" : " with labels " + selector)};
+    list.filtered = std::erase_if(
+        list.rows, [&filter](const StuckAnswer& row) { return !filter->includes(row.vmi); });
+    return session.format() == Format::name ? show_stuck_names(session, list, *filter)
+                                            : session.show(list, &stuck_json, &stuck_table);
+}
+
+}  // namespace
 
 void add_stuck_command(Commands& commands) {
-    auto [stuck, request] = commands.add(
+    auto [command, options] = commands.add(
         {.name = "stuck",
          .group = Group::diagnosis,
-         .summary = "list stuck migrations, evacuations and drains, and what to do",
-         .examples = "  scoutctl stuck --live\n  scoutctl stuck --from must-gather/\n"
-                     "  scoutctl stuck --from must-gather/ --at 2026-11-27T23:06:39Z -o json\n"},
-        run_stuck);
-    commands.add_source_options(stuck);
-    stuck
-        .add_option("--at", request.at,
+         .summary = "List stuck migrations, evacuations and drains",
+         .examples = "  scoutctl stuck -n shop\n"
+                     "  scoutctl stuck -A\n"
+                     "  scoutctl stuck --from must-gather/ --at 2026-11-27T23:06:39Z -o json\n",
+         .extra_format = Format::name},
+        &run_stuck);
+    commands.add_vm_filter_options(command);
+    commands.add_source_options(command);
+    command
+        .add_option("--at", options.at,
                     "evaluate at this time (default: now, or the time of the dump)")
         ->type_name("RFC3339");
 }

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 
-#include "cli/output/render_table.h"
+#include "cli/output/style.h"
 #include "cluster/diagnosis/move_story.h"
+#include "migration/diagnosis/printed_commands.h"
 #include "migration/placement/comparison.h"
 
 /// The responses of `why`, and their output.
@@ -20,8 +20,9 @@ using NodeReasons = std::vector<migration::NodeAnswer>;
 
 struct VmWhy {
     cluster::CauseStory story;
-    std::optional<migration::MoveDiagnosis> not_started;
-    NodeReasons nodes;
+    std::optional<migration::MoveDiagnosis> not_started = std::nullopt;
+    NodeReasons nodes = {};
+    migration::PrintedCommands commands = {};
 
     /// The latest migration that failed or is stuck, unless a later one succeeded. May be null.
     [[nodiscard]] const cluster::PastMove* troubled_move() const;
@@ -31,13 +32,9 @@ struct VmWhy {
 
 struct MoveWhy {
     cluster::MoveStory story;
-    NodeReasons nodes;
+    NodeReasons nodes = {};
 };
 [[nodiscard]] boost::json::value to_json(const MoveWhy& answer);
 [[nodiscard]] std::string to_table(const MoveWhy& answer, const TableStyle& style);
-
-/// One migration, as both responses show it.
-[[nodiscard]] boost::json::object json_move(const cluster::PastMove& move);
-[[nodiscard]] std::string move_text(const cluster::PastMove& move);
 
 }  // namespace scout::cli

@@ -1,30 +1,255 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include "cli/diagnosis/name_candidates.h"
+#include "cli/diagnosis/time_option.h"
+#include "cli/diagnosis/why_details.h"
+#include "cli/diagnosis/why_history.h"
+#include "cli/output/progress.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cli/session/request.h"
+#include "cli/session/printed_commands.h"
+#include "cluster/diagnosis/start_failure.h"
 
 namespace scout::cli {
+namespace {
+
+struct WhyOptions {
+    std::string subject;
+    std::string at;
+};
+
+/// What the argument can mean. VMs come first: a namespace may be called "vmim".
+struct WhySubject {
+    std::vector<std::string> vms;  ///< VMs or launcher pods, in the order in which to try them
+    std::optional<cluster::MoveName> migration;
+};
+
+Result<WhySubject> parse_why_subject(const Session& session, const std::string& text) {
+    auto migration = cluster::parse_move_name(text);
+    if (!migration) {
+        auto names = name_candidates(session, text);
+        if (!names) {
+            return fail(std::move(names.error()));
+        }
+        return WhySubject{.vms = std::move(*names), .migration = std::nullopt};
+    }
+    const auto& ns = session.input().selection.ns;
+    if (!ns.empty() && !migration->ns.empty() && migration->ns != ns) {
+        return fail(Errc::invalid,
+                    fmt::format("'{}' is not in the namespace '{}' that -n names", text, ns));
+    }
+    WhySubject subject;
+    if (migration->ns.empty() && ns.empty()) {
+        subject.vms.push_back(text);
+    } else if (migration->ns.empty()) {
+        migration->ns = ns;
+    }
+    subject.migration = std::move(migration);
+    return subject;
+}
+
+/// The history that the cluster's aggregator keeps, if there is an aggregator.
+class History {
+public:
+    explicit History(Session& session) : session_(&session) {
+        if (auto opened = session.cluster_aggregator()) {
+            aggregator_ = std::move(*opened);
+        }
+    }
+
+    /// `name` is NAMESPACE/NAME of a VM or a launcher pod.
+    [[nodiscard]] std::optional<cluster::CauseStory> find(const std::string& name) {
+        if (!aggregator_ || name.find('/') == std::string::npos) {
+            return std::nullopt;
+        }
+        auto story = aggregator_->why(name);
+        failure_ = story || story.error().code == Errc::not_found ? "" : story.error().message;
+        return story ? std::optional{std::move(*story)} : std::nullopt;
+    }
+
+    /// Says on stderr if the last query failed, because the answer may then lack an end.
+    void report_failure() const {
+        if (!failure_.empty()) {
+            session_->tell("failed to read the aggregator's history: " + failure_);
+        }
+    }
+
+    [[nodiscard]] bool available() const { return aggregator_ != nullptr; }
+
+private:
+    Session* session_;
+    std::unique_ptr<Fleet> aggregator_;
+    std::string failure_;
+};
+
+int show_vm_why(Session& session, VmWhy answer) {
+    answer.commands = printed_commands(session.input());
+    return session.show(with_node_reasons(session, std::move(answer)));
+}
+
+int show_migration_why(Session& session, cluster::MoveStory story) {
+    return session.show(with_node_reasons(session, MoveWhy{.story = std::move(story)}));
+}
+
+/// The VM's name, or the launcher pod's if the user named the pod.
+std::string history_key(const std::string& asked, const cluster::CauseStory& story) {
+    const bool names_pod = asked == story.pod || asked.ends_with("/" + story.pod);
+    return names_pod ? story.vmi.substr(0, story.vmi.find('/') + 1) + story.pod : story.vmi;
+}
+
+Result<VmWhy> explain_vm(const std::string& name, const cluster::Records& records, WallTime at,
+                         const migration::PrintedCommands& commands, History& history) {
+    auto story = cluster::find_story(records, name);
+    if (!story) {
+        return fail(std::move(story.error()));
+    }
+    cluster::diagnose_moves(*story, records, at, commands);
+    if (const auto kept = history.find(history_key(name, *story))) {
+        add_history(*story, *kept);
+    }
+    auto not_started = cluster::diagnose_start(records, story->vmi);
+    return VmWhy{.story = std::move(*story), .not_started = std::move(not_started)};
+}
+
+int explain_migration(Session& session, const cluster::MoveName& name,
+                      const cluster::Records& records, WallTime at, History& history) {
+    const auto commands = printed_commands(session.input());
+    const auto ns = name.ns.empty() ? preferred_namespace(session) : name.ns;
+    auto story = cluster::find_move_story(records, {.ns = ns, .name = name.name}, at, commands);
+    if (!story && ns != name.ns) {
+        story = cluster::find_move_story(records, name, at, commands);
+    }
+    if (!story) {
+        if (story.error().code == Errc::not_found && history.available()) {
+            story.error().message += "; 'scoutctl why VM -o wide' also lists deleted migrations";
+        }
+        return session.fail_with(story.error());
+    }
+    if (const auto kept = history.find(story->vmi)) {
+        add_history(story->move, *kept);
+    }
+    history.report_failure();
+    return show_migration_why(session, std::move(*story));
+}
+
+/// Explains where else a VM that was not found may be known.
+std::string history_hint(const Session& session, const History& history, const std::string& name) {
+    if (history.available()) {
+        return name.find('/') == std::string::npos
+                   ? "; for a deleted VM in another namespace, set -n"
+                   : "";
+    }
+    return session.input().live ? "; run without --live to search the aggregator's history too"
+                                : "";
+}
+
+int why_from_objects(Session& session, const WhySubject& subject, std::optional<WallTime> asked) {
+    History history(session);
+    const auto dump = session.records();
+    const auto at = dump ? asked.value_or(dump->moment) : WallTime{};
+    const auto commands = printed_commands(session.input());
+    auto error = dump ? Error{Errc::not_found, {}} : Error{dump.error()}.within("why");
+    for (const auto& name : subject.vms) {
+        if (dump) {
+            auto answer = explain_vm(name, dump->records, at, commands, history);
+            if (answer) {
+                history.report_failure();
+                return show_vm_why(session, std::move(*answer));
+            }
+            error = std::move(answer.error());
+        }
+        if (auto kept = history.find(name)) {
+            // The aggregator's answer does not depend on objects that this user cannot read.
+            session.expect({});
+            return show_vm_why(session, {.story = std::move(*kept)});
+        }
+    }
+    if (dump && subject.migration) {
+        return explain_migration(session, *subject.migration, dump->records, at, history);
+    }
+    if (dump && error.code == Errc::not_found) {
+        history.report_failure();
+        error.message += history_hint(session, history, subject.vms.back());
+    }
+    return session.fail_with(error);
+}
+
+Result<cluster::CauseStory> ask_for_vm(Session& session, const std::vector<std::string>& names) {
+    auto aggregator = session.fleet();
+    if (!aggregator) {
+        return fail(std::move(aggregator.error()).within("why"));
+    }
+    const Progress progress(session.waits_for(), session.progress());
+    auto story = (*aggregator)->why(names.front());
+    for (std::size_t i = 1; i < names.size() && !story; ++i) {
+        // The aggregator needs a namespace.
+        if (names[i].find('/') != std::string::npos) {
+            story = (*aggregator)->why(names[i]);
+        }
+    }
+    return story;
+}
+
+int why_from_aggregator(Session& session, const WhySubject& subject) {
+    if (!subject.vms.empty()) {
+        auto story = ask_for_vm(session, subject.vms);
+        if (story) {
+            return show_vm_why(session, {.story = std::move(*story)});
+        }
+        if (!subject.migration) {
+            return session.fail_with(story.error());
+        }
+    }
+    auto story = ask_about_move(session, subject.migration.value_or(cluster::MoveName{}));
+    return story ? show_migration_why(session, std::move(*story))
+                 : session.fail_with(std::move(story.error()).within("why"));
+}
+
+int run_why(Session& session, const WhyOptions& options) {
+    const auto at = parse_at_option(options.at);
+    const auto subject = at ? parse_why_subject(session, options.subject) : fail(at.error());
+    if (!subject) {
+        return session.fail_with(subject.error());
+    }
+    session.expect(needs::question(
+        {needs::any_vmis, needs::any_migrations, needs::any_pods, needs::any_events},
+        std::string{without_pod_kind(options.subject)}));
+    return session.reads_objects() ? why_from_objects(session, *subject, *at)
+                                   : why_from_aggregator(session, *subject);
+}
+
+}  // namespace
 
 void add_why_command(Commands& commands) {
-    auto [why, request] = commands.add(
-        {.name = "why",
-         .group = Group::diagnosis,
-         .summary = "say why a VM ended or does not start, or why a migration failed or hangs",
-         .examples =
-             "  scoutctl why shop/web-2 --aggregator kube:\n  scoutctl why shop/web-2 --live\n"
-             "  scoutctl why shop/web-2 --from must-gather/\n"
-             "  scoutctl why shop/vmim/kubevirt-evacuation-x7k2p --live\n"
-             "  scoutctl why web-2 --from must-gather/ -o json\n"},
-        run_why);
-    why.add_option("VM", request.subject,
-                   "a VM or one of its launcher pods, NAMESPACE/NAME or a name that only one has; "
-                   "or a migration, [NAMESPACE/]vmim/NAME")
+    auto [command, options] =
+        commands.add({.name = "why",
+                      .group = Group::diagnosis,
+                      .summary = "Show why a VM ended or does not start, or a migration failed",
+                      .examples = "  scoutctl why web-2 -n shop\n"
+                                  "  scoutctl why pod/virt-launcher-web-2-x7k2p -n shop\n"
+                                  "  scoutctl why vmim/kubevirt-evacuation-x7k2p -n shop\n"
+                                  "  scoutctl why shop/web-2 --from must-gather/ -o json\n"},
+                     &run_why);
+    command
+        .add_option("VM", options.subject,
+                    "a VM (NAME, NAMESPACE/NAME, vm/NAME or vmi/NAME), a launcher pod (pod/NAME) "
+                    "or a migration (vmim/NAME)")
+        ->type_name("VM")
         ->required();
-    commands.add_source_options(why);
-    why.add_option("--at", request.at,
-                   "evaluate at this time (default: now, or the time of the dump)")
+    commands.add_namespace_option(command);
+    commands.add_source_options(command);
+    command
+        .add_option("--at", options.at,
+                    "evaluate at this time (default: now, or the time of the dump)")
         ->type_name("RFC3339");
 }
 

@@ -141,7 +141,8 @@ MoveWhy with_node_reasons(Session& session, MoveWhy answer) {
 
 Result<cluster::MoveStory> ask_about_move(Session& session, const cluster::MoveName& name) {
     if (!session.asks_cluster()) {
-        return fail(Errc::invalid, "a migration needs --live, --from or --aggregator kube:");
+        return fail(Errc::invalid,
+                    "this aggregator does not know migrations; use --live or --from");
     }
     cluster::Records records;
     auto moves = list_moves(session, name);
@@ -164,7 +165,7 @@ Result<cluster::MoveStory> ask_about_move(Session& session, const cluster::MoveN
         found->move = *kept;
     } else if (found->move.phase != "Succeeded" && found->move.phase != "Failed") {
         return fail(Errc::invalid,
-                    "the aggregator diagnoses a migration when it ends; ask with --live");
+                    "the aggregator only diagnoses migrations that have ended; use --live");
     }
     return found;
 }

@@ -5,7 +5,6 @@
 
 #include "base/result.h"
 #include "cli/diagnosis/why_answers.h"
-#include "cli/session/request.h"
 #include "cli/session/session.h"
 
 /// The further queries that `why` makes.

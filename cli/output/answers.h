@@ -52,24 +52,6 @@ struct LabelsAnswer {
     bool assumed = false;  ///< a bare `<cpu>`: models and support are assumed (design §5)
 };
 
-/// `stuck`: what waits, in the order of namespaces and names.
-struct StuckListing {
-    std::vector<migration::StuckAnswer> stuck;
-    WallTime at;  ///< moment of judgement
-};
-
-/// One line of `debug watch`.
-struct WatchLine {
-    std::string_view event;  ///< add, update, delete, synced
-    std::string kind;        ///< "nodes", "virtualmachines.kubevirt.io"
-    std::string space;       ///< namespace
-    std::string name;
-    std::string uid;
-    std::string version;
-    std::string_view found_by;  ///< watch, or the list that found it; empty for synced
-    std::size_t objects = 0;    ///< that are known now
-};
-
 /// Exit codes of the process, a contract of scripts (docs/scoutctl.md).
 namespace exit_code {
 inline constexpr int can = 0;

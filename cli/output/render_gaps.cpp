@@ -10,12 +10,10 @@
 #include "cli/output/render_json.h"
 #include "cli/output/text.h"
 #include "cluster/evacuation/drain_plan.h"
-#include "cluster/policy/policy_lint.h"
 
 namespace scout::cli {
 namespace {
 
-constexpr const char* incomplete_input = "the input is incomplete";
 constexpr const char* complete_dump_command =
     "kubectl get "
     "nodes,kubevirts,vms,vmis,vmims,pods,events,pvc,pv,csinodes,resourcequotas,namespaces,"
@@ -30,15 +28,6 @@ const char* cause_code(cluster::Loss cause) {
 
 }  // namespace
 
-IncompleteForm incomplete_form(const StuckListing& answer) {
-    auto entry = to_json(StuckListing{.stuck = {{}}, .at = answer.at}).at(0).as_object();
-    entry["vmi"] = nullptr;
-    entry["state"] = "unknown";
-    entry["waitingFor"] = incomplete_input;
-    return {.instead = answer.stuck.empty() ? "unknown whether a VM or a migration is stuck" : "",
-            .entry = std::move(entry)};
-}
-
 IncompleteForm incomplete_form(const ProtectionListing& answer) {
     return {.instead = answer.vms.empty() ? "unknown which VMs run" : "", .entry = {}};
 }
@@ -50,13 +39,6 @@ IncompleteForm incomplete_form(const GuestsAnswer& answer) {
 IncompleteForm incomplete_form(const cluster::DrainPlan& answer) {
     return {.instead = answer.steps.empty() ? "unknown which VMs run on " + answer.node : "",
             .entry = {}};
-}
-
-IncompleteForm incomplete_form(const cluster::PolicyLint& answer) {
-    const cluster::PolicyFinding finding{
-        .file = {}, .policy = {}, .code = "unreadable", .text = incomplete_input};
-    return {.instead = answer.findings.empty() ? "unknown whether a policy has an error" : "",
-            .entry = to_json(cluster::PolicyLint{.findings = {finding}}).at(0).as_object()};
 }
 
 void add_gaps(boost::json::value& answer, const Gaps& gaps, IncompleteForm form) {

@@ -14,7 +14,6 @@
 
 namespace scout::cluster {
 struct DrainPlan;
-struct PolicyLint;
 }  // namespace scout::cluster
 
 /// Adds to an answer what its input lacks.
@@ -32,11 +31,9 @@ template <class Answer>
 [[nodiscard]] IncompleteForm incomplete_form(const Answer& /*answer*/) {
     return {};
 }
-[[nodiscard]] IncompleteForm incomplete_form(const StuckListing& answer);
 [[nodiscard]] IncompleteForm incomplete_form(const ProtectionListing& answer);
 [[nodiscard]] IncompleteForm incomplete_form(const GuestsAnswer& answer);
 [[nodiscard]] IncompleteForm incomplete_form(const cluster::DrainPlan& answer);
-[[nodiscard]] IncompleteForm incomplete_form(const cluster::PolicyLint& answer);
 
 /// Adds the key "missing".
 void add_gaps(boost::json::value& answer, const Gaps& gaps, IncompleteForm form);

@@ -11,8 +11,6 @@ namespace scout::cluster {
 struct ClusterReach;
 struct DrainPlan;
 struct MoveForecast;
-struct PolicyAnswer;
-struct PolicyLint;
 }  // namespace scout::cluster
 
 /// Answers as JSON values: the contract of docs/json.md. Fields are only ever added; one that
@@ -28,15 +26,11 @@ inline constexpr int schema_version = 1;
 [[nodiscard]] boost::json::value to_json(const LabelsAnswer& answer);
 [[nodiscard]] boost::json::value to_json(const MatrixAnswer& answer);
 [[nodiscard]] boost::json::value to_json(const LabelCheckAnswer& answer);
-[[nodiscard]] boost::json::value to_json(const StuckListing& answer);
 [[nodiscard]] boost::json::value to_json(const ProtectionListing& answer);
 [[nodiscard]] boost::json::value to_json(const PressureListing& answer);
-[[nodiscard]] boost::json::value to_json(const cluster::CauseStory& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::MoveForecast& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::ClusterReach& answer);
 [[nodiscard]] boost::json::value to_json(const cluster::DrainPlan& answer);
-[[nodiscard]] boost::json::value to_json(const cluster::PolicyAnswer& answer);
-[[nodiscard]] boost::json::value to_json(const cluster::PolicyLint& answer);
 [[nodiscard]] boost::json::value to_json(const migration::Placement& answer);
 [[nodiscard]] boost::json::value to_json(const migration::Baseline& answer);
 [[nodiscard]] boost::json::value to_json(const migration::UpgradeImpact& answer);
@@ -48,6 +42,5 @@ inline constexpr int schema_version = 1;
 [[nodiscard]] boost::json::value to_json(const NodeDetail& answer);
 [[nodiscard]] boost::json::value to_json(const GuestsAnswer& answer);
 [[nodiscard]] boost::json::value to_json(const GuestEvent& event);
-[[nodiscard]] boost::json::value to_json(const WatchLine& line);
 
 }  // namespace scout::cli

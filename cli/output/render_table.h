@@ -10,8 +10,6 @@ namespace scout::cluster {
 struct ClusterReach;
 struct DrainPlan;
 struct MoveForecast;
-struct PolicyAnswer;
-struct PolicyLint;
 }  // namespace scout::cluster
 
 /// Answers for people. Nothing from outside reaches the terminal with control characters in it.
@@ -22,15 +20,11 @@ namespace scout::cli {
 [[nodiscard]] std::string to_table(const LabelsAnswer& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const MatrixAnswer& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const LabelCheckAnswer& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const StuckListing& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const ProtectionListing& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const PressureListing& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const cluster::CauseStory& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const cluster::MoveForecast& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const cluster::ClusterReach& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const cluster::DrainPlan& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const cluster::PolicyAnswer& answer, const TableStyle& style);
-[[nodiscard]] std::string to_table(const cluster::PolicyLint& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const migration::Placement& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const migration::Baseline& answer, const TableStyle& style);
 [[nodiscard]] std::string to_table(const migration::UpgradeImpact& answer, const TableStyle& style);
@@ -41,9 +35,6 @@ namespace scout::cli {
 
 /// One line of `guests --watch`, without its newline.
 [[nodiscard]] std::string to_table(const GuestEvent& event, const TableStyle& style);
-
-/// One line of `debug watch`, without its newline.
-[[nodiscard]] std::string to_table(const WatchLine& line, const TableStyle& style);
 
 /// The full story of one answer of `where`, as `why-not` tells it.
 [[nodiscard]] std::string explain(const migration::Placement& answer, const TableStyle& style);

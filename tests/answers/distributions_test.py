@@ -64,7 +64,7 @@ class DistributionsTest(AnswerTest):
         (self.folder / "yamls/cluster").mkdir(parents=True)
         (self.folder / "yamls/namespaced/prod").mkdir(parents=True)
         self.dump(self.objects, "yamls/namespaced/prod/objects.json")
-        self.assertIn("nothing is stuck", stuck(["prod", "kube-public"], 0))
+        self.assertIn("Nothing is stuck", stuck(["prod", "kube-public"], 0))
         self.assertIn("no objects of the namespaces shop", stuck(["prod", "shop"], 3))
 
     def test_a_newer_kubevirt_gets_a_note(self):

@@ -314,7 +314,7 @@ class LintTest(FormTest):
         shutil.copytree(CHART, self.folder / "chart")
         for paths in (["chart"], ["chart/templates/ingress.yaml", "chart/templates/policy.yaml"]):
             run = self.scoutctl("policy", "lint", *paths, exit_code=0)
-            self.assertEqual(run.stdout, "no policy was checked\n")
+            self.assertEqual(run.stdout, "No policy was checked.\n")
             self.assertEqual(run.stderr, "scoutctl: policy lint: skipped 2 Helm templates; render the chart first: "
                                          "helm template chart | scoutctl policy lint -\n")
 
@@ -327,7 +327,7 @@ class LintTest(FormTest):
         self.write("r/tsconfig.json", "// comment\n{a: [}\n")
         self.write("r/ci.yml", "a: &a [1]\nb: *a\n? [c]\n: d\n")
         self.write("r/good.yaml", POLICY.replace("{name: busy}", "{name: busy, annotations: {a: 'x: {{ y }}'}}"))
-        self.assertEqual(self.scoutctl("policy", "lint", "r", exit_code=0).stdout, "nothing is wrong with 1 policy\n")
+        self.assertEqual(self.scoutctl("policy", "lint", "r", exit_code=0).stdout, "No problems found in 1 policy.\n")
         self.write("r/templates/bad.yaml", POLICY + "a: [\n")
         self.assertEqual([f["code"] for f in self.answer("policy", "lint", "r", exit_code=1)], ["yaml"])
 
@@ -335,7 +335,7 @@ class LintTest(FormTest):
         definition = "kind: CustomResourceDefinition\nspec: " + "{a: " * 40 + "1" + "}" * 40
         rule = "kind: PrometheusRule\nspec:\n  summary: |\n    {{ $labels.name }} is down\n"
         run = self.scoutctl("policy", "lint", "-", stdin=f"{definition}\n---\n{rule}---\n{POLICY}", exit_code=0)
-        self.assertEqual((run.stdout, run.stderr), ("nothing is wrong with 1 policy\n", ""))
+        self.assertEqual((run.stdout, run.stderr), ("No problems found in 1 policy.\n", ""))
 
 
 if __name__ == "__main__":

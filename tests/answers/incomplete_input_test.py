@@ -16,7 +16,7 @@ PLACEMENT = [
     ["migrate", "prod/app", "--dry-run"],
 ]
 QUESTIONS = [*PLACEMENT, ["stuck"], ["why", "prod/app"], ["protection"], ["policy", "prod/app"]]
-ALL_CLEAR = "nothing is stuck|no VM runs|is gone"
+ALL_CLEAR = "Nothing is stuck|no VM runs|is gone"
 
 
 class IncompleteInputTest(AnswerTest):
@@ -73,7 +73,7 @@ class IncompleteInputTest(AnswerTest):
     def test_an_empty_typed_list_proves_that_there_are_no_vmis(self):
         empty = {"apiVersion": "kubevirt.io/v1", "kind": VMI + "List", "items": []}
         dump = self.dump([*without(without(self.objects, VMI), "Pod"), empty])
-        self.assertIn("nothing is stuck", self.scoutctl("stuck", "--from", dump, exit_code=0).stdout)
+        self.assertIn("Nothing is stuck", self.scoutctl("stuck", "--from", dump, exit_code=0).stdout)
 
     def test_a_launcher_without_its_vmi_matters_for_its_own_node_only(self):
         pod = copy.deepcopy(find(self.objects, "Pod"))

@@ -45,7 +45,7 @@ class KubeconfigTest(AnswerTest):
     def test_a_forbidden_kind_gives_no_all_clear(self):
         run = self.stuck({"token": "t"})
         self.assertIn("incomplete: VirtualMachineInstance objects could not be read", run.stdout)
-        self.assertNotIn("nothing is stuck", run.stdout)
+        self.assertNotIn("Nothing is stuck", run.stdout)
 
     def test_the_id_token_of_oidc_is_sent(self):
         self.stuck({"auth-provider": {"name": "oidc", "config": {"id-token": "a.b.c"}}})

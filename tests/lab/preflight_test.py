@@ -343,7 +343,7 @@ class Faults(TwoClustersTest):
                                ({"name": "north", "caBundle": other, "hosts": [URL]}, "of the peer west")):
             with self.assertRaisesRegex(AssertionError, words):
                 East.know(West, **changed)
-        with self.assertRaisesRegex(AssertionError, "another fingerprint"):
+        with self.assertRaisesRegex(AssertionError, "does not match --fingerprint"):
             East.know(West, "--fingerprint=00")
         self.assertEqual([each["name"] for each in East.answer("trust", "list")["peers"]], ["west"])
 

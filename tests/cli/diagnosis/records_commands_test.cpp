@@ -100,7 +100,7 @@ TEST(StuckCommandTest, NothingStuckIsSaid) {
     const auto outcome = scoutctl({"stuck", "--from", "cluster"});
 
     EXPECT_EQ(outcome.code, 0) << outcome.err;
-    EXPECT_THAT(outcome.out, HasSubstr("nothing is stuck at "));
+    EXPECT_THAT(outcome.out, HasSubstr("Nothing is stuck at "));
     EXPECT_TRUE(answer({"stuck", "--from", "cluster"}).as_array().empty());
 }
 
@@ -112,16 +112,16 @@ TEST(WhyCommandTest, TellsTheStoryInAFewLines) {
     EXPECT_THAT(outcome.out, HasSubstr("virt-launcher-db-abcde on n1, Failed"));
     EXPECT_THAT(outcome.out,
                 HasSubstr("virt-scout:   gave up at 2026-03-02T02:50:15Z: its launcher"));
-    EXPECT_THAT(outcome.out, HasSubstr("; 1 more with -o wide"));
-    EXPECT_THAT(outcome.out, HasSubstr("; 3 more with -o wide"));
-    EXPECT_EQ(std::count(outcome.out.begin(), outcome.out.end(), '\n'), 5);
+    EXPECT_THAT(outcome.out, HasSubstr("(1 more with -o wide"));
+    EXPECT_THAT(outcome.out, HasSubstr("(3 more with -o wide"));
+    EXPECT_EQ(std::count(outcome.out.begin(), outcome.out.end(), '\n'), 9);
 }
 
 TEST(WhyCommandTest, WideHasActsAndMigrations) {
     const auto outcome = scoutctl({"why", "shop/db", "--from", "night", "-o", "wide"});
 
     EXPECT_THAT(outcome.out, HasSubstr("gave up at"));
-    EXPECT_THAT(outcome.out, HasSubstr("wanted by user (kubectl-create)"));
+    EXPECT_THAT(outcome.out, HasSubstr("requested by user (kubectl-create)"));
 }
 
 TEST(WhyCommandTest, AnswersOfThePodWhatItAnswersOfTheVm) {
@@ -142,19 +142,19 @@ TEST(WhyCommandTest, WhereTheLauncherWasNotReadTheCauseIsUnknown) {
 
     const auto table = scoutctl({"why", "shop/web", "--from", "night"});
     EXPECT_EQ(table.code, 0) << table.err;
-    EXPECT_THAT(table.out,
-                HasSubstr("marked to leave n2, and no migration of it runs: see scoutctl stuck"));
+    EXPECT_THAT(table.out, HasSubstr("marked for evacuation from n2, but no migration is running"));
+    EXPECT_THAT(table.out, HasSubstr("scoutctl stuck -n shop --from night"));
     EXPECT_THAT(table.out, HasSubstr("no launcher pod of it is among what was read"));
-    EXPECT_THAT(table.out, Not(HasSubstr("nothing ends it")));
+    EXPECT_THAT(table.out, Not(HasSubstr("shop/web is running")));
 }
 
 TEST(RecordCommandsTest, RefuseWhatCannotBeAnswered) {
     const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
         {{"why", "shop/db", "--aggregator", "unix:/nowhere"},
          "what became of shop/db is kept by the aggregator of a cluster alone"},
-        {{"stuck"}, "stuck: expected --from"},
+        {{"stuck"}, "kubeconfig"},
         {{"why", "shop/dbb", "--from", "night"}, "did you mean 'shop/db'?"},
-        {{"stuck", "--from", "night", "--at", "yesterday"}, "--at: expected a time as"},
+        {{"stuck", "--from", "night", "--at", "yesterday"}, "--at must be a time"},
         {{"stuck", "--from", "night", "--live"}, "found both"},
         {{"why", "a", "--live", "--kubeconfig", "none"}, "none"},
         {{"stuck", "--from", "no-such-folder"}, "no-such-folder"}};

@@ -173,11 +173,11 @@ TEST(PolicyLintCommandTest, PoliciesOfAClusterAreHeldAgainstItsVms) {
 
 TEST(PolicyCommandTest, RefusesWhatCannotBeAnswered) {
     const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
-        {{"policy", "shop/db"}, "policy: expected --from with a dump of a cluster, or --live"},
+        {{"policy", "shop/db"}, "kubeconfig"},
         {{"policy", "shop/dbb", "--from", "policy"}, "did you mean 'shop/db'?"},
         {{"policy", "shop/db", "more", "--from", "policy"}, "expected one VM"},
-        {{"policy", "lint"}, "policy lint: expected manifests, or --cluster"},
-        {{"policy", "lint", "a.yaml", "--from", "policy"}, "policy lint: expected manifests, or"},
+        {{"policy", "lint"}, "kubeconfig"},
+        {{"policy", "lint", "a.yaml", "--from", "policy"}, "manifests cannot be combined"},
         {{"policy", "lint", "no-such-file"}, "no-such-file"},
         {{"policy", "lint", "cluster"}, "found no MigrationPolicy in"}};
     for (const auto& [words, expected] : cases) {

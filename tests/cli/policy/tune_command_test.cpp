@@ -44,9 +44,9 @@ TEST(TuneCommandTest, SaysWhomItIsForAndWhatChangesMeanwhile) {
     EXPECT_EQ(outcome.code, 0) << outcome.err;
     EXPECT_THAT(
         outcome.out,
-        AllOf(HasSubstr("drain, until 2026-11-30T14:00:00Z"), HasSubstr("allowPostCopy true"),
-              HasSubstr("2 of 3 VMs: shop/web-1, shop/web-2"),
-              HasSubstr("not for shop/db: policy gold names more labels: 2, this one 1")));
+        AllOf(HasSubstr("drain would apply to 2 of 3 selected VMs until 2026-11-30T14:00:00Z"),
+              HasSubstr("allowPostCopy true"), HasSubstr("VMs:          shop/web-1, shop/web-2"),
+              HasSubstr("Not applied:  shop/db: policy gold names more labels: 2, this one 1")));
     EXPECT_THAT(outcome.out, testing::ContainsRegex("slow +2 +allowPostCopy +false +true"));
 }
 
@@ -57,7 +57,7 @@ TEST(TuneCommandTest, ATieIsLostToALowerName) {
     EXPECT_THAT(outcome.out,
                 AllOf(HasSubstr("virt-scout-tune-20261130-120000"),
                       HasSubstr("shop/web-1, shop/web-2: policy slow names as many"),
-                      HasSubstr("a --name below it would win"), HasSubstr("nothing is made")));
+                      HasSubstr("a --name below it would win"), HasSubstr("Nothing was created")));
 }
 
 TEST(TuneCommandTest, MoreLabelsDisplaceFewer) {
@@ -89,8 +89,10 @@ TEST(TuneCommandTest, OneVmNeedsALabelOfItsOwn) {
 TEST(TuneCommandTest, OthersSayWhenOneEnds) {
     const auto policy = answer({"policy", "trial", "--from", "tune"});
     EXPECT_EQ(policy.at("stockEnds"), "2026-11-30T13:00:00Z");
-    EXPECT_THAT(scoutctl({"policy", "trial", "--from", "tune"}).out,
-                HasSubstr("virt-scout-tune-20261130-110000, until 2026-11-30T13:00:00Z"));
+    EXPECT_THAT(
+        scoutctl({"policy", "trial", "--from", "tune"}).out,
+        HasSubstr(
+            "virt-scout-tune-20261130-110000 applies to lab/trial until 2026-11-30T13:00:00Z"));
     EXPECT_TRUE(answer({"policy", "shop/db", "--from", "tune"}).at("stockEnds").is_null());
 
     std::vector<std::string> codes;
@@ -102,8 +104,7 @@ TEST(TuneCommandTest, OthersSayWhenOneEnds) {
     EXPECT_THAT(codes, testing::ElementsAre("virt-scout-tune-20261130-110000 tuned",
                                             "virt-scout-tune-by-hand tune-expiry",
                                             "virt-scout-tune-by-hand chooses-none"));
-    EXPECT_THAT(scoutctl(tune({"--list"})).out,
-                AllOf(HasSubstr("60 min"), HasSubstr("not by itself")));
+    EXPECT_THAT(scoutctl(tune({"--list"})).out, AllOf(HasSubstr("60 min"), HasSubstr("never")));
 }
 
 TEST(TuneCommandTest, RefusesWhatCannotBeMade) {
@@ -113,11 +114,11 @@ TEST(TuneCommandTest, RefusesWhatCannotBeMade) {
         {tune({"--all", "--post-copy", "--for", "59s", "--dry-run"}), "--for from 1m to 7d"},
         {tune({"--all", "--post-copy", "--for", "8d", "--dry-run"}), "--for from 1m to 7d"},
         {tune({"--all", "--post-copy", "--for", "2", "--dry-run"}), "policy tune --for"},
-        {tune({"--all", "--post-copy", "--for", "2h"}), "expected --dry-run beside --from"},
-        {tried({}), "expected for whom"},
-        {tried({"--all", "shop/db"}), "expected for whom"},
-        {tried({"--selector", "app", "--all"}), "expected for whom"},
-        {tried({"--selector", "app in (a)"}), "policies choose by exact values"},
+        {tune({"--all", "--post-copy", "--for", "2h"}), "expected --dry-run with --from"},
+        {tried({}), "expected one choice of VMs"},
+        {tried({"--all", "shop/db"}), "expected one choice of VMs"},
+        {tried({"--selector", "app", "--all"}), "expected one choice of VMs"},
+        {tried({"--selector", "app in (a)"}), "policies select by exact values"},
         {tried({"--all", "--bandwidth", "fast"}), "--bandwidth"},
         {tried({"--all", "--completion-timeout", "-1"}), "0 seconds or more"},
         {tried({"--all", "--name", "Drain"}), "expected --name"},

@@ -1,37 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include <boost/json/value.hpp>
 
 #include "base/clock.h"
-#include "cli/output/render_table.h"
+#include "cli/output/style.h"
 #include "cluster/policy/tune_plan.h"
+#include "migration/diagnosis/printed_commands.h"
 
-/// `policy tune`.#include "migration/diagnosis/printed_commands.h"
-
+/// The responses of `policy tune`, and their output.
 namespace scout::cli {
 
-class Session;
-struct Request;
-
-inline constexpr const char* tune_word = "tune";
-
-[[nodiscard]] int run_tune(Session& session, const Request& request);
-
-/// A policy that is planned, rehearsed or made.
 struct TuneAnswer {
     cluster::TunePlan plan;
     WallTime ends;
     bool made = false;
-    bool rehearsed = false;  ///< the API server would take it
+    bool rehearsed = false;  ///< the API server accepted a dry run
     migration::PrintedCommands commands;
 };
 [[nodiscard]] boost::json::value to_json(const TuneAnswer& answer);
-/// The plan, which people see first; once it was made or rehearsed, that alone.
+/// The plan; or only the result, once the policy was sent to the API server.
 [[nodiscard]] std::string to_table(const TuneAnswer& answer, const TableStyle& style);
 
 struct TunedListing {

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cli/policy/tune_output.h"
+
 #include <string>
 #include <utility>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+#include <fmt/format.h>
 
 #include "base/text/duration.h"
 #include "base/text/shell_word.h"
+#include "cli/diagnosis/report_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/number_text.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
-#include "cli/policy/tune.h"
 
-/// Policies with an expiry.
 namespace scout::cli {
 namespace {
 
@@ -32,11 +34,7 @@ json::object json_selectors(const migration::PolicySelectors& selectors) {
     return out;
 }
 
-json::value json_time(const std::optional<WallTime>& time) {
-    return time ? json_text(rfc3339(*time)) : json::value(nullptr);
-}
-
-/// As they stand in the policy.
+/// The keys are the policy's field names.
 json::object json_fields(const TuneFields& fields) {
     json::object out;
     const auto add = [&out](const char* name, const auto& value) {
@@ -107,12 +105,12 @@ std::string names(const std::vector<std::string>& all, const TableStyle& style) 
 
 std::string displaced_table(const std::vector<DisplacedPolicy>& displaced,
                             const TableStyle& style) {
-    Table table({"INSTEAD OF", "VMS", "NUMBER", "BEFORE", "MEANWHILE"});
+    Table table({"REPLACES", "VMS", "SETTING", "CURRENT", "TEMPORARY"});
     for (const auto& each : displaced) {
         Cell name{.text = each.policy.empty() ? "no policy" : each.policy};
         Cell vms{.text = std::to_string(each.vms)};
         if (each.changes.empty()) {
-            table.add({std::move(name), std::move(vms), {.text = "nothing changes"}, {}, {}});
+            table.add({std::move(name), std::move(vms), {.text = "no change"}, {}, {}});
             continue;
         }
         for (const auto& [before, after] : each.changes) {
@@ -126,25 +124,24 @@ std::string displaced_table(const std::vector<DisplacedPolicy>& displaced,
     return "\n" + table.text(style);
 }
 
-std::string vms_text(const cluster::TunePlan& plan, const TableStyle& style) {
-    const auto out =
-        std::to_string(plan.vms.size()) + " of " + std::to_string(chosen(plan)) + " VMs";
-    return plan.vms.empty() ? out : out + ": " + names(plan.vms, style);
-}
-
 std::string plan_table(const TuneAnswer& answer, const TableStyle& style) {
     const auto& plan = answer.plan;
-    auto out = field("Policy", plan.wish.name + ", until " + rfc3339(answer.ends), style) +
-               field("Chooses", to_text(plan.wish.selectors), style) +
-               field("Sets", fields_text(plan.wish.fields), style) +
-               field("Copies", plan.based_on.empty() ? "none" : plan.based_on, style) +
-               field("For", vms_text(plan, style), style);
+    auto out = headline_text(
+                   fmt::format("Policy {} would apply to {} of {} selected VMs until {}.",
+                               plan.wish.name, plan.vms.size(), chosen(plan), rfc3339(answer.ends)),
+                   plan.vms.empty() ? Tone::bad : Tone::strong, style) +
+               "\n" + prose_field("VMs", plan.vms.empty() ? "" : names(plan.vms, style), style) +
+               prose_field("Selects", to_text(plan.wish.selectors), style) +
+               prose_field("Sets", fields_text(plan.wish.fields), style) +
+               prose_field("Based on", plan.based_on, style);
     if (!plan.displaced.empty()) {
         out += displaced_table(plan.displaced, style);
     }
     for (const auto& policy : plan.outranked_by) {
-        out += "not for " + shown(names(policy.vms, style)) + ": policy " + shown(policy.policy) +
-               " " + shown(policy.why) + "\n";
+        out += prose_field(
+            "Not applied",
+            fmt::format("{}: policy {} {}", names(policy.vms, style), policy.policy, policy.why),
+            style);
     }
     return out + note_lines(plan.notes);
 }
@@ -180,18 +177,19 @@ json::value to_json(const TuneAnswer& answer) {
 std::string to_table(const TuneAnswer& answer, const TableStyle& style) {
     const auto name = shown(answer.plan.wish.name);
     if (answer.made) {
-        return paint("made", Tone::good, style.colour) + " " + name + "; to end it sooner: " +
+        return paint("Created", Tone::good, style.colour) + " policy " + name +
+               ". To delete it early: " +
                shown(answer.commands.action("policy tune --end " +
                                             shell_word(answer.plan.wish.name))) +
                "\n";
     }
     if (answer.rehearsed) {
-        return "the API server would take it; nothing is made\n";
+        return "Dry run: the API server would accept the policy. Nothing was created.\n";
     }
     auto out = plan_table(answer, style);
     if (answer.plan.vms.empty()) {
-        out += paint("nothing is made", Tone::bad, style.colour) +
-               ": it would be applied to no VM that there is\n";
+        out += paint("Nothing was created", Tone::bad, style.colour) +
+               ": the policy would not apply to any existing VM.\n";
     }
     return out;
 }
@@ -201,7 +199,7 @@ json::value to_json(const TunedListing& answer) {
     for (const auto& policy : answer.policies) {
         json::object row;
         row["policy"] = json_text(policy.name);
-        row["expires"] = json_time(policy.end);
+        row["expires"] = json_rfc3339(policy.end);
         row["over"] = policy.end && *policy.end <= answer.now;
         row["selectors"] =
             policy.selectors ? json::value(json_selectors(*policy.selectors)) : nullptr;
@@ -212,16 +210,16 @@ json::value to_json(const TunedListing& answer) {
 
 std::string to_table(const TunedListing& answer, const TableStyle& style) {
     if (answer.policies.empty()) {
-        return "there are no tuned policies\n";
+        return style.headers ? "No temporary policies found.\n" : "";
     }
-    Table table({"POLICY", "EXPIRES", "LEFT", "CHOOSES"});
+    Table table({"POLICY", "EXPIRES", "REMAINING", "SELECTS"});
     for (const auto& policy : answer.policies) {
         const bool over = policy.end && *policy.end <= answer.now;
         table.add({{.text = policy.name},
-                   {.text = policy.end ? rfc3339(*policy.end) : "not by itself",
+                   {.text = policy.end ? rfc3339(*policy.end) : "never",
                     .tone = policy.end ? Tone::plain : Tone::bad},
                    {.text = !policy.end ? "-"
-                            : over      ? "over"
+                            : over      ? "expired"
                                         : age_text(*policy.end - answer.now),
                     .tone = over ? Tone::doubtful : Tone::plain},
                    {.text = policy.selectors ? to_text(*policy.selectors) : "nothing"}});
@@ -236,7 +234,7 @@ json::value to_json(const EndedTune& answer) {
 }
 
 std::string to_table(const EndedTune& answer, const TableStyle& style) {
-    return paint("ended", Tone::good, style.colour) + " " + shown(answer.policy) + "\n";
+    return paint("Deleted", Tone::good, style.colour) + " policy " + shown(answer.policy) + ".\n";
 }
 
 }  // namespace scout::cli

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/diagnosis/why_history.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace scout::cli {
+namespace {
+
+bool names_cause(const migration::CauseAnswer& answer) {
+    return answer.cause && answer.cause != migration::Cause::unknown;
+}
+
+bool names_cause(const cluster::PastMove& move) {
+    return move.diagnosis && move.diagnosis->cause != migration::MoveCause::unknown;
+}
+
+bool history_knows_better(const cluster::CauseStory& story, const cluster::CauseStory& history) {
+    const auto& seen = story.answer;
+    const auto& kept = history.answer;
+    if (!kept.cause || !kept.ended) {
+        return false;
+    }
+    if (!seen.cause) {
+        return true;
+    }
+    if (story.pod == history.pod) {
+        // The aggregator saw the pod while it existed.
+        const bool pod_gone = story.pod_phase.empty();
+        return names_cause(kept) &&
+               (!names_cause(seen) || (!seen.certain && (kept.certain || pod_gone)));
+    }
+    // An earlier launcher's end must not stand in for a later one that is unexplained.
+    if (story.ended) {
+        return history.ended > story.ended;
+    }
+    return !names_cause(seen) && story.pod.empty() && story.vmi_phase != "Failed" &&
+           story.vmi_phase != "Succeeded";
+}
+
+}  // namespace
+
+void add_history(cluster::PastMove& move, const cluster::CauseStory& history) {
+    const auto kept = std::ranges::find(history.moves, move.name, &cluster::PastMove::name);
+    if (kept != history.moves.end() && move.phase == "Failed" && !names_cause(move) &&
+        names_cause(*kept)) {
+        move.diagnosis = kept->diagnosis;
+    }
+}
+
+void add_history(cluster::CauseStory& story, const cluster::CauseStory& history) {
+    if (history_knows_better(story, history)) {
+        story.pod = history.pod;
+        story.pod_phase = history.pod_phase;
+        story.node = history.node;
+        story.ended = history.ended;
+        story.answer = history.answer;
+    }
+    for (auto& move : story.moves) {
+        add_history(move, history);
+    }
+    for (const auto& kept : history.moves) {
+        if (std::ranges::count(story.moves, kept.name, &cluster::PastMove::name) == 0) {
+            story.moves.push_back(kept);
+        }
+    }
+    std::ranges::stable_sort(story.moves, std::greater{}, &cluster::PastMove::created);
+}
+
+}  // namespace scout::cli

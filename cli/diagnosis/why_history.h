@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/diagnosis/cause_story.h"
+
+/// Combines what the cluster's objects show with the history that the aggregator keeps. Pure.
+namespace scout::cli {
+
+/// Takes the end from the history if the objects do not explain it, or show only an earlier one.
+/// Adds the migrations that the objects lack.
+void add_history(cluster::CauseStory& story, const cluster::CauseStory& history);
+
+/// Takes the cause of a failed migration from the history if the objects do not show one.
+void add_history(cluster::PastMove& move, const cluster::CauseStory& history);
+
+}  // namespace scout::cli

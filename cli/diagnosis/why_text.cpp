@@ -1,0 +1,349 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/text/shell_word.h"
+#include "cli/diagnosis/cause_text.h"
+#include "cli/diagnosis/report_parts.h"
+#include "cli/diagnosis/why_answers.h"
+
+/// `why` for people: the verdict, then the evidence, then the next step.
+namespace scout::cli {
+namespace {
+
+using cluster::CauseStory;
+using cluster::OwnAct;
+using cluster::PastMove;
+using migration::Cause;
+using migration::MoveDiagnosis;
+
+constexpr std::size_t max_evidence_lines = 3;
+constexpr std::size_t max_node_groups = 10;
+constexpr std::size_t max_node_names = 5;
+
+std::string with_prefix(std::string_view prefix, const std::string& text) {
+    return text.empty() ? text : fmt::format("{}{}", prefix, text);
+}
+
+std::string with_prefix(std::string_view prefix, const std::optional<WallTime>& time) {
+    return with_prefix(prefix, time && *time != WallTime{} ? rfc3339(*time) : "");
+}
+
+std::string more_with_wide(std::size_t count) {
+    return count == 0 ? "" : fmt::format(" ({} more with -o wide)", count);
+}
+
+std::string migration_text(const PastMove& move) {
+    const auto& request = move.request;
+    return fmt::format("{}: {}{}, requested by {}{}{}{}{}{}", move.name,
+                       move.phase.empty() ? "not started" : move.phase,
+                       move.failure.empty() ? "" : " (" + move.failure + ")",
+                       to_string(request.requester),
+                       request.user.empty() ? "" : " (" + request.user + ")",
+                       request.certain ? "" : " (not certain)", with_prefix(", to ", move.target),
+                       with_prefix(", ", move.mode), with_prefix(", ended ", move.ended));
+}
+
+const char* failed_or_stuck(const PastMove& move) {
+    return move.phase == "Failed" ? "failed" : "is stuck";
+}
+
+/// One line for each group of nodes that have the same reasons.
+std::string node_group_lines(const NodeReasons& nodes, const TableStyle& style) {
+    std::vector<std::pair<std::string, std::vector<std::string>>> groups;
+    for (const auto& node : nodes) {
+        std::string text{to_string(node.comparison.verdict)};
+        for (const auto& reason : node.comparison.reasons) {
+            text += "; " + reason.text;
+        }
+        const auto group =
+            std::ranges::find_if(groups, [&text](const auto& each) { return each.first == text; });
+        if (group == groups.end()) {
+            groups.push_back({std::move(text), {node.node}});
+        } else {
+            group->second.push_back(node.node);
+        }
+    }
+    const auto count = style.wide ? groups.size() : std::min(groups.size(), max_node_groups);
+    std::string out;
+    for (std::size_t i = 0; i < count; ++i) {
+        const auto& [text, names] = groups[i];
+        out += prose_field(
+            "Nodes now",
+            fmt::format("{}: {}{}", short_list(names, style.wide ? names.size() : max_node_names),
+                        text, more_with_wide(i + 1 == count ? groups.size() - count : 0)),
+            style);
+    }
+    return out;
+}
+
+std::string evidence_lines(const std::vector<std::string>& evidence, std::size_t hidden,
+                           const TableStyle& style) {
+    std::string out;
+    for (const auto& each : evidence) {
+        out += prose_field("Evidence",
+                           each + more_with_wide(&each == &evidence.back() ? hidden : 0), style);
+    }
+    return out;
+}
+
+std::string diagnosis_lines(const MoveDiagnosis& diagnosis, const NodeReasons& nodes,
+                            const TableStyle& style) {
+    auto evidence = diagnosis.evidence;
+    evidence.resize(style.wide ? evidence.size() : std::min(evidence.size(), max_evidence_lines));
+    return prose_field("Cause",
+                       fmt::format("{}: {}", to_string(diagnosis.cause), diagnosis.summary),
+                       style) +
+           evidence_lines(evidence, diagnosis.evidence.size() - evidence.size(), style) +
+           node_group_lines(nodes, style) + prose_field("Next step", diagnosis.next_step, style);
+}
+
+/// The pod, its condition and an Event often repeat one message of the kubelet, which is shown
+/// once. The first item decides. If the cause is not certain, the next ones matter too.
+std::string deciding_evidence(const migration::CauseAnswer& answer, const TableStyle& style) {
+    const std::size_t limit = answer.certain ? 1 : max_evidence_lines;
+    std::vector<std::string> lines;
+    std::size_t hidden = 0;
+    std::set<std::string> messages;
+    for (const auto& each : answer.evidence) {
+        const auto colon = each.find(": ");
+        if (colon != std::string::npos && !messages.insert(each.substr(colon)).second) {
+            continue;
+        }
+        if (lines.size() < limit || each.starts_with("contradiction")) {
+            lines.push_back(each);
+        } else {
+            ++hidden;
+        }
+    }
+    return evidence_lines(lines, hidden, style);
+}
+
+std::string act_text(const OwnAct& act) {
+    const auto deed = cluster::deed_of(act.reason);
+    return fmt::format("{}{}: {}", deed.empty() ? std::string_view{act.reason} : deed,
+                       with_prefix(" at ", act.at), act.text);
+}
+
+/// virt-scout's latest action. If the cause is unknown, its report of the end counts too.
+const OwnAct* deciding_act(const CauseStory& story) {
+    const bool unknown = story.answer.cause == Cause::unknown;
+    const auto found = std::ranges::find_if(story.acts, [unknown](const OwnAct& act) {
+        return !cluster::deed_of(act.reason).empty() ||
+               (unknown && act.reason == cluster::end_told);
+    });
+    return found == story.acts.end() ? nullptr : &*found;
+}
+
+/// The later one matters more, unless the action came before the end and the migration after it.
+bool matters_more(const PastMove& move, const OwnAct& act, const std::optional<WallTime>& ended) {
+    return move.created > act.at && !(ended && act.at <= *ended && move.created > ended);
+}
+
+std::string short_history(const CauseStory& story, const TableStyle& style) {
+    const auto* act = deciding_act(story);
+    const auto* move = story.moves.empty() ? nullptr : &story.moves.front();
+    if (!story.answer.evidence.empty() && act != nullptr && move != nullptr) {
+        if (matters_more(*move, *act, story.ended)) {
+            act = nullptr;
+        } else {
+            move = nullptr;
+        }
+    }
+    const auto hidden = story.moves.size() + story.acts.size() - (act == nullptr ? 0U : 1U) -
+                        (move == nullptr ? 0U : 1U);
+    auto out = deciding_evidence(story.answer, style);
+    if (act != nullptr) {
+        out += prose_field("virt-scout",
+                           act_text(*act) + more_with_wide(move == nullptr ? hidden : 0), style);
+    }
+    if (move != nullptr) {
+        out += prose_field("Migration", migration_text(*move) + more_with_wide(hidden), style);
+    }
+    return out;
+}
+
+std::string full_history(const CauseStory& story, const TableStyle& style) {
+    auto out = evidence_lines(story.answer.evidence, 0, style);
+    for (const auto& act : story.acts) {
+        out += prose_field("virt-scout", act_text(act), style);
+    }
+    for (const auto& move : story.moves) {
+        out += prose_field("Migration", migration_text(move), style);
+    }
+    return out;
+}
+
+std::string vmi_state_text(const CauseStory& story, const TableStyle& style) {
+    if (story.vmi_phase.empty()) {
+        return style.incomplete ? "not in the input" : "does not exist";
+    }
+    return story.vmi_phase + (story.mark.empty() ? ""
+                                                 : fmt::format(", marked for evacuation from {}, "
+                                                               "but no migration is running",
+                                                               story.mark));
+}
+
+std::string launcher_text(const CauseStory& story) {
+    if (story.pod.empty()) {
+        return {};
+    }
+    return fmt::format("{}{}, {}", story.pod, with_prefix(" on ", story.node),
+                       story.pod_phase.empty() ? "which is gone" : story.pod_phase);
+}
+
+/// "node-pressure, ephemeral-storage (certain)"
+std::string cause_code_text(const migration::CauseAnswer& answer) {
+    if (!answer.cause || answer.cause == Cause::unknown) {
+        return answer.cause ? "unknown" : "";
+    }
+    return fmt::format("{}{} ({})", to_string(*answer.cause), with_prefix(", ", answer.resource),
+                       answer.certain ? "certain" : "not certain");
+}
+
+/// What happened to a VM that has a cause.
+std::string outcome_text(const CauseStory& story) {
+    const auto& answer = story.answer;
+    const bool runs = story.vmi_phase == "Running";
+    if (answer.cause == Cause::start_failure) {
+        return story.vmi + " failed to start";
+    }
+    if (answer.ended) {
+        // A Running VMI may have restarted or migrated, or its status may lag.
+        return fmt::format("{}{} ended{}", runs ? "A launcher pod of " : "", story.vmi,
+                           with_prefix(" at ", story.ended));
+    }
+    if (answer.cause == Cause::io_error) {
+        return story.vmi + " is paused";
+    }
+    return story.vmi +
+           (answer.cause == Cause::node_unresponsive ? " may be down" : " is being stopped");
+}
+
+std::string no_cause_verdict(const VmWhy& answer) {
+    const auto& story = answer.story;
+    std::string text;
+    if (story.answer.ended) {
+        text = fmt::format("A launcher pod of {} ended{} because the VM migrated away", story.vmi,
+                           with_prefix(" at ", story.ended));
+    } else if (story.vmi_phase == "Running") {
+        text = fmt::format("{} is running{}", story.vmi, with_prefix(" on ", story.node));
+    } else {
+        text = fmt::format("Nothing shows that {} ended{}", story.vmi,
+                           with_prefix("; its VMI is ", story.vmi_phase));
+    }
+    const auto* move = answer.troubled_move();
+    return text +
+           (move == nullptr ? "" : fmt::format(", but a migration {}", failed_or_stuck(*move)));
+}
+
+std::string vm_headline(const VmWhy& answer, const CauseText& cause, const TableStyle& style) {
+    const auto& story = answer.story;
+    const auto line = [&style](const std::string& text, Tone tone) {
+        return headline_text(text + ".", tone, style) + "\n";
+    };
+    if (answer.not_started) {
+        return line(fmt::format("{} does not start: {}", story.vmi, answer.not_started->summary),
+                    Tone::bad);
+    }
+    if (!story.answer.cause) {
+        return line(no_cause_verdict(answer), Tone::strong);
+    }
+    if (cause.reason.empty()) {
+        return line(story.answer.ended
+                        ? outcome_text(story) + " for an unknown reason"
+                        : fmt::format("It is unknown whether or why {} ended", story.vmi),
+                    Tone::doubtful);
+    }
+    return line(fmt::format("{}{} because {}", outcome_text(story),
+                            story.answer.certain ? "" : ", probably", cause.reason),
+                Tone::bad);
+}
+
+std::string launcher_lines(const VmWhy& answer, const CauseText& cause, const TableStyle& style) {
+    const auto& story = answer.story;
+    auto out = prose_field("Cause", cause_code_text(story.answer), style) +
+               prose_field("VMI", vmi_state_text(story, style), style) +
+               prose_field("Launcher", launcher_text(story), style) +
+               (style.wide ? full_history(story, style) : short_history(story, style));
+    if (!answer.not_started) {
+        out += prose_field("Next step", cause.next_step, style) +
+               command_field("Run", cause.command, style);
+    }
+    if (!story.mark.empty()) {
+        const auto ns = story.vmi.substr(0, story.vmi.find('/'));
+        out += command_field("Run", answer.commands.query("stuck -n " + shell_word(ns)), style);
+    }
+    return out;
+}
+
+}  // namespace
+
+const cluster::PastMove* VmWhy::troubled_move() const {
+    const cluster::PastMove* found = nullptr;
+    for (const auto& move : story.moves) {
+        if (move.phase == "Succeeded") {
+            break;
+        }
+        if (!move.diagnosis) {
+            continue;
+        }
+        // A retry that waits out KubeVirt's back-off says less than the failure before it.
+        if (move.diagnosis->cause != migration::MoveCause::waiting) {
+            return &move;
+        }
+        found = found == nullptr ? &move : found;
+    }
+    return found;
+}
+
+std::string to_table(const VmWhy& answer, const TableStyle& style) {
+    const auto cause = describe_cause(answer.story, answer.commands);
+    auto out = vm_headline(answer, cause, style);
+    if (answer.not_started) {
+        out += diagnosis_lines(*answer.not_started, answer.nodes, style);
+        // A launcher that ended earlier is a second finding.
+        const bool ended = answer.story.answer.ended && !cause.reason.empty();
+        return ended || style.wide ? out + "\n" + launcher_lines(answer, cause, style) : out;
+    }
+    out += launcher_lines(answer, cause, style);
+    const auto* troubled = answer.troubled_move();
+    for (const auto& move : answer.story.moves) {
+        if (move.diagnosis && (style.wide || &move == troubled)) {
+            out += "\n" +
+                   headline_text(fmt::format("Migration {} {}.", move.name, failed_or_stuck(move)),
+                                 Tone::bad, style) +
+                   diagnosis_lines(*move.diagnosis,
+                                   &move == troubled ? answer.nodes : NodeReasons{}, style);
+        }
+    }
+    return out;
+}
+
+std::string to_table(const MoveWhy& answer, const TableStyle& style) {
+    const auto& move = answer.story.move;
+    const auto subject =
+        fmt::format("Migration {}{}", move.name, with_prefix(" of ", answer.story.vmi));
+    const auto details = "\n" + prose_field("Migration", migration_text(move), style);
+    if (move.diagnosis) {
+        return headline_text(fmt::format("{} {}: {}.", subject, failed_or_stuck(move),
+                                         move.diagnosis->summary),
+                             Tone::bad, style) +
+               details + diagnosis_lines(*move.diagnosis, answer.nodes, style);
+    }
+    if (move.phase == "Failed") {
+        return headline_text(subject + " failed for an unknown reason.", Tone::bad, style) +
+               details;
+    }
+    const auto* state = move.phase == "Succeeded" ? "succeeded" : "is in progress and not overdue";
+    return headline_text(fmt::format("{} {}.", subject, state), Tone::good, style) + details;
+}
+
+}  // namespace scout::cli
