@@ -20,7 +20,8 @@ CauseText describe_node_cause(Cause cause, const cluster::CauseStory& story,
         story.node.empty() ? "" : commands.kubectl("describe node " + shell_word(story.node));
     if (cause == Cause::node_pressure) {
         return {fmt::format("{} was low on {}", node, resource.empty() ? "a resource" : resource),
-                "relieve the node, and check whether the VM would migrate in time", protection};
+                "reduce the load on the node, and check whether the VM would migrate in time",
+                protection};
     }
     if (cause == Cause::api_eviction) {
         return {"a drain or another client evicted its pod",

@@ -76,7 +76,7 @@ public:
         return story ? std::optional{std::move(*story)} : std::nullopt;
     }
 
-    /// Says on stderr if the last query failed, because the answer may then lack an end.
+    /// Says on stderr if the last query failed, because the VM may exist in the history.
     void report_failure() const {
         if (!failure_.empty()) {
             session_->tell("failed to read the aggregator's history: " + failure_);
@@ -130,6 +130,11 @@ int explain_migration(Session& session, const cluster::MoveName& name,
     }
     if (!story) {
         if (story.error().code == Errc::not_found && history.available()) {
+            // A user who cannot list migrations in all namespaces may be able to in this one.
+            if (auto asked = ask_about_move(session, {.ns = ns, .name = name.name})) {
+                session.expect({});
+                return show_migration_why(session, std::move(*asked));
+            }
             story.error().message += "; 'scoutctl why VM -o wide' also lists deleted migrations";
         }
         return session.fail_with(story.error());
@@ -137,7 +142,6 @@ int explain_migration(Session& session, const cluster::MoveName& name,
     if (const auto kept = history.find(story->vmi)) {
         add_history(story->move, *kept);
     }
-    history.report_failure();
     return show_migration_why(session, std::move(*story));
 }
 
@@ -162,7 +166,6 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
         if (dump) {
             auto answer = explain_vm(name, dump->records, at, commands, history);
             if (answer) {
-                history.report_failure();
                 return show_vm_why(session, std::move(*answer));
             }
             error = std::move(answer.error());
@@ -170,6 +173,9 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
         if (auto kept = history.find(name)) {
             // The aggregator's answer does not depend on objects that this user cannot read.
             session.expect({});
+            if (!dump) {
+                session.tell("only the aggregator's history is shown: " + dump.error().message);
+            }
             return show_vm_why(session, {.story = std::move(*kept)});
         }
     }

@@ -256,14 +256,21 @@ std::string vm_headline(const VmWhy& answer, const CauseText& cause, const Table
     if (!story.answer.cause) {
         return line(no_cause_verdict(answer), Tone::strong);
     }
-    if (cause.reason.empty()) {
-        return line(story.answer.ended
-                        ? outcome_text(story) + " for an unknown reason"
-                        : fmt::format("It is unknown whether or why {} ended", story.vmi),
-                    Tone::doubtful);
+    const bool runs = story.vmi_phase == "Running";
+    if (cause.reason.empty() && !story.answer.ended) {
+        return line(
+            runs ? fmt::format(
+                       "The VMI {} is Running, but it is unknown whether a launcher pod ended",
+                       story.vmi)
+                 : fmt::format("It is unknown whether or why {} ended", story.vmi),
+            Tone::doubtful);
     }
-    return line(fmt::format("{}{} because {}", outcome_text(story),
-                            story.answer.certain ? "" : ", probably", cause.reason),
+    const auto reason =
+        cause.reason.empty()
+            ? " for an unknown reason"
+            : fmt::format("{} because {}", story.answer.certain ? "" : ", probably", cause.reason);
+    return line(outcome_text(story) + reason +
+                    (runs && story.answer.ended ? ". The VMI is Running now" : ""),
                 Tone::bad);
 }
 
@@ -333,8 +340,9 @@ std::string to_table(const MoveWhy& answer, const TableStyle& style) {
         fmt::format("Migration {}{}", move.name, with_prefix(" of ", answer.story.vmi));
     const auto details = "\n" + prose_field("Migration", migration_text(move), style);
     if (move.diagnosis) {
-        return headline_text(fmt::format("{} {}: {}.", subject, failed_or_stuck(move),
-                                         move.diagnosis->summary),
+        const bool known = move.diagnosis->cause != migration::MoveCause::unknown;
+        return headline_text(fmt::format("{} {}{}.", subject, failed_or_stuck(move),
+                                         known ? ": " + move.diagnosis->summary : ""),
                              Tone::bad, style) +
                details + diagnosis_lines(*move.diagnosis, answer.nodes, style);
     }

@@ -84,7 +84,7 @@ TEST(StuckCommandTest, OfADumpWithoutMigrationsNoneIsSaidToBeMissing) {
         "  migrationState: {migrationUid: m, failureReason: too slow, completed: true}}\n");
     const auto path = folder.path().string();
     EXPECT_EQ(answer({"stuck", "--from", path}).at(0).at("waitingFor"),
-              "not known: no migrations were read");
+              "unknown: no migrations were read");
 
     folder.write("m.yaml",
                  "apiVersion: kubevirt.io/v1\nkind: VirtualMachineInstanceMigration\n"
@@ -144,14 +144,14 @@ TEST(WhyCommandTest, WhereTheLauncherWasNotReadTheCauseIsUnknown) {
     EXPECT_EQ(table.code, 0) << table.err;
     EXPECT_THAT(table.out, HasSubstr("marked for evacuation from n2, but no migration is running"));
     EXPECT_THAT(table.out, HasSubstr("scoutctl stuck -n shop --from night"));
-    EXPECT_THAT(table.out, HasSubstr("no launcher pod of it is among what was read"));
+    EXPECT_THAT(table.out, HasSubstr("the input has no launcher pod for this VM"));
     EXPECT_THAT(table.out, Not(HasSubstr("shop/web is running")));
 }
 
 TEST(RecordCommandsTest, RefuseWhatCannotBeAnswered) {
     const std::vector<std::pair<std::vector<std::string>, std::string>> cases{
         {{"why", "shop/db", "--aggregator", "unix:/nowhere"},
-         "what became of shop/db is kept by the aggregator of a cluster alone"},
+         "the history of shop/db is only available from a cluster"},
         {{"stuck"}, "kubeconfig"},
         {{"why", "shop/dbb", "--from", "night"}, "did you mean 'shop/db'?"},
         {{"stuck", "--from", "night", "--at", "yesterday"}, "--at must be a time"},

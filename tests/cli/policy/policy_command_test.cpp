@@ -86,9 +86,8 @@ TEST(PolicyCommandTest, ShowsWhereTheProposalsRuleIsAnotherOne) {
     EXPECT_EQ(policy.at("recorded"), "old");
     EXPECT_THAT(std::string{policy.at("why").as_string()},
                 AllOf(HasSubstr("namespace label stage=live"),
-                      HasSubstr("by more labels than "
-                                "everything"),
-                      HasSubstr("an empty value stands for any value")));
+                      HasSubstr("with more labels than everything"),
+                      HasSubstr("an empty value matches any value")));
     EXPECT_EQ(number(policy, "bandwidthMiBps"), 1);
     EXPECT_EQ(number(policy, "completionTimeoutSeconds"), 1350);
     EXPECT_EQ(number(policy, "allowWorkloadDisruption"), true);
@@ -100,7 +99,7 @@ TEST(PolicyCommandTest, ShowsWhereTheProposalsRuleIsAnotherOne) {
     const auto table = scoutctl({"policy", "db", "--from", "policy"});
     EXPECT_EQ(table.code, 0) << table.err;
     EXPECT_THAT(table.out, AllOf(HasSubstr("db-live"), HasSubstr("the KubeVirt object"),
-                                 HasSubstr("which is gone")));
+                                 HasSubstr("which no longer exists")));
 }
 
 TEST(PolicyCommandTest, WithoutItsNamespaceItIsNotSure) {
@@ -119,7 +118,7 @@ spec: {selectors: {namespaceSelector: {env: prod}}}
     EXPECT_TRUE(policy.at("stock").is_null());
     EXPECT_TRUE(number(policy, "completionTimeoutSeconds").is_null());
     EXPECT_THAT(std::string{policy.at("notes").at(0).as_string()},
-                HasSubstr("the namespace ns is not among the objects"));
+                HasSubstr("the namespace ns is not in the input"));
 }
 
 TEST(PolicyCommandTest, NoCompletionTimeOutIsSaidToBeNone) {
@@ -139,7 +138,7 @@ status: {phase: Deployed}
     const auto policy = answer({"policy", "ns/a", "--from", folder.path().string()});
     EXPECT_EQ(number(policy, "completionTimeoutSeconds"), 0);
     EXPECT_THAT(json::serialize(policy.at("notes")),
-                HasSubstr("a completion time-out of 0 is none"));
+                HasSubstr("a completion timeout of 0 disables the timeout"));
 }
 
 TEST(PolicyLintCommandTest, HasARowForEachFinding) {

@@ -46,7 +46,7 @@ TEST(TuneCommandTest, SaysWhomItIsForAndWhatChangesMeanwhile) {
         outcome.out,
         AllOf(HasSubstr("drain would apply to 2 of 3 selected VMs until 2026-11-30T14:00:00Z"),
               HasSubstr("allowPostCopy true"), HasSubstr("VMs:          shop/web-1, shop/web-2"),
-              HasSubstr("Not applied:  shop/db: policy gold names more labels: 2, this one 1")));
+              HasSubstr("Not applied:  shop/db: policy gold selects more labels: 2 versus 1")));
     EXPECT_THAT(outcome.out, testing::ContainsRegex("slow +2 +allowPostCopy +false +true"));
 }
 
@@ -54,10 +54,10 @@ TEST(TuneCommandTest, ATieIsLostToALowerName) {
     const auto outcome = scoutctl(tried({"--namespace", "shop"}));
 
     EXPECT_EQ(outcome.code, 1) << outcome.err;
-    EXPECT_THAT(outcome.out,
-                AllOf(HasSubstr("virt-scout-tune-20261130-120000"),
-                      HasSubstr("shop/web-1, shop/web-2: policy slow names as many"),
-                      HasSubstr("a --name below it would win"), HasSubstr("Nothing was created")));
+    EXPECT_THAT(outcome.out, AllOf(HasSubstr("virt-scout-tune-20261130-120000"),
+                                   HasSubstr("shop/web-1, shop/web-2: policy slow selects as many"),
+                                   HasSubstr("use a --name that sorts before it"),
+                                   HasSubstr("Nothing was created")));
 }
 
 TEST(TuneCommandTest, MoreLabelsDisplaceFewer) {
@@ -80,8 +80,8 @@ TEST(TuneCommandTest, OneVmNeedsALabelOfItsOwn) {
 
     const auto web = scoutctl(tried({"web-1"}));
     EXPECT_EQ(web.code, 2);
-    EXPECT_THAT(web.err, AllOf(HasSubstr("shop/web-2 would go by the same policy"),
-                               HasSubstr("--selector")));
+    EXPECT_THAT(web.err,
+                AllOf(HasSubstr("shop/web-2 would use the same policy"), HasSubstr("--selector")));
     const auto both = answer(tried({"--namespace", "shop", "--selector", "app=web"}));
     EXPECT_EQ(both.at("vms").as_array().size(), 2U);
 }
@@ -123,7 +123,7 @@ TEST(TuneCommandTest, RefusesWhatCannotBeMade) {
         {tried({"--all", "--completion-timeout", "-1"}), "0 seconds or more"},
         {tried({"--all", "--name", "Drain"}), "expected --name"},
         {tried({"--all", "--name", "virt-scout-move-x"}), "expected --name"},
-        {tried({"--all", "--name", "gold"}), "gold is there already"},
+        {tried({"--all", "--name", "gold"}), "gold already exists"},
         {tried({"--list"}), "expected --end NAME or --list alone"},
         {tune({"--end", "x"}), "expected --end NAME or --list alone"},
         {{"policy", "shop/db", "--for", "2h", "--from", "tune"}, "expected 'policy tune'"}};
