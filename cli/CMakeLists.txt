@@ -9,11 +9,11 @@ scout_library(cli
         cpu/baseline_command.cpp cpu/compare_command.cpp cpu/guest_output.cpp cpu/guests_command.cpp
         cpu/host_documents.cpp cpu/labels_command.cpp cpu/matrix_command.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp
         cpu/node_command.cpp cpu/node_output.cpp cpu/nodes_command.cpp cpu/pair_output.cpp cpu/pair_stream.cpp
-        cpu/profile_command.cpp cpu/profile_output.cpp cpu/render_cluster.cpp cpu/upgrade_impact_command.cpp
+        cpu/profile_command.cpp cpu/profile_output.cpp cpu/upgrade_impact_command.cpp
 
-        diagnosis/commands_debug.cpp diagnosis/commands_records.cpp diagnosis/debug_command.cpp
-        diagnosis/render_records.cpp diagnosis/render_why.cpp diagnosis/stuck_command.cpp diagnosis/why_command.cpp
-        diagnosis/why_details.cpp
+        diagnosis/cause_text.cpp diagnosis/debug_command.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp
+        diagnosis/stuck_command.cpp diagnosis/why_command.cpp diagnosis/why_details.cpp diagnosis/why_history.cpp
+        diagnosis/why_json.cpp diagnosis/why_text.cpp
 
         evacuation/installation.cpp evacuation/pressure_command.cpp evacuation/pressure_report.cpp
         evacuation/protection_command.cpp evacuation/protection_report.cpp
@@ -31,11 +31,11 @@ scout_library(cli
         placement/drain_plan_command.cpp placement/placement_output.cpp placement/placement_query.cpp
         placement/where_all.cpp placement/where_command.cpp placement/where_table.cpp placement/why_not_command.cpp
 
-        policy/commands_policy.cpp policy/commands_tune.cpp policy/policy_command.cpp policy/render_policy.cpp
-        policy/render_tune.cpp
+        policy/number_text.cpp policy/policy_command.cpp policy/policy_lint.cpp policy/policy_tune.cpp
+        policy/tune_output.cpp
 
-        preflight/commands_preflight.cpp preflight/commands_trust.cpp preflight/preflight_command.cpp
-        preflight/probe_command.cpp preflight/render_preflight.cpp preflight/trust_command.cpp
+        preflight/check_query.cpp preflight/preflight_command.cpp preflight/preflight_report.cpp
+        preflight/probe_command.cpp preflight/trust_command.cpp
 
         session/commands.cpp session/selection.cpp session/session.cpp
 
