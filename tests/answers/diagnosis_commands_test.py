@@ -80,7 +80,7 @@ class ClusterTest(AnswerTest):
                 requests.append(self.path)
                 found = respond(self.path.partition("?")[0])
                 body = json.dumps(found or {"kind": "Status", "reason": "NotFound", "code": 404}).encode()
-                self.send_response(200 if found else 404)
+                self.send_response(422 if "watch=" in self.path else 200 if found else 404)  # clients then list
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -122,7 +122,8 @@ class ClusterTest(AnswerTest):
         self.assertIn("without --live", self.scoutctl("why", "old", "--live", *flags, exit_code=2).stderr)
 
     def test_lint_checks_the_cluster(self):
-        policy = {"apiVersion": "migrations.kubevirt.io/v1alpha1", "kind": "MigrationPolicy", "metadata": {"name": "p"},
+        policy = {"apiVersion": "migrations.kubevirt.io/v1alpha1", "kind": "MigrationPolicy",
+                  "metadata": {"name": "p", "uid": "p", "resourceVersion": "1"},
                   "spec": {"selectors": {"virtualMachineInstanceSelector": {"app": "none"}}}}
         flags = self.serve([*load("complete/dump.yaml"), policy])
         self.assertIn("chooses-none", [row["code"] for row in self.answer("policy", "lint", *flags)])

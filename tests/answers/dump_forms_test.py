@@ -93,8 +93,8 @@ class FormTest(AnswerTest):
             wanted = self.scoutctl(*question, "--from", plain, "-o", "json")
             found = self.scoutctl(*question, "--from", source, "-o", "json", stdin=stdin, exit_code=wanted.returncode)
             # Printed commands repeat the source, unless it cannot be read again.
-            again = "--live" if str(source).startswith(("-", "/dev/")) else f"--from {source}"
-            expected = wanted.stdout.replace(f"--from {plain}", again)
+            again = "" if str(source).startswith(("-", "/dev/")) else f" --from {source}"
+            expected = wanted.stdout.replace(f" --from {plain}", again)
             self.assertEqual(json.loads(found.stdout), json.loads(expected))
             self.assertEqual(found.stderr.count("left out"), wanted.stderr.count("left out"), found.stderr)
 
