@@ -130,7 +130,8 @@ class ClusterTest(AnswerTest):
 
     def test_the_contexts_namespace_selects_nothing(self):
         flags = self.serve([])
-        self.assertIn("one choice of VMs", self.scoutctl("policy", "tune", "--for", "2h", "--post-copy", *flags, exit_code=2).stderr)
+        run = self.scoutctl("policy", "tune", "--for", "2h", "--post-copy", *flags, exit_code=2)
+        self.assertIn("one choice of VMs", run.stderr)
         self.assertEqual(self.requests, [])
         self.scoutctl("preflight", "--all", *flags, exit_code=2)
         self.assertEqual(self.requests[-1], f"{QUERY_API}/preflight")
@@ -139,7 +140,8 @@ class ClusterTest(AnswerTest):
 
     def test_preflight_and_probe_take_kubectls_names(self):
         flags = self.serve([])
-        for words, ns in ((["db"], "prod"), (["vm/db"], "prod"), (["vmi/db", "-n", "shop"], "shop"), (["lab/db", "-n", "shop"], "lab")):
+        for words, ns in ((["db"], "prod"), (["vm/db"], "prod"), (["vmi/db", "-n", "shop"], "shop"),
+                          (["lab/db", "-n", "shop"], "lab")):
             self.scoutctl("preflight", *words, *flags, exit_code=2)
             self.assertEqual(self.requests[-1], f"{QUERY_API}/namespaces/{ns}/virtualmachineinstances/db/preflight")
         self.scoutctl("probe", "node/n1", "node/n2", *flags, exit_code=2)
