@@ -80,7 +80,7 @@ class ClusterTest(AnswerTest):
                 requests.append(self.path)
                 found = respond(self.path.partition("?")[0])
                 body = json.dumps(found or {"kind": "Status", "reason": "NotFound", "code": 404}).encode()
-                self.send_response(200 if found else 404)
+                self.send_response(422 if "watch=" in self.path else 200 if found else 404)  # clients then list
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -122,14 +122,16 @@ class ClusterTest(AnswerTest):
         self.assertIn("without --live", self.scoutctl("why", "old", "--live", *flags, exit_code=2).stderr)
 
     def test_lint_checks_the_cluster(self):
-        policy = {"apiVersion": "migrations.kubevirt.io/v1alpha1", "kind": "MigrationPolicy", "metadata": {"name": "p"},
+        policy = {"apiVersion": "migrations.kubevirt.io/v1alpha1", "kind": "MigrationPolicy",
+                  "metadata": {"name": "p", "uid": "p", "resourceVersion": "1"},
                   "spec": {"selectors": {"virtualMachineInstanceSelector": {"app": "none"}}}}
         flags = self.serve([*load("complete/dump.yaml"), policy])
         self.assertIn("chooses-none", [row["code"] for row in self.answer("policy", "lint", *flags)])
 
     def test_the_contexts_namespace_selects_nothing(self):
         flags = self.serve([])
-        self.assertIn("one choice of VMs", self.scoutctl("policy", "tune", "--for", "2h", "--post-copy", *flags, exit_code=2).stderr)
+        run = self.scoutctl("policy", "tune", "--for", "2h", "--post-copy", *flags, exit_code=2)
+        self.assertIn("one choice of VMs", run.stderr)
         self.assertEqual(self.requests, [])
         self.scoutctl("preflight", "--all", *flags, exit_code=2)
         self.assertEqual(self.requests[-1], f"{QUERY_API}/preflight")
@@ -138,7 +140,8 @@ class ClusterTest(AnswerTest):
 
     def test_preflight_and_probe_take_kubectls_names(self):
         flags = self.serve([])
-        for words, ns in ((["db"], "prod"), (["vm/db"], "prod"), (["vmi/db", "-n", "shop"], "shop"), (["lab/db", "-n", "shop"], "lab")):
+        for words, ns in ((["db"], "prod"), (["vm/db"], "prod"), (["vmi/db", "-n", "shop"], "shop"),
+                          (["lab/db", "-n", "shop"], "lab")):
             self.scoutctl("preflight", *words, *flags, exit_code=2)
             self.assertEqual(self.requests[-1], f"{QUERY_API}/namespaces/{ns}/virtualmachineinstances/db/preflight")
         self.scoutctl("probe", "node/n1", "node/n2", *flags, exit_code=2)
