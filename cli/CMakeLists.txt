@@ -36,8 +36,10 @@ scout_library(cli
         preflight/probe_command.cpp preflight/render_preflight.cpp preflight/trust_command.cpp
 
         session/commands.cpp session/selection.cpp session/session.cpp
+
+        setup/doctor_command.cpp setup/doctor_input.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
-    PRIVATE scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
+    PRIVATE scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES
         backend/api_client.cpp backend/fleet_client.cpp

@@ -17,6 +17,7 @@ void add_why_command(Commands& commands);
 void add_stuck_command(Commands& commands);
 void add_protection_command(Commands& commands);
 void add_pressure_command(Commands& commands);
+void add_doctor_command(Commands& commands);
 void add_migrate_command(Commands& commands);
 void add_policy_command(Commands& commands);
 void add_preflight_command(Commands& commands);
@@ -41,7 +42,7 @@ inline constexpr std::array command_list{
     &add_probe_command,   &add_trust_command,      &add_node_command,
     &add_matrix_command,  &add_baseline_command,   &add_upgrade_impact_command,
     &add_compare_command, &add_profile_command,    &add_labels_command,
-    &add_debug_command,   &add_completion_command,
+    &add_debug_command,   &add_doctor_command,     &add_completion_command,
 };
 
 }  // namespace scout::cli

@@ -53,6 +53,7 @@ endfunction()
 foreach(script fleet named_target policies)
     scout_stories(${script} ${script})
 endforeach()
+scout_stories(doctor doctor)
 scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")
 scout_stories(prestop_basics prestop OPTIONS PreStopTest)
 

@@ -18,6 +18,7 @@ LIBRARIES = {
     "pressure": COMMON,
     "cluster": COMMON | {"kube"},
     "fleet": COMMON | {"cluster"},
+    "doctor": COMMON | {"cluster", "fleet", "kube"},
     "preflight": COMMON | {"cluster", "kube", "probe"},
     "libvirt_glue": COMMON | {"documents"},
     "wire": COMMON | {"proto", "documents", "fleet", "cluster"},

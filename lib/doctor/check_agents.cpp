@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/shell_word.h"
+#include "doctor/checks.h"
+#include "doctor/fixes.h"
+
+namespace scout::doctor {
+namespace {
+
+/// A DaemonSet's pod names its node in an affinity until it is scheduled.
+std::string node_of_agent(const Object& pod) {
+    const auto node = text(pod, "/spec/nodeName");
+    return !node.empty() ? node
+                         : text(pod,
+                                "/spec/affinity/nodeAffinity/"
+                                "requiredDuringSchedulingIgnoredDuringExecution/"
+                                "nodeSelectorTerms/0/matchFields/0/values/0");
+}
+
+bool is_node_down(const kube::Node& node) {
+    const auto* ready = kube::find_condition(node.conditions, "Ready");
+    return ready != nullptr && !kube::is_true(ready);
+}
+
+/// By node. A ready pod wins over another one.
+ByName<const Object*> agent_pods(const Installation& installation) {
+    ByName<const Object*> pods;
+    for (const auto* pod : installation.pods(agent_name)) {
+        auto& kept = pods[node_of_agent(*pod)];
+        kept = kept == nullptr || is_ready(*pod) ? pod : kept;
+    }
+    return pods;
+}
+
+/// Whether a node without an agent pod in the input really has none.
+bool has_agent_pods(const Installation& installation, Check& check) {
+    if (!check.has_read("Pod")) {
+        return false;
+    }
+    // Many dumps hold launcher pods only.
+    if (!installation.input.live && installation.pods(agent_name).empty() &&
+        number(*installation.daemon_set, "/status/currentNumberScheduled") > 0) {
+        check.unknown("the dump lacks the agents' pods");
+        return false;
+    }
+    return true;
+}
+
+Fix read_agent_log(const Installation& installation, const Object& pod) {
+    return {.text = "The agent's log shows the cause.",
+            .commands = {
+                installation.kubectl(fmt::format("logs {} --tail 50", shell_word(name_of(pod))))}};
+}
+
+Finding agent_not_ready(const Installation& installation, const std::string& node,
+                        const Object& pod) {
+    const bool scheduled = !text(pod, "/spec/nodeName").empty();
+    auto fix = read_agent_log(installation, pod);
+    fix.text = "The pod's Events and its log show the cause.";
+    if (!scheduled) {
+        fix = {.text = "The agent never preempts a pod. If the node is full, migrate one VM away."};
+    }
+    fix.commands.insert(fix.commands.begin(),
+                        installation.kubectl("describe pod " + shell_word(name_of(pod))));
+    return {.code = scheduled ? "agent-not-ready" : "agent-pending",
+            .message = scheduled ? "The agent is not ready, so the node's VMs are not protected."
+                                 : "The agent cannot be scheduled, so the node's VMs are not "
+                                   "protected.",
+            .nodes = {node},
+            .details = {fmt::format("{}: {}", node, pod_state(pod))},
+            .fix = std::move(fix)};
+}
+
+Finding agent_missing(const Installation& installation, const std::string& node) {
+    Fix fix{.text = "The DaemonSet's Events and node affinity show why it creates no pod.",
+            .commands = {installation.kubectl(fmt::format("describe daemonset {}", agent_name))}};
+    if (installation.input.distribution == Distribution::openshift) {
+        fix = apply_manifests(installation);
+        fix.text =
+            "OpenShift admits the agent only with the SCC that its overlay grants. " + fix.text;
+    }
+    return {.code = "agent-missing",
+            .message = "The node has no agent pod, so its VMs are not protected.",
+            .nodes = {node},
+            .fix = std::move(fix)};
+}
+
+Finding agent_node_down(const Installation& installation, const std::string& node) {
+    return {.code = "agent-node-down",
+            .status = Severity::warning,
+            .message = "The node is not Ready, so its agent was not checked.",
+            .nodes = {node},
+            .fix = Fix{
+                .text = "Repair or remove the node.",
+                .commands = {installation.commands.kubectl("describe node " + shell_word(node))}}};
+}
+
+using ReportedAgents = std::optional<ByName<const fleet::AgentStatus*>>;
+
+/// Checks what the leader knows about an agent whose pod is ready.
+void check_agent_reports(const Installation& installation, const ReportedAgents& reported,
+                         const Object& pod, Check& check) {
+    const auto node = node_of_agent(pod);
+    const auto* agent = reported && reported->contains(node) ? reported->at(node) : nullptr;
+    const auto* config = installation.config;
+    const bool silent =
+        reported ? agent == nullptr || !agent->fresh
+                 : config != nullptr && std::ranges::count(config->nodes_without_agent, node) > 0;
+    if (silent) {
+        auto fix = read_agent_log(installation, pod);
+        fix.text += " Agents must reach the aggregator's Service on port 9286.";
+        check.add({.code = "agent-silent",
+                   .message = "The agent does not report to the aggregator, so the node's VMs are "
+                              "not protected.",
+                   .nodes = {node},
+                   .fix = std::move(fix)});
+    } else if (agent != nullptr && (agent->probe_error || agent->guests_error)) {
+        const auto& error = agent->guests_error ? agent->guests_error : agent->probe_error;
+        check.add({.code = agent->guests_error ? "agent-vms-unread" : "agent-cpu-unread",
+                   .status = Severity::warning,
+                   .message = agent->guests_error ? "The agent cannot read the node's running VMs."
+                                                  : "The agent cannot read the node's CPU.",
+                   .nodes = {node},
+                   .details = {fmt::format("{}: {}", node, error.value_or(""))},
+                   .fix = read_agent_log(installation, pod)});
+    }
+}
+
+Fix align_versions(const Installation& installation) {
+    auto command = installation.kubectl(fmt::format("rollout status daemonset/{}", agent_name));
+    const auto image = image_of(installation.deployment);
+    if (image.empty() || image == image_of(installation.daemon_set)) {
+        return {.text = "Wait until the agents' rollout has finished.", .commands = {command}};
+    }
+    return {.text = "Give the agents the aggregator's image.",
+            .commands = {installation.kubectl(fmt::format("set image daemonset/{} agent={}",
+                                                          agent_name, shell_word(image))),
+                         command}};
+}
+
+void compare_agent_images(const Installation& installation, Check& check) {
+    const auto wanted = image_of(installation.deployment);
+    for (const auto& [node, pod] : agent_pods(installation)) {
+        if (const auto image = text(*pod, "/spec/containers/0/image"); image != wanted) {
+            check.add({.code = "agent-image",
+                       .status = Severity::warning,
+                       .message = fmt::format("The agent's image is {} and the aggregator's is {}, "
+                                              "but both must have the same version.",
+                                              image, wanted),
+                       .nodes = {node},
+                       .fix = align_versions(installation)});
+        }
+    }
+    check.pass(fmt::format("The agents and the aggregator use the image {}.", wanted));
+}
+
+}  // namespace
+
+std::optional<ByName<const fleet::AgentStatus*>> reported_agents(const Input& input) {
+    if (!input.status || !input.status->hears_agents) {
+        return std::nullopt;
+    }
+    ByName<const fleet::AgentStatus*> agents;
+    for (const auto& agent : input.status->agents) {
+        agents.emplace(agent.node, &agent);
+    }
+    return agents;
+}
+
+void check_agents(const Installation& installation, Check& check) {
+    if (installation.daemon_set == nullptr) {
+        check.missing("DaemonSet", agent_name,
+                      {.code = "daemonset-missing",
+                       .message = "The agent's DaemonSet is missing, so no VM is protected.",
+                       .fix = apply_manifests(installation)});
+        return;
+    }
+    const bool has_nodes = check.has_read("Node");
+    const bool has_pods = has_agent_pods(installation, check);
+    const auto pods = agent_pods(installation);
+    const auto reported = reported_agents(installation.input);
+    for (const auto* node : installation.vm_nodes) {
+        const auto& name = node->meta.name;
+        const auto* pod = pods.contains(name) ? pods.at(name) : nullptr;
+        if (is_node_down(*node)) {
+            check.add(agent_node_down(installation, name));
+        } else if (pod != nullptr && is_ready(*pod)) {
+            check_agent_reports(installation, reported, *pod, check);
+        } else if (pod != nullptr) {
+            check.add(agent_not_ready(installation, name, *pod));
+        } else if (has_pods) {
+            check.add(agent_missing(installation, name));
+        }
+    }
+    if (has_nodes && installation.vm_nodes.empty()) {
+        check.add({.code = "no-vm-nodes",
+                   .status = Severity::warning,
+                   .message = "No node has the label kubevirt.io/schedulable, so no agent runs.",
+                   .fix = Fix{.text = "Check that KubeVirt's virt-handler runs on the nodes.",
+                              .commands = {installation.commands.kubectl(
+                                  "get pods -A -l kubevirt.io=virt-handler -o wide")}}});
+    }
+    check.pass(fmt::format("Every node that takes VMs has a ready agent ({} in all).",
+                           installation.vm_nodes.size()));
+}
+
+void check_versions(const Installation& installation, Check& check) {
+    const auto reported = reported_agents(installation.input);
+    if (!reported) {
+        // The other checks report a workload or pods that are absent.
+        if (installation.deployment != nullptr && !installation.pods(agent_name).empty()) {
+            compare_agent_images(installation, check);
+        }
+        return;
+    }
+    const auto& wanted = installation.input.status->version;
+    for (const auto* node : installation.vm_nodes) {
+        const auto& name = node->meta.name;
+        const auto* agent = reported->contains(name) ? reported->at(name) : nullptr;
+        if (agent == nullptr || is_node_down(*node)) {
+            continue;
+        }
+        if (agent->version && *agent->version != wanted) {
+            check.add({.code = "agent-version",
+                       .message = fmt::format("The agent's version is {} and the aggregator's is "
+                                              "{}, but they must be the same.",
+                                              agent->version.value_or(""), wanted),
+                       .nodes = {name},
+                       .fix = align_versions(installation)});
+        } else if (!agent->version) {
+            check.unknown("the agent has not reported its version", align_versions(installation),
+                          {name});
+        }
+    }
+    if (check.has_read("Node")) {
+        check.pass(fmt::format("The aggregator and the agents that report to it have version {}.",
+                               wanted));
+    }
+}
+
+void check_overlay(const Installation& installation, Check& check) {
+    if (installation.daemon_set == nullptr) {
+        return;
+    }
+    const auto distribution = installation.input.distribution;
+    const auto& info = info_of(distribution);
+    const auto path = host_path(*installation.daemon_set, info.moved_volume);
+    if (distribution == Distribution::talos &&
+        !host_path(*installation.daemon_set, "dbus").empty()) {
+        check.add({.code = "overlay-talos-dbus",
+                   .message = "The agent mounts the node's D-Bus, which on Talos only the kubelet "
+                              "may use.",
+                   .fix = apply_manifests(installation)});
+    } else if (path == "/var/lib/containerd/virt-scout" || path == "/var/lib/kubelet/pods") {
+        check.add({.code = "overlay-mismatch",
+                   .status = Severity::warning,
+                   .message = fmt::format("The agent mounts {}, which is the wrong folder on {}.",
+                                          path, info.name),
+                   .fix = apply_manifests(installation)});
+    }
+    check.pass("No mount of the agent conflicts with the distribution.");
+}
+
+}  // namespace scout::doctor

@@ -1,0 +1,473 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`scoutctl doctor` on dumps of an installation from daemonset/, with one thing broken at a time."""
+
+import base64
+import copy
+import functools
+import json
+import operator
+import shlex
+import shutil
+import subprocess
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
+
+import yaml
+from cluster_builder import Cluster, ago, name_of, set_condition
+from harness import AnswerTest
+
+ROOT = Path(__file__).resolve().parents[2]
+AGENT, AGGREGATOR = "virt-scout-agent", "virt-scout-aggregator"
+API = "v1alpha1.query.virt-scout.io"
+NODES = ["n1", "n2", "n3"]
+WEBHOOK_KINDS = ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
+# The kinds that a complete dump lists, even where the cluster has no such objects.
+KINDS = (*WEBHOOK_KINDS, "APIService", "ConfigMap", "CustomResourceDefinition", "DaemonSet", "Deployment", "KubeVirt",
+         "Lease", "Node", "Plugin", "Pod", "ScoutConfig", "Service", "ValidatingAdmissionPolicy",
+         "ValidatingAdmissionPolicyBinding", "VirtualMachineInstance")
+MEMORY, DISKS = ["allocatableMemory.available", "memory.available"], ["imagefs.available", "nodefs.available"]
+DEFAULT_KUBELET = {"hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": MEMORY + DISKS + ["nodefs.inodesFree"]}
+TUNED_KUBELET = {"evictionMaxPodGraceSeconds": 300, "softThresholds": MEMORY + DISKS, "shutdownGraceSeconds": 300,
+                 "hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": ["nodefs.inodesFree"]}
+HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
+
+
+def pem(body):
+    return f"-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----\n"
+
+
+def bundle(*bodies):
+    return base64.b64encode("".join(map(pem, bodies)).encode()).decode()
+
+
+@functools.cache
+def rendered(folder):
+    text = subprocess.check_output(["kubectl", "kustomize", ROOT / "daemonset" / folder], text=True, timeout=120)
+    objects = list(yaml.load_all(text, yaml.CSafeLoader))
+    # kustomize gives these cluster-scoped kinds a namespace, which the API server drops.
+    for each in objects:
+        if each["kind"].startswith("ValidatingAdmissionPolicy"):
+            each["metadata"].pop("namespace", None)
+    return objects
+
+
+class Installed(Cluster):
+    """A healthy installation that protects its one VM, as the controllers and the leader leave it."""
+
+    def __init__(self, folder="base", query_api="query-api"):
+        super().__init__("v1.9.0", evictionStrategy="LiveMigrate")
+        self.nodes(*NODES)
+        self.vmi = self.vm("web", "n1")
+        self.launcher(self.vmi)["spec"]["containers"][0]["lifecycle"] = HOOK
+        self.objects += copy.deepcopy(rendered(folder) + rendered(query_api))
+        self.deployment, self.agents = self.get("Deployment", AGGREGATOR), self.get("DaemonSet", AGENT)
+        self.deployment["status"], self.agents["status"] = {"readyReplicas": 2}, {"currentNumberScheduled": 3}
+        for node in NODES:
+            self.pod_of(self.agents, node)
+        for node in NODES[:2]:
+            self.pod_of(self.deployment, node)
+        self.lead(self.deployment["metadata"]["namespace"])
+        self.config = self.add("virt-scout.io/v1alpha1", "ScoutConfig", "default", None, status={})
+        self.config["spec"] = {"evacuation": {"mode": "act"}}
+        self.config["metadata"]["generation"] = self.config["status"]["observedGeneration"] = 1
+        set_condition(self.config, "InForce", True, 60, reason="Obeyed")
+        set_condition(self.config, "Protecting", True, 60, reason="PreStopHook")
+        self.reports = {node: {"node": node, "version": "0.7.0", "fresh": True, "kubeletConfigRead": True,
+                               "kubelet": dict(TUNED_KUBELET)} for node in NODES}
+        self.status = self.add("query.virt-scout.io/v1alpha1", "AggregatorStatus", "status", None)
+        self.status["status"] = {"version": "0.7.0", "hearsAgents": True, "agents": list(self.reports.values())}
+
+    def pod_of(self, workload, node):
+        template = copy.deepcopy(workload["spec"]["template"])
+        pod = self.add("v1", "Pod", f"{name_of(workload)}-{node}", workload["metadata"]["namespace"])
+        pod["metadata"]["labels"] = template["metadata"]["labels"]
+        pod |= {"spec": template["spec"] | {"nodeName": node}, "status": {"phase": "Running"}}
+        set_condition(pod, "Ready", True, 60)
+
+    def lead(self, namespace):
+        self.lease = self.add("coordination.k8s.io/v1", "Lease", AGGREGATOR, namespace)
+        self.lease["spec"] = {"holderIdentity": f"{AGGREGATOR}-n1_00ff", "renewTime": ago(2)}
+        self.add("v1", "ConfigMap", "virt-scout-ca", namespace, data={"ca.crt": pem("AAAA")})
+        for crd in self.all("CustomResourceDefinition"):
+            crd["status"] = {"conditions": [{"type": "Established", "status": "True"}]}
+        for webhook in self.webhooks():
+            webhook["clientConfig"]["caBundle"] = bundle("AAAA")
+        self.api = self.get("APIService", API)
+        self.api["spec"]["caBundle"] = bundle("AAAA")
+        self.api["status"] = {"conditions": [{"type": "Available", "status": "True"}]}
+
+    def all(self, *kinds):
+        return [o for o in self.objects if o["kind"] in kinds]
+
+    def webhooks(self):
+        return [webhook for each in self.all(*WEBHOOK_KINDS) for webhook in each["webhooks"]]
+
+    def remove(self, kind, name):
+        self.objects.remove(self.get(kind, name))
+
+
+def mark_nodes(cluster, labels=None, annotations=None, **info):
+    for node in [o for o in cluster.objects if o["kind"] == "Node"]:
+        node["status"]["nodeInfo"] |= info
+        node["metadata"]["labels"] |= labels or {}
+        node["metadata"]["annotations"] |= annotations or {}
+
+
+class ApiServer(BaseHTTPRequestHandler):
+    """Serves `server.cluster` one object a page. A replica that is not the leader answers the first status query."""
+
+    def do_GET(self):
+        url, server = urlsplit(self.path), self.server
+        plural, query = url.path.rpartition("/")[2], parse_qs(url.query)
+        if plural in server.failing:
+            self.respond(server.failing[plural], {"kind": "Status", "message": f"no {plural} here"})
+        elif plural == "status":
+            server.status_queries += 1
+            follower = {"hearsAgents": False, "agents": []} if server.status_queries == 1 else {}
+            self.respond(200, server.cluster.status["status"] | follower)
+        else:
+            kind = next(each for each in KINDS if plural in (f"{each.lower()}s", f"{each.lower()[:-1]}ies"))
+            items, at = server.cluster.all(kind), int(query.get("continue", ["0"])[0])
+            more = {"continue": str(at + 1)} if at + 1 < len(items) else {}
+            self.respond(200, {"kind": f"{kind}List", "metadata": more, "items": items[at : at + 1]})
+
+    def respond(self, code, body):
+        self.send_response(code)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+@unittest.skipUnless(shutil.which("kubectl"), "needs kubectl")
+class DoctorTest(AnswerTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = Installed()
+
+    def write(self, unread=()):
+        objects = [o for o in self.cluster.objects if o["kind"] not in unread]
+        empty = {"apiVersion": "v1", "items": []}
+        return self.dump(objects + [empty | {"kind": f"{kind}List"} for kind in KINDS if kind not in unread])
+
+    def expect(self, exit_code, *codes, unread=(), options=()):
+        """Checks the codes of all findings that are not ok, and returns the first finding."""
+        self.report = self.answer("doctor", "--from", self.write(unread), *options, exit_code=exit_code)
+        self.found = [each for each in self.report["findings"] if each["status"] != "ok"]
+        self.assertEqual([each["code"] for each in self.found], list(codes), self.found)
+        for each in self.found:
+            self.assertTrue(each["fix"]["text"], each)
+            self.assertIn(f"`{each['code']}`" if each["code"] != f"{each['check']}-unknown" else f"`{each['check']}`",
+                          (ROOT / "docs/json.md").read_text())
+        return self.found[0] if self.found else None
+
+    def table(self, *options):
+        return self.scoutctl("doctor", "--from", self.write(), *options).stdout
+
+    def apply_patch(self, command, target):
+        """Runs a printed `kubectl patch` on an object of the dump."""
+        words = shlex.split(command)
+        local = ["kubectl", "patch", "--local", "-f", "-", "-o", "json", *words[words.index("--type") :]]
+        target |= json.loads(subprocess.check_output(local, input=json.dumps(target), text=True, timeout=120))
+
+    def test_a_healthy_installation_passes_every_check(self):
+        self.expect(0)
+        self.assertEqual(list(self.report.items())[:5], [
+            ("schema", 1), ("status", "ok"), ("installed", True), ("installedNamespace", "virt-scout"),
+            ("distribution", "other")])
+        self.assertEqual(len(self.report["findings"]), 15)
+        self.assertTrue(self.table().startswith("virt-scout is healthy.\n"))
+        self.assertIn("ok agents-ok\n", self.table("-o", "wide"))
+
+    def test_a_default_installation_has_only_warnings(self):
+        self.cluster.remove("ScoutConfig", "default")
+        self.cluster.kubevirt["spec"] = {}
+        for report in self.cluster.reports.values():
+            report["kubelet"] = DEFAULT_KUBELET
+        off = self.expect(0, "evacuation-off", "cluster-strategy-none", "kubelet-hard-thresholds",
+                          "kubelet-no-shutdown-grace")
+        self.assertEqual(off["fix"]["commands"][0], "kubectl create -f daemonset/scoutconfig.yaml")
+        self.assertEqual(self.found[2]["nodes"], NODES)
+        self.assertTrue(self.table().startswith("virt-scout is healthy, but VM protection is off: 4 warnings.\n"))
+
+    def test_nothing_installed_is_one_finding(self):
+        self.cluster = Cluster()
+        self.cluster.node("n1")
+        mark_nodes(self.cluster, kubeletVersion="v1.33.1+k3s1")
+        commands = self.expect(1, "not-installed")["fix"]["commands"]
+        self.assertEqual(commands[::2], ["kubectl apply -k daemonset/overlays/k3s",
+                                         "kubectl apply -k daemonset/query-api"])
+        self.assertEqual((self.report["installed"], len(self.report["findings"])), (False, 1))
+
+    def test_a_dump_without_workloads_does_not_show_whether_it_is_installed(self):
+        self.cluster = Cluster()
+        self.expect(3, "installation-unknown", unread=["Deployment", "DaemonSet"])
+        self.assertIsNone(self.report["installed"])
+
+    def test_an_unread_kind_is_unknown(self):
+        for kind in sorted({*KINDS, "AggregatorStatus"} - {"Lease", "Plugin"}):
+            with self.subTest(kind):
+                report = self.answer("doctor", "--from", self.write([kind]), exit_code=3)
+                self.assertEqual({each["status"] for each in report["findings"]}, {"ok", "unknown"})
+        self.expect(3, "leader-unknown", "kubelets-unknown", unread=["Lease", "AggregatorStatus"])
+
+    def test_an_unreadable_file_may_hold_what_is_missing(self):
+        self.cluster.remove("Service", AGGREGATOR)
+        (self.folder / "cut.json").write_text('{"apiVersion": "v1", "items": [')
+        report = self.answer("doctor", "--from", self.write(), "--from", "cut.json", exit_code=3)
+        self.assertIn("cut.json", report["findings"][0]["message"])
+
+    def test_a_dump_of_launcher_pods_only_does_not_show_missing_agents(self):
+        self.cluster.objects = [o for o in self.cluster.objects if o["kind"] != "Pod" or "scout" not in name_of(o)]
+        self.expect(3, "agents-unknown")
+
+    def test_each_missing_object_is_reported(self):
+        codes = {"CustomResourceDefinition": "crd-missing", "Service": "service-missing", "ConfigMap": "ca-missing",
+                 "Deployment": "aggregator-missing", "DaemonSet": "daemonset-missing",
+                 "ValidatingAdmissionPolicy": "admission-policy-missing",
+                 "ValidatingAdmissionPolicyBinding": "admission-policy-missing"}
+        for gone in self.cluster.all(*codes):
+            kind, name = gone["kind"], name_of(gone)
+            with self.subTest(kind=kind, name=name):
+                self.cluster = Installed()
+                self.cluster.remove(kind, name)
+                self.assertEqual(self.expect(1, codes[kind])["objects"], [f"{kind}/{name}"])
+
+    def test_a_binding_that_only_warns_is_not_enforced(self):
+        self.cluster.all("ValidatingAdmissionPolicyBinding")[0]["spec"]["validationActions"] = ["Warn"]
+        self.expect(1, "admission-policy-missing")
+
+    def test_only_the_prestop_webhook_is_required(self):
+        for configuration in self.cluster.all(*WEBHOOK_KINDS):
+            webhooks = configuration["webhooks"]
+            for gone in webhooks:
+                with self.subTest(gone["name"]):
+                    configuration["webhooks"] = [each for each in webhooks if each is not gone]
+                    vital = gone["name"].startswith("prestop")
+                    self.expect(*((1, "prestop-webhook-missing") if vital else (0, "webhook-missing")))
+            configuration["webhooks"] = webhooks
+
+    def test_ca_bundles(self):
+        client = self.cluster.webhooks()[0]["clientConfig"]
+        client["caBundle"] = bundle("BBBB", "AAAA")
+        self.expect(0)
+        client["caBundle"] = bundle("BBBB")
+        self.expect(1, "webhook-ca-stale")
+        self.cluster.deployment["spec"]["template"]["spec"]["containers"][0]["args"].append("--tls-cert=/tls/tls.crt")
+        self.expect(0)
+        for each in self.cluster.webhooks():
+            del each["clientConfig"]["caBundle"]
+        del self.cluster.api["spec"]["caBundle"]
+        self.assertEqual(len(self.expect(1, "webhook-ca-missing", "api-service-ca-missing")["objects"]), 4)
+
+    def test_the_query_api(self):
+        set_condition(self.cluster.api, "Available", False, 5, reason="FailedDiscoveryCheck", message="timeout")
+        del self.cluster.status["status"]
+        self.cluster.status["error"] = "HTTP 503"
+        self.assertEqual(self.expect(1, "api-service-unavailable", "kubelets-unknown")["details"],
+                         ["FailedDiscoveryCheck: timeout"])
+        self.assertIn("HTTP 503", self.found[1]["message"])
+        self.cluster.remove("APIService", API)
+        unknown = self.expect(3, "kubelets-unknown", "api-service-missing")
+        self.assertEqual(unknown["fix"]["commands"], ["kubectl apply -k daemonset/query-api"])
+
+    def test_replicas(self):
+        for wanted, ready, exit_code, code in ((2, 1, 0, "aggregator-degraded"), (2, 0, 1, "aggregator-down"),
+                                               (0, 0, 1, "aggregator-down"), (1, 1, 0, "aggregator-single")):
+            self.cluster.deployment["spec"]["replicas"] = wanted
+            self.cluster.deployment["status"]["readyReplicas"] = ready
+            self.expect(exit_code, code)
+
+    def test_the_lease_shows_the_leader_if_another_replica_answered(self):
+        self.cluster.status["status"] |= {"hearsAgents": False, "agents": []}
+        self.expect(3, "kubelets-unknown")
+        healthy = self.cluster.lease["spec"]
+        for change in ({"holderIdentity": ""}, {"holderIdentity": "gone_00ff"}, {"renewTime": ago(3600)}):
+            self.cluster.lease["spec"] = healthy | change
+            self.expect(1, "no-leader", "kubelets-unknown")
+
+    def test_nodes_without_an_agent_are_grouped(self):
+        for node in ("n2", "n3"):
+            self.cluster.remove("Pod", f"{AGENT}-{node}")
+        del self.cluster.node("control-plane")["metadata"]["labels"]["kubevirt.io/schedulable"]
+        self.assertEqual(self.expect(1, "agent-missing")["nodes"], ["n2", "n3"])
+        self.assertIn("  Nodes: n2, n3\n", self.table())
+        for node in ("n2", "n3"):
+            set_condition(self.cluster.get("Node", node), "Ready", "Unknown", 60)
+        self.expect(0, "agent-node-down")
+
+    def test_agents_that_do_not_run(self):
+        pod = self.cluster.get("Pod", f"{AGENT}-n2")
+        set_condition(pod, "Ready", False, 60)
+        pod["status"]["containerStatuses"] = [{"name": "agent", "state": {"waiting": {"reason": "ImagePullBackOff"}}}]
+        self.assertEqual(self.expect(1, "agent-not-ready")["details"], ["n2: ImagePullBackOff"])
+        term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [pod["spec"].pop("nodeName")]}]}
+        required = pod["spec"]["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+        required["nodeSelectorTerms"] = [term]
+        set_condition(pod, "PodScheduled", False, 60, message="Insufficient memory")
+        self.assertEqual(self.expect(1, "agent-pending")["details"], ["n2: not scheduled: Insufficient memory"])
+
+    def test_what_agents_report(self):
+        report = self.cluster.reports["n2"]
+        healthy = dict(report)
+        for change, exit_code, codes in (
+            ({"fresh": False}, 1, ["agent-silent", "kubelets-unknown"]),
+            ({"version": "0.6.0"}, 1, ["agent-version"]),
+            ({"probeError": "no QEMU"}, 0, ["agent-cpu-unread"]),
+            ({"guestsError": "no folder"}, 0, ["agent-vms-unread"]),
+            ({"kubelet": None, "kubeletConfigRead": False, "kubeletError": "403"}, 3, ["kubelet-config-unread"]),
+            ({"kubelet": {"hardThresholds": DISKS, "shutdownGraceSeconds": 300}}, 0, ["kubelet-no-memory-threshold"]),
+            ({"kubelet": TUNED_KUBELET | {"evictionMaxPodGraceSeconds": 0}}, 0, ["kubelet-short-grace"]),
+            ({"kubelet": TUNED_KUBELET | {"handlerStopsWithVms": True}}, 0, ["kubelet-stops-virt-handler"]),
+            ({"kubelet": TUNED_KUBELET | {"shutdownGraceSeconds": 10}}, 0, ["kubelet-short-shutdown-grace"]),
+        ):
+            with self.subTest(change):
+                report.clear()
+                report |= healthy | change
+                self.assertEqual(self.expect(exit_code, *codes)["nodes"], ["n2"])
+
+    def test_without_the_status_query_objects_show_silent_and_old_agents(self):
+        self.cluster.config["status"]["nodesWithoutAgent"] = ["n2"]
+        self.cluster.get("Pod", f"{AGENT}-n3")["spec"]["containers"][0]["image"] = "virt-scout:0.5.0"
+        self.expect(1, "agent-silent", "kubelets-unknown", "agent-image", unread=["AggregatorStatus"])
+
+    def test_the_scoutconfig(self):
+        config = self.cluster.config
+        config["spec"]["evacuation"]["patienceSeconds"] = 1
+        self.assertIn("patienceSeconds", self.expect(1, "config-rejected")["details"][0])
+        config["spec"]["evacuation"] = {"mode": "observe"}
+        self.apply_patch(self.expect(0, "evacuation-off")["fix"]["commands"][0], config)
+        self.expect(0)
+        set_condition(config, "Protecting", False, 5, reason="NoAgent", message="no agent")
+        self.expect(1, "not-protecting", "vm-no-mechanism")
+        set_condition(config, "Protecting", True, 5, reason="PreStopHook")
+        config["metadata"]["generation"] = 2
+        self.expect(3, "config-unknown", "evacuation-unknown")
+        config["metadata"]["name"] = "mine"
+        self.expect(0, "config-ignored", "evacuation-off")
+
+    def test_kubevirt_versions(self):
+        for version, *expected in (("v1.6.0", 0), ("v1.5.2", 1, "kubevirt-too-old"), ("v1.30.0", 0, "kubevirt-too-new"),
+                                   ("latest", 3, "kubevirt-unknown")):
+            self.cluster.kubevirt["status"] |= {"observedKubeVirtVersion": version, "operatorVersion": version}
+            self.expect(*expected)
+        self.cluster.remove("KubeVirt", "kubevirt")
+        self.expect(0, "kubevirt-missing")
+
+    def test_a_launcher_without_the_hook_needs_a_migration_or_the_gate(self):
+        del self.cluster.launcher(self.cluster.vmi)["spec"]["containers"][0]["lifecycle"]
+        configuration = self.cluster.kubevirt["spec"]["configuration"]
+        for gates in ([], ["Snapshot"]):
+            self.cluster.kubevirt["spec"] = {"configuration": configuration | {
+                "developerConfiguration": {"featureGates": gates} if gates else {}}}
+            migrate, patch = self.expect(0, "vm-needs-hook")["fix"]["commands"]
+            self.assertEqual(migrate, "scoutctl migrate prod/web")
+            self.apply_patch(patch, self.cluster.kubevirt)
+            self.assertEqual(self.cluster.kubevirt["spec"]["configuration"]["developerConfiguration"]["featureGates"],
+                             [*gates, "Plugins"])
+        self.expect(0, "plugin-missing", "vm-needs-hook")
+        hooks = [{"socket": "/var/run/kubevirt/plugins/virt-scout.sock"}]
+        self.cluster.add("plugin.kubevirt.io/v1alpha1", "Plugin", "virt-scout", None, spec={"nodeHooks": hooks})
+        self.expect(0)
+        self.cluster.kubevirt["status"]["observedKubeVirtVersion"] = "v1.8.4"
+        self.assertEqual(len(self.expect(0, "vm-needs-hook")["fix"]["commands"]), 1)
+
+    def test_eviction_strategies(self):
+        self.cluster.kubevirt["spec"] = {}
+        self.apply_patch(self.expect(0, "cluster-strategy-none")["fix"]["commands"][0], self.cluster.kubevirt)
+        self.cluster.vmi["spec"]["evictionStrategy"] = "None"
+        self.assertEqual(self.expect(0, "vm-strategy-none")["objects"], ["prod/web"])
+
+    def test_hyperconverged_is_patched_instead_of_kubevirt(self):
+        self.cluster.kubevirt["metadata"] |= {"name": "kubevirt-kubevirt-hyperconverged", "namespace": "openshift-cnv"}
+        self.cluster.kubevirt["spec"] = {}
+        del self.cluster.launcher(self.cluster.vmi)["spec"]["containers"][0]["lifecycle"]
+        target = "-n openshift-cnv hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged"
+        hook = self.expect(0, "vm-needs-hook", "cluster-strategy-none")
+        self.assertIn(f"kubectl annotate {target} kubevirt.kubevirt.io/jsonpatch=", hook["fix"]["commands"][1])
+        self.assertEqual(self.found[1]["fix"]["commands"], [
+            f"""kubectl patch {target} --type merge -p '{{"spec":{{"evictionStrategy":"LiveMigrateIfPossible"}}}}'"""])
+
+    def test_each_distribution_gets_its_overlay_and_kubelet_settings(self):
+        for name, marks, folder, without_overlay, place in (
+            ("kubeadm", {"annotations": {"kubeadm.alpha.kubernetes.io/cri-socket": "x"}}, "kubeadm", None, ()),
+            ("k3s", {"kubeletVersion": "v1.33.1+k3s1"}, "k3s", "overlay-mismatch", ()),
+            ("rke2", {"kubeletVersion": "v1.33.1+rke2r1"}, "rke2", "overlay-mismatch", ()),
+            ("harvester", {"kubeletVersion": "v1.33.1+rke2r1", "osImage": "Harvester v1.6.0"}, "harvester",
+             "overlay-mismatch", ()),
+            ("talos", {"osImage": "Talos (v1.11.0)"}, "talos", "overlay-talos-dbus",
+             ("machine", "kubelet", "extraConfig")),
+            ("openshift", {"labels": {"node.openshift.io/os_id": "rhcos"}}, "openshift", "overlay-mismatch",
+             ("spec", "kubeletConfig")),
+            ("k0s", {"kubeletVersion": "v1.33.1+k0s"}, "kubelet-root", "overlay-mismatch",
+             ("spec", "workerProfiles", 0, "values")),
+            ("gke", {"kubeletVersion": "v1.33.1-gke.1035000"}, "gke", None, ()),
+        ):
+            with self.subTest(name):
+                self.cluster = Installed()
+                mark_nodes(self.cluster, **marks)
+                self.expect(int(name == "talos"), *filter(None, [without_overlay]))
+                self.cluster = Installed(f"overlays/{folder}")
+                mark_nodes(self.cluster, **marks)
+                self.cluster.remove("Service", AGGREGATOR)
+                self.cluster.reports["n1"]["kubelet"] = DEFAULT_KUBELET | {"shutdownGraceSeconds": 300}
+                fix = self.expect(1, "service-missing", "kubelet-hard-thresholds")["fix"]
+                self.assertEqual(fix["commands"], [f"kubectl apply -k daemonset/overlays/{folder}"])
+                self.assertEqual(self.report["distribution"], name)
+                config = functools.reduce(operator.getitem, place, yaml.safe_load(self.found[1]["fix"]["config"]))
+                self.assertEqual(sorted(config["evictionSoft"]), sorted(MEMORY + DISKS))
+
+    def test_another_namespace_is_found_and_its_fix_keeps_it(self):
+        self.cluster = Installed("overlays/namespace", "overlays/namespace/query-api")
+        self.expect(0)
+        self.expect(0, options=["-n", "infra-virt-scout"])
+        wrong = self.expect(1, "wrong-namespace", options=["-n", "shop"])
+        self.assertIn("doctor -n infra-virt-scout", wrong["fix"]["commands"][0])
+        self.cluster.api["spec"]["service"]["namespace"] = "virt-scout"
+        self.cluster.remove("Service", AGGREGATOR)
+        fix = self.expect(1, "service-missing", "api-service-wrong-service")["fix"]
+        self.assertEqual(fix["commands"], ["kubectl apply -k daemonset/overlays/namespace"])
+        self.assertIn("registry.example/virt-scout", fix["text"])
+
+    def test_names_stay_text(self):
+        pod = self.cluster.get("Pod", f"{AGENT}-n2")
+        pod["metadata"]["name"] = "a; b\x1b[2J"
+        set_condition(pod, "Ready", False, 60)
+        self.assertIn("describe pod INVALID_NAME", self.expect(1, "agent-not-ready")["fix"]["commands"][0])
+        self.cluster.reports["n1"]["probeError"] = "\x1b[2J"
+        self.assertNotIn("\x1b", self.table())
+
+    def test_a_cluster_is_read_page_by_page_and_its_leader_is_asked(self):
+        server = self.enterContext(HTTPServer(("127.0.0.1", 0), ApiServer))
+        server.cluster, server.failing, server.status_queries = self.cluster, {"plugins": 404}, 0
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        (self.folder / "config").write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "c",
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}],
+            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "shop"}}],
+            "users": [{"name": "u", "user": {}}]}))
+
+        def first(exit_code, *options):
+            return self.answer("doctor", "--kubeconfig", "config", *options, exit_code=exit_code)["findings"][0]
+
+        self.assertEqual((first(0)["status"], server.status_queries), ("ok", 2))
+        self.assertEqual((first(3, "--live")["code"], server.status_queries), ("kubelets-unknown", 2))
+        for plural, code in (("status", 404), ("services", 403), ("nodes", 403)):
+            server.failing = {plural: code}
+            self.assertIn(f"no {plural} here", first(3)["message"])
+        server.failing = {"nodes": 401}
+        self.scoutctl("doctor", "--kubeconfig", "config", exit_code=2)
+
+    def test_bad_input_is_an_error(self):
+        for options in (["--from", "absent.json"], ["--from", self.write(), "--live"], ["-n", "a/b"]):
+            self.assertEqual(self.scoutctl("doctor", *options, exit_code=2).stdout, "")
+
+
+if __name__ == "__main__":
+    unittest.main()
