@@ -39,9 +39,9 @@ scout_library(cli
 
         session/commands.cpp session/selection.cpp session/session.cpp
 
-        setup/collect_command.cpp
+        setup/collect_command.cpp setup/doctor_command.cpp setup/doctor_input.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
-    PRIVATE scout::collect scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
+    PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES
         backend/api_client.cpp backend/fleet_client.cpp

@@ -255,10 +255,10 @@ std::string pressure_notes(const PressureListing& answer, bool has_disk_order,
         out += prose(fmt::format("{}: {}", some_names(nodes, style), remark), style);
     }
     for (const auto& note : answer.notes) {
-        out += prose("Note: " + note, style);
+        out += prose("note: " + note, style);
     }
     if (has_disk_order) {
-        out += prose(fmt::format("Note: {}", migration::filesystem_order_caveat), style);
+        out += prose(fmt::format("note: {}", migration::filesystem_order_caveat), style);
     }
     return out.empty() ? out : "\n" + out;
 }

@@ -245,7 +245,7 @@ std::string protection_notes(const ProtectionListing& answer, const TableStyle& 
         const bool general = note.starts_with("a VM's memory usage") ||
                              note.starts_with("target nodes are not checked");
         if (style.wide || (timed && !general)) {
-            out += prose("Note: " + note, style);
+            out += prose("note: " + note, style);
         }
     }
     if (!style.wide) {

@@ -22,8 +22,7 @@ constexpr const char* install_advice =
     "if virt-scout is installed, kubectl create -f daemonset/scoutconfig.yaml and then: ";
 constexpr const char* agent_advice = "check virt-scout's agent on its node";
 constexpr const char* read_settings_advice =
-    "read these kinds too: kubectl get "
-    "scoutconfigs,plugins.plugin.kubevirt.io,namespaces,migrationpolicies -A -o yaml";
+    "use a dump that includes scoutconfigs and plugins: scoutctl collect -o FILE";
 
 /// The leader creates the Plugin only in mode act, so it stands in for a missing ScoutConfig.
 std::optional<StopHolder> mode_obstacle(const EvacuationRules& rules, bool has_config,
@@ -157,7 +156,7 @@ StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* lau
     }
     if (launcher == nullptr) {
         return {.why = "its launcher pod was not read, so it is not known to have the preStop hook",
-                .advice = "read these kinds too: kubectl get pods -A -o yaml"};
+                .advice = "use a dump that includes pods: scoutctl collect -o FILE"};
     }
     return without_any_hook(*launcher);
 }

@@ -117,7 +117,8 @@ std::string ProtectionRules::what_to_read(const VmSurroundings& around) const {
     if (around.space == nullptr && by_namespaces_) {
         kinds += (kinds.empty() ? "" : ",") + std::string{"namespaces"};
     }
-    return kinds.empty() ? kinds : "read these kinds too: kubectl get " + kinds + " -A -o yaml";
+    return kinds.empty() ? kinds
+                         : "use a dump that includes " + kinds + ": scoutctl collect -o FILE";
 }
 
 StopHolder ProtectionRules::holder_of(const kube::Vmi& vmi, const VmSurroundings& around) const {

@@ -120,7 +120,7 @@ void StuckJudge::judge_stale_mark() {
                               ? set(StuckState::stale_mark, "KubeVirt to create the first VMIM",
                                     advice_to_cancel("see virt-controller's log"))
                               : set(StuckState::stale_mark, "unknown: no migrations were read",
-                                    "read the VMIMs too (kubectl get vmims -A); " +
+                                    "use a dump that includes vmims (scoutctl collect -o FILE); " +
                                         advice_to_cancel("a migration may be in progress")));
         return;
     }
