@@ -54,7 +54,7 @@ TEST(ProtectionCommandTest, TellsOfTheRealDump) {
     EXPECT_EQ(web.at("budgetSeconds"), 45);
     EXPECT_EQ(web.at("memoryBytes"), 134217728);
     EXPECT_THAT(std::string(web.at("why").as_string()), HasSubstr("no ScoutConfig was read"));
-    EXPECT_THAT(std::string(web.at("advice").as_string()), HasSubstr("kubectl get scoutconfigs"));
+    EXPECT_THAT(std::string(web.at("advice").as_string()), HasSubstr("includes scoutconfigs"));
     const auto fixed = answer({"protection", "shop/nomig-1", "--from", live}).at("vms").at(0);
     EXPECT_THAT(std::string(fixed.at("why").as_string()), HasSubstr("DisksNotLiveMigratable"));
 }
@@ -74,7 +74,7 @@ TEST(ProtectionCommandTest, TellsWhichWouldBeMovedAndWhatHelpsTheOthers) {
     EXPECT_THAT(table.out, HasSubstr("virt-scout.io/launcher-grace-seconds: \"187\""));
     EXPECT_THAT(table.out, HasSubstr("LiveMigrate (cluster)"));
     EXPECT_THAT(table.out, HasSubstr("no live agent reports"));
-    EXPECT_THAT(table.out, HasSubstr("Note: a VM's memory usage"));
+    EXPECT_THAT(table.out, HasSubstr("note: a VM's memory usage"));
 }
 
 TEST(ProtectionCommandTest, ADumpWithoutTheGateOrAScoutConfigIsUnknown) {
@@ -104,7 +104,7 @@ TEST(PressureCommandTest, WithoutAgentsOnlyWhatKubeletsSaidIsTold) {
     const auto table = scoutctl({"pressure", "--from", "pressed"});
     EXPECT_EQ(table.code, 0) << table.err;
     EXPECT_THAT(table.out, HasSubstr("MemoryPressure is True since 2026-03-02T09:58:30Z"));
-    EXPECT_THAT(table.out, HasSubstr("Note: kubelet eviction thresholds"));
+    EXPECT_THAT(table.out, HasSubstr("note: kubelet eviction thresholds"));
     EXPECT_EQ(scoutctl({"pressure", "n9", "--from", "pressed"}).code, 2);
     EXPECT_EQ(scoutctl({"pressure", "n/1", "--from", "pressed"}).code, 2);
 }

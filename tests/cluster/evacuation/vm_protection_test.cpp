@@ -124,7 +124,7 @@ const std::vector<Row> obstacles{
     {"nothing", [](auto&) {}, ProtectionVerdict::guarded, "45 s", ""},
     {"no gate, and its launcher was not read",
      [](auto& all) { all.kubevirts.front().feature_gates.clear(); }, ProtectionVerdict::unknown,
-     "its launcher pod was not read", "kubectl get pods"},
+     "its launcher pod was not read", "a dump that includes pods"},
     {"the gate is listed as off",
      [](auto& all) {
          all.kubevirts.front().disabled_feature_gates = {SharedText{"Plugins"}};
@@ -210,13 +210,13 @@ const std::vector<Row> obstacles{
     {"nodes are not known", [](auto& all) { all.nodes.clear(); }, ProtectionVerdict::guarded,
      "45 s", ""},
     {"no KubeVirt object", [](auto& all) { all.kubevirts.clear(); }, ProtectionVerdict::unknown,
-     "the KubeVirt object", "kubectl get kubevirts -A"},
+     "the KubeVirt object", "a dump that includes kubevirts"},
     {"no KubeVirt object, whose strategy would count",
      [](auto& all) {
          all.kubevirts.clear();
          all.vmis.front().eviction_strategy = {};
      },
-     ProtectionVerdict::unknown, "the VMI has no evictionStrategy", "kubectl get kubevirts -A"},
+     ProtectionVerdict::unknown, "the VMI has no evictionStrategy", "a dump that includes kubevirts"},
     {"strategy of the cluster",
      [](auto& all) {
          all.vmis.front().eviction_strategy = {};
@@ -302,7 +302,7 @@ const std::vector<Row> obstacles{
          all.policies.front().selectors = {.space = {{"env", "slow"}}, .vmi = {}};
      },
      ProtectionVerdict::unknown, "a policy may select it by namespace labels",
-     "kubectl get namespaces -A"},
+     "a dump that includes namespaces"},
     {"given up too early", [](auto& all) { escalate(all, "none"); }, ProtectionVerdict::too_big,
      "aborted by KubeVirt", "or set spec.evacuation.escalation in the ScoutConfig"},
     {"the same, which escalation saves", [](auto& all) { escalate(all, "pause"); },

@@ -88,7 +88,7 @@ TEST(StuckTest, WhereNoMigrationsWereReadNoneIsMissed) {
     answer = asked(marked(), {.moves_known = false, .now = noon});
     EXPECT_EQ(answer.state, StuckState::stale_mark);
     EXPECT_EQ(answer.waiting_for, "unknown: no migrations were read");
-    EXPECT_THAT(answer.advice, HasSubstr("kubectl get vmims"));
+    EXPECT_THAT(answer.advice, HasSubstr("a dump that includes vmims"));
 }
 
 TEST(StuckTest, MoveInBackOffIsStillAMarkLeftBehind) {
