@@ -273,7 +273,7 @@ class UnknownTest(TwoNodes):
                          ("pending", True, None))
         said = self.table("migrate", VM, "--dry-run", exit_code=3)
         self.assertIn("\nunknown: ", said)
-        self.assertNotRegex(said.split("note:")[0], "pending|wait|given up|fail|cannot take")
+        self.assertNotRegex(said.split("note:")[0], "pending|wait|given up|fail|cannot accept")
 
     def test_an_unknown_node(self):
         self.pod["spec"]["nodeSelector"]["added.example/by-a-webhook"] = "true"
@@ -362,7 +362,7 @@ class VersionTest(TwoNodes):
                                       ("v1.9.0", "MigrationStallDetection", True),
                                       ("v1.8.4", "MigrationStallDetection", False)):
             self.install(version, gate)
-            self.assertEqual("is not obeyed" not in self.table("policy", VM), obeyed, (version, gate))
+            self.assertEqual("maxDowntimeMs has no effect" not in self.table("policy", VM), obeyed, (version, gate))
 
 
 class CompletionTimeoutTest(AnswerTest):

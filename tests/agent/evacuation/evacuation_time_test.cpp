@@ -99,7 +99,7 @@ TEST_F(EvacuationTimeTest, WhereVirtHandlerStopsWithTheNodeNobodyIsHeldNorMoved)
     say("pa", marked("a"));
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler with it"));
+    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler is presumably stopping too"));
     EXPECT_THAT(steps, ElementsAre("read-vmi"));
     evacuations->node_stays();
     say("pb", marked("b"));
@@ -114,7 +114,7 @@ TEST_F(EvacuationTimeTest, WhereNobodyWaitsForPodsNobodyIsHeldNorMoved) {
     say("pa", marked("a"));
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler with it"));
+    EXPECT_THAT(reason_of("pa"), HasSubstr("virt-handler is presumably stopping too"));
     EXPECT_THAT(steps, ElementsAre("read-vmi"));
 }
 
@@ -253,7 +253,7 @@ TEST_F(EvacuationTimeTest, GuestThatWritesTooFastIsMovedByAPolicyOfItsOwnWhereTh
             EXPECT_THAT(steps,
                         ElementsAre("read-vmi", "list-moves", "escalate", "dry-run", "evict"));
         } else {
-            EXPECT_THAT(reason_of("p1"), HasSubstr("does not end"));
+            EXPECT_THAT(reason_of("p1"), HasSubstr("would not converge"));
             EXPECT_THAT(steps, testing::Not(Contains("evict")));
         }
     }
@@ -277,7 +277,7 @@ TEST_F(EvacuationTimeTest, OnlyADirtyRateMeasuredSinceTheStopCounts) {
     numbers.dirty_rate_start = 900;
     live(10s);
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("p1"), HasSubstr("does not end"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("would not converge"));
     EXPECT_FALSE(evacuations->take_dirty_rate_turn("p1")) << "it is over";
 }
 
@@ -461,7 +461,7 @@ TEST_F(EvacuationTimeTest, WhereTheEvacuationThatIsThereWaitsTooLongOneOfOursTak
         } else {
             EXPECT_THAT(steps,
                         ElementsAre("read-vmi", "cancel-mark", "delete-move", "create-move"));
-            EXPECT_THAT(reason_of("p1"), HasSubstr("migration ours-2 is under way"));
+            EXPECT_THAT(reason_of("p1"), HasSubstr("migration ours-2 is in progress"));
         }
     }
 }
