@@ -21,9 +21,11 @@ scout_library(aggregator GRPC
         preflight/preflight_objects.cpp preflight/preflight_service.cpp preflight/preflight_side.cpp
         pressure/launcher_standings.cpp pressure/pressure_events.cpp pressure/pressure_relief.cpp
         pressure/relief_view.cpp
-        query/cause_stories.cpp query/cluster_answers.cpp query/cluster_questions.cpp query/event_stream.cpp
-        query/fleet_service.cpp query/guest_wishes.cpp query/move_answers.cpp query/placement.cpp query/queries.cpp
-        query/query_api.cpp query/query_failures.cpp query/query_paths.cpp
+        query/cause_stories.cpp query/cluster_questions.cpp query/cpu_queries.cpp query/diagnosis_queries.cpp
+        query/evacuation_queries.cpp query/event_stream.cpp query/fleet_service.cpp query/guest_wishes.cpp
+        query/move_answers.cpp query/placement.cpp query/placement_queries.cpp query/preflight_queries.cpp
+        query/queries.cpp query/query.cpp query/query_api.cpp query/query_failures.cpp query/query_inputs.cpp
+        query/query_paths.cpp
         registry/document_nodes.cpp registry/fleet_matrix.cpp registry/messages.cpp registry/node.cpp
         registry/registry.cpp registry/snapshot_file.cpp registry/snapshot_messages.cpp
         runtime/cluster_objects.cpp runtime/leader_call.cpp runtime/live_settings.cpp runtime/loop_share.cpp

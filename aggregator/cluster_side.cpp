@@ -67,12 +67,14 @@ void ClusterSide::check_crossings(wire::Endpoint listen, BlockingPool& pool,
     const auto* map = parts.levels.map;
     parts.preflight = std::make_unique<PreflightSide>(
         loop_,
-        PreflightSide::Sources{*parts.answers, parts.objects, parts.transport, parts.elector,
-                               parts.events, metrics, pool, clock_},
+        PreflightSide::Sources{parts.objects, parts.transport, parts.elector, parts.events, metrics,
+                               pool, clock_},
         std::make_shared<PreflightChecker>(parts.access, parts.space,
                                            map == nullptr ? std::nullopt : std::optional{*map}),
         std::move(listen));
-    answer_users(*parts.preflight);
+    parts.answers->use_preflight(
+        {.check = std::bind_front(&PreflightSide::answer_check, parts.preflight.get()),
+         .probe = std::bind_front(&PreflightSide::answer_probe, parts.preflight.get())});
 }
 
 EvacuationDesk& ClusterSide::move_vms() {

@@ -5,7 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "aggregator/query/cluster_answers.h"
+#include "aggregator/query/placement_queries.h"
+#include "aggregator/query/query_paths.h"
 #include "bench/fleet.h"
 #include "bench/fleet_objects.h"
 #include "bench/report.h"
@@ -104,11 +105,13 @@ cluster::Objects make_cluster(const Size& size) {
     return objects;
 }
 
-aggregator::ClusterQuestion question(const cluster::Objects& objects) {
-    aggregator::ClusterQuestion asked;
-    asked.question.kind = aggregator::Question::Kind::vmi_where;
-    asked.question.space = "shop";
-    asked.question.name = "vm-0";
+aggregator::QueryInputs question(const cluster::Objects& objects) {
+    aggregator::QueryInputs asked;
+    asked.question =
+        aggregator::parse_question(
+            "/apis/query.virt-scout.io/v1alpha1/namespaces/shop/virtualmachineinstances/vm-0/where",
+            "")
+            .value();
     asked.question.may_see_nodes = true;
     asked.map = std::make_shared<const migration::CpuMap>(bench::make_map());
     for (const auto& node : objects.nodes) {
@@ -123,7 +126,7 @@ aggregator::ClusterQuestion question(const cluster::Objects& objects) {
 bool measure_one() {
     auto asked = question(make_cluster({.nodes = 5'000, .classes = 40, .vms = 1}));
     std::string answer;
-    const auto respond = [&] { answer = aggregator::respond(asked).value_or(""); };
+    const auto respond = [&] { answer = aggregator::respond_vmi_where(asked).value_or(""); };
     const double by_node = bench::best_cpu_seconds(runs, respond);
     asked.question.options.emplace("grouped", "true");
     const double grouped = bench::best_cpu_seconds(runs, respond);

@@ -10,7 +10,6 @@
 #include "aggregator/preflight/preflight_service.h"
 #include "base/async/lasting_task.h"
 #include "base/crypto/certificate_facts.h"
-#include "base/logging.h"
 #include "preflight/judge.h"
 
 namespace scout::aggregator {
@@ -27,7 +26,7 @@ prometheus::Gauge& gauge(prometheus::Registry& registry, const char* name, const
     return prometheus::BuildGauge().Name(name).Help(help).Register(registry).Add({});
 }
 
-Result<preflight::Wish> wish_of(const Question& question) {
+preflight::Wish wish_of(const Question& question) {
     preflight::Wish wish{.space = question.space};
     if (!question.name.empty()) {
         wish.names = {question.name};
@@ -41,10 +40,6 @@ Result<preflight::Wish> wish_of(const Question& question) {
             wish.target_space = value;
         } else if (key == "throughput") {
             wish.throughput = value == "true";
-        } else if (key != "timeout") {
-            return fail(Errc::invalid,
-                        "unknown parameter " + log_value(key) +
-                            ": expected to, labelSelector, targetNamespace, throughput");
         }
     }
     return wish;
@@ -174,19 +169,15 @@ Task<Result<WrittenReport>> PreflightSide::check(bool for_status, preflight::Wis
     co_return checked;
 }
 
-Task<Result<std::string>> PreflightSide::answer(Question question) {
-    if (question.kind != Question::Kind::preflight && question.kind != Question::Kind::probe) {
-        co_return co_await sources_.others.answer(std::move(question));
-    }
+Task<Result<std::string>> PreflightSide::answer_check(Question question) {
+    auto wish = wish_of(question);
+    auto checked = co_await check(false, std::move(wish));
+    co_return checked ? Result<std::string>{std::move(checked->json)} : fail(checked.error());
+}
+
+Task<Result<std::string>> PreflightSide::answer_probe(Question question) {
     const auto wish = wish_of(question);
-    if (!wish) {
-        co_return fail(wish.error());
-    }
-    if (question.kind == Question::Kind::preflight) {
-        auto checked = co_await check(false, *wish);
-        co_return checked ? Result<std::string>{std::move(checked->json)} : fail(checked.error());
-    }
-    std::function work = [from = question.name, to = wish->url, throughput = wish->throughput](
+    std::function work = [from = question.name, to = wish.url, throughput = wish.throughput](
                              const PreflightChecker& checker, const Budget& budget) {
         return checker.probe(from, to, throughput, budget);
     };

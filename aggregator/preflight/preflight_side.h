@@ -23,10 +23,9 @@ namespace scout::aggregator {
 
 /// All that the aggregator does for moves between clusters. Checks run on threads of their own, two
 /// at once, so that agents wait for none. Loop thread; its sources outlive it.
-class PreflightSide final : public Questions {
+class PreflightSide final {
 public:
     struct Sources {
-        Questions& others;  ///< answers what is not of pre-flight
         ClusterObjects& objects;
         kube::Transport& transport;
         const kube::LeaderElector& elector;
@@ -43,8 +42,9 @@ public:
     /// After the scope is closed; waits a moment for checks to give up.
     void stop();
 
-    [[nodiscard]] Task<Result<std::string>> answer(Question question) override;
-    [[nodiscard]] bool hears_agents() const override { return sources_.others.hears_agents(); }
+    /// The handlers of the `preflight` and `probe` queries.
+    [[nodiscard]] Task<Result<std::string>> answer_check(Question question);
+    [[nodiscard]] Task<Result<std::string>> answer_probe(Question question);
 
 private:
     template <class T>

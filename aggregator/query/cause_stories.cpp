@@ -8,13 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "aggregator/diagnosis/watched_cause.h"
 #include "base/text/duration.h"
 
 namespace scout::aggregator {
 namespace {
-
-using Kind = Question::Kind;
 
 constexpr std::chrono::milliseconds why_events_limit{2000};
 constexpr auto events_unread =
@@ -75,21 +75,12 @@ void hide_nodes(cluster::CauseStory& story, std::vector<std::string> more) {
 
 }  // namespace
 
-Task<Result<cluster::CauseStory>> CauseStories::tell(Question question) const {
-    if (auto vmis = kube::expect_readable(sources_.vmis, "VMIs"); !vmis) {
-        co_return fail(std::move(vmis.error()));
+void CauseStories::redact(cluster::CauseStory& story, const Question& question) const {
+    if (!question.may_see_nodes) {
+        const auto slash = story.vmi.find('/') + 1;
+        const auto vmi = sources_.vmis.find(question.space, story.vmi.substr(slash));
+        hide_nodes(story, nodes_of(vmi.get()));
     }
-    if (auto pods = kube::expect_readable(sources_.launchers, "launcher pods"); !pods) {
-        co_return fail(std::move(pods.error()));
-    }
-    auto telling = question.kind == Kind::pod_why ? of_pod(question) : of_vmi(question);
-    auto story = co_await std::move(telling);
-    if (story && !question.may_see_nodes) {
-        const auto slash = story->vmi.find('/') + 1;
-        const auto vmi = sources_.vmis.find(question.space, story->vmi.substr(slash));
-        hide_nodes(*story, nodes_of(vmi.get()));
-    }
-    co_return story;
 }
 
 /// Of one that runs and ends the cause is told, else the last end that is kept: for that all was
@@ -108,7 +99,7 @@ Task<Result<cluster::CauseStory>> CauseStories::of_vmi(Question question) const 
             end = sources_.history.last_end(question.space, question.name);
         }
     } else if (end == nullptr && story.moves.empty()) {
-        co_return fail(nothing_known(question));
+        co_return fail(nothing_known("VMI", question));
     }
     const bool unread =
         !story.answer.evidence.empty() && story.answer.evidence.front() == events_unread;
@@ -118,6 +109,7 @@ Task<Result<cluster::CauseStory>> CauseStories::of_vmi(Question question) const 
             story.answer.evidence.emplace_back(events_unread);
         }
     }
+    redact(story, question);
     co_return story;
 }
 
@@ -133,8 +125,9 @@ Task<Result<cluster::CauseStory>> CauseStories::of_pod(Question question) const 
         const auto vmi = sources_.vmis.find(question.space, pod->vmi_name);
         co_await judge_now(&story, pod.get(), vmi.get());
     } else {
-        co_return fail(nothing_known(question));
+        co_return fail(nothing_known("launcher pod", question));
     }
+    redact(story, question);
     co_return story;
 }
 
@@ -189,13 +182,13 @@ void CauseStories::take_end(cluster::CauseStory& story, const KeptEnd& end) cons
     story.answer = end.answer;
 }
 
-Error CauseStories::nothing_known(const Question& question) const {
+Error CauseStories::nothing_known(std::string_view kind, const Question& question) const {
     const auto keep = sources_.history.keep();
     return {Errc::not_found,
-            std::string{question.kind == Kind::pod_why ? "no launcher " : "no VMI "} +
-                question.space + "/" + question.name + " is there, and of none that was " +
-                (keep.count() == 0 ? std::string{"anything is kept (spec.history.keep is 0s)"}
-                                   : "in the last " + format_duration(keep) + " anything is kept")};
+            fmt::format("{} {} not found, and {}", kind, question.full_name(),
+                        keep.count() == 0
+                            ? "history is disabled (spec.history.keep is 0s)"
+                            : "it is not in the history of the last " + format_duration(keep))};
 }
 
 }  // namespace scout::aggregator

@@ -31,15 +31,14 @@ public:
 
     explicit CauseStories(Sources sources) : sources_(sources) {}
 
-    /// Of vmi_why and pod_why. Without the names of nodes to who may not see them. Errors:
-    /// not_found where nothing of that name is there or kept; unavailable until the cluster was
-    /// read.
-    [[nodiscard]] Task<Result<cluster::CauseStory>> tell(Question question) const;
-
-private:
+    /// Both omit node names unless the user may list nodes. The VMI and launcher informers must be
+    /// readable. Errors: not_found if the name is neither in the cluster nor in the history.
     [[nodiscard]] Task<Result<cluster::CauseStory>> of_vmi(Question question) const;
     [[nodiscard]] Task<Result<cluster::CauseStory>> of_pod(Question question) const;
-    [[nodiscard]] Error nothing_known(const Question& question) const;
+
+private:
+    void redact(cluster::CauseStory& story, const Question& question) const;
+    [[nodiscard]] Error nothing_known(std::string_view kind, const Question& question) const;
     [[nodiscard]] std::shared_ptr<const kube::LauncherPod> running_in(const kube::Vmi& vmi) const;
     void add_vm(cluster::CauseStory& story, std::string_view space, std::string_view name) const;
     [[nodiscard]] Task<> judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,

@@ -75,8 +75,7 @@ grpc::ServerUnaryReactor* answer_in_turns(const boost::asio::any_io_executor& lo
     boost::asio::post(loop, [loop, &places, context, reactor, response, ask = std::move(ask)] {
         if (places.use_count() > static_cast<long>(sweeps_limit)) {
             reactor->Finish({grpc::StatusCode::RESOURCE_EXHAUSTED,
-                             "as many questions about the whole fleet as can be answered at once "
-                             "are being answered: ask again in a moment"});
+                             "too many fleet-wide queries are in progress; try again in a moment"});
             return;
         }
         Result<Sweep<Response>> begun = ask();
@@ -252,7 +251,7 @@ void FleetService::follow(const Change& change) {
         ++too_slow_;
         watchers_.at(id)->drop();
         finish(id, {grpc::StatusCode::RESOURCE_EXHAUSTED,
-                    "the watcher does not keep up with the changes: watch again, and read faster"});
+                    "the client reads changes too slowly; restart the watch and read faster"});
     }
 }
 

@@ -26,7 +26,7 @@ Task<Result<T>> read_one(kube::Client* client, kube::Resource resource, kube::Ob
         co_return fail(std::move(object.error().error));
     }
     if (object->meta.uid != known.uid) {
-        co_return fail(Errc::unavailable, known.name + " was made anew a moment ago");
+        co_return fail(Errc::unavailable, known.name + " was just deleted and created again");
     }
     co_return std::move(*object);
 }

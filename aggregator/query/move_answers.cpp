@@ -15,15 +15,15 @@ constexpr std::chrono::seconds good_for{15};
 
 std::string why_unknown(const Registry* registry, const Node* node) {
     if (registry == nullptr) {
-        return "agents do not report to this replica of the aggregator";
+        return "agents report to another aggregator replica";
     }
     if (node == nullptr || node->kind != NodeKind::agent) {
-        return "no agent reports from its node";
+        return "no agent reports from the VM's node";
     }
     if (node->freshness != Freshness::fresh) {
-        return "the agent of its node is not heard of";
+        return "the agent on the VM's node has stopped reporting";
     }
-    return "the agent of its node tells of no migration of it that runs";
+    return "the agent on the VM's node reports no running migration for it";
 }
 
 }  // namespace

@@ -75,9 +75,9 @@ Result<Found> find_guest(const std::string& wanted, const std::string& on,
             places += (i == 0 ? "" : ", ") + found[i].guest->uuid + " on " + found[i].node->name;
         }
         return fail(Errc::invalid,
-                    "guest " + log_value(wanted) + " is not one: " + places +
+                    "guest " + log_value(wanted) + " is ambiguous: " + places +
                         (found.size() > shown ? ", …" : "") +
-                        (one_guest ? ": name its node" : ": name its UUID or its node"));
+                        (one_guest ? "; specify its node" : "; specify its UUID or its node"));
     }
     return found.front();
 }
@@ -148,7 +148,7 @@ PlacementSubject running_subject(const Node& node, const Guest& guest, FleetMatr
     out.name = guest.name.empty() ? guest.uuid : guest.name;
     out.source = node.name;
     if (guest.cpu == nullptr) {
-        out.unknown = "the CPU of guest " + log_value(out.name) + " is not known: " +
+        out.unknown = "the CPU of guest " + log_value(out.name) + " is unknown: " +
                       (guest.cpu_error.empty() ? "it has not been read yet" : guest.cpu_error);
         return out;
     }
@@ -159,7 +159,7 @@ PlacementSubject running_subject(const Node& node, const Guest& guest, FleetMatr
 }
 
 std::string last_heard(const Node& node, SteadyTime now) {
-    return "node " + node.name + " was last heard of " + age_text(age(node, now)) + " ago";
+    return "node " + node.name + " last reported " + age_text(age(node, now)) + " ago";
 }
 
 }  // namespace
@@ -178,8 +178,9 @@ Result<PlacementSubject> find_subject(const virt_scout::v1::Subject& subject,
     } else if (subject.has_described()) {
         out = describe(subject.described());
     } else {
-        return fail(Errc::invalid,
-                    "expected a guest, a node or a described guest as subject, found nothing");
+        return fail(
+            Errc::invalid,
+            "the request has no subject: expected a guest, a node or a guest CPU description");
     }
     if (out && !subject.name().empty()) {
         out->name = wire::cut(subject.name(), wire::text_limit);
@@ -193,11 +194,11 @@ Comparison PlacementSearch::ask(const Node& target) {
     }
     const auto* source = registry_.find(subject_.source);
     if (source != nullptr && source->freshness == Freshness::gone) {
-        return unknown_because(last_heard(*source, now_) + ": nothing that it told counts",
+        return unknown_because(last_heard(*source, now_) + ", so its report is ignored",
                                source->name);
     }
     if (target.freshness == Freshness::gone) {
-        return unknown_because(last_heard(target, now_) + ": nothing that it told counts",
+        return unknown_because(last_heard(target, now_) + ", so its report is ignored",
                                target.name);
     }
     if (target.profile == nullptr) {
@@ -216,10 +217,11 @@ Comparison PlacementSearch::ask(const Node& target) {
     auto answer = found->second;
     for (const auto* node : {source, &target}) {
         if (node != nullptr && node->freshness == Freshness::stale) {
-            answer.reasons.push_back({.code = migration::ReasonCode::not_comparable,
-                                      .layer = migration::Layer::truth,
-                                      .text = last_heard(*node, now_) + ": the answer is as old",
-                                      .keys = {node->name}});
+            answer.reasons.push_back(
+                {.code = migration::ReasonCode::not_comparable,
+                 .layer = migration::Layer::truth,
+                 .text = last_heard(*node, now_) + ", so the result may be out of date",
+                 .keys = {node->name}});
         }
     }
     return answer;

@@ -34,12 +34,12 @@ std::string guests_unknown(const Node& node, std::size_t guests_limit, SteadyTim
         return node.name + ": " + node.host.guests_error;
     }
     if (node.freshness != Freshness::fresh) {
-        return node.name + ": last heard of " + age_text(age(node, now)) +
-               " ago; the guests are those known then";
+        return node.name + ": last reported " + age_text(age(node, now)) +
+               " ago, so its list of guests may be out of date";
     }
     if (node.guests.size() >= guests_limit) {
-        return node.name + ": at most " + std::to_string(guests_limit) +
-               " guests of one node are kept; the rest of them is left out";
+        return node.name + ": the aggregator stores at most " + std::to_string(guests_limit) +
+               " guests per node; the others are omitted";
     }
     return {};
 }
@@ -170,9 +170,8 @@ Result<Sweep<v1::WhereResponse>> FleetQueries::where(const v1::WhereRequest& req
             return fail(target.error());
         }
         if (request.target() == subject->source) {
-            return fail(Errc::invalid, log_value(subject->name) + " is on node " +
-                                           log_value(subject->source) +
-                                           " already: name another target");
+            return fail(Errc::invalid, log_value(subject->name) + " is already on node " +
+                                           log_value(subject->source) + "; specify another target");
         }
     }
     auto search = std::make_shared<PlacementSearch>(std::move(*subject), registry_, matrix_, now);
@@ -190,9 +189,9 @@ Result<v1::MatrixResponse> FleetQueries::matrix() const {
     const auto& matrix = matrix_.matrix();
     if (matrix.classes() > classes_limit) {
         return fail(Errc::unavailable, "the matrix has " + std::to_string(matrix.classes()) +
-                                           " classes of nodes, expected at most " +
+                                           " node classes, but the limit is " +
                                            std::to_string(classes_limit) +
-                                           ": ask 'where' for single nodes");
+                                           "; use 'where' to check individual nodes");
     }
     v1::MatrixResponse out;
     std::vector<migration::Matrix::NodeId> places;
@@ -226,12 +225,11 @@ Result<v1::BaselineResponse> FleetQueries::baseline(const v1::BaselineRequest& r
         }
         const auto& node = **found;
         if (node.profile == nullptr || node.freshness == Freshness::gone) {
-            return fail(
-                Errc::unavailable,
-                (node.profile == nullptr ? no_profile_text(node)
-                                         : "node " + log_value(name) + " was last heard of " +
-                                               age_text(age(node, now)) + " ago") +
-                    ": leave it out, or ask again when it reports");
+            return fail(Errc::unavailable,
+                        (node.profile == nullptr ? no_profile_text(node)
+                                                 : "node " + log_value(name) + " last reported " +
+                                                       age_text(age(node, now)) + " ago") +
+                            "; omit this node, or try again after it reports");
         }
         hosts[node.profile.get()].push_back(&node);
     }
@@ -243,7 +241,7 @@ Result<v1::BaselineResponse> FleetQueries::baseline(const v1::BaselineRequest& r
         }
     }
     if (hosts.empty()) {
-        return fail(Errc::not_found, "no node with a profile is known");
+        return fail(Errc::not_found, "no node has reported a CPU profile");
     }
     return wire::to_wire(baseline_of(hosts, matrix_.map()));
 }
@@ -259,9 +257,10 @@ Result<v1::UpgradeImpactResponse> FleetQueries::upgrade_impact(
         return fail(Errc::unavailable, no_profile_text(node));
     }
     if (node.before.profile == nullptr) {
-        return fail(Errc::not_found,
-                    "no earlier profile of node " + log_value(node.name) +
-                        " is known: its profile has not changed since it was first seen");
+        return fail(
+            Errc::not_found,
+            "node " + log_value(node.name) +
+                " has no earlier CPU profile: its profile has not changed since its first report");
     }
     return wire::to_wire(migration::upgrade_impact(
         {.profile = node.before.profile->profile, .facts = node.before.facts},

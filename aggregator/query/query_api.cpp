@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "aggregator/query/query.h"
 #include "aggregator/query/query_failures.h"
 #include "aggregator/query/query_paths.h"
 
@@ -100,15 +101,17 @@ Task<daemon::HttpAnswer> QueryApi::ask(kube::Subject user, Question question) {
                 : failure(may.error());
         }
     }
-    question.may_see_nodes = true;
-    if (!is_about_nodes(question)) {
+    const auto redaction = question.query->redaction.value;
+    question.may_see_nodes = needs_node_rights(question);
+    if (!question.may_see_nodes &&
+        (redaction == Redaction::number_nodes || redaction == Redaction::omit_nodes)) {
         const auto sees = co_await may(user, listing_nodes());
         if (!sees) {
             co_return failure(sees.error());
         }
         question.may_see_nodes = *sees;
     }
-    if (adds_vmis(question)) {
+    if (redaction == Redaction::omit_vmis) {
         const auto sees = co_await may(user, listing_vmis());
         if (!sees) {
             co_return failure(sees.error());
@@ -116,7 +119,7 @@ Task<daemon::HttpAnswer> QueryApi::ask(kube::Subject user, Question question) {
         question.may_see_vmis = *sees;
     }
     // The API server keeps its connection to a replica: on the next one another may answer.
-    const bool last = rests_on_agents(question) && !questions_.hears_agents();
+    const bool last = question.query->needs_agents && !questions_.hears_agents();
     auto answer = co_await questions_.answer(std::move(question));
     auto said = answer ? document(*std::move(answer)) : failure(answer.error());
     said.last = last;

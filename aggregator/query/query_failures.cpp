@@ -56,12 +56,12 @@ daemon::HttpAnswer failure(const Error& error) {
 
 daemon::HttpAnswer unauthorized(const std::string& reason) {
     return status_answer({401, "Unauthorized"},
-                         "virt-scout does not know whose request this is: " + reason);
+                         "virt-scout failed to authenticate the request: " + reason);
 }
 
 daemon::HttpAnswer too_many_questions() {
     auto answer = status_answer({429, "TooManyRequests"},
-                                "virt-scout answers too many questions already; try again later",
+                                "virt-scout is handling too many queries; try again later",
                                 {{"retryAfterSeconds", 1}});
     answer.headers.emplace_back("Retry-After", "1");
     return answer;

@@ -32,13 +32,9 @@ inline constexpr std::string_view query_root = "/apis/query.virt-scout.io";
 /// "list virtualmachineinstances" of all namespaces
 [[nodiscard]] kube::AccessQuestion listing_vmis();
 
-/// Which rights a user needs for the answer. With listing_nodes() among them the answer may name
-/// nodes; who asks for one of the other kinds may lack that right.
+/// Which rights a user needs for the answer. Never empty.
 [[nodiscard]] std::vector<kube::AccessQuestion> needed_rights(const Question& question);
-[[nodiscard]] bool is_about_nodes(const Question& question);
-/// What agents tell is in the answer.
-[[nodiscard]] bool rests_on_agents(const Question& question) noexcept;
-/// Of a node, with VMIs by name to who may list them.
-[[nodiscard]] bool adds_vmis(const Question& question);
+/// Whether needed_rights() includes listing_nodes().
+[[nodiscard]] bool needs_node_rights(const Question& question);
 
 }  // namespace scout::aggregator

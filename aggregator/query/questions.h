@@ -1,46 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/async/task.h"
 #include "base/result.h"
 
 namespace scout::aggregator {
 
+struct Query;
+
 /// What a user of the cluster wants to know, once it is clear that they may.
 struct Question {
-    enum class Kind : std::uint8_t {
-        nodes,
-        node,
-        node_where,      ///< where host-model guests of that node may go
-        upgrade_impact,  ///< of the node's last change of CPU
-        vmis,            ///< of `space`, or of all namespaces
-        vmi_where,
-        vmi_why,  ///< what ended its last launcher, and who wanted its migrations
-        pod_why,  ///< the same of one of its launchers
-        vmi_protection,
-        vmi_move,     ///< how far its migration is that runs
-        protections,  ///< of VMIs of `space`, or of all namespaces
-        pressure,     ///< of nodes
-        matrix,
-        baseline,
-        preflight,  ///< of the VMI, or of those of `space`, or of all
-        probe,      ///< of the network from that node
-    };
-
-    Kind kind = Kind::nodes;
-    std::string space;  ///< namespace; empty: all, or a kind that has none
-    std::string name;   ///< of the node, the VMI or the pod; empty for kinds about many
+    const Query* query = nullptr;  ///< one of all_queries()
+    std::string space;             ///< namespace; empty: all, or a query that has none
+    std::string name;  ///< of the node, the VMI or the pod; empty for queries about many
     /// The query's parameters, decoded; few and short, but otherwise as the user wrote them.
     std::multimap<std::string, std::string> options;
-    /// Else the answer names no node: they are numbered. Always true where the kind is about
-    /// nodes.
+    /// If false, the answer names no node.
     bool may_see_nodes = false;
     /// VMIs of all namespaces. Else an answer about nodes tells none.
     bool may_see_vmis = false;
+
+    /// "NAMESPACE/NAME"
+    [[nodiscard]] std::string full_name() const { return space + "/" + name; }
+
+    /// The parameter's first value, or an empty string.
+    [[nodiscard]] std::string option(const std::string& key) const {
+        const auto found = options.find(key);
+        return found == options.end() ? std::string{} : found->second;
+    }
+
+    [[nodiscard]] std::vector<std::string> option_values(const std::string& key) const {
+        std::vector<std::string> values;
+        for (auto [each, end] = options.equal_range(key); each != end; ++each) {
+            values.push_back(each->second);
+        }
+        return values;
+    }
 };
 
 /// Who answers them. Loop thread.

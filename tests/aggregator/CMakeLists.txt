@@ -8,8 +8,7 @@ scout_test(aggregator GRPC
         auth/agent_certificates_test.cpp auth/serving_authority_test.cpp auth/serving_certificates_test.cpp
         levels/level_labels_test.cpp
         pressure/pressure_test.cpp
-        query/cluster_outlook_questions_test.cpp query/cluster_questions_test.cpp query/event_stream_test.cpp
-        query/fleet_service_test.cpp query/placement_test.cpp query/queries_test.cpp
+        query/event_stream_test.cpp query/fleet_service_test.cpp query/placement_test.cpp query/queries_test.cpp
         registry/document_nodes_test.cpp registry/fleet_matrix_test.cpp registry/registry_test.cpp
         registry/removed_guests_test.cpp registry/restart_test.cpp registry/shared_values_test.cpp
         registry/snapshot_test.cpp
@@ -56,8 +55,9 @@ scout_test(aggregator_causes GRPC
 scout_test(aggregator_query GRPC
     SOURCES
         auth/access_reviews_test.cpp auth/front_proxy_test.cpp
-        query/query_api_test.cpp
-    LINK scout::aggregator Boost::json)
+        query/query_api_test.cpp query/cluster_outlook_questions_test.cpp query/cluster_questions_test.cpp
+        query/status_query_test.cpp
+    LINK scout::aggregator scout::cli_fleet scout::test_kube Boost::json)
 
 # On a real API server: tests/bed/README.md.
 scout_test(aggregator_bed GRPC

@@ -11,6 +11,7 @@
 #include <boost/json/serialize.hpp>
 #include <gmock/gmock.h>
 
+#include "aggregator/query/query.h"
 #include "aggregator/query/questions.h"
 #include "base/async/offload.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
@@ -29,7 +30,7 @@ class EchoQuestions final : public Questions {
 public:
     Task<Result<std::string>> answer(Question question) override {
         ++answered;
-        co_return json::serialize(json::object{{"kind", static_cast<int>(question.kind)},
+        co_return json::serialize(json::object{{"query", question.query->name},
                                                {"space", question.space},
                                                {"name", question.name},
                                                {"options", question.options.size()},
@@ -41,13 +42,10 @@ public:
     int answered = 0;
 };
 
-std::string echo(Question::Kind kind, const std::string& space, const std::string& name,
+std::string echo(const std::string& query, const std::string& space, const std::string& name,
                  bool nodes) {
-    return json::serialize(json::object{{"kind", static_cast<int>(kind)},
-                                        {"space", space},
-                                        {"name", name},
-                                        {"options", 0},
-                                        {"nodes", nodes}});
+    return json::serialize(json::object{
+        {"query", query}, {"space", space}, {"name", name}, {"options", 0}, {"nodes", nodes}});
 }
 
 /// The aggregator's side with the rights of an admin; its accounts are tested with the manifests.
@@ -173,12 +171,11 @@ TEST_F(BedQueryTest, AnAdminIsAnsweredAllThatTheApiServerListsOfUs) {
 
     const auto list = json::parse(ask(access, base).value());
     EXPECT_EQ(list.at("kind"), "APIResourceList");
-    using Kind = Question::Kind;
-    EXPECT_EQ(ask(access, base + "/nodes").value(), echo(Kind::nodes, "", "", true));
-    EXPECT_EQ(ask(access, base + "/nodes/n1/where").value(),
-              echo(Kind::node_where, "", "n1", true));
+    EXPECT_EQ(ask(access, base + "/nodes").value(), echo("nodes", "", "", true));
+    EXPECT_EQ(ask(access, base + "/nodes/n1/where").value(), echo("node_where", "", "n1", true));
     EXPECT_EQ(ask(access, base + "/namespaces/ns/virtualmachineinstances/vm/where").value(),
-              echo(Kind::vmi_where, "ns", "vm", true));
+              echo("vmi_where", "ns", "vm", true));
+    EXPECT_EQ(ask(access, base + "/status").value(), echo("status", "", "", true));
     EXPECT_THAT(ask(access, base + "/baseline?node=a&node=b").value(), HasSubstr("\"options\":2"));
     EXPECT_THAT(refusal(404, access, base + "/nodes/n1/nothing"),
                 HasSubstr("the server could not find the requested resource"));
@@ -193,14 +190,15 @@ TEST_F(BedQueryTest, WhoMayOnlyGetVmisOfANamespaceIsToldOfTheseWithoutNodes) {
 
     EXPECT_EQ(
         ask_until_allowed(user, base + "/namespaces/" + home + "/virtualmachineinstances/vm/where"),
-        echo(Question::Kind::vmi_where, home, "vm", false));
+        echo("vmi_where", home, "vm", false));
     EXPECT_THAT(refusal(403, user, base + "/namespaces/" + home + "/virtualmachineinstances"),
                 HasSubstr("cannot list resource \"virtualmachineinstances\" in API group "
                           "\"kubevirt.io\" in the namespace \"" +
                           home + "\""))
         << "the API server lets it pass, we do not";
-    for (const auto& path : {"/namespaces/" + space + "/virtualmachineinstances/vm/where",
-                             std::string{"/nodes"}, std::string{"/matrix"}}) {
+    for (const auto& path :
+         {"/namespaces/" + space + "/virtualmachineinstances/vm/where", std::string{"/nodes"},
+          std::string{"/matrix"}, std::string{"/status"}}) {
         EXPECT_THAT(refusal(403, user, base + path), HasSubstr("is forbidden"));
     }
     EXPECT_EQ(questions.answered, 1);
@@ -222,7 +220,7 @@ TEST_F(BedQueryTest, TheRightToOurApiIsNotTheRightToNodes) {
     }));
     EXPECT_EQ(questions.answered, 0);
     grant(home, "default", "", "nodes", {"list"});
-    EXPECT_EQ(ask_until_allowed(user, base + "/nodes"), echo(Question::Kind::nodes, "", "", true));
+    EXPECT_EQ(ask_until_allowed(user, base + "/nodes"), echo("nodes", "", "", true));
 }
 
 TEST_F(BedQueryTest, HeadersAreNothingWithoutTheProxysCertificate) {
@@ -242,7 +240,7 @@ TEST_F(BedQueryTest, HeadersAreNothingWithoutTheProxysCertificate) {
     const auto folder = bed->kubeconfig().parent_path();
     proxy.client_certificate = {.text = {}, .file = folder / "front-proxy.crt"};
     proxy.client_key = {.text = {}, .file = folder / "front-proxy.key"};
-    EXPECT_EQ(ask(proxy, base + "/nodes").value(), echo(Question::Kind::nodes, "", "", true));
+    EXPECT_EQ(ask(proxy, base + "/nodes").value(), echo("nodes", "", "", true));
 }
 
 /// Answered from the objects of the bed.
@@ -332,8 +330,7 @@ TEST_F(BedUnaskedTest, NobodyIsAnsweredWhileItIsNotKnownWhoMayAndTheRestGoesOn) 
     EXPECT_EQ(level("unasked-a"), "0");
 
     grant(space, "default", "authorization.k8s.io", "subjectaccessreviews", {"create"});
-    EXPECT_EQ(ask_until_allowed(access, base + "/nodes"),
-              echo(Question::Kind::nodes, "", "", true));
+    EXPECT_EQ(ask_until_allowed(access, base + "/nodes"), echo("nodes", "", "", true));
 }
 
 }  // namespace

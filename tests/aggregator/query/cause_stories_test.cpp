@@ -63,8 +63,8 @@ protected:
                                        .ended = true}},
                     clock.wall());
     }
-    [[nodiscard]] cluster::CauseStory tell(Question::Kind kind, const std::string& name,
-                                           bool may_see_nodes = true) {
+    [[nodiscard]] cluster::CauseStory tell(decltype(&CauseStories::of_vmi) explain,
+                                           const std::string& name, bool may_see_nodes = true) {
         start();
         EXPECT_TRUE(run_until([this] {
             return objects.nodes.synced() && objects.vmis.synced() && objects.launchers.synced();
@@ -76,8 +76,7 @@ protected:
                                     .client = client});
         auto story = scout::test::run_until_done(
             loop,
-            stories.tell(
-                {.kind = kind, .space = "shop", .name = name, .may_see_nodes = may_see_nodes}));
+            (stories.*explain)({.space = "shop", .name = name, .may_see_nodes = may_see_nodes}));
         EXPECT_TRUE(story) << story.error().message;
         return story.value_or(cluster::CauseStory{});
     }
@@ -88,7 +87,7 @@ TEST_F(CauseStoriesTest, WhatEndsNowIsToldBeforeWhatEndedBefore) {
     put_tainted_pod();
     keep_end("virt-launcher-web-old");
 
-    const auto story = tell(Question::Kind::vmi_why, "web");
+    const auto story = tell(&CauseStories::of_vmi, "web");
 
     EXPECT_EQ(story.answer.cause, Cause::taint);
     EXPECT_TRUE(story.answer.certain);
@@ -102,7 +101,7 @@ TEST_F(CauseStoriesTest, AnEvictionUnderWayIsFoundInEvents) {
     put_pod({{"phase", "Running"}});
     put_event(std::string{"Pod/"} + pod, "Evicted", "The node was low on resource: memory. ");
 
-    const auto story = tell(Question::Kind::vmi_why, "web");
+    const auto story = tell(&CauseStories::of_vmi, "web");
 
     EXPECT_EQ(story.answer.cause, Cause::node_pressure);
     EXPECT_EQ(story.answer.resource, "memory");
@@ -114,7 +113,7 @@ TEST_F(CauseStoriesTest, OfThePodTooWhatEndsItNowIsTold) {
     run_vm("n1");
     put_tainted_pod();
 
-    EXPECT_EQ(tell(Question::Kind::pod_why, pod).answer.cause, Cause::taint);
+    EXPECT_EQ(tell(&CauseStories::of_pod, pod).answer.cause, Cause::taint);
 }
 
 TEST_F(CauseStoriesTest, OfAVmThatRunsTheLastEndIsTold) {
@@ -122,7 +121,7 @@ TEST_F(CauseStoriesTest, OfAVmThatRunsTheLastEndIsTold) {
     put_pod({{"phase", "Running"}});
     keep_end("virt-launcher-web-old");
 
-    EXPECT_EQ(tell(Question::Kind::vmi_why, "web").pod, "virt-launcher-web-old");
+    EXPECT_EQ(tell(&CauseStories::of_vmi, "web").pod, "virt-launcher-web-old");
 }
 
 /// The objects alone would tell of a launcher that ended, of whatever cause.
@@ -131,7 +130,7 @@ TEST_F(CauseStoriesTest, WhatIsKeptOfThisVeryEndIsToldAsLongAsItsObjectsAreThere
     put_pod({{"phase", "Failed"}});
     keep_end(pod, "vmi web");
 
-    const auto story = tell(Question::Kind::vmi_why, "web");
+    const auto story = tell(&CauseStories::of_vmi, "web");
 
     EXPECT_EQ(story.answer.cause, Cause::liveness);
     EXPECT_TRUE(story.answer.certain);
@@ -143,28 +142,28 @@ TEST_F(CauseStoriesTest, AnEndOfWhichNothingIsKeptYetIsJudged) {
     put_pod({{"phase", "Failed"}, {"reason", "NodeAffinity"}});
     keep_end("virt-launcher-web-old", "vmi web");
 
-    EXPECT_EQ(tell(Question::Kind::vmi_why, "web").answer.cause, Cause::kubelet_readmission);
+    EXPECT_EQ(tell(&CauseStories::of_vmi, "web").answer.cause, Cause::kubelet_readmission);
 }
 
 TEST_F(CauseStoriesTest, ThatAVmiIsDeletedAfterItsLauncherIsGoneIsNoCause) {
     put_deleted_vmi();
     keep_end(pod, "vmi web");
 
-    EXPECT_EQ(tell(Question::Kind::vmi_why, "web").answer.cause, Cause::liveness);
+    EXPECT_EQ(tell(&CauseStories::of_vmi, "web").answer.cause, Cause::liveness);
 }
 
 TEST_F(CauseStoriesTest, ThatAVmiIsDeletedIsTheCauseWhereAnEarlierOneEnded) {
     put_deleted_vmi();
     keep_end("virt-launcher-web-old");
 
-    EXPECT_EQ(tell(Question::Kind::vmi_why, "web").answer.cause, Cause::owner_delete);
+    EXPECT_EQ(tell(&CauseStories::of_vmi, "web").answer.cause, Cause::owner_delete);
 }
 
 TEST_F(CauseStoriesTest, APodThatItsVmLeftEndedForThatAndItsNodesStayHidden) {
     run_vm("n2");
     put_pod({{"phase", "Succeeded"}});
 
-    const auto story = tell(Question::Kind::pod_why, pod, false);
+    const auto story = tell(&CauseStories::of_pod, pod, false);
 
     EXPECT_EQ(story.answer.cause, std::nullopt);
     EXPECT_TRUE(story.answer.ended);
@@ -175,7 +174,7 @@ TEST_F(CauseStoriesTest, APodThatItsVmLeftEndedForThatAndItsNodesStayHidden) {
 TEST_F(CauseStoriesTest, AVmWhoseNodeIsGoneIsLostWithIt) {
     run_vm("n9");
 
-    const auto story = tell(Question::Kind::vmi_why, "web");
+    const auto story = tell(&CauseStories::of_vmi, "web");
 
     EXPECT_EQ(story.answer.cause, Cause::node_removed);
     EXPECT_FALSE(story.answer.certain);

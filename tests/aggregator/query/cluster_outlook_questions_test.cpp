@@ -40,7 +40,7 @@ class ClusterOutlookQuestionsTest : public ClusterQuestionsFixture {};
 
 TEST_F(ClusterOutlookQuestionsTest, TellsWhichVmsWouldBeMoved) {
     read_all();
-    const auto text = ask({.kind = Question::Kind::protections, .may_see_nodes = true});
+    const auto text = ask({.query = query_named("protections"), .may_see_nodes = true});
     ASSERT_TRUE(text) << text.error().message;
 
     FakeServer api(saying(*text));
@@ -66,7 +66,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhichVmsWouldBeMoved) {
 
 TEST_F(ClusterOutlookQuestionsTest, TellsOfOneVmWithoutItsNodeToWhoMayNotListNodes) {
     read_all();
-    const auto text = ask({.kind = Question::Kind::vmi_protection, .space = "shop", .name = "web"});
+    const auto text = ask({.query = query_named("vmi_protection"), .space = "shop", .name = "web"});
     ASSERT_TRUE(text) << text.error().message;
     EXPECT_THAT(*text, Not(HasSubstr("east")));
     EXPECT_THAT(*text, HasSubstr("protected"));
@@ -80,14 +80,14 @@ TEST_F(ClusterOutlookQuestionsTest, TellsOfOneVmWithoutItsNodeToWhoMayNotListNod
               "/apis/query.virt-scout.io/v1alpha1/namespaces/shop/virtualmachineinstances/web/"
               "protection");
     const auto ended =
-        ask({.kind = Question::Kind::vmi_protection, .space = "shop", .name = "done"});
+        ask({.query = query_named("vmi_protection"), .space = "shop", .name = "done"});
     ASSERT_FALSE(ended);
     EXPECT_THAT(ended.error().message, HasSubstr("Succeeded"));
     const auto nobody =
-        ask({.kind = Question::Kind::vmi_protection, .space = "shop", .name = "wbe"});
+        ask({.query = query_named("vmi_protection"), .space = "shop", .name = "wbe"});
     ASSERT_FALSE(nobody);
     EXPECT_EQ(nobody.error().code, Errc::not_found);
-    EXPECT_THAT(nobody.error().message, HasSubstr("no VMI shop/wbe"));
+    EXPECT_THAT(nobody.error().message, HasSubstr("VMI shop/wbe not found"));
 }
 
 TEST_F(ClusterOutlookQuestionsTest, UnprotectedVmsAreCountedByTheLeaderAlone) {
@@ -127,7 +127,7 @@ migration::PressureReport pressed_report() {
     return report;
 }
 
-const Question of_pressure{.kind = Question::Kind::pressure,
+const Question of_pressure{.query = query_named("pressure"),
                            .options = {{"node", "east"}, {"node", "west"}},
                            .may_see_nodes = true,
                            .may_see_vmis = true};
@@ -158,7 +158,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsThePressureThatAgentsAndKubeletsTold) {
     EXPECT_THAT(*ask(blind), Not(HasSubstr("shop/web")));
     // The kubelet of east evicts at once: its VM cannot be moved then.
     const auto protection =
-        ask({.kind = Question::Kind::vmi_protection, .space = "shop", .name = "web"});
+        ask({.query = query_named("vmi_protection"), .space = "shop", .name = "web"});
     ASSERT_TRUE(protection);
     EXPECT_THAT(*protection, HasSubstr("too-big"));
 
@@ -171,7 +171,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsThePressureThatAgentsAndKubeletsTold) {
     EXPECT_THAT(other.requests(), SizeIs(6)) << "another replica may lead";
 }
 
-const Question of_move{.kind = Question::Kind::vmi_move, .space = "shop", .name = "web"};
+const Question of_move{.query = query_named("vmi_migration"), .space = "shop", .name = "web"};
 
 migration::MoveJob job_of(const std::string& vmi) {
     return {.vmi_uid = "uid-of-" + vmi,
@@ -186,11 +186,11 @@ TEST_F(ClusterOutlookQuestionsTest, TellsHowFarAMigrationIsAsLongAsItsAgentDoes)
     Registry registry({}, clock);
     questions.hear(registry);
     read_all();
-    EXPECT_THAT(*ask(of_move), HasSubstr("no agent reports from its node"));
+    EXPECT_THAT(*ask(of_move), HasSubstr("no agent reports from the VM's node"));
 
     ASSERT_TRUE(registry.introduce({.node = "east", .host_identity = "e", .agent_version = ""},
                                    clock.steady()));
-    EXPECT_THAT(*ask(of_move), HasSubstr("tells of no migration"));
+    EXPECT_THAT(*ask(of_move), HasSubstr("reports no running migration"));
 
     ASSERT_TRUE(registry.report_moves("east", {job_of("other"), job_of("web")}, clock.steady()));
     const auto told = json::parse(*ask(of_move));
@@ -202,9 +202,9 @@ TEST_F(ClusterOutlookQuestionsTest, TellsHowFarAMigrationIsAsLongAsItsAgentDoes)
     EXPECT_EQ(told.at("job").at("dirtiedBytesPerSecond"), "10");
 
     ASSERT_TRUE(registry.report_moves("east", {}, clock.steady()));
-    EXPECT_THAT(*ask(of_move), HasSubstr("tells of no migration"));
+    EXPECT_THAT(*ask(of_move), HasSubstr("reports no running migration"));
     leads = false;
-    EXPECT_THAT(*ask(of_move), HasSubstr("not report to this replica"));
+    EXPECT_THAT(*ask(of_move), HasSubstr("another aggregator replica"));
 }
 
 TEST_F(ClusterOutlookQuestionsTest, AnAgentTellsOfTheVmsOfItsOwnNodeAlone) {
@@ -215,7 +215,7 @@ TEST_F(ClusterOutlookQuestionsTest, AnAgentTellsOfTheVmsOfItsOwnNodeAlone) {
                                    clock.steady()));
     ASSERT_TRUE(registry.report_moves("west", {job_of("web")}, clock.steady()));
 
-    EXPECT_THAT(*ask(of_move), AllOf(HasSubstr("no agent reports from its node"),
+    EXPECT_THAT(*ask(of_move), AllOf(HasSubstr("no agent reports from the VM's node"),
                                      Not(HasSubstr("remainingBytes")), Not(HasSubstr("east"))));
     auto missing = of_move;
     missing.name = "nobody";
@@ -237,7 +237,7 @@ TEST_F(ClusterOutlookQuestionsTest, WhatNoAgentConfirmsIsNotTold) {
     EXPECT_TRUE(move_of(vmi, &registry, then + 14s).job);
     EXPECT_FALSE(move_of(vmi, &registry, then + 15s).job);
     registry.tick(then + 36s);
-    EXPECT_THAT(move_of(vmi, &registry, then + 36s).why, HasSubstr("is not heard of"));
+    EXPECT_THAT(move_of(vmi, &registry, then + 36s).why, HasSubstr("has stopped reporting"));
 }
 
 KeptEnd end_of_db(WallTime now) {
@@ -268,7 +268,7 @@ KeptMove move_of_db(WallTime now) {
 }
 
 TEST_F(ClusterOutlookQuestionsTest, TellsWhatBecameOfAVmAfterItIsGone) {
-    const auto early = ask({.kind = Question::Kind::vmi_why, .space = "shop", .name = "db"});
+    const auto early = ask({.query = query_named("vmi_why"), .space = "shop", .name = "db"});
     EXPECT_EQ(early.error().code, Errc::unavailable);
     read_all();
     const WallTime now = std::chrono::floor<std::chrono::milliseconds>(clock.wall());
@@ -276,7 +276,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhatBecameOfAVmAfterItIsGone) {
     history.put(move_of_db(now), clock.wall());
 
     const auto of_vm = ask(
-        {.kind = Question::Kind::vmi_why, .space = "shop", .name = "db", .may_see_nodes = true});
+        {.query = query_named("vmi_why"), .space = "shop", .name = "db", .may_see_nodes = true});
     ASSERT_TRUE(of_vm) << of_vm.error().message;
     FakeServer api(saying(*of_vm));
     const auto story = reader_of(api, clock)->why("shop/db");
@@ -296,12 +296,12 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhatBecameOfAVmAfterItIsGone) {
     EXPECT_EQ(story->moves.front().mode, "PreCopy");
     EXPECT_EQ(story->moves.front().created, now);
 
-    const auto of_pod = ask({.kind = Question::Kind::pod_why,
+    const auto of_pod = ask({.query = query_named("pod_why"),
                              .space = "shop",
                              .name = "virt-launcher-db-abcde",
                              .may_see_nodes = true});
     EXPECT_EQ(of_pod.value(), of_vm.value());
-    const auto hidden = ask({.kind = Question::Kind::vmi_why, .space = "shop", .name = "db"});
+    const auto hidden = ask({.query = query_named("vmi_why"), .space = "shop", .name = "db"});
     ASSERT_TRUE(hidden) << hidden.error().message;
     EXPECT_THAT(*hidden, AllOf(Not(HasSubstr("east")), Not(HasSubstr("west"))));
     EXPECT_THAT(*hidden, HasSubstr("node (a node) has MemoryPressure"));
@@ -310,7 +310,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhatBecameOfAVmAfterItIsGone) {
 TEST_F(ClusterOutlookQuestionsTest,
        OfAVmThatRunsNothingIsToldToHaveEndedItAndOfNoneThatItIsNotKnown) {
     read_all();
-    const auto runs = ask({.kind = Question::Kind::vmi_why, .space = "shop", .name = "web"});
+    const auto runs = ask({.query = query_named("vmi_why"), .space = "shop", .name = "web"});
     ASSERT_TRUE(runs) << runs.error().message;
     FakeServer api(saying(*runs));
     const auto story = reader_of(api, clock)->why("shop/web");
@@ -319,11 +319,11 @@ TEST_F(ClusterOutlookQuestionsTest,
     EXPECT_EQ(story->answer.cause, std::nullopt);
     EXPECT_FALSE(story->answer.ended);
 
-    for (const auto kind : {Question::Kind::vmi_why, Question::Kind::pod_why}) {
-        const auto nobody = ask({.kind = kind, .space = "shop", .name = "wbe"});
+    for (const auto* query : {"vmi_why", "pod_why"}) {
+        const auto nobody = ask({.query = query_named(query), .space = "shop", .name = "wbe"});
         ASSERT_FALSE(nobody);
         EXPECT_EQ(nobody.error().code, Errc::not_found);
-        EXPECT_THAT(nobody.error().message, HasSubstr("in the last 1d anything is kept"));
+        EXPECT_THAT(nobody.error().message, HasSubstr("not in the history of the last 1d"));
     }
     EXPECT_THAT(reader_of(api, clock)->why("web").error().message, HasSubstr("NAMESPACE/NAME"));
 }
@@ -340,20 +340,20 @@ TEST_F(ClusterOutlookQuestionsTest, GuestsHaveTheLiveCpuThatTheirNodesAgentRepor
         ASSERT_TRUE(registry.change_guests(
             node, {{.uuid = "u", .name = "shop/web", .cpu = registry.share(cpu)}}, {}));
     };
-    const Question guests{.kind = Question::Kind::vmis, .space = "shop", .may_see_nodes = true};
+    const Question guests{.query = query_named("vmis"), .space = "shop", .may_see_nodes = true};
     report("west");
     EXPECT_THAT(*ask(guests),
                 AllOf(HasSubstr("no agent reports this VM"), Not(HasSubstr("Live-on"))));
     report("east");
     EXPECT_THAT(*ask(guests),
                 AllOf(HasSubstr("Live-on-east"), Not(HasSubstr("cluster's objects"))));
-    EXPECT_THAT(*ask({.kind = Question::Kind::node,
+    EXPECT_THAT(*ask({.query = query_named("node"),
                       .name = "east",
                       .may_see_nodes = true,
                       .may_see_vmis = true}),
                 HasSubstr("Live-on-east"));
     leads = false;
-    EXPECT_THAT(*ask(guests), HasSubstr("another replica"));
+    EXPECT_THAT(*ask(guests), HasSubstr("another aggregator replica"));
 }
 
 }  // namespace

@@ -24,6 +24,7 @@
 #include "kube/lease/leader_elector.h"
 #include "kube/lease/lease_client.h"
 #include "tests/aggregator/host_model_objects.h"
+#include "tests/aggregator/query/query_named.h"
 #include "tests/kube/transport_fixture.h"
 #include "tests/support/scripted_transport.h"
 

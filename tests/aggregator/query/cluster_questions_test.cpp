@@ -41,7 +41,7 @@ using namespace std::chrono_literals;
 class ClusterQuestionsTest : public ClusterQuestionsFixture {};
 
 TEST_F(ClusterQuestionsTest, SaysNothingBeforeItHasReadWhatTheAnswerRestsOn) {
-    const auto answer = ask({.kind = Question::Kind::nodes, .may_see_nodes = true});
+    const auto answer = ask({.query = query_named("nodes"), .may_see_nodes = true});
 
     ASSERT_FALSE(answer);
     EXPECT_EQ(answer.error().code, Errc::unavailable);
@@ -55,7 +55,7 @@ TEST_F(ClusterQuestionsTest, SaysNothingByWhatMayNotBeReadAnyMore) {
     turn_until([this] { return objects.vmis.reflector().grows_stale() && settings.synced(); });
     ASSERT_TRUE(objects.vmis.synced());
 
-    const auto answer = ask({.kind = Question::Kind::nodes, .may_see_nodes = true});
+    const auto answer = ask({.query = query_named("nodes"), .may_see_nodes = true});
 
     ASSERT_FALSE(answer) << *answer;
     EXPECT_EQ(answer.error().code, Errc::unavailable);
@@ -64,7 +64,7 @@ TEST_F(ClusterQuestionsTest, SaysNothingByWhatMayNotBeReadAnyMore) {
 
 TEST_F(ClusterQuestionsTest, TellsTheNodesWithTheirLevelsAndGuests) {
     read_all();
-    const auto text = ask({.kind = Question::Kind::nodes, .may_see_nodes = true});
+    const auto text = ask({.query = query_named("nodes"), .may_see_nodes = true});
     ASSERT_TRUE(text) << text.error().message;
 
     FakeServer api(saying(*text));
@@ -85,7 +85,7 @@ TEST_F(ClusterQuestionsTest, TellsTheNodesWithTheirLevelsAndGuests) {
 
 TEST_F(ClusterQuestionsTest, TellsWhereAVmiCanGo) {
     read_all();
-    const auto text = ask({.kind = Question::Kind::vmi_where,
+    const auto text = ask({.query = query_named("vmi_where"),
                            .space = "shop",
                            .name = "web",
                            .options = {},
@@ -120,7 +120,7 @@ TEST_F(ClusterQuestionsTest, TheRefusalOfAnotherVmCountsWithoutItsName) {
             "failureReason":"guest CPU doesn't match specification: missing features: hle"}}})"))});
     read_all();
     for (const bool may_see_nodes : {true, false}) {
-        const auto text = ask({.kind = Question::Kind::vmi_where,
+        const auto text = ask({.query = query_named("vmi_where"),
                                .space = "shop",
                                .name = "web",
                                .options = {},
@@ -134,7 +134,7 @@ TEST_F(ClusterQuestionsTest, TheRefusalOfAnotherVmCountsWithoutItsName) {
 TEST_F(ClusterQuestionsTest, TellsEqualAnswersOnceToWhoAsksForGroups) {
     shop.store("nodes", {node("east", "x"), node("a", "x"), node("b", "y"), node("c", "x")});
     read_all();
-    const auto text = ask({.kind = Question::Kind::vmi_where,
+    const auto text = ask({.query = query_named("vmi_where"),
                            .space = "shop",
                            .name = "web",
                            .options = {{"grouped", "true"}},
@@ -179,7 +179,7 @@ protected:
     }
     json::value where(bool may_see_nodes = true) {
         read_all();
-        const auto text = ask({.kind = Question::Kind::vmi_where,
+        const auto text = ask({.query = query_named("vmi_where"),
                                .space = "shop",
                                .name = "web",
                                .options = {},
@@ -245,7 +245,7 @@ TEST_F(GuestWishesTest, ToWhoMayNotListNodesItIsNotJudged) {
 TEST_F(ClusterQuestionsTest, NamesNoNodeToWhoMayNotListThem) {
     read_all();
     const auto text =
-        ask({.kind = Question::Kind::vmi_where, .space = "shop", .name = "web", .options = {}});
+        ask({.query = query_named("vmi_where"), .space = "shop", .name = "web", .options = {}});
     ASSERT_TRUE(text) << text.error().message;
 
     for (const auto* name : {"east", "north", "west"}) {
@@ -255,7 +255,7 @@ TEST_F(ClusterQuestionsTest, NamesNoNodeToWhoMayNotListThem) {
     EXPECT_THAT(answer.at("nodes").as_array(), SizeIs(2));
     EXPECT_THAT(*text, HasSubstr("you may not list nodes"));
 
-    const auto aimed = ask({.kind = Question::Kind::vmi_where,
+    const auto aimed = ask({.query = query_named("vmi_where"),
                             .space = "shop",
                             .name = "web",
                             .options = {{"target", "north"}}});
@@ -265,7 +265,7 @@ TEST_F(ClusterQuestionsTest, NamesNoNodeToWhoMayNotListThem) {
 
 TEST_F(ClusterQuestionsTest, TellsTheMatrixWithWhatIsRefused) {
     read_all();
-    const auto text = ask({.kind = Question::Kind::matrix, .may_see_nodes = true});
+    const auto text = ask({.query = query_named("matrix"), .may_see_nodes = true});
     ASSERT_TRUE(text) << text.error().message;
 
     FakeServer api(saying(*text));
@@ -287,7 +287,7 @@ TEST_F(ClusterQuestionsTest, TellsTheMatrixWithWhatIsRefused) {
 TEST_F(ClusterQuestionsTest, TellsVmisOfANamespaceOrANode) {
     read_all();
     const auto of_shop =
-        ask({.kind = Question::Kind::vmis, .space = "shop", .may_see_nodes = true});
+        ask({.query = query_named("vmis"), .space = "shop", .may_see_nodes = true});
     ASSERT_TRUE(of_shop) << of_shop.error().message;
     FakeServer api(saying(*of_shop));
     const auto guests = reader_of(api, clock)->guests({});
@@ -298,7 +298,7 @@ TEST_F(ClusterQuestionsTest, TellsVmisOfANamespaceOrANode) {
     EXPECT_EQ(guests->guests[1].found_by, "");
 
     const auto of_north =
-        ask({.kind = Question::Kind::vmis, .options = {{"node", "north"}}, .may_see_nodes = true});
+        ask({.query = query_named("vmis"), .options = {{"node", "north"}}, .may_see_nodes = true});
     ASSERT_TRUE(of_north) << of_north.error().message;
     EXPECT_THAT(json::parse(*of_north).at("guests").as_array(), IsEmpty());
 }
@@ -306,7 +306,7 @@ TEST_F(ClusterQuestionsTest, TellsVmisOfANamespaceOrANode) {
 TEST_F(ClusterQuestionsTest, NamesTheVmisOfANodeToWhoMayListThem) {
     read_all();
     const auto guests_told = [this](bool may_see_vmis) {
-        const auto text = ask({.kind = Question::Kind::node,
+        const auto text = ask({.query = query_named("node"),
                                .name = "east",
                                .may_see_nodes = true,
                                .may_see_vmis = may_see_vmis});
@@ -321,35 +321,48 @@ TEST_F(ClusterQuestionsTest, NamesTheVmisOfANodeToWhoMayListThem) {
     EXPECT_THAT(east->guests, SizeIs(1));
     const auto hidden = guests_told(false);
     EXPECT_THAT(hidden.at("guests").as_array(), IsEmpty());
-    EXPECT_THAT(json::serialize(hidden.at("summary").at("notices")),
-                HasSubstr("VMIs are not told"));
+    EXPECT_THAT(json::serialize(hidden.at("summary").at("notices")), HasSubstr("VMIs are omitted"));
 }
 
 TEST_F(ClusterQuestionsTest, TellsWhatIsWrongWithAQuestion) {
     read_all();
     const auto unknown =
-        ask({.kind = Question::Kind::node, .name = "easst", .may_see_nodes = true});
+        ask({.query = query_named("node"), .name = "easst", .may_see_nodes = true});
     EXPECT_EQ(unknown.error().code, Errc::not_found);
     EXPECT_THAT(unknown.error().message, HasSubstr("east"));
 
     const auto odd = ask(
-        {.kind = Question::Kind::baseline, .options = {{"nodes", "east"}}, .may_see_nodes = true});
+        {.query = query_named("baseline"), .options = {{"nodes", "east"}}, .may_see_nodes = true});
     EXPECT_EQ(odd.error().code, Errc::invalid);
     EXPECT_THAT(odd.error().message, HasSubstr("expected node"));
 
-    const auto twice = ask({.kind = Question::Kind::vmis,
+    const auto twice = ask({.query = query_named("vmis"),
                             .options = {{"node", "east"}, {"node", "west"}},
                             .may_see_nodes = true});
     EXPECT_EQ(twice.error().code, Errc::invalid);
 
-    const auto nobody = ask({.kind = Question::Kind::vmi_where,
+    const auto nobody = ask({.query = query_named("vmi_where"),
                              .space = "shop",
                              .name = "wbe",
                              .options = {},
                              .may_see_nodes = true});
     EXPECT_EQ(nobody.error().code, Errc::not_found);
-    EXPECT_THAT(nobody.error().message, HasSubstr("no VMI shop/wbe"))
+    EXPECT_THAT(nobody.error().message, HasSubstr("VMI shop/wbe not found"))
         << "and no word of rights, which the user has";
+}
+
+TEST_F(ClusterQuestionsTest, PreflightQueriesReachTheirHandlersOnlyWhenInstalled) {
+    const Question check{.query = query_named("preflight"), .options = {{"timeout", "9s"}}};
+    EXPECT_EQ(ask(check).error().code, Errc::not_found);
+
+    questions.use_preflight(
+        {.check = [](Question) -> Task<Result<std::string>> { co_return std::string{"check"}; },
+         .probe = [](Question) -> Task<Result<std::string>> { co_return std::string{"probe"}; }});
+    EXPECT_EQ(ask(check).value(), "check");
+    EXPECT_EQ(ask({.query = query_named("probe"), .options = {{"to", "a"}, {"to", "b"}}}).value(),
+              "probe");
+    EXPECT_EQ(ask({.query = query_named("probe"), .options = {{"from", "a"}}}).error().code,
+              Errc::invalid);
 }
 
 TEST_F(ClusterQuestionsTest, ScoutctlSaysWhatIsMissing) {

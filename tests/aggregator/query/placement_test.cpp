@@ -131,7 +131,8 @@ TEST_F(PlacementTest, GuestThatMovedIsWhereItWasHeardOfLast) {
     fleet.registry().touch("large", clock.steady());
     const auto both = where(of_guest("u1"));
     ASSERT_FALSE(both);
-    EXPECT_EQ(both.error().message, "guest u1 is not one: u1 on large, u1 on small: name its node");
+    EXPECT_EQ(both.error().message,
+              "guest u1 is ambiguous: u1 on large, u1 on small; specify its node");
     EXPECT_EQ(where(of_guest("u1", "large")).value().source, "large");
 }
 
@@ -165,7 +166,7 @@ TEST_F(PlacementTest, StaleNodesAnswerWithTheirAge) {
     EXPECT_EQ(to(answer, "large").verdict, Verdict::can);
     ASSERT_FALSE(to(answer, "large").reasons.empty());
     EXPECT_EQ(to(answer, "large").reasons.back().text,
-              "node large was last heard of 2 min ago: the answer is as old");
+              "node large last reported 2 min ago, so the result may be out of date");
 }
 
 TEST_F(PlacementTest, GoneNodesAnswerUnknownWithTheirAge) {
@@ -205,7 +206,7 @@ TEST_F(PlacementTest, GuestWhoseCpuIsNotKnownCannotBeComparedAndSaysWhy) {
     EXPECT_EQ(answer.source, "small");
     EXPECT_EQ(to(answer, "large").verdict, Verdict::unknown);
     EXPECT_EQ(to(answer, "large").reasons.at(0).text,
-              "the CPU of guest odd is not known: too many features");
+              "the CPU of guest odd is unknown: too many features");
 }
 
 TEST_F(PlacementTest, TargetsThatAreABareCpuAreMarkedAssumed) {

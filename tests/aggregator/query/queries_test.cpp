@@ -102,8 +102,8 @@ TEST_F(QueriesTest, NodeWhoseProfileIsOnItsWaySaysSo) {
     request.add_nodes("new");
 
     EXPECT_EQ(ask().baseline(request, fleet.now()).error().message,
-              "node new has no profile: the profile has not been received yet: leave it out, or "
-              "ask again when it reports");
+              "node new has no profile: the profile has not been received yet; omit this node, or "
+              "try again after it reports");
 }
 
 TEST_F(QueriesTest, GuestsOfAllNodesOrOfOneAndWhoseAreNotKnown) {

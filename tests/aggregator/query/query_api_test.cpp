@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/query/query_api.h"
 
+#include <algorithm>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +14,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "aggregator/query/query.h"
 #include "aggregator/query/query_paths.h"
 #include "tests/aggregator/reviewing_api.h"
 #include "tests/support/fake_clock.h"
@@ -25,7 +28,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Pair;
 using testing::StartsWith;
-using Kind = Question::Kind;
 
 const std::string base = "/apis/query.virt-scout.io/v1alpha1";
 
@@ -115,56 +117,74 @@ protected:
 
 struct PathCase {
     std::string path;
-    Kind kind;
+    std::string query;
     std::string space;
     std::string name;
     std::vector<std::string> rights;
 };
 
-const std::vector<PathCase> paths{{"/nodes", Kind::nodes, "", "", {"list nodes"}},
-                                  {"/nodes/n1.example",
-                                   Kind::node,
-                                   "",
-                                   "n1.example",
-                                   {"list nodes", "list virtualmachineinstances"}},
-                                  {"/nodes/n1/where", Kind::node_where, "", "n1", {"list nodes"}},
-                                  {"/nodes/n1/upgradeimpact",
-                                   Kind::upgrade_impact,
-                                   "",
-                                   "n1",
-                                   {"list nodes", "list virtualmachineinstances"}},
-                                  {"/virtualmachineinstances",
-                                   Kind::vmis,
-                                   "",
-                                   "",
-                                   {"list virtualmachineinstances", "list nodes"}},
-                                  {"/namespaces/ns/virtualmachineinstances",
-                                   Kind::vmis,
-                                   "ns",
-                                   "",
-                                   {"list virtualmachineinstances ns/", "list nodes"}},
-                                  {"/namespaces/ns/virtualmachineinstances/vm/where",
-                                   Kind::vmi_where,
-                                   "ns",
-                                   "vm",
-                                   {"get virtualmachineinstances ns/vm", "list nodes"}},
-                                  {"/namespaces/ns/virtualmachineinstances/vm/migration",
-                                   Kind::vmi_move,
-                                   "ns",
-                                   "vm",
-                                   {"get virtualmachineinstances ns/vm", "list nodes"}},
-                                  {"/namespaces/ns/virtualmachineinstances/vm/why",
-                                   Kind::vmi_why,
-                                   "ns",
-                                   "vm",
-                                   {"get virtualmachineinstances ns/vm", "list nodes"}},
-                                  {"/namespaces/ns/pods/virt-launcher-vm-x/why",
-                                   Kind::pod_why,
-                                   "ns",
-                                   "virt-launcher-vm-x",
-                                   {"get pods ns/virt-launcher-vm-x", "list nodes"}},
-                                  {"/matrix", Kind::matrix, "", "", {"list nodes"}},
-                                  {"/baseline", Kind::baseline, "", "", {"list nodes"}}};
+const std::vector<PathCase> paths{
+    {"/nodes", "nodes", "", "", {"list nodes"}},
+    {"/nodes/n1.example", "node", "", "n1.example", {"list nodes", "list virtualmachineinstances"}},
+    {"/nodes/n1/where", "node_where", "", "n1", {"list nodes"}},
+    {"/nodes/n1/upgradeimpact",
+     "upgrade_impact",
+     "",
+     "n1",
+     {"list nodes", "list virtualmachineinstances"}},
+    {"/virtualmachineinstances", "vmis", "", "", {"list virtualmachineinstances", "list nodes"}},
+    {"/namespaces/ns/virtualmachineinstances",
+     "vmis",
+     "ns",
+     "",
+     {"list virtualmachineinstances ns/", "list nodes"}},
+    {"/namespaces/ns/virtualmachineinstances/vm/where",
+     "vmi_where",
+     "ns",
+     "vm",
+     {"get virtualmachineinstances ns/vm", "list nodes"}},
+    {"/namespaces/ns/virtualmachineinstances/vm/migration",
+     "vmi_migration",
+     "ns",
+     "vm",
+     {"get virtualmachineinstances ns/vm", "list nodes"}},
+    {"/namespaces/ns/virtualmachineinstances/vm/why",
+     "vmi_why",
+     "ns",
+     "vm",
+     {"get virtualmachineinstances ns/vm", "list nodes"}},
+    {"/namespaces/ns/pods/virt-launcher-vm-x/why",
+     "pod_why",
+     "ns",
+     "virt-launcher-vm-x",
+     {"get pods ns/virt-launcher-vm-x", "list nodes"}},
+    {"/matrix", "matrix", "", "", {"list nodes"}},
+    {"/baseline", "baseline", "", "", {"list nodes"}},
+    {"/status", "status", "", "", {"list nodes"}},
+    {"/pressure", "pressure", "", "", {"list nodes", "list virtualmachineinstances"}},
+    {"/protection", "protections", "", "", {"list virtualmachineinstances", "list nodes"}},
+    {"/namespaces/ns/protection",
+     "protections",
+     "ns",
+     "",
+     {"list virtualmachineinstances ns/", "list nodes"}},
+    {"/namespaces/ns/virtualmachineinstances/vm/protection",
+     "vmi_protection",
+     "ns",
+     "vm",
+     {"get virtualmachineinstances ns/vm", "list nodes"}},
+    {"/preflight", "preflight", "", "", {"list virtualmachineinstances", "list nodes"}},
+    {"/namespaces/ns/preflight",
+     "preflight",
+     "ns",
+     "",
+     {"list virtualmachineinstances ns/", "list nodes"}},
+    {"/namespaces/ns/virtualmachineinstances/vm/preflight",
+     "preflight",
+     "ns",
+     "vm",
+     {"get virtualmachineinstances ns/vm", "list nodes"}},
+    {"/nodes/n1/probe", "probe", "", "n1", {"list nodes"}}};
 
 TEST_F(QueryApiTest, EachPathIsOneQuestionAndNeedsItsRights) {
     for (const auto& each : paths) {
@@ -177,11 +197,12 @@ TEST_F(QueryApiTest, EachPathIsOneQuestionAndNeedsItsRights) {
         EXPECT_EQ(answer.content_type, "application/json");
         EXPECT_EQ(answer.body, "{}");
         const auto& heard = questions.heard.back();
-        EXPECT_EQ(heard.kind, each.kind) << each.path;
+        EXPECT_EQ(heard.query->name, each.query) << each.path;
         EXPECT_EQ(heard.space, each.space);
         EXPECT_EQ(heard.name, each.name);
         EXPECT_TRUE(heard.may_see_nodes);
-        EXPECT_EQ(heard.may_see_vmis, adds_vmis(heard));
+        EXPECT_EQ(heard.may_see_vmis, each.query == "node" || each.query == "upgrade_impact" ||
+                                          each.query == "pressure");
         std::vector<std::string> asked;
         for (const auto& spec : api.specs) {
             EXPECT_EQ(spec.at("user"), "jane");
@@ -190,6 +211,34 @@ TEST_F(QueryApiTest, EachPathIsOneQuestionAndNeedsItsRights) {
         EXPECT_EQ(asked, each.rights) << each.path;
     }
     EXPECT_EQ(queries.counters().answered, paths.size());
+}
+
+TEST_F(QueryApiTest, EveryPathOfEveryQueryIsTested) {
+    for (const auto& query : all_queries()) {
+        const auto cases = std::ranges::count(paths, query.name, &PathCase::query);
+        EXPECT_EQ(cases, std::ssize(query.paths)) << query.name;
+    }
+}
+
+TEST_F(QueryApiTest, OnlyQueriesAboutVmsWorkWithoutTheRightToListNodes) {
+    api.allows = [](const json::object& spec) { return right_of(spec) != "list nodes"; };
+    const std::set<std::string> redacted{"vmis",          "vmi_where",      "vmi_why",    "pod_why",
+                                         "vmi_migration", "vmi_protection", "protections"};
+
+    for (const auto& each : paths) {
+        EXPECT_EQ(ask(base + each.path).status, redacted.contains(each.query) ? 200U : 403U)
+            << each.path;
+    }
+    for (const auto& heard : questions.heard) {
+        EXPECT_FALSE(heard.may_see_nodes) << heard.query->name;
+    }
+}
+
+TEST_F(QueryApiTest, StatusNeedsOnlyTheRightToListNodes) {
+    allow({"list nodes"});
+
+    EXPECT_EQ(ask(base + "/status").status, 200U);
+    EXPECT_EQ(ask(base + "/status", "").status, 401U);
 }
 
 TEST_F(QueryApiTest, WhoMayNotListNodesSeesNoneOfThem) {
@@ -288,6 +337,7 @@ TEST_F(QueryApiTest, AReplicaThatHearsNoAgentsLetsGoOfWhoAsksForWhatTheyTell) {
     questions.leads = false;
     EXPECT_TRUE(ask(of_agents).last);
     EXPECT_TRUE(ask(base + "/pressure").last);
+    EXPECT_TRUE(ask(base + "/status").last);
     EXPECT_FALSE(ask(base + "/nodes").last) << "any replica knows it";
 }
 
@@ -372,12 +422,13 @@ TEST_F(QueryApiTest, DiscoveryNeedsNoRightAndListsWhatThereIs) {
         names.emplace_back(resource.at("name").as_string());
         EXPECT_FALSE(resource.at("verbs").as_array().empty());
     }
-    EXPECT_THAT(
-        names, ElementsAre("nodes", "nodes/where", "nodes/upgradeimpact", "virtualmachineinstances",
-                           "virtualmachineinstances/where", "virtualmachineinstances/why",
-                           "pods/why", "virtualmachineinstances/protection",
-                           "virtualmachineinstances/migration", "virtualmachineinstances/preflight",
-                           "nodes/probe", "protection", "pressure", "matrix", "baseline"));
+    EXPECT_THAT(names,
+                testing::UnorderedElementsAre(
+                    "nodes", "nodes/where", "nodes/upgradeimpact", "virtualmachineinstances",
+                    "virtualmachineinstances/where", "virtualmachineinstances/why", "pods/why",
+                    "virtualmachineinstances/protection", "virtualmachineinstances/migration",
+                    "virtualmachineinstances/preflight", "nodes/probe", "protection", "pressure",
+                    "matrix", "baseline", "status"));
     EXPECT_TRUE(api.specs.empty());
 }
 
