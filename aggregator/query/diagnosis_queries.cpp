@@ -116,8 +116,8 @@ fleet::AgentStatus agent_status(const Node& node, SteadyTime now) {
         out.kubelet_config_read = report->graces.has_value();
         out.kubelet_error = null_if_empty(report->trouble);
         // Without the kubelet's configuration, the reported thresholds are only assumed defaults.
-        if (report->graces) {
-            out.kubelet = kubelet_status(*report->graces, report->lines);
+        if (const auto& graces = report->graces) {
+            out.kubelet = kubelet_status(*graces, report->lines);
         }
     }
     return out;

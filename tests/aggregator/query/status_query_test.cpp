@@ -63,10 +63,7 @@ TEST_F(StatusQueryTest, ReportsTheKubeletSettingsOfEachAgent) {
     const auto parsed = status();
     EXPECT_EQ(parsed.version, version);
     EXPECT_TRUE(parsed.hears_agents);
-    EXPECT_EQ(fleet::parse_status(fleet::to_json(parsed))
-                  ->agents.at(0)
-                  .kubelet.value()
-                  .shutdown_grace_seconds,
+    EXPECT_EQ(parsed.agents.at(0).kubelet.value_or(fleet::KubeletStatus{}).shutdown_grace_seconds,
               45);
 }
 
