@@ -42,8 +42,9 @@ std::string node_name(std::string_view text) {
 Result<std::string> vm_name(std::string_view text, std::string_view ns, std::string_view default_ns,
                             const std::function<bool(std::string_view)>& exists) {
     // A namespace may be called "vm" or "vms".
-    const bool names_namespace =
-        (ns.empty() || text.starts_with(fmt::format("{}/", ns))) && exists(text);
+    const bool names_namespace = std::ranges::count(text, '/') == 1 &&
+                                 (ns.empty() || text.starts_with(fmt::format("{}/", ns))) &&
+                                 exists(text);
     const auto name = names_namespace ? text : without_kind(text, vm_kinds);
     if (const auto slash = name.find('/'); slash != std::string_view::npos) {
         if (!ns.empty() && name.substr(0, slash) != ns) {

@@ -34,7 +34,8 @@ struct NameFilter {
 /// Removes a leading "node/", "nodes/" or "no/".
 [[nodiscard]] std::string node_name(std::string_view text);
 
-/// Turns NAME, vm/NAME or vmi/NAME into NAMESPACE/NAME where the namespace is known.
+/// Turns [KIND/][NAMESPACE/]NAME into NAMESPACE/NAME where the namespace is known. KIND is vm, vmi
+/// or one of their long forms.
 ///
 /// `ns` is the value of -n, and `default_ns` is the context's namespace. `exists` says whether the
 /// input has an object with a NAMESPACE/NAME. A name that is not in the default namespace stays

@@ -144,6 +144,15 @@ Result<std::unique_ptr<Fleet>> Session::fleet() {
     return surroundings_.open_fleet(settings_, dump_.access);
 }
 
+Result<std::unique_ptr<Fleet>> Session::cluster_aggregator() {
+    if (asks_dump()) {
+        return fail(Errc::not_found, "--from and --live do not use an aggregator");
+    }
+    auto settings = settings_;
+    settings.aggregator = cli::cluster_aggregator;
+    return surroundings_.open_fleet(settings, dump_.access);
+}
+
 Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
     if (reads_objects()) {
         return dump(&cluster::read_protected_cluster);

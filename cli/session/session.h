@@ -113,6 +113,10 @@ public:
 
     /// Who answers about a fleet: the cluster's objects, if they are asked, else the aggregator.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> fleet();
+    /// The cluster's own aggregator. Call it before reading objects or printing: scoutctl may
+    /// replace itself with scoutctl-fleet. Errors: not_found or unavailable, if the source is a
+    /// dump or --live, or there is no such aggregator. Its queries can fail too.
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> cluster_aggregator();
     /// Reads the dump that is given, or what the API server has.
     [[nodiscard]] Result<std::unique_ptr<fleet::DumpFleet>> dump();
     /// The same with what protects VMs.
@@ -142,7 +146,7 @@ public:
     /// The answer comes of the objects of a cluster, here or with the cluster's own aggregator: VMs
     /// are VMIs then, and have namespaces.
     [[nodiscard]] bool asks_cluster() const {
-        return reads_objects() || settings_.aggregator == cluster_aggregator;
+        return reads_objects() || settings_.aggregator == cli::cluster_aggregator;
     }
     /// What takes the time of an answer.
     [[nodiscard]] const char* waits_for() const noexcept {
