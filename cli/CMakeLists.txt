@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(cli
     SOURCES
-        app.cpp command_line.cpp completion.cpp terminal.cpp
+        app.cpp command_line.cpp complete_names.cpp completion.cpp terminal.cpp version_command.cpp
 
-        backend/api_server.cpp backend/cluster_access.cpp backend/offline.cpp backend/offline_matrix.cpp
-        backend/subject.cpp
+        backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp
+        backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
 
         cpu/baseline_command.cpp cpu/commands_documents.cpp cpu/commands_fleet.cpp cpu/compare_command.cpp
         cpu/guests_command.cpp cpu/labels_command.cpp cpu/matrix_command.cpp cpu/node_command.cpp cpu/nodes_command.cpp
@@ -35,7 +35,8 @@ scout_library(cli
         preflight/commands_preflight.cpp preflight/commands_trust.cpp preflight/preflight_command.cpp
         preflight/probe_command.cpp preflight/render_preflight.cpp preflight/trust_command.cpp
 
-        session/commands.cpp session/selection.cpp session/session.cpp
+        session/commands.cpp session/selection.cpp session/session.cpp session/session_names.cpp
+        session/session_objects.cpp session/session_output.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
     PRIVATE scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC

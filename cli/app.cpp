@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/app.h"
 
+#include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 #include "base/version.h"
 #include "cli/command_line.h"
+#include "cli/complete_names.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 
@@ -19,7 +22,7 @@ constexpr const char* description =
     "scoutctl explains where KubeVirt VMs can migrate, why they ended, and whether they are\n"
     "protected. It reads the cluster of your kubeconfig, or a dump that --from names.";
 
-/// Help, version or a fault of the command line.
+/// Prints the help, the version, or what is wrong with the command line.
 int end_of_parsing(const CLI::App& app, const CLI::ParseError& error,
                    const Surroundings& surroundings) {
     if (error.get_exit_code() == 0) {
@@ -54,7 +57,7 @@ Result<Format> format_of(const Settings& settings, const CommandInfo& command) {
     const auto format = text == "name" ? Format::name : Format::junit;
     if (command.extra_format != format) {
         return fail(Errc::invalid,
-                    fmt::format("output: expected table, wide, json or yaml for {}; found '{}'",
+                    fmt::format("{} does not support -o {}; use table, wide, json or yaml",
                                 command.name, text));
     }
     return format;
@@ -76,13 +79,37 @@ Result<SessionOptions> session_options(const CommonOptions& common, const Comman
             return fail(std::move(deadline.error()));
         }
     }
+    if (auto checked = check_access_flags(common.input.access); !checked) {
+        return fail(std::move(checked.error()));
+    }
     return SessionOptions{.settings = std::move(settings),
                           .format = *format,
                           .no_headers = common.no_headers,
                           .input = common.input};
 }
 
+int run_help(Session& session, const std::vector<std::string>& words) {
+    const CommandLine command_line;
+    const auto& app = command_line.app();
+    if (words.empty()) {
+        return session.show_text(app.help());
+    }
+    const auto* command = find_command(app, words.front());
+    return command != nullptr
+               ? session.show_text(command->help(app.get_name()))
+               : session.fail_with({Errc::invalid, unknown_command_text(app, words.front())});
+}
+
 }  // namespace
+
+void add_help_command(Commands& commands) {
+    auto [command, words] = commands.add({.name = "help",
+                                          .group = Group::other,
+                                          .summary = "Show the help of a command",
+                                          .examples = "  scoutctl help where\n"},
+                                         run_help);
+    command.add_option("COMMAND", words, "the command (default: list all commands)");
+}
 
 CommandLine::CommandLine()
     : app_(std::make_unique<CLI::App>(description, "scoutctl")), commands_(*app_, common_) {
@@ -101,10 +128,16 @@ CommandLine::~CommandLine() = default;
 int run(int argc, const char* const* argv, Surroundings surroundings) {
     CommandLine command_line;  // NOLINT(misc-const-correctness): parsing fills it
     auto& app = command_line.app();
-    auto fault = option_without_value({argv, static_cast<std::size_t>(argc)});
+    const std::span words{argv, static_cast<std::size_t>(argc)};
+    if (words.size() > 2 && std::string_view{words[1]} == complete_names_command) {
+        const auto names =
+            complete_names(app, {words.begin() + 3, words.end()}, words[2], *surroundings.clock);
+        return surroundings.write(names) ? exit_code::can : exit_code::error;
+    }
+    auto fault = option_without_value(words);
     try {
         if (!fault) {
-            app.parse(argc, argv);
+            app.parse(parser_arguments(words));
             fault = empty_value(app);
         }
     } catch (const CLI::ParseError& error) {

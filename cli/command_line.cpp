@@ -21,6 +21,7 @@ std::vector<std::string> command_names(const CLI::App& app) {
     std::vector<std::string> names;
     for (const auto* command : app.get_subcommands(nullptr)) {
         names.push_back(command->get_name());
+        names.insert(names.end(), command->get_aliases().begin(), command->get_aliases().end());
     }
     return names;
 }
@@ -42,20 +43,15 @@ std::string unknown_command(const CLI::App& app) {
     const auto rest = app.remaining();
     const auto word = std::find_if(rest.begin(), rest.end(),
                                    [](const std::string& each) { return !each.starts_with('-'); });
-    const auto known = command_names(app);
-    if (word == rest.end()) {
-        return "expected a command: " + migration::join(known);
-    }
-    const auto near = meant(*word, known);
-    return "unknown command " + in_quotes(*word) +
-           (near.empty() ? "; expected one of " + migration::join(known) : near);
+    return word == rest.end() ? "expected a command: " + migration::join(command_names(app))
+                              : unknown_command_text(app, *word);
 }
 
 /// Documents are options where a question can go to the aggregator too.
 std::string documents_option(const CLI::App& command) {
     for (const auto* name : {"--documents", "--on"}) {
         if (command.get_option_no_throw(name) != nullptr) {
-            return std::string("; documents stand behind ") + name;
+            return std::string("; to read files, use ") + name;
         }
     }
     return {};
@@ -79,7 +75,7 @@ std::string unexpected_word(const CLI::App& app, const CLI::App& command) {
     add_option_names(command, known);
     const auto name = option->substr(0, option->find('='));
     if (std::find(known.begin(), known.end(), name) != known.end()) {
-        return "option " + in_quotes(name) + " belongs behind the command, found in front of it";
+        return "option " + in_quotes(name) + " must come after the command";
     }
     return "unknown option " + in_quotes(name) + meant(name, known);
 }
@@ -103,13 +99,40 @@ std::string wrong_count(const CLI::App& app, const CLI::App& command, std::strin
 
 }  // namespace
 
+std::vector<std::string> parser_arguments(std::span<const char* const> words) {
+    std::vector<std::string> arguments(words.begin() + (words.empty() ? 0 : 1), words.end());
+    for (auto& word : arguments) {
+        if (word == "--") {
+            break;
+        }
+        if (word.size() > 3 && word[0] == '-' && word[1] != '-' && word[2] == '=') {
+            word.erase(2, 1);
+        }
+    }
+    std::ranges::reverse(arguments);
+    return arguments;
+}
+
+const CLI::App* find_command(const CLI::App& app, const std::string& name) {
+    const auto found =
+        app.get_subcommands([&name](const CLI::App* each) { return each->check_name(name); });
+    return found.empty() ? nullptr : found.front();
+}
+
+std::string unknown_command_text(const CLI::App& app, std::string_view word) {
+    const auto known = command_names(app);
+    const auto near = meant(word, known);
+    return "unknown command " + in_quotes(word) +
+           (near.empty() ? "; expected one of " + migration::join(known) : near);
+}
+
 std::optional<std::string> option_without_value(std::span<const char* const> words) {
     for (const std::string_view word : words) {
         if (word == "--") {
             break;
         }
         if (word.starts_with('-') && word.find('=') == word.size() - 1) {
-            return "expected a value behind " + in_quotes(word) + ", found nothing";
+            return "expected a value after " + in_quotes(word);
         }
     }
     return std::nullopt;

@@ -15,6 +15,16 @@ class ParseError;
 /// What is wrong with a command line, where CLI11 says it badly or takes it silently.
 namespace scout::cli {
 
+/// The arguments without the program's name, in the reverse order that CLI11 takes. kubectl's
+/// "-o=json" becomes "-ojson".
+[[nodiscard]] std::vector<std::string> parser_arguments(std::span<const char* const> words);
+
+/// The command with this name or alias; null if there is none.
+[[nodiscard]] const CLI::App* find_command(const CLI::App& app, const std::string& name);
+
+/// Says that there is no such command, and suggests the nearest one.
+[[nodiscard]] std::string unknown_command_text(const CLI::App& app, std::string_view word);
+
 /// The sentence for a word of the form `--name=`, if there is one before `--`: CLI11 would take the
 /// next word for the value.
 [[nodiscard]] std::optional<std::string> option_without_value(std::span<const char* const> words);

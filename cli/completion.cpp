@@ -5,8 +5,10 @@
 #include <vector>
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
 #include "cli/app.h"
+#include "cli/complete_names.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
@@ -21,6 +23,7 @@ struct OptionWords {
     std::string text;
     Values values = Values::none;
     std::string choice;  ///< "table wide json yaml"
+    bool names = false;  ///< takes the name of a VM, a node or a namespace
 };
 
 struct CommandWords {
@@ -37,9 +40,10 @@ void classify(const CLI::Option& option, OptionWords& words) {
     }
     auto type = option.get_type_name();
     words.values = Values::other;
+    words.names = name_kind(option) != NameKind::none;
     if (type.find("FILE") != std::string::npos || type.find("DIR") != std::string::npos) {
         words.values = Values::files;
-    } else if (type.find('|') != std::string::npos) {
+    } else if (type.find('|') != std::string::npos && !words.names) {
         words.values = Values::choice;
         std::replace(type.begin(), type.end(), '|', ' ');
         words.choice = type;
@@ -66,8 +70,12 @@ CommandWords words_of(const CLI::App& app) {
         auto words = words_of(*option);
         if (!words.words.empty()) {
             command.options.push_back(std::move(words));
-        } else if (command.positional.values != Values::files) {
-            command.positional = std::move(words);
+        } else {
+            const bool names = command.positional.names || words.names;
+            if (command.positional.values != Values::files) {
+                command.positional = std::move(words);
+            }
+            command.positional.names = names;
         }
     }
     return command;
@@ -81,7 +89,12 @@ struct Grammar {
 Grammar grammar_of(const CLI::App& app) {
     Grammar grammar{.global = words_of(app), .commands = {}};
     for (const auto* sub : app.get_subcommands(nullptr)) {
-        grammar.commands.push_back(words_of(*sub));
+        auto command = words_of(*sub);
+        grammar.commands.push_back(command);
+        for (const auto& alias : sub->get_aliases()) {
+            command.name = alias;
+            grammar.commands.push_back(command);
+        }
     }
     return grammar;
 }
@@ -137,7 +150,11 @@ std::string option_names(const CommandWords& command) {
 /// A bash line that fills COMPREPLY with what the values can be; empty: nothing to offer.
 std::string bash_values(const OptionWords& option) {
     if (option.values == Values::files) {
-        return "mapfile -t COMPREPLY < <(compgen -f -- \"$cur\")";
+        const std::string files = "mapfile -t COMPREPLY < <(compgen -f -- \"$cur\")";
+        return option.names ? "_scoutctl_names || " + files : files;
+    }
+    if (option.names) {
+        return "_scoutctl_names";
     }
     if (option.values == Values::choice) {
         return "mapfile -t COMPREPLY < <(compgen -W '" + option.choice + "' -- \"$cur\")";
@@ -145,12 +162,15 @@ std::string bash_values(const OptionWords& option) {
     return {};
 }
 
-void add_bash_option_values(const CommandWords& command, std::string& out) {
+/// Cases for "$command:$prev". `name` is a command, or * for all.
+void add_bash_option_values(const CommandWords& command, const std::string& name,
+                            std::string& out) {
     for (const auto& option : command.options) {
         if (option.values != Values::none) {
             const auto values = bash_values(option);
-            out += "        " + joined(option.words, "|") + ") " + (values.empty() ? ":" : values) +
-                   "; return ;;\n";
+            out +=
+                fmt::format("        {}:{}) {}; return ;;\n", name,
+                            joined(option.words, "|" + name + ":"), values.empty() ? ":" : values);
         }
     }
 }
@@ -158,6 +178,13 @@ void add_bash_option_values(const CommandWords& command, std::string& out) {
 std::string bash_script(const Grammar& grammar) {
     std::string out =
         "# bash completion for scoutctl\n"
+        "_scoutctl_names() {\n"
+        "    mapfile -t COMPREPLY < <(scoutctl __complete \"$cur\" "
+        "\"${COMP_WORDS[@]:1:COMP_CWORD-1}\" 2>/dev/null </dev/null)\n"
+        "    ((${#COMPREPLY[@]})) || return 1\n"
+        "    compopt +o filenames 2>/dev/null\n"
+        "    return 0\n"
+        "}\n"
         "_scoutctl() {\n"
         "    local cur=\"${COMP_WORDS[COMP_CWORD]}\" prev=\"${COMP_WORDS[COMP_CWORD-1]}\"\n"
         "    local command='' i\n"
@@ -169,11 +196,11 @@ std::string bash_script(const Grammar& grammar) {
         ") command=\"${COMP_WORDS[i]}\"; break ;;\n"
         "        esac\n"
         "    done\n"
-        "    case \"$prev\" in\n";
-    add_bash_option_values(grammar.global, out);
+        "    case \"$command:$prev\" in\n";
     for (const auto& command : grammar.commands) {
-        add_bash_option_values(command, out);
+        add_bash_option_values(command, command.name, out);
     }
+    add_bash_option_values(grammar.global, "*", out);
     const auto global = option_names(grammar.global);
     out += "    esac\n    case \"$command\" in\n    '') mapfile -t COMPREPLY < <(compgen -W '" +
            joined_command_names(grammar, " ") + " " + global + "' -- \"$cur\") ;;\n";
@@ -189,6 +216,10 @@ std::string bash_script(const Grammar& grammar) {
 }
 
 std::string zsh_values(const OptionWords& option) {
+    if (option.names) {
+        return option.values == Values::files ? ":name:{_scoutctl_names || _files}"
+                                              : ":name:{_scoutctl_names}";
+    }
     switch (option.values) {
         case Values::none:
             return {};
@@ -216,8 +247,16 @@ std::string zsh_options(const CommandWords& command) {
 std::string zsh_script(const Grammar& grammar) {
     std::string out =
         "#compdef scoutctl\n"
+        "_scoutctl_names() {\n"
+        "    local -a names\n"
+        "    names=(${(f)\"$(scoutctl __complete \"$PREFIX\" \"${typed[@]}\" "
+        "2>/dev/null </dev/null)\"})\n"
+        "    compadd -a names\n"
+        "}\n"
         "_scoutctl() {\n"
         "    local context state line\n"
+        "    local -a typed\n"
+        "    typed=(\"${(@)words[2,CURRENT-1]}\")\n"
         "    local -a commands\n"
         "    commands=(\n";
     for (const auto& command : grammar.commands) {
@@ -234,7 +273,14 @@ std::string zsh_script(const Grammar& grammar) {
                                     ? std::string{}
                                     : " \\\n            '*" + zsh_values(command.positional) + "'";
         out.append("        ").append(command.name).append(") _arguments");
-        out.append(zsh_options(command)).append(global).append(positional).append(" ;;\n");
+        auto inherited = grammar.global;
+        std::erase_if(inherited.options, [&command](const OptionWords& option) {
+            return std::ranges::count(command.options, option.words, &OptionWords::words) > 0;
+        });
+        out.append(zsh_options(command))
+            .append(zsh_options(inherited))
+            .append(positional)
+            .append(" ;;\n");
     }
     return out +
            "        esac ;;\n    esac\n}\n"
@@ -247,6 +293,9 @@ std::string fish_line(const std::string& condition, const OptionWords& option) {
     for (const auto& word : option.words) {
         out += word.starts_with("--") ? " -l " + word.substr(2) : " -s " + word.substr(1);
     }
+    if (option.names) {
+        out += " -a '(__scoutctl_names)'";
+    }
     if (option.values == Values::choice) {
         out += " -x -a '" + option.choice + "'";
     } else if (option.values == Values::files) {
@@ -258,7 +307,14 @@ std::string fish_line(const std::string& condition, const OptionWords& option) {
 }
 
 std::string fish_script(const Grammar& grammar) {
-    std::string out = "# fish completion for scoutctl\ncomplete -c scoutctl -f\n";
+    std::string out =
+        "# fish completion for scoutctl\n"
+        "function __scoutctl_names\n"
+        "    set -l typed (commandline -opc)\n"
+        "    set -l current (commandline -ct)\n"
+        "    scoutctl __complete \"$current\" $typed[2..-1] 2>/dev/null </dev/null\n"
+        "end\n"
+        "complete -c scoutctl -f\n";
     for (const auto& option : grammar.global.options) {
         out += fish_line("", option);
     }
@@ -268,6 +324,9 @@ std::string fish_script(const Grammar& grammar) {
         const auto condition = " -n '__fish_seen_subcommand_from " + command.name + "'";
         for (const auto& option : command.options) {
             out += fish_line(condition, option);
+        }
+        if (command.positional.names) {
+            out += "complete -c scoutctl" + condition + " -a '(__scoutctl_names)'\n";
         }
         if (command.positional.values == Values::files) {
             out += "complete -c scoutctl" + condition + " -F\n";
@@ -290,8 +349,7 @@ Result<std::string> completion_script(const CLI::App& app, std::string_view shel
     if (shell == "fish") {
         return fish_script(grammar_of(app));
     }
-    return fail(Errc::invalid,
-                "completion: expected bash, zsh or fish; found '" + shown(shell) + "'");
+    return fail(Errc::invalid, "SHELL must be bash, zsh or fish, found '" + shown(shell) + "'");
 }
 
 namespace {

@@ -77,16 +77,16 @@ Result<std::unique_ptr<Fleet>> hand_over(char** argv) {
     std::error_code error;
     const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
     if (error) {
-        return fail(Errc::internal, "cannot tell where this program is: " + error.message());
+        return fail(Errc::internal, "failed to find the path of scoutctl: " + error.message());
     }
     const auto folder = self.parent_path();
     const auto beside = folder / fleet_program;
     ::execv(beside.c_str(), argv);
     const std::error_code why(errno, std::generic_category());
     ::execv((folder.parent_path() / "libexec" / "virt-scout" / fleet_program).c_str(), argv);
-    return fail(Errc::not_found, "cannot start " + beside.string() +
-                                     ", which speaks to aggregators: " + why.message() +
-                                     "; install it beside scoutctl");
+    return fail(Errc::not_found, "failed to start " + beside.string() +
+                                     ", which is needed to query an aggregator: " + why.message() +
+                                     "; install it in the same folder as scoutctl");
 }
 
 }  // namespace scout::cli

@@ -36,11 +36,24 @@ kube::ClientConfig asking(std::chrono::milliseconds deadline) {
     return config;
 }
 
+bool is_from_leader(const fleet::PressureListing& listing) {
+    return listing.hears_agents;
+}
+
+/// The response has no field for it, but each guest says why its CPU is unknown.
+template <class WithGuests>
+bool is_from_leader(const WithGuests& answer) {
+    return answer.guests.empty() ||
+           !answer.guests.front().cpu_error.starts_with("agents report to another");
+}
+
 class ApiClient final : public fleet::Fleet {
 public:
     ApiClient(const kube::ClusterAccess& access, const Clock& clock,
-              std::chrono::milliseconds deadline)
+              std::chrono::milliseconds deadline, std::string list_ns)
         : server_(access.server.url),
+          default_ns_(access.space.empty() ? "default" : access.space),
+          list_ns_(std::move(list_ns)),
           deadline_(deadline),
           transport_(loop_.get_executor(), access, clock),
           client_(transport_, clock, asking(deadline)) {}
@@ -50,18 +63,18 @@ public:
     }
 
     Result<fleet::NodeDetail> node(const std::string& name) override {
-        return ask<fleet::NodeDetail, v1::NodeResponse>("/nodes/" + percent_encode(name));
+        return ask_leader<fleet::NodeDetail, v1::NodeResponse>("/nodes/" + percent_encode(name));
     }
 
     Result<fleet::GuestsAnswer> guests(const std::string& node) override {
-        return ask<fleet::GuestsAnswer, v1::GuestsResponse>("/virtualmachineinstances" +
-                                                            kube::Query{}.add("node", node).text());
+        return ask_leader<fleet::GuestsAnswer, v1::GuestsResponse>(
+            list_prefix() + "/virtualmachineinstances" + kube::Query{}.add("node", node).text());
     }
 
     Status watch_guests(const std::string& /*node*/, const GuestSink& /*sink*/) override {
         return fail(Errc::invalid,
-                    "guests --watch: the query API of a cluster tells no changes; "
-                    "'kubectl get vmi --watch' does");
+                    "--watch cannot be used with --aggregator kube:; leave out --aggregator to "
+                    "watch the cluster's VMIs");
     }
 
     Result<migration::Placement> where(const fleet::FleetSubject& subject,
@@ -93,20 +106,11 @@ public:
 
     /// A VM first: one may be called as launchers are.
     Result<cluster::CauseStory> why(const std::string& name) override {
-        const auto slash = name.find('/');
-        if (slash == std::string::npos) {
-            return fail(Errc::invalid,
-                        "expected NAMESPACE/NAME of a VM or of one of its launcher pods to ask the "
-                        "cluster about, found " +
-                            name);
-        }
-        const auto space = "/namespaces/" + percent_encode(name.substr(0, slash));
-        const auto object = percent_encode(name.substr(slash + 1)) + "/why";
-        auto story =
-            ask<cluster::CauseStory, v1::WhyResponse>(space + "/virtualmachineinstances/" + object);
-        const bool launcher = name.substr(slash + 1).starts_with("virt-launcher-");
+        auto story = ask<cluster::CauseStory, v1::WhyResponse>(
+            object_path("virtualmachineinstances", name) + "/why");
+        const bool launcher = name.substr(name.find('/') + 1).starts_with("virt-launcher-");
         if (!story && story.error().code == Errc::not_found && launcher) {
-            return ask<cluster::CauseStory, v1::WhyResponse>(space + "/pods/" + object);
+            return ask<cluster::CauseStory, v1::WhyResponse>(object_path("pods", name) + "/why");
         }
         return story;
     }
@@ -114,8 +118,14 @@ public:
     Result<fleet::ProtectionListing> protection(
         const fleet::ProtectionQuestion& question) override {
         if (question.vms.empty()) {
-            return ask<fleet::ProtectionListing, v1::ProtectionResponse>(
-                "/protection" + kube::Query{}.add("node", question.node).text());
+            // Only the list of all namespaces accounts for the other VMs of each node.
+            const auto path = "/protection" + kube::Query{}.add("node", question.node).text();
+            auto listing = ask<fleet::ProtectionListing, v1::ProtectionResponse>(path);
+            const bool denied = !listing && (listing.error().code == Errc::refused ||
+                                             listing.error().code == Errc::invalid);
+            return denied && !list_ns_.empty()
+                       ? ask<fleet::ProtectionListing, v1::ProtectionResponse>(list_prefix() + path)
+                       : listing;
         }
         fleet::ProtectionListing all;
         for (const auto& vm : question.vms) {
@@ -129,46 +139,53 @@ public:
         return all;
     }
 
-    /// Agents report to the replica that leads, and the API server asks any of them.
     Result<fleet::PressureListing> pressure(const std::vector<std::string>& nodes) override {
-        constexpr unsigned most_tries = 6;
         kube::Query query;
         for (const auto& node : nodes) {
             query.add("node", node);
         }
-        const auto path = "/pressure" + query.text();
-        auto answer = ask<fleet::PressureListing, v1::PressureResponse>(path);
-        for (unsigned tries = 1; tries < most_tries && answer && !answer->hears_agents; ++tries) {
-            answer = ask<fleet::PressureListing, v1::PressureResponse>(path);
+        return ask_leader<fleet::PressureListing, v1::PressureResponse>("/pressure" + query.text());
+    }
+
+private:
+    /// Agents report to the replica that leads, and the API server asks any of them.
+    template <class Answer, class Message>
+    Result<Answer> ask_leader(const std::string& path) {
+        constexpr unsigned max_tries = 6;
+        auto answer = ask<Answer, Message>(path);
+        for (unsigned tries = 1; tries < max_tries && answer && !is_from_leader(*answer); ++tries) {
+            answer = ask<Answer, Message>(path);
         }
         return answer;
     }
 
-private:
-    Result<fleet::ProtectionListing> protection_of(const std::string& vm) {
-        const auto path = path_of({.subject = {.kind = SubjectKind::guest, .name = vm, .node = {}},
-                                   .text = vm,
-                                   .described = std::nullopt});
-        if (!path) {
-            return fail(path.error());
-        }
-        return ask<fleet::ProtectionListing, v1::ProtectionResponse>(*path + "/protection");
+    [[nodiscard]] std::string list_prefix() const {
+        return list_ns_.empty() ? "" : "/namespaces/" + percent_encode(list_ns_);
     }
 
-    [[nodiscard]] static Result<std::string> path_of(const fleet::FleetSubject& subject) {
+    /// The path of NAMESPACE/NAME, or of NAME in the context's namespace.
+    [[nodiscard]] std::string object_path(const char* resource, const std::string& name) const {
+        const auto slash = name.find('/');
+        const auto ns = slash == std::string::npos ? default_ns_ : name.substr(0, slash);
+        return "/namespaces/" + percent_encode(ns) + "/" + resource + "/" +
+               percent_encode(name.substr(slash + 1));
+    }
+
+    Result<fleet::ProtectionListing> protection_of(const std::string& vm) {
+        return ask<fleet::ProtectionListing, v1::ProtectionResponse>(
+            object_path("virtualmachineinstances", vm) + "/protection");
+    }
+
+    [[nodiscard]] Result<std::string> path_of(const fleet::FleetSubject& subject) const {
         const auto& [kind, name, node] = subject.subject;
         if (kind == SubjectKind::host_model) {
             return "/nodes/" + percent_encode(node);
         }
-        const auto slash = name.find('/');
-        if (kind == SubjectKind::guest && slash != std::string::npos && node.empty()) {
-            return "/namespaces/" + percent_encode(name.substr(0, slash)) +
-                   "/virtualmachineinstances/" + percent_encode(name.substr(slash + 1));
+        if (kind == SubjectKind::guest && node.empty()) {
+            return object_path("virtualmachineinstances", name);
         }
         return fail(Errc::invalid,
-                    "expected NAMESPACE/NAME of a VMI or host-model@NODE to ask the cluster "
-                    "about, found " +
-                        subject.text);
+                    "expected the name of a VM or host-model@NODE, found " + subject.text);
     }
 
     template <class Answer, class Message>
@@ -196,17 +213,18 @@ private:
         constexpr unsigned not_found = 404;
         if (failure.status == not_found && failure.reason.empty()) {
             failure.error.message +=
-                "; the cluster has no query API of virt-scout: is it installed there? --live "
-                "answers without it";
+                "; virt-scout's query API is not installed in the cluster; --live works without it";
         } else if (failure.error.code == Errc::timed_out) {
-            failure.error.message += "; --deadline gives it more time";
+            failure.error.message += "; use --deadline to wait longer";
         } else if (failure.status == 0 || failure.error.code == Errc::unavailable) {
-            failure.error.message += "; --live answers without an aggregator";
+            failure.error.message += "; --live works without an aggregator";
         }
         return std::move(failure.error);
     }
 
     std::string server_;
+    std::string default_ns_;
+    std::string list_ns_;
     std::chrono::milliseconds deadline_;
     asio::io_context loop_{1};
     kube::HttpTransport transport_;
@@ -216,8 +234,9 @@ private:
 }  // namespace
 
 std::unique_ptr<fleet::Fleet> open_api_fleet(const kube::ClusterAccess& access, const Clock& clock,
-                                             std::chrono::milliseconds deadline) {
-    return std::make_unique<ApiClient>(access, clock, deadline);
+                                             std::chrono::milliseconds deadline,
+                                             std::string list_ns) {
+    return std::make_unique<ApiClient>(access, clock, deadline, std::move(list_ns));
 }
 
 }  // namespace scout::cli

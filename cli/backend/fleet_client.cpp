@@ -121,9 +121,8 @@ public:
     Result<ProtectionListing> protection(const fleet::ProtectionQuestion& /*question*/) override {
         return fail(
             Errc::invalid,
-            "protection: KubeVirt's VMIs are known to a cluster's own aggregator alone, and "
-            "a hypervisor without KubeVirt has none: ask with --aggregator kube:, or read "
-            "the cluster with --live or --from");
+            "protection needs a KubeVirt cluster, which this aggregator address does not serve: "
+            "use --aggregator kube:, --live or --from");
     }
 
     Result<PressureListing> pressure(const std::vector<std::string>& nodes) override {
@@ -163,12 +162,13 @@ private:
         auto error = wire::from_grpc(status, "aggregator " + address_);
         if (error.code == Errc::unavailable) {
             const bool reached = !tell_connection(status, error);
-            error.message += reached ? "; ask again, or another one with --aggregator"
-                                     : "; is it running there? --aggregator names another, and "
-                                       "'scoutctl --help' lists what works on files alone";
+            error.message += reached
+                                 ? "; try again, or use --aggregator to query another one"
+                                 : "; check that the aggregator is running, or use --aggregator, "
+                                   "--live or --from to choose another source";
         }
         if (error.code == Errc::timed_out) {
-            error.message += "; --deadline gives it more time";
+            error.message += "; use --deadline to wait longer";
         }
         return error;
     }
@@ -221,11 +221,11 @@ Status FleetClient::watch_guests(const std::string& node, const GuestSink& sink)
     const auto status = stream->Finish();
     if (status.error_code() == grpc::StatusCode::CANCELLED) {
         return fail(Errc::unavailable, "aggregator " + address_ +
-                                           " ended the watching: the changes were not read as fast "
-                                           "as they came; watch again");
+                                           " closed the watch because its events were read too "
+                                           "slowly; run the command again");
     }
     if (status.ok()) {
-        return fail(Errc::unavailable, "aggregator " + address_ + " ended the watching");
+        return fail(Errc::unavailable, "aggregator " + address_ + " closed the watch");
     }
     return fail(explain_failure(status));
 }
@@ -269,7 +269,10 @@ Result<std::unique_ptr<Fleet>> open_fleet(const Settings& settings, const Access
         if (!found) {
             return fail(std::move(found.error()));
         }
-        return open_api_fleet(*found, clock, deadline);
+        if (!settings.deadline) {
+            deadline = found->request_timeout.value_or(deadline);
+        }
+        return open_api_fleet(*found, clock, deadline, access.list_ns);
     }
     return open_grpc_fleet(settings, address, deadline);
 }

@@ -89,8 +89,7 @@ PairAnswer by_truth(PairAnswer answer) {
 Status check_one_input(const std::string& first, const std::string& second) {
     if (first == standard_input && second == standard_input) {
         return fail(Errc::invalid,
-                    "expected - for one document at most, found it for both: standard input can be "
-                    "read once");
+                    "only one of the documents can be -: standard input can be read only once");
     }
     return {};
 }
@@ -112,7 +111,7 @@ Result<AnySide> load_any(const std::string& path, const migration::CpuMap* map) 
             return fail(Errc::invalid, path +
                                            ": expected a document or KubeVirt's labeller folder, "
                                            "found a folder without "
-                                           "virsh_domcapabilities.xml; name a file in it");
+                                           "virsh_domcapabilities.xml; specify a file in it");
         }
         auto node = documents::read_labeller_folder(path);
         if (!node) {
@@ -146,7 +145,7 @@ Result<HostSide> load_host(const std::string& path, const migration::CpuMap* map
     return fail(Errc::invalid,
                 path +
                     ": expected a host (domain capabilities, a host-model <cpu> or a "
-                    "labeller folder), found a live domain: a guest can only be the source");
+                    "labeller folder), found a live domain: a domain can only be the source");
 }
 
 Result<std::vector<std::string>> expand_documents(const std::vector<std::string>& paths) {
@@ -168,8 +167,7 @@ Result<std::vector<std::string>> expand_documents(const std::vector<std::string>
         if (listed->empty()) {
             return fail(Errc::invalid, path +
                                            ": expected files or labeller folders, found none in "
-                                           "this folder (others below it "
-                                           "are not searched)");
+                                           "this folder (subfolders are not searched)");
         }
         std::move(listed->begin(), listed->end(), std::back_inserter(documents));
     }
@@ -184,8 +182,8 @@ Result<std::vector<std::string>> expand_documents(const std::vector<std::string>
 Error nothing_usable(std::size_t documents) {
     return {Errc::invalid, "none of " + std::to_string(documents) +
                                (documents == 1 ? " file" : " files") +
-                               " is a document of libvirt that can be used (what virsh "
-                               "domcapabilities prints)"};
+                               " is a usable libvirt document, such as the output of virsh "
+                               "domcapabilities"};
 }
 
 Hosts load_hosts(const std::vector<std::string>& documents, const migration::CpuMap* map) {
@@ -230,8 +228,7 @@ migration::Placement place(const std::string& subject, const Side& guest, const 
     for (const auto& target : hosts.usable) {
         std::error_code ignored;
         if (fs::equivalent(guest.path, target.side.path, ignored)) {
-            placement.notes.push_back(target.side.path +
-                                      " was left out: it is the document of the subject itself");
+            placement.notes.push_back(target.side.path + " was skipped: it is the source document");
         } else {
             const auto node = migration::prepare(target.host.view(), map);
             placement.nodes.push_back(
@@ -256,8 +253,8 @@ Result<migration::Baseline> make_baseline(const Hosts& hosts, const migration::C
         }
         return fail(
             Errc::invalid,
-            "a baseline needs every document, for it must hold on each host; mend these or leave "
-            "them out: " +
+            "a baseline needs every document, because it must work on each host; fix or remove "
+            "these: " +
                 all);
     }
     std::vector<migration::NamedProfile> profiles;

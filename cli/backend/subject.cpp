@@ -26,7 +26,7 @@ Result<Subject> parse_file(std::string_view text, std::string_view path) {
         return refuse(text, "no path after 'file:'");
     }
     if (path.size() > path_limit || path.find('\0') != std::string_view::npos) {
-        return refuse(text, "no system has such a path");
+        return refuse(text, "the path is not valid");
     }
     return Subject{.kind = SubjectKind::file, .name = std::string(path), .node = {}};
 }
@@ -47,12 +47,12 @@ bool is_plain_or_vmi(std::string_view name) {
 
 Result<Subject> parse_guest(std::string_view text, std::string_view name, std::string_view node) {
     if (name.empty() || name.size() > name_limit) {
-        return refuse(text, "a guest's name has 1 to 255 bytes");
+        return refuse(text, "a guest's name must have 1 to 255 bytes");
     }
     if (!is_plain_or_vmi(name) || has_controls(name)) {
         return refuse(text,
-                      "a guest's name has no '/' but that of NAMESPACE/NAME, no control characters "
-                      "and is UTF-8");
+                      "a guest's name must be UTF-8 without control characters, and may have '/' "
+                      "only as in NAMESPACE/NAME");
     }
     return Subject{
         .kind = SubjectKind::guest, .name = std::string(name), .node = std::string(node)};
@@ -99,7 +99,7 @@ Result<Subject> parse_subject(std::string_view text) {
         return refuse(text, "empty");
     }
     if (text.size() > subject_limit) {
-        return refuse(text, std::to_string(text.size()) + " bytes are too long");
+        return refuse(text, std::to_string(text.size()) + " bytes is too long");
     }
     if (text.starts_with(file_prefix)) {
         return parse_file(text, text.substr(file_prefix.size()));
@@ -112,8 +112,7 @@ Result<Subject> parse_subject(std::string_view text) {
     }
     if (text.find_first_of("@:") != std::string_view::npos) {
         return refuse(text,
-                      "'@' and ':' belong to the other forms (guest/ in front of a name "
-                      "says that it is a guest's)");
+                      "a plain name cannot have '@' or ':' (write guest/NAME for such a guest)");
     }
     return parse_guest(text, text, {});
 }

@@ -70,12 +70,12 @@ void take_entry(const std::string& key, const YAML::Node& value, Settings& setti
     const auto* known = std::find_if(text_keys.begin(), text_keys.end(),
                                      [&key](const TextKey& each) { return each.name == key; });
     if (known == text_keys.end()) {
-        faults.push_back(at_line(value) + "unknown key '" + shown(key) + "'; known are " +
+        faults.push_back(at_line(value) + "unknown key '" + shown(key) + "'; the known keys are " +
                          known_keys());
         return;
     }
     if (!value.IsScalar() || value.Scalar().empty()) {
-        faults.push_back(at_line(value) + key + ": expected a text");
+        faults.push_back(at_line(value) + key + ": expected a string");
         return;
     }
     settings.*(known->member) = value.Scalar();
@@ -108,7 +108,7 @@ Result<Settings> take_map(const YAML::Node& root) {
     for (const auto& entry : root) {
         const auto key = entry.first.IsScalar() ? entry.first.Scalar() : std::string("?");
         if (!seen.insert(key).second) {
-            faults.push_back(at_line(entry.first) + "key '" + shown(key) + "' is there twice");
+            faults.push_back(at_line(entry.first) + "key '" + shown(key) + "' appears twice");
             continue;
         }
         take_entry(key, entry.second, settings, faults);
@@ -161,7 +161,7 @@ Result<Settings> read_settings(const std::optional<std::string>& file) {
     auto text = read_file(path, settings_limit);
     if (!text) {
         if (!file) {
-            text.error().message += "; mend it, or name another with --config";
+            text.error().message += "; fix it, or use --config to name another file";
         }
         return fail(std::move(text.error()).within("config"));
     }

@@ -31,6 +31,8 @@ void add_profile_command(Commands& commands);
 void add_labels_command(Commands& commands);
 void add_debug_command(Commands& commands);
 void add_completion_command(Commands& commands);
+void add_version_command(Commands& commands);
+void add_help_command(Commands& commands);
 
 /// Every command, in the order of --help.
 inline constexpr std::array command_list{
@@ -41,7 +43,8 @@ inline constexpr std::array command_list{
     &add_probe_command,   &add_trust_command,      &add_node_command,
     &add_matrix_command,  &add_baseline_command,   &add_upgrade_impact_command,
     &add_compare_command, &add_profile_command,    &add_labels_command,
-    &add_debug_command,   &add_completion_command,
+    &add_debug_command,   &add_completion_command, &add_version_command,
+    &add_help_command,
 };
 
 }  // namespace scout::cli

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 
@@ -41,7 +42,7 @@ void add_aggregator_options(CLI::App& app, Settings& flags) {
         app.add_option(name, value, text)->type_name(type)->group(aggregator_heading);
     };
     add("--aggregator,--aggregator-address", flags.aggregator, "ADDRESS",
-        "ask only this aggregator: unix:/path, host:port, or kube: for the cluster's");
+        "query only this aggregator: unix:/path, host:port, or kube: for the cluster's");
     add("--deadline", flags.deadline, "TIME", "timeout for the aggregator (default: 10s)");
     add("--tls-ca", flags.tls_ca, "FILE", "CA certificate of the aggregator");
     add("--tls-cert", flags.tls_cert, "FILE", "client certificate");
@@ -84,6 +85,24 @@ void Commands::add_access_options(CLI::App& command) const {
         .add_option("--context", access.context, "kubeconfig context (default: the current one)")
         ->type_name("NAME")
         ->group(access_heading);
+    command.add_option("--as", access.as_user, "user to impersonate")
+        ->type_name("USER")
+        ->group(access_heading);
+    command
+        .add_option_function<std::vector<std::string>>(
+            "--as-group",
+            [&access](const auto& groups) {
+                access.as_groups.insert(access.as_groups.end(), groups.begin(), groups.end());
+            },
+            "group to impersonate; repeatable")
+        ->type_name("GROUP")
+        ->allow_extra_args(false)
+        ->group(access_heading);
+    command
+        .add_option("--request-timeout", access.request_timeout,
+                    "timeout for each API request, such as 5s; 0 keeps the built-in timeouts")
+        ->type_name("TIME")
+        ->group(access_heading);
     command
         .add_flag("--insecure-skip-tls-verify", access.insecure,
                   "allow a kubeconfig that turns off certificate checks")
@@ -98,7 +117,7 @@ void Commands::add_source_options(CLI::App& command) const {
         ->type_name("FILE|DIR")
         ->allow_extra_args(false);
     command.add_flag("--live", common_->input.live,
-                     "read only the cluster's objects, without asking an aggregator");
+                     "read only the cluster's objects, without querying an aggregator");
     add_access_options(command);
 }
 

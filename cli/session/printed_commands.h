@@ -10,7 +10,8 @@
 
 namespace scout::cli {
 
-/// Quotes one of the user's own arguments for a POSIX shell.
+/// Quotes one of the user's own arguments for a POSIX shell. Unlike shell_word(), which is for
+/// names from a cluster, it keeps any text: a path may have apostrophes or non-ASCII letters.
 [[nodiscard]] inline std::string quoted_argument(std::string_view text) {
     constexpr std::string_view plain =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._/@:";
@@ -27,7 +28,7 @@ namespace scout::cli {
 /// Makes printed commands address the dump or cluster of this command line.
 [[nodiscard]] inline migration::PrintedCommands printed_commands(const DumpRequest& request) {
     migration::PrintedCommands commands;
-    // A pipe cannot be read again, so the commands keep --live.
+    // A pipe cannot be read again, so the commands address the cluster.
     const auto is_pipe = [](const std::string& path) {
         return path == "-" || path.starts_with("/dev/") || path.starts_with("/proc/");
     };
@@ -37,12 +38,18 @@ namespace scout::cli {
             commands.source += " --from " + quoted_argument(path);
         }
     }
-    if (!request.access.kubeconfig.empty()) {
-        commands.access += " --kubeconfig " + quoted_argument(request.access.kubeconfig);
+    const auto keep = [&commands](const std::string& flag, const std::string& value) {
+        if (!value.empty()) {
+            commands.access += " " + flag + " " + quoted_argument(value);
+        }
+    };
+    keep("--kubeconfig", request.access.kubeconfig);
+    keep("--context", request.access.context);
+    keep("--as", request.access.as_user);
+    for (const auto& group : request.access.as_groups) {
+        keep("--as-group", group);
     }
-    if (!request.access.context.empty()) {
-        commands.access += " --context " + quoted_argument(request.access.context);
-    }
+    keep("--request-timeout", request.access.request_timeout);
     return commands;
 }
 

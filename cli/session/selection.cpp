@@ -39,6 +39,10 @@ std::string node_name(std::string_view text) {
     return std::string{without_kind(text, node_kinds)};
 }
 
+bool has_vm_kind(std::string_view text) {
+    return without_kind(text, vm_kinds) != text;
+}
+
 Result<std::string> vm_name(std::string_view text, std::string_view ns, std::string_view default_ns,
                             const std::function<bool(std::string_view)>& exists) {
     // A namespace may be called "vm" or "vms".
@@ -49,7 +53,7 @@ Result<std::string> vm_name(std::string_view text, std::string_view ns, std::str
     if (const auto slash = name.find('/'); slash != std::string_view::npos) {
         if (!ns.empty() && name.substr(0, slash) != ns) {
             return fail(Errc::invalid,
-                        fmt::format("'{}' is not in the namespace '{}' that -n names", text, ns));
+                        fmt::format("'{}' does not match -n {}: specify one namespace", text, ns));
         }
         return std::string{name};
     }
@@ -57,7 +61,8 @@ Result<std::string> vm_name(std::string_view text, std::string_view ns, std::str
         return fmt::format("{}/{}", ns, name);
     }
     auto in_default = fmt::format("{}/{}", default_ns, name);
-    return !default_ns.empty() && exists(in_default) ? in_default : std::string{name};
+    const bool strict = name != text;
+    return !default_ns.empty() && (strict || exists(in_default)) ? in_default : std::string{name};
 }
 
 }  // namespace scout::cli

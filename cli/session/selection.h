@@ -34,13 +34,16 @@ struct NameFilter {
 /// Removes a leading "node/", "nodes/" or "no/".
 [[nodiscard]] std::string node_name(std::string_view text);
 
+/// Whether the text starts with "vm/", "vmi/" or one of their long forms.
+[[nodiscard]] bool has_vm_kind(std::string_view text);
+
 /// Turns [KIND/][NAMESPACE/]NAME into NAMESPACE/NAME where the namespace is known. KIND is vm, vmi
 /// or one of their long forms.
 ///
 /// `ns` is the value of -n, and `default_ns` is the context's namespace. `exists` says whether the
-/// input has an object with a NAMESPACE/NAME. A name that is not in the default namespace stays
-/// bare, so that it finds a VM of that name in any namespace. Errors: invalid, if the text and -n
-/// name different namespaces.
+/// input has an object with a NAMESPACE/NAME. A plain NAME that is not in the default namespace
+/// stays bare, so that it finds a VM of that name in any namespace, as in 0.6.0. KIND/NAME never
+/// does. Errors: invalid, if the text and -n name different namespaces.
 [[nodiscard]] Result<std::string> vm_name(std::string_view text, std::string_view ns,
                                           std::string_view default_ns,
                                           const std::function<bool(std::string_view)>& exists);

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "cli/backend/cluster_access.h"
+#include "cli/backend/cluster_fleet.h"
 #include "cli/backend/open_fleet.h"
 #include "cli/output/answers.h"
 #include "cli/output/json_text.h"
@@ -28,15 +29,11 @@
 #include "cluster/source/records.h"
 #include "migration/cpu/cpu_map.h"
 
-namespace scout::fleet {
-class DumpFleet;
-}  // namespace scout::fleet
-
 namespace scout::cli {
 
 /// What is told where stdout takes no more.
 inline constexpr std::string_view cannot_write =
-    "scoutctl: cannot write the answer to stdout: it is full or closed";
+    "scoutctl: failed to write to stdout: it is full or closed";
 
 /// Connects to an aggregator; how is cli::open_fleet()'s business, or a test's.
 using OpenFleet =
@@ -83,9 +80,10 @@ public:
     void expect(CommandNeeds needs) { needs_ = std::move(needs); }
 
     /// Resolves a VM's name with -n and the context's namespace; see cli::vm_name(). Call it after
-    /// reading the input.
+    /// reading the input: without objects a name is never searched for in other namespaces.
     [[nodiscard]] Result<std::string> vm(std::string_view text) const;
-    /// The VMs or nodes that a list shows, by -n, -A and -l. Call it after reading the input.
+    /// The VMs or nodes that a list shows, by -n, -A and -l. An answer with -l that used
+    /// neither filter becomes an error.
     [[nodiscard]] Result<NameFilter> vm_filter();
     [[nodiscard]] Result<NameFilter> node_filter();
 
@@ -97,7 +95,7 @@ public:
     [[nodiscard]] TableStyle style() const noexcept {
         return {.colour = surroundings_.colour,
                 .wide = format_ == Format::wide,
-                .incomplete = gaps_ && !gaps_->empty(),
+                .incomplete = !input_gaps().empty(),
                 .headers = !no_headers_,
                 .columns = surroundings_.columns};
     }
@@ -111,7 +109,9 @@ public:
     /// it must be there), else the installed libvirt's; null if there is none.
     [[nodiscard]] Result<const migration::CpuMap*> map();
 
-    /// Who answers about a fleet: the cluster's objects, if they are asked, else the aggregator.
+    /// The source that the command line names. Without one: the local aggregator, or else the
+    /// cluster's objects and its aggregator. Call it before printing or reading stdin: scoutctl may
+    /// replace itself with scoutctl-fleet. The session must outlive the fleet.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> fleet();
     /// The cluster's own aggregator. Call it before reading objects or printing: scoutctl may
     /// replace itself with scoutctl-fleet. Errors: not_found or unavailable, if the source is a
@@ -184,16 +184,16 @@ public:
     [[nodiscard]] int show_event(const Event& event) {
         switch (format_) {
             case Format::json:
-                return show_text(to_json_line(to_json(event)) + "\n");
+                return write(to_json_line(to_json(event)) + "\n");
             case Format::yaml:
-                return show_text("---\n" + to_yaml_text(to_json(event)));
+                return write("---\n" + to_yaml_text(to_json(event)));
             case Format::name:
             case Format::junit:
             case Format::table:
             case Format::wide:
                 break;
         }
-        return show_text(to_table(event, style()) + "\n");
+        return write(to_table(event, style()) + "\n");
     }
 
     /// For an answer that holds whichever nodes there are.
@@ -209,9 +209,17 @@ private:
     [[nodiscard]] std::string serialize(boost::json::value answer, const Gaps& gaps,
                                         IncompleteForm form) const;
 
+    /// None if the answer is not based on the objects.
+    [[nodiscard]] Gaps input_gaps() const;
     /// The gaps that could change an answer with this exit code.
     [[nodiscard]] Gaps gaps_for(int code) const;
 
+    /// Writes to stdout, after the source line.
+    [[nodiscard]] int write(std::string_view text, int code = exit_code::can) const;
+    /// Says once, on stderr, what the answer is based on, unless the command line names the source.
+    void tell_source() const;
+    /// Fails if the command has ignored -l.
+    [[nodiscard]] Status check_selector_used() const;
     [[nodiscard]] int told_all(bool written, int code = exit_code::can) const;
 
     template <class Dump>
@@ -221,6 +229,17 @@ private:
     using ReadLive = Result<Dump> (*)(const kube::ClusterAccess&, const Clock&,
                                       std::chrono::milliseconds, const cluster::LiveProgress&);
     [[nodiscard]] Result<std::unique_ptr<fleet::DumpFleet>> dump(ReadLive<cluster::Dump> live);
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> open_source(ReadLive<cluster::Dump> live,
+                                                             bool names_vms, const std::string& ns);
+    /// `ns`: as AccessRequest::list_ns.
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> open_aggregator(const std::string& address,
+                                                                 const std::string& ns = {}) const;
+    /// Null if the cluster has none that responds. Errors: the API server cannot be reached.
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> find_aggregator(const std::string& ns);
+    [[nodiscard]] std::unique_ptr<ClusterFleet> cluster_fleet(std::unique_ptr<Fleet> aggregator,
+                                                              ReadLive<cluster::Dump> live);
+    /// Reads the kubeconfig once.
+    [[nodiscard]] const Result<kube::ClusterAccess>& access() const;
     /// From the files or the API server, as the command line has it.
     template <class Dump>
     [[nodiscard]] Result<Dump> read_objects(ReadFiles<Dump> files, ReadLive<Dump> live);
@@ -231,10 +250,18 @@ private:
     template <class Dump>
     [[nodiscard]] Result<Dump> told(ReadFiles<Dump> files, ReadLive<Dump> live);
 
-    /// Keeps the names that vm() and the filters need.
+    /// Keeps the names that vm() needs.
     void remember(const cluster::Dump& dump);
     void remember(const cluster::RecordDump& dump);
-    [[nodiscard]] Status read_labels();
+    /// Whether there is a VM of this NAMESPACE/NAME, when no objects were read.
+    [[nodiscard]] bool source_has_vm(const std::string& name) const;
+    /// Empty if the context sets none, or no kubeconfig is used.
+    [[nodiscard]] std::string context_ns() const;
+    /// The namespace that lists are limited to; empty: all.
+    [[nodiscard]] std::string list_ns() const;
+    /// The names of the objects that match -l; empty without -l.
+    [[nodiscard]] Result<std::optional<NameSet>> selected(const kube::Resource& resource,
+                                                          const std::string& ns);
 
     Settings settings_;
     Format format_;
@@ -242,10 +269,16 @@ private:
     DumpRequest dump_;
     bool no_headers_;
     CommandNeeds needs_;
-    std::string default_ns_;
-    NameSet known_vms_;
-    std::optional<NameSet> selected_vms_;
-    NameSet selected_nodes_;
+    bool is_plugin_;
+    bool automatic_;  ///< neither the flags nor the settings name a source
+    mutable std::optional<Result<kube::ClusterAccess>> access_;
+    SourcesUsed used_;
+    bool has_cluster_aggregator_ = false;
+    bool asked_local_aggregator_ = false;
+    bool listed_context_ns_ = false;  ///< a list was limited to the context's namespace
+    mutable bool source_told_ = false;
+    bool selector_used_ = false;
+    std::optional<NameSet> known_vms_;  ///< empty until VMIs were read
     std::optional<Gaps> gaps_;
     std::string version_note_;
     std::optional<migration::CpuMap> map_;

@@ -42,9 +42,9 @@ void take_time(std::string_view field, const kube::SharedText& said, std::chrono
     if (time && *time <= longest) {
         target = *time;
     } else {
-        settings.faults.push_back("spec." + std::string{field} + ": expected a time such as 10m, " +
-                                  std::to_string(longest.count()) + "h at most, found " +
-                                  log_value(said.view()));
+        settings.faults.push_back(
+            "spec." + std::string{field} + ": expected a duration such as 10m, of at most " +
+            std::to_string(longest.count()) + "h, found " + log_value(said.view()));
     }
 }
 
@@ -54,23 +54,23 @@ std::string message_of(const SettingsInForce& settings) {
     }
     std::string text;
     for (const auto& fault : settings.faults) {
-        text += (text.empty() ? "not obeyed: " : "; ") + fault;
+        text += (text.empty() ? "not applied: " : "; ") + fault;
     }
-    return text + "; in force: " + summary(settings);
+    return text + "; in effect: " + summary(settings);
 }
 
 std::string placement_summary(const PlacementRules& rules) {
     if (!rules.required && !rules.preferred) {
-        return "no level is asked of first nodes";
+        return "new VMs can start on nodes of any level";
     }
     std::string text;
     if (rules.required) {
-        text = "level " + std::to_string(rules.required->level) +
-               " is required of first nodes by " + std::string{to_string(rules.required->source)};
+        text = "level " + std::to_string(rules.required->level) + " is required for new VMs by " +
+               std::string{to_string(rules.required->source)};
     }
     if (rules.preferred) {
         text += (text.empty() ? "level " : ", level ") + std::to_string(rules.preferred->level) +
-                " preferred with weight " + std::to_string(rules.preferred->weight) + " by " +
+                " is preferred with weight " + std::to_string(rules.preferred->weight) + " by " +
                 std::string{to_string(rules.preferred->source)};
     }
     return text;
@@ -187,13 +187,13 @@ SettingsInForce settings_in_force(const LevelSettings& given, const kube::ScoutC
 
 std::string summary(const SettingsInForce& settings) {
     const auto& levels = settings.levels;
-    return "labels show the layer " + std::string{to_string(levels.layer)} + " for " +
+    return "level labels use the " + std::string{to_string(levels.layer)} + " layer for " +
            (levels.machine_type.empty() ? "the default machine types" : levels.machine_type) +
-           "; a node counts until it has been cordoned for " +
+           "; a node is counted until it has been cordoned for " +
            format_duration(levels.cordoned_for) + " or not Ready for " +
            format_duration(levels.not_ready_for) + "; " + placement_summary(settings.placement) +
            "; " + summary(settings.evacuation) + "; " + summary(settings.relief) + "; " +
-           summary(settings.policy_lint) + "; what became of launchers and migrations is " +
+           summary(settings.policy_lint) + "; the history of launcher pods and migrations is " +
            (settings.history_keep.count() == 0
                 ? std::string{"not kept"}
                 : "kept for " + format_duration(settings.history_keep));

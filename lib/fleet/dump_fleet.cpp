@@ -21,12 +21,6 @@
 namespace scout::fleet {
 namespace {
 
-Error not_in_a_dump(std::string_view what, std::string_view why) {
-    return {Errc::invalid, std::string{what} +
-                               ": the cluster's objects are not enough for this query: " +
-                               std::string{why} + "; query an aggregator (--aggregator)"};
-}
-
 /// Placed on a node and not at its end.
 bool is_there(const kube::Vmi& vmi) {
     return !vmi.node.empty() && !kube::is_final_phase(vmi.phase.view());
@@ -101,6 +95,25 @@ DumpOptions options_for(const cluster::Objects& objects, const DumpWishes& wishe
 }
 
 }  // namespace
+
+std::optional<GuestLine> guest_of(const kube::Vmi& vmi) {
+    return is_there(vmi) ? std::optional{guest_line(vmi)} : std::nullopt;
+}
+
+void keep_refusals(migration::Placement& placement, const migration::Placement& other) {
+    std::map<std::string_view, const migration::Comparison*> refused;
+    for (const auto& [node, answer] : other.nodes) {
+        if (answer.verdict == migration::Verdict::cannot) {
+            refused.emplace(node, &answer);
+        }
+    }
+    for (auto& [node, answer] : placement.nodes) {
+        const auto found = refused.find(node);
+        if (found != refused.end() && answer.verdict != migration::Verdict::cannot) {
+            answer = *found->second;
+        }
+    }
+}
 
 void GuestCounts::add(const kube::Vmi& vmi) {
     if (is_there(vmi)) {
@@ -206,7 +219,7 @@ Result<GuestsAnswer> DumpFleet::guests(const std::string& node) {
 }
 
 Status DumpFleet::watch_guests(const std::string& /*node*/, const GuestSink& /*sink*/) {
-    return fail(not_in_a_dump("guests --watch", "they are a snapshot"));
+    return fail(Errc::invalid, "--watch cannot be used with --from: a dump does not change");
 }
 
 Result<migration::Placement> DumpFleet::where(const FleetSubject& subject,
@@ -226,6 +239,23 @@ Result<migration::Placement> DumpFleet::where(const FleetSubject& subject,
     return placement;
 }
 
+void DumpFleet::use_reports(std::vector<GuestLine> guests, std::optional<ToldPressures> pressures) {
+    reported_ = std::move(guests);
+    options_.pressures = std::move(pressures);
+}
+
+std::optional<migration::GuestCpu> DumpFleet::running_cpu(const kube::Vmi& vmi) const {
+    const auto guest = std::ranges::find(reported_, cluster::full_name(vmi.meta), &GuestLine::name);
+    const auto node = cluster::find_node(dump_.objects, vmi.node.view());
+    if (guest == reported_.end() || !node || vmi.node != guest->node || !guest->cpu_error.empty() ||
+        guest->cpu.mode != migration::CpuMode::custom || guest->cpu.model.empty()) {
+        return std::nullopt;
+    }
+    const auto stock = cluster::node_state(**node, dump_.moment).stock;
+    const auto chosen = cluster::node_profile(**node, stock, dump_.objects);
+    return migration::running_on(guest->cpu, cluster::truth_profile(chosen, stock, options_.map));
+}
+
 Result<migration::Placement> DumpFleet::placement_of(const FleetSubject& subject) const {
     const auto& [kind, name, node] = subject.subject;
     switch (kind) {
@@ -237,6 +267,12 @@ Result<migration::Placement> DumpFleet::placement_of(const FleetSubject& subject
                 return fail(vmi.error());
             }
             auto placement = cluster::place_vmi(dump_.objects, **vmi, options_.map);
+            if (const auto cpu = running_cpu(**vmi)) {
+                auto actual =
+                    cluster::place_vmi(dump_.objects, **vmi, options_.map, {}, nullptr, &*cpu);
+                keep_refusals(actual, placement);
+                placement = std::move(actual);
+            }
             if (options_.pressures) {
                 note_coming_pressure(*options_.pressures, placement);
             }
@@ -346,7 +382,8 @@ Result<std::unique_ptr<DumpFleet>> open_dump(cluster::Dump dump, const DumpWishe
         return dump.files == 0
                    ? fail(Errc::invalid, "the cluster has no nodes")
                    : fail(Errc::invalid,
-                          "expected Node objects (kubectl get nodes -o yaml), found none in " +
+                          "expected Node objects (run 'scoutctl collect' to make a dump), found "
+                          "none in " +
                               std::to_string(dump.files) + (dump.files == 1 ? " file" : " files"));
     }
     auto options = options_for(dump.objects, wishes, tell);

@@ -2,10 +2,12 @@
 scout_test(cli GRPC
     SOURCES
         command_line_test.cpp documented_fields.cpp
-        backend/fleet_client_test.cpp backend/subject_test.cpp
+        backend/cluster_access_test.cpp backend/fleet_client_test.cpp backend/subject_test.cpp
         cpu/fleet_commands_test.cpp
         migrate/move_numbers_test.cpp
-        output/object_stream_test.cpp output/settings_test.cpp output/text_test.cpp output/why_text_test.cpp
+        output/object_stream_test.cpp output/settings_test.cpp output/style_test.cpp output/text_test.cpp
+        output/why_text_test.cpp
+        session/selection_test.cpp
     LINK scout::cli_fleet yaml-cpp)
 
 # The real program, run as a process.

@@ -37,8 +37,8 @@ TEST(CommandLineTest, UnknownCommandsAreNamedWithTheNearestOne) {
         "scoutctl: unknown command 'comapre'; did you mean 'compare'?; see 'scoutctl --help'");
     EXPECT_TRUE(refusal({"frobnicate"})
                     .starts_with("scoutctl: unknown command 'frobnicate'; expected one of nodes, "
-                                 "node, guests, protection, "));
-    EXPECT_TRUE(refusal({}).starts_with("scoutctl: expected a command: nodes, node, "));
+                                 "guests, "));
+    EXPECT_TRUE(refusal({}).starts_with("scoutctl: expected a command: nodes, guests, "));
     EXPECT_TRUE(refusal({"-o", "json"}).starts_with("scoutctl: expected a command: "));
 }
 
@@ -49,7 +49,7 @@ TEST(CommandLineTest, UnknownOptionsAreNamedWithTheNearestOne) {
     EXPECT_EQ(refusal({"compare", "--frobnicate=1", "a", "b"}),
               "scoutctl: unknown option '--frobnicate'; see 'scoutctl compare --help'");
     EXPECT_EQ(refusal({"--from", "a", "nodes"}),
-              "scoutctl: option '--from' belongs behind the command, found in front of it; see "
+              "scoutctl: option '--from' must come after the command; see "
               "'scoutctl nodes --help'");
     EXPECT_EQ(refusal({"node", "n1", "n2"}),
               "scoutctl: unexpected argument 'n2'; see 'scoutctl node --help'");
@@ -57,8 +57,8 @@ TEST(CommandLineTest, UnknownOptionsAreNamedWithTheNearestOne) {
 
 TEST(CommandLineTest, AnEmptyValueIsNeverPassedOver) {
     EXPECT_TRUE(refusal({"compare", "--output=", "json", "b"})
-                    .starts_with("scoutctl: expected a value behind '--output='"));
-    EXPECT_TRUE(refusal({"--config=", "nodes"}).starts_with("scoutctl: expected a value behind"));
+                    .starts_with("scoutctl: expected a value after '--output='"));
+    EXPECT_TRUE(refusal({"--config=", "nodes"}).starts_with("scoutctl: expected a value after"));
     EXPECT_TRUE(refusal({"compare", "-o=", "json"}).starts_with("scoutctl: expected a value"));
     EXPECT_TRUE(refusal({"--config", "", "nodes"})
                     .starts_with("scoutctl: --config: expected a value, found an empty one"));

@@ -21,9 +21,10 @@ namespace {
 using test::scoutctl;
 
 const std::vector<std::string> commands{
-    "nodes",          "node",    "guests",  "protection", "pressure", "policy",    "migrate",
-    "drain-plan",     "where",   "why-not", "why",        "stuck",    "matrix",    "baseline",
-    "upgrade-impact", "compare", "profile", "labels",     "debug",    "completion"};
+    "nodes",   "node",       "guests",         "protection", "pressure", "policy",
+    "migrate", "drain-plan", "where",          "why-not",    "why",      "stuck",
+    "matrix",  "baseline",   "upgrade-impact", "compare",    "profile",  "labels",
+    "debug",   "completion", "version",        "help"};
 
 TEST(HelpTest, EveryCommandShowsExamplesAndExitCodes) {
     for (const auto& command : commands) {
@@ -54,14 +55,6 @@ std::vector<std::string> examples_of(const std::string& help) {
     return lines;
 }
 
-bool asks_cluster(const std::string& command, const std::string& line) {
-    const auto names = [&line](const char* word) { return line.find(word) != std::string::npos; };
-    const bool moves = command == "migrate" && !names("--dry-run");
-    const bool tunes = names("policy tune");
-    return command == "debug" || moves || tunes || names("--live") || names("--cluster") ||
-           names("kube:");
-}
-
 TEST(HelpTest, EveryExampleDoesWhatItSays) {
     const scout::test::TemporaryFolder folder;
     const auto data = test::small_documents();
@@ -87,10 +80,9 @@ TEST(HelpTest, EveryExampleDoesWhatItSays) {
 
             const auto outcome = scoutctl(words, folder.path(), piped);
 
-            const bool asked =
-                outcome.err.find("aggregator.sock: no such socket") != std::string::npos ||
-                (asks_cluster(command, line) &&
-                 outcome.err.find("kubeconfig") != std::string::npos);
+            const bool asked = outcome.err.find("no kubeconfig: looked for") != std::string::npos ||
+                               outcome.err.find(": no such socket") != std::string::npos ||
+                               outcome.err.find("kubeconfig: ") != std::string::npos;
             EXPECT_TRUE(asked || (outcome.code != 2 && outcome.err.empty()))
                 << line << ": " << outcome.code << ": " << outcome.err;
             ++tried;
@@ -107,6 +99,14 @@ TEST(HelpTest, TheWholeIsShownWithItsExitCodes) {
         EXPECT_NE(outcome.out.find("\n  " + command), std::string::npos) << command;
     }
     EXPECT_NE(outcome.out.find("3  unknown"), std::string::npos);
+}
+
+TEST(HelpTest, TheHelpCommandShowsWhatTheOptionDoes) {
+    EXPECT_EQ(scoutctl({"help"}).out, scoutctl({"--help"}).out);
+    EXPECT_EQ(scoutctl({"help", "where"}).out, scoutctl({"where", "--help"}).out);
+    const auto typo = scoutctl({"help", "wher"});
+    EXPECT_EQ(typo.code, 2);
+    EXPECT_NE(typo.err.find("did you mean 'where'?"), std::string::npos) << typo.err;
 }
 
 TEST(HelpTest, TheVersionNamesTheCommit) {
@@ -133,10 +133,10 @@ TEST(HelpTest, CompletionTextsAreWhole) {
     const auto fish = scoutctl({"completion", "fish"}).out;
     const auto zsh = scoutctl({"completion", "zsh"}).out;
 
-    EXPECT_NE(fish.find("'unix:/path or host:port (default: "), std::string::npos);
+    EXPECT_NE(fish.find("aggregator: unix:/path, host:port, or kube: for the cluster’s'"),
+              std::string::npos);
     EXPECT_NE(fish.find("libvirt’s cpu_map folder"), std::string::npos);
-    EXPECT_NE(fish.find("can run (no argument: every node)'"), std::string::npos);
-    EXPECT_NE(zsh.find("[unix\\:/path or host\\:port (default\\: "), std::string::npos);
+    EXPECT_NE(zsh.find("aggregator\\: unix\\:/path, host\\:port, or"), std::string::npos);
 }
 
 TEST(HelpTest, BashCompletesCommandsOptionsAndValues) {

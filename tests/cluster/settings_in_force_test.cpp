@@ -171,7 +171,7 @@ TEST(SettingsInForceTest, TheKubeVirtObjectsDemandsComeFirstAndTheDifferenceIsSa
     EXPECT_THAT(settings.faults,
                 ElementsAre(HasSubstr("requireHostModelMigratabilityLevel differs")));
     EXPECT_THAT(summary(settings), AllOf(HasSubstr("level 30 is required"),
-                                         HasSubstr("level 80 preferred with weight 1")));
+                                         HasSubstr("level 80 is preferred with weight 1")));
     const auto body = boost::json::parse(status_body(object, settings, protection, now));
     EXPECT_EQ(body.at("status").at("inForce").at("requiredLevel"), 30);
     EXPECT_EQ(body.at("status").at("conditions").at(0).at("status"), "False");

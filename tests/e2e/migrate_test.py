@@ -59,7 +59,7 @@ class MigrateTest(MoveStories):
     def test_04_ctrl_c_leaves_it_running(self):
         self.vm(**{TAKES: LONGER_THAN_ANY})
         told = self.follow_until("how much is left is not shown")
-        self.assertIn("the cluster has no query API of virt-scout", told)
+        self.assertIn("query API is not installed", told)
         self.assertEqual(len(self.moves()), 1)
         self.assertEqual(self.scoutctl(f"{self.space}/vm", "--cancel").returncode, 0, self.said)
 

@@ -105,7 +105,7 @@ std::vector<std::string> notes_of(const Objects& objects, const kube::Vmi& vmi,
     }
     const auto& of_pod = demand.pod.notes;
     notes.insert(notes.end(), of_pod.begin(), of_pod.end());
-    if (vm.cpu_model == "host-model" && demand.cpu.doubt.empty()) {
+    if (vm.cpu_model == "host-model" && demand.cpu.doubt.empty() && demand.cpu_assumed) {
         notes.push_back("the VM's CPU is assumed to be " + demand.cpu.model +
                         ", based on its selectors or the labels of " + vm.node +
                         "; only its live XML shows the actual CPU");
@@ -195,8 +195,8 @@ std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
 
 migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                const migration::CpuMap* map, const migration::MoveWish& wish,
-                               const SchedulingView* view) {
-    auto placement = place_without_obstacles(objects, vmi, map, wish, view);
+                               const SchedulingView* view, const migration::GuestCpu* running) {
+    auto placement = place_without_obstacles(objects, vmi, map, wish, view, running);
     apply_obstacles(Obstacles(objects).of(vmi, wish.evacuation), placement);
     return placement;
 }
@@ -204,7 +204,8 @@ migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
 migration::Placement place_without_obstacles(const Objects& objects, const kube::Vmi& vmi,
                                              const migration::CpuMap* map,
                                              const migration::MoveWish& wish,
-                                             const SchedulingView* view) {
+                                             const SchedulingView* view,
+                                             const migration::GuestCpu* running) {
     const auto own = find_node(objects, vmi.node.view());
     const auto* launcher = launcher_of(objects, vmi);
     auto vm = moving_vm(objects, vmi, launcher, own ? *own : nullptr);
@@ -214,7 +215,10 @@ migration::Placement place_without_obstacles(const Objects& objects, const kube:
     vm.added = wish.added;
     vm.term = wish.term;
     const NodeClasses classes(objects, map, tsc_labels_for(vm));
-    const CpuDemand demand(vm, classes, map);
+    CpuDemand demand(vm, classes, map);
+    if (running != nullptr) {
+        demand.use_running_cpu(*running, map);
+    }
     VmSearch search(objects, vmi, launcher, demand, view);
     const auto failures = FailedMigrations(objects).against(vmi, demand.cpu);
     search.consider(failures);

@@ -33,17 +33,18 @@ class SchedulingView;
 /// "NAMESPACE/NAME". `wish`: what its migration asks for besides. `view`: of these objects, where
 /// many VMIs are asked about; null: one is made. Failed migrations count (failed_migrations.h). A
 /// VMI that waits for its first node gets `not_running` and the reasons of place_pending_vmi().
+/// `running`: the CPU that an agent reports for the guest; null if it is not known.
 [[nodiscard]] migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                              const migration::CpuMap* map,
                                              const migration::MoveWish& wish = {},
-                                             const SchedulingView* view = nullptr);
+                                             const SchedulingView* view = nullptr,
+                                             const migration::GuestCpu* running = nullptr);
 
 /// As place_vmi(), without the obstacles of a running VM that hold for every node (vm_obstacles.h).
-[[nodiscard]] migration::Placement place_without_obstacles(const Objects& objects,
-                                                           const kube::Vmi& vmi,
-                                                           const migration::CpuMap* map,
-                                                           const migration::MoveWish& wish,
-                                                           const SchedulingView* view);
+[[nodiscard]] migration::Placement place_without_obstacles(
+    const Objects& objects, const kube::Vmi& vmi, const migration::CpuMap* map,
+    const migration::MoveWish& wish, const SchedulingView* view,
+    const migration::GuestCpu* running = nullptr);
 
 /// The reason if the VMI does not run or is being deleted.
 [[nodiscard]] std::optional<migration::Reason> why_not_running(const kube::Vmi& vmi);

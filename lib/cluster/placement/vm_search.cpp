@@ -61,6 +61,13 @@ CpuDemand::CpuDemand(migration::TargetPod next, const migration::MovingVm& runni
       answers(classes.compare(migration::prepare(cpu, pod.stock, map))),
       carried(classes.carry(migration::selectors_of(pod))) {}
 
+void CpuDemand::use_running_cpu(migration::GuestCpu running, const migration::CpuMap* map) {
+    cpu = std::move(running);
+    cpu.ties.reset();  // KubeVirt's LiveMigratable condition covers devices.
+    answers = classes.compare(migration::prepare(cpu, pod.stock, map));
+    cpu_assumed = false;
+}
+
 VmSearch::VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::LauncherPod* launcher,
                    const CpuDemand& demand, const SchedulingView* view)
     : objects_(objects),

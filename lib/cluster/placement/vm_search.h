@@ -30,11 +30,15 @@ struct CpuDemand {
     CpuDemand(migration::TargetPod next, const migration::MovingVm& running,
               const NodeClasses& of_nodes, const migration::CpuMap* map);
 
+    /// Replaces the assumed CPU with the one that the running guest has.
+    void use_running_cpu(migration::GuestCpu running, const migration::CpuMap* map);
+
     const NodeClasses& classes;
     migration::TargetPod pod;
     migration::GuestCpu cpu;
     std::vector<migration::Comparison> answers;  ///< by class
     std::vector<bool> carried;                   ///< by class: NodeClasses::carry() of the pod
+    bool cpu_assumed = true;
 };
 
 /// A verdict without its sentences.

@@ -96,7 +96,8 @@ private:
 /// Runs the loop until all is known that can be, or the time is over.
 template <class Kinds>
 void run_until_known(asio::io_context& loop, Kinds& kinds, const Clock& clock,
-                     std::chrono::milliseconds limit, const LiveProgress& progress) {
+                     std::chrono::milliseconds limit, std::chrono::milliseconds retry_limit,
+                     const LiveProgress& progress) {
     const auto begin = clock.steady();
     bool known = false;
     while (!known && clock.steady() < begin + limit) {
@@ -109,7 +110,7 @@ void run_until_known(asio::io_context& loop, Kinds& kinds, const Clock& clock,
             }
         });
         known = known || kinds.nodes.forbidden() ||
-                (kinds.nodes.failing() && clock.steady() >= begin + patience);
+                (kinds.nodes.failing() && clock.steady() >= begin + retry_limit);
     }
 }
 
@@ -152,7 +153,7 @@ template <class Kinds, class Take>
     Kinds kinds(transport, clock);
     TaskScope scope(loop.get_executor());
     kinds.each([&scope](auto& kind) { kind.start(scope); });
-    run_until_known(loop, kinds, clock, limit, progress);
+    run_until_known(loop, kinds, clock, limit, access.request_timeout.value_or(patience), progress);
     close(loop, scope);
     if (auto known = check(kinds, limit); !known) {
         return known;

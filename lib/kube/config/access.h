@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -73,7 +74,10 @@ struct ClusterAccess {
     std::optional<ExecPlugin> exec;
     /// Impersonate-* headers.
     std::vector<std::pair<std::string, std::string>> impersonation;
-    std::string space;  ///< namespace that the context or the pod is in; may be empty
+    std::string space;    ///< namespace that the context or the pod is in; may be empty
+    std::string context;  ///< name of the kubeconfig's context; empty in a pod
+    /// No request takes longer, whatever its caller allows. Of a watch only the start counts.
+    std::optional<std::chrono::milliseconds> request_timeout;
 };
 
 /// "https://host:port/prefix"; http only for loopback unless `allow_insecure`. Errc::invalid says

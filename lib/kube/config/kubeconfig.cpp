@@ -285,6 +285,7 @@ Result<ClusterAccess> access_from_kubeconfig(const std::vector<KubeconfigFile>& 
     const auto& name = options.context.empty() ? merged.current_context : options.context;
     ClusterAccess access;
     if (const auto context = find(merged.contexts, "context", name, faults)) {
+        access.context = name;
         access.origin = "context " + log_value(name) + " of " + context->file().string();
         read_context(*context, merged, options.allow_insecure, access, faults);
     } else if (faults.empty()) {

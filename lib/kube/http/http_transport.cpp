@@ -60,6 +60,7 @@ HttpTransport::HttpTransport(asio::any_io_executor loop, const ClusterAccess& ac
                              const Clock& clock, HttpLimits limits)
     : route_(route_of(access)),
       fixed_headers_(fixed_headers(access)),
+      request_timeout_(access.request_timeout.value_or(milliseconds::max())),
       clock_(clock),
       limits_(limits),
       credentials_(access, clock),
@@ -73,7 +74,7 @@ HttpTransport::~HttpTransport() {
 }
 
 Task<Result<HttpResponse>> HttpTransport::send(HttpRequest request, milliseconds limit) {
-    const Deadline deadline(clock_, limit);
+    const Deadline deadline(clock_, std::min(limit, request_timeout_));
     const HttpAnswer::Limits limits{.head_bytes = limits_.head_bytes,
                                     .body_bytes = limits_.body_bytes};
     const auto prepared = prepare(std::move(request), limits);
@@ -104,7 +105,7 @@ Task<Result<HttpResponse>> HttpTransport::send(HttpRequest request, milliseconds
 
 Task<Result<std::unique_ptr<HttpStream>>> HttpTransport::open(HttpRequest request,
                                                               milliseconds limit) {
-    const Deadline deadline(clock_, limit);
+    const Deadline deadline(clock_, std::min(limit, request_timeout_));
     if (*open_streams_ >= limits_.streams) {
         co_return fail(Errc::unavailable, route_.server.url + ": expected at most " +
                                               std::to_string(limits_.streams) +

@@ -81,6 +81,7 @@ private:
 
     Route route_;
     std::string fixed_headers_;
+    std::chrono::milliseconds request_timeout_;
     const Clock& clock_;
     HttpLimits limits_;
     Credentials credentials_;

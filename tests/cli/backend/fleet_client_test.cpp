@@ -262,7 +262,8 @@ TEST_F(FleetClientTest, AnAggregatorThatAnswersIsNotCalledAbsent) {
     ASSERT_FALSE(nodes);
     EXPECT_NE(nodes.error().message.find("is stopping; ask again"), std::string::npos)
         << nodes.error().message;
-    EXPECT_EQ(nodes.error().message.find("is it running"), std::string::npos);
+    EXPECT_EQ(nodes.error().message.find("check that the aggregator is running"),
+              std::string::npos);
 }
 
 TEST_F(FleetClientTest, ASilentAggregatorEndsAtTheDeadline) {
@@ -284,8 +285,9 @@ TEST_F(FleetClientTest, AnAbsentAggregatorSaysWhatToDo) {
 
     ASSERT_FALSE(nodes);
     EXPECT_EQ(nodes.error().code, Errc::unavailable);
-    EXPECT_TRUE(nodes.error().message.starts_with(
-        "aggregator unix:/nonexistent/aggregator.sock: no such socket; is it running there?"))
+    EXPECT_TRUE(
+        nodes.error().message.starts_with("aggregator unix:/nonexistent/aggregator.sock: no such "
+                                          "socket; check that the aggregator is running"))
         << nodes.error().message;
     EXPECT_NE(nodes.error().message.find("--aggregator"), std::string::npos);
 }
@@ -316,7 +318,9 @@ TEST_F(FleetClientTest, ASocketThatNobodyListensOnIsCalledSo) {
     const auto nodes = open_fleet(settings, {}, system_clock).value()->nodes();
 
     ASSERT_FALSE(nodes);
-    EXPECT_NE(nodes.error().message.find("Connection refused; is it running"), std::string::npos)
+    EXPECT_NE(
+        nodes.error().message.find("Connection refused; check that the aggregator is running"),
+        std::string::npos)
         << nodes.error().message;
     EXPECT_EQ(nodes.error().message.find("all addresses"), std::string::npos);
 }

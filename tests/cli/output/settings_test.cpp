@@ -44,7 +44,7 @@ TEST(SettingsTest, ListsAllFaults) {
     EXPECT_EQ(settings.error().code, Errc::invalid);
     for (const std::string fault :
          {"line 1: unknown key 'agregator'", "line 2: cpu-map", "line 3: plaintext", "'soon'",
-          "'xml'", "'tls-ca' is there twice"}) {
+          "'xml'", "'tls-ca' appears twice"}) {
         EXPECT_NE(settings.error().message.find(fault), std::string::npos)
             << fault << " in " << settings.error().message;
     }

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/output/progress.h"
+#include "cli/output/text.h"
+#include "cli/session/session.h"
+#include "cluster/model/kubevirt_version.h"
+#include "cluster/source/live.h"
+#include "documents/cpu_map_files.h"
+#include "fleet/dump_fleet.h"
+
+// Reads the cluster's objects, from a dump or from the API server.
+namespace scout::cli {
+namespace {
+
+/// For the largest clusters over a slow line.
+constexpr auto live_limit = std::chrono::minutes{5};
+
+const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::Dump& dump) {
+    return dump.objects.kubevirts;
+}
+
+const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::RecordDump& dump) {
+    return dump.records.kubevirts;
+}
+
+/// A cluster without virt-scout has none of these kinds, which is no reason for a warning.
+bool is_optional_kind(const cluster::LeftOut& each) {
+    return each.loss == cluster::Loss::missing &&
+           (each.kind == "CPUProfile" || each.kind == "ScoutConfig" || each.kind == "Plugin");
+}
+
+}  // namespace
+
+Result<const migration::CpuMap*> Session::map() {
+    if (!map_looked_for_) {
+        auto found = documents::find_cpu_map(settings_.cpu_map);
+        if (!found) {
+            return fail(std::move(found.error()));
+        }
+        map_looked_for_ = true;
+        map_ = std::move(*found);
+    }
+    return map_ ? &*map_ : nullptr;
+}
+
+Result<std::unique_ptr<fleet::DumpFleet>> Session::dump() {
+    return dump(&cluster::read_cluster);
+}
+
+Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> live) {
+    const auto judged = map();
+    if (!judged) {
+        return fail(judged.error());
+    }
+    const auto layer = migration::layer_named(dump_.layer);
+    if (!layer && !dump_.layer.empty()) {
+        return fail(Errc::invalid,
+                    fmt::format("--layer must be stock or truth, found '{}'", shown(dump_.layer)));
+    }
+    const fleet::DumpWishes wishes{.machine_type = dump_.machine_type,
+                                   .layer = layer,
+                                   .map = *judged,
+                                   .needs_nodes = !needs_.works_without_nodes};
+    auto objects = read_checked<cluster::Dump>(&cluster::read_dump, live);
+    if (!objects) {
+        return fail(std::move(objects.error()));
+    }
+    return fleet::open_dump(std::move(*objects), wishes,
+                            [this](std::string_view line) { tell(line); });
+}
+
+Result<cluster::Objects> Session::objects() {
+    auto dump = objects_and_gaps();
+    if (!dump) {
+        return fail(std::move(dump.error()));
+    }
+    return std::move(dump->objects);
+}
+
+Result<cluster::Dump> Session::objects_and_gaps() {
+    return told<cluster::Dump>(&cluster::read_dump, &cluster::read_protected_cluster);
+}
+
+Result<cluster::Dump> Session::objects_of_places() {
+    return told<cluster::Dump>(&cluster::read_dump, &cluster::read_placing_cluster);
+}
+
+Result<cluster::RecordDump> Session::records() {
+    return told<cluster::RecordDump>(&cluster::read_records, &cluster::read_live_records);
+}
+
+template <class Dump>
+Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
+    auto dump = read_checked<Dump>(of_files, of_server);
+    if (dump) {
+        fleet::tell_left_out(dump->left_out, [this](std::string_view line) { tell(line); });
+    }
+    return dump;
+}
+
+template <class Dump>
+Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
+    auto dump = read_objects<Dump>(of_files, of_server);
+    if (dump) {
+        used_.objects = true;
+    } else if (dump.error().code == Errc::refused) {
+        used_.why_no_objects = "you are not allowed to list nodes";
+    }
+    // A command that reads twice answers from its first input.
+    if (dump && !gaps_) {
+        remember(*dump);
+        if (!needs_.objects.vm.empty()) {
+            needs_.objects.vm = vm(needs_.objects.vm).value_or(needs_.objects.vm);
+        }
+        gaps_ = cluster::find_gaps(*dump, needs_.objects);
+        if (needs_.is_question) {
+            version_note_ =
+                cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts_of(*dump)));
+        }
+    }
+    if (dump && automatic_) {
+        std::erase_if(dump->left_out, is_optional_kind);
+    }
+    return dump;
+}
+
+template <class Dump>
+Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
+    if (dump_.live && !dump_.paths.empty()) {
+        return fail(Errc::invalid, "--from and --live cannot be used together");
+    }
+    if (!dump_.paths.empty()) {
+        Progress progress("reading the dump", surroundings_.progress);
+        const auto show = [&progress](std::size_t file, std::size_t files, std::size_t bytes) {
+            progress.say("reading the dump: file " + std::to_string(file) + " of " +
+                         std::to_string(files) + ", " + std::to_string(bytes >> 20U) + " MiB read");
+        };
+        auto dump = of_files({dump_.paths.begin(), dump_.paths.end()}, show, {});
+        if (dump && dump->files == 0) {
+            return fail(Errc::invalid,
+                        "--from: expected files that end in .yaml, .yml or .json, "
+                        "perhaps with .gz or in an archive, found none");
+        }
+        return dump;
+    }
+    const auto& cluster_access = access();
+    if (!cluster_access) {
+        return fail(cluster_access.error());
+    }
+    Progress progress("reading the cluster", surroundings_.progress);
+    const auto show = [&progress](std::string_view kind, std::size_t count) {
+        progress.say("reading the cluster: " + std::to_string(count) + " " + std::string{kind});
+    };
+    return of_server(*cluster_access, clock(), live_limit, show);
+}
+
+}  // namespace scout::cli

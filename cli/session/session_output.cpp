@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/output/json_parts.h"
+#include "cli/output/table_parts.h"
+#include "cli/output/text.h"
+#include "cli/output/write_levels.h"
+#include "cli/session/session.h"
+
+// Writes answers and errors.
+namespace scout::cli {
+
+int Session::show_names(std::string_view kind, const std::vector<std::string>& names) {
+    std::string text;
+    for (const auto& name : names) {
+        text += fmt::format("{}/{}\n", kind, shown(name));
+    }
+    return show_text(text);
+}
+
+int Session::show(const AnyMatrix& answer) {
+    const auto* levels = std::get_if<LevelsAnswer>(&answer);
+    if (levels == nullptr) {
+        return show(std::get<MatrixAnswer>(answer));
+    }
+    if (const auto checked = check_selector_used(); !checked) {
+        return fail_with(checked.error());
+    }
+    tell_source();
+    TextSink sink(surroundings_.write);
+    write_levels(*levels, format_, style(), sink);
+    return told_all(sink.finish());
+}
+
+int Session::show_text(std::string_view text, int code) {
+    const auto gaps = gaps_for(code);
+    std::string footer;
+    if (for_people()) {
+        footer = version_note_.empty() ? "" : note_lines({version_note_});
+        footer += gap_lines(gaps, style());
+    }
+    code = write(text, !gaps.empty() && needs_.is_question ? exit_code::unknown : code);
+    return footer.empty() || code == exit_code::error ? code : write(footer, code);
+}
+
+int Session::write(std::string_view text, int code) const {
+    if (const auto checked = check_selector_used(); !checked) {
+        return fail_with(checked.error());
+    }
+    tell_source();
+    return told_all(surroundings_.write(text), code);
+}
+
+std::string Session::serialize(boost::json::value answer, const Gaps& gaps,
+                               IncompleteForm form) const {
+    if (!version_note_.empty()) {
+        auto* notes = answer.is_object() ? answer.as_object().if_contains("notes") : nullptr;
+        if (notes != nullptr && notes->is_array()) {
+            notes->as_array().push_back(json_text(version_note_));
+        } else {
+            tell(version_note_);
+        }
+    }
+    if (!gaps.empty()) {
+        add_gaps(answer, gaps, std::move(form));
+    }
+    return format_ == Format::json ? to_json_text(answer) : to_yaml_text(answer);
+}
+
+void Session::ignore_missing_nodes() {
+    if (gaps_) {
+        std::erase_if(*gaps_, [](const cluster::Gap& gap) { return gap.kind == "Node"; });
+    }
+}
+
+Gaps Session::input_gaps() const {
+    return used_.objects ? gaps_.value_or(Gaps{}) : Gaps{};
+}
+
+Gaps Session::gaps_for(int code) const {
+    auto gaps = input_gaps();
+    std::erase_if(gaps, [code](const cluster::Gap& gap) {
+        return (code == exit_code::can && gap.affects == cluster::Affects::no) ||
+               (code == exit_code::cannot && gap.affects == cluster::Affects::yes);
+    });
+    return gaps;
+}
+
+int Session::told_all(bool written, int code) const {
+    if (!written) {
+        surroundings_.tell(cannot_write);
+    }
+    return written ? code : exit_code::error;
+}
+
+void Session::tell(std::string_view line) const {
+    surroundings_.tell("scoutctl: " + shown(line));
+}
+
+int Session::fail_with(const Error& error) const {
+    tell_source();
+    tell(error.message);
+    // The subject of the question may be among the objects that could not be read.
+    auto gaps = error.code == Errc::not_found ? input_gaps() : Gaps{};
+    std::erase_if(gaps, [](const cluster::Gap& gap) {
+        return !gap.kind.starts_with("VirtualMachineInstance") ||
+               gap.cause == cluster::Loss::missing;
+    });
+    if (gaps.empty() || !needs_.is_question) {
+        return exit_code::error;
+    }
+    const auto text = for_people() ? gap_lines(gaps, style()) : serialize(json_answer(), gaps, {});
+    return told_all(surroundings_.write(text), exit_code::unknown);
+}
+
+}  // namespace scout::cli
