@@ -130,12 +130,7 @@ Result<cluster::CauseStory> ClusterFleet::why(const std::string& name) {
         return Fleet::why(name);
     }
     auto story = sources_.aggregator->why(name);
-    if (story) {
-        used_.aggregator = true;
-        used_.objects = used_.objects && !sources_.lacks_objects();
-    } else if (story.error().code != Errc::not_found) {
-        used_.why_no_aggregator = story.error().message;
-    }
+    used_.aggregator = used_.aggregator || story.has_value();
     return story;
 }
 

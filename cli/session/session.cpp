@@ -68,7 +68,7 @@ const Result<kube::ClusterAccess>& Session::access() const {
     }
     auto& found = access_.emplace(access_to_change(dump_.access));
     if (!found && found.error().code == Errc::not_found && automatic_) {
-        if (reads_objects() && !is_plugin_ && !needs_cluster(dump_)) {
+        if (!is_plugin_ && !needs_cluster(dump_) && !has_local_aggregator()) {
             found.error().message += fmt::format("; no local aggregator at {}", default_aggregator);
         }
         found.error().message += "; use --kubeconfig to name a cluster, or --from to read a dump";

@@ -27,6 +27,7 @@
 #include "cli/session/selection.h"
 #include "cluster/source/dump.h"
 #include "cluster/source/records.h"
+#include "kube/client/resource.h"
 #include "migration/cpu/cpu_map.h"
 
 namespace scout::cli {

@@ -50,7 +50,7 @@ function(scout_stories name script)
         SKIP_REGULAR_EXPRESSION "no cluster: ")
 endfunction()
 
-foreach(script fleet named_target policies)
+foreach(script fleet kubeconfig_only named_target policies)
     scout_stories(${script} ${script})
 endforeach()
 scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")

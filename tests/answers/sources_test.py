@@ -1,0 +1,282 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Which source answers, and kubectl's flags. The API server and its aggregator are mocks on loopback."""
+
+import json
+import os
+import shutil
+import subprocess
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from unittest import mock
+from urllib.parse import urlsplit
+
+from cluster_builder import CASCADE_LAKE, SKYLAKE, Cluster
+from harness import AnswerTest
+
+QUERY_API = "/apis/query.virt-scout.io/v1alpha1"
+WHERE = "/namespaces/prod/virtualmachineinstances/web/where"
+HANGS = "hangs"
+
+
+class Api(BaseHTTPRequestHandler):
+    """Lists the server's objects. `queries` has the aggregator's responses by path: a body or a status code."""
+
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        self.server.requests.append(self)
+        path = urlsplit(self.path).path
+        if path.startswith(QUERY_API):
+            response = self.server.queries.get(path.removeprefix(QUERY_API), 404)
+        else:
+            response = self.listing(path.split("/"))
+        if response == HANGS:
+            self.server.ended.wait()
+            return
+        code = response if isinstance(response, int) else 200
+        body = json.dumps(response if code == 200 else {"kind": "Status", "code": code, "message": "refused"}).encode()
+        self.send_response(code)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def listing(self, parts):
+        if parts[-1] in self.server.failing:
+            return self.server.failing[parts[-1]]
+        if "virt-scout.io" in parts:
+            return 404
+        if "watch=" in self.path:
+            return 422
+        namespace = parts[-2] if parts[-3] == "namespaces" else None
+        items = [
+            item
+            for item in self.server.objects
+            if parts[-1] in (item["kind"].lower() + "s", item["kind"].lower() + "es")
+            and namespace in (None, item["metadata"].get("namespace"))
+        ]
+        return {"metadata": {"resourceVersion": "1"}, "items": items}
+
+
+def placement(**verdicts):
+    """The aggregator's response to `where`."""
+    nodes = [
+        {"node": node, "comparison": dict.fromkeys(("verdict", "gate", "truth"), verdict)}
+        for node, verdict in verdicts.items()
+    ]
+    return {"subject": "prod/web", "source": "n1", "nodes": nodes}
+
+
+class SourceTest(AnswerTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = Cluster()
+        self.cluster.node("n1", CASCADE_LAKE)
+        self.cluster.node("n2", CASCADE_LAKE)
+        self.cluster.node("small", CASCADE_LAKE, allocatable={"memory": "1Gi"})
+        self.cluster.node("old", SKYLAKE)
+        self.cluster.vm("web", "n1")["metadata"]["labels"] = {"app": "web"}
+        self.add_vmi("vault", "db")
+        self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Api))
+        vars(self.server).update(objects=self.cluster.objects, queries={}, failing={}, requests=[])
+        self.server.ended = threading.Event()
+        self.server.handle_error = lambda *_: None
+        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(self.server.shutdown)
+        self.addCleanup(self.server.ended.set)
+        self.use_context()
+
+    def add_vmi(self, namespace, name):
+        status = {"phase": "Running", "nodeName": "n2"}
+        self.cluster.add("kubevirt.io/v1", "VirtualMachineInstance", name, namespace, spec={}, status=status)
+
+    def use_context(self, **context):
+        config = {
+            "current-context": "lab",
+            "contexts": [{"name": "lab", "context": {"cluster": "c", **context}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server.server_port}"}}],
+        }
+        (self.folder / ".kube").mkdir(exist_ok=True)
+        (self.folder / ".kube/config").write_text(json.dumps(config))
+
+    def install(self, queries):
+        self.server.queries = {"": {"kind": "APIResourceList"}, **queries}
+
+    def where(self, *words, exit_code=0):
+        """The verdict of each node, and stderr."""
+        run = self.scoutctl("where", *words, "-o", "json", exit_code=exit_code)
+        return {each["node"]: each["verdict"] for each in json.loads(run.stdout)["nodes"]}, run.stderr
+
+
+class BestAnswerTest(SourceTest):
+    FROM_OBJECTS = {"n2": "can", "old": "cannot", "small": "cannot"}
+
+    def expect_objects_alone(self, reason, *words):
+        verdicts, stderr = self.where("web", "-n", "prod", *words)
+        self.assertEqual(verdicts, self.FROM_OBJECTS)
+        self.assertRegex(stderr, rf"\Ascoutctl: source: cluster objects \(context lab\); aggregator not used: .*{reason}.*\n\Z")
+
+    def test_nothing_is_installed(self):
+        self.expect_objects_alone("query API is not installed")
+
+    def test_the_api_service_is_broken(self):
+        self.server.queries[""] = 503
+        self.expect_objects_alone("HTTP 503")
+
+    def test_the_api_service_hangs(self):
+        self.server.queries[""] = HANGS
+        self.expect_objects_alone("did not respond in time", "--deadline", "200ms")
+
+    def test_the_query_is_forbidden(self):
+        self.install({WHERE: 403, "/nodes": 403})
+        self.expect_objects_alone("HTTP 403")
+        self.assertEqual(len(self.answer("nodes", exit_code=0)["nodes"]), 4)
+
+    def test_scoutctl_fleet_is_missing(self):
+        self.install({WHERE: placement(n2="CANNOT")})
+        self.enterContext(mock.patch.dict(os.environ, SCOUTCTL=shutil.copy(os.environ["SCOUTCTL"], self.folder)))
+        self.expect_objects_alone("scoutctl-fleet")
+
+    def test_a_refusal_of_either_source_holds(self):
+        self.install({WHERE: placement(n2="CANNOT", old="CAN", small="CAN")})
+        verdicts, stderr = self.where("web", exit_code=1)
+        self.assertEqual(set(verdicts.values()), {"cannot"})
+        self.assertEqual(stderr, "scoutctl: source: cluster objects and the aggregator (context lab)\n")
+
+    def test_the_running_cpu_counts_with_capacity(self):
+        for node in ("n1", "small"):
+            self.cluster.get("Node", node)["metadata"]["labels"]["cpu-feature.node.kubevirt.io/waitpkg"] = "true"
+        self.cluster.node("twin", (CASCADE_LAKE[0], [*CASCADE_LAKE[1], "waitpkg"], CASCADE_LAKE[2]))
+        cpu = {"mode": "MODE_CUSTOM", "arch": "x86_64", "virtType": "kvm", "model": "Cascadelake-Server"}
+        guest = {"uuid": "5f1a6a3e-52c4-4c5e-9d0b-3f3c1f6f2a10", "name": "prod/web", "state": "Running"}
+        guests = {"guests": [{"node": "n1", "guest": guest, "cpu": 0}], "cpus": [cpu | {"require": ["waitpkg"]}]}
+        self.install({WHERE: placement(n2="CAN", small="CAN", twin="CAN"), "/virtualmachineinstances": guests})
+        self.assertEqual(self.where("web", "--live")[0]["n2"], "can")
+        self.assertEqual(self.where("web")[0], {"n2": "cannot", "old": "cannot", "small": "cannot", "twin": "can"})
+
+    def test_a_user_who_may_not_list_nodes_gets_the_aggregator(self):
+        self.server.failing["nodes"] = 403
+        self.use_context(namespace="prod")
+        self.install({WHERE: placement(n2="CAN")})
+        for name in ("web", "vm/web", "prod/web"):
+            verdicts, stderr = self.where(name)
+            self.assertEqual(verdicts, {"n2": "can"})
+            self.assertIn("source: the aggregator (context lab); cluster objects not used: you are not", stderr)
+
+    def test_forbidden_pods_do_not_spoil_the_aggregator(self):
+        self.server.failing["pods"] = 403
+        self.install({WHERE: placement(n2="CAN", old="CAN")})
+        verdicts, stderr = self.where("prod/web")
+        self.assertEqual(verdicts, {"n2": "can", "old": "cannot"})
+        self.assertIn("some objects could not be read", stderr)
+
+    def test_live_does_not_ask_the_aggregator(self):
+        self.where("web", "--live")
+        self.assertEqual([each.path for each in self.server.requests if QUERY_API in each.path], [])
+
+    def test_no_source_at_all(self):
+        (self.folder / ".kube/config").unlink()
+        self.assertRegex(self.scoutctl("nodes", exit_code=2).stderr, "no kubeconfig.*aggregator.sock.*--from")
+
+
+class FlagsTest(SourceTest):
+    def test_impersonation_is_in_every_request(self):
+        self.install({WHERE: placement(n2="CAN")})
+        self.scoutctl("--as-group", "a", "where", "web", "--as=eve", "--as-group=b", "-nprod", "-o=json", exit_code=0)
+        for request in self.server.requests:
+            self.assertEqual(request.headers.get_all("Impersonate-User"), ["eve"])
+            self.assertCountEqual(request.headers.get_all("Impersonate-Group"), ["a", "b"])
+
+    def test_a_request_times_out(self):
+        self.server.failing["nodes"] = HANGS
+        self.assertRegex(self.scoutctl("nodes", "--request-timeout=0.3s", exit_code=2).stderr, "nodes.*time")
+        self.assertIn("--request-timeout must be", self.scoutctl("nodes", "--request-timeout=x", exit_code=2).stderr)
+
+    def test_short_options_take_attached_values(self):
+        self.assertIn("\nnodes:", self.scoutctl("nodes", "-oyaml", "--request-timeout=0", exit_code=0).stdout)
+
+    def test_version(self):
+        self.assertIn("not installed", self.answer("version", exit_code=0)["aggregator"]["error"])
+        self.install({"/status": {"version": "0.7.1"}})
+        lines = self.scoutctl("version", exit_code=0).stdout.splitlines()
+        self.assertEqual(lines[1:], ["Aggregator version: 0.7.1", "KubeVirt version: v1.8.4"])
+        self.server.requests.clear()
+        self.assertIsNone(self.answer("version", "--client", exit_code=0)["kubevirt"])
+        self.assertEqual(self.server.requests, [])
+
+
+class SelectionTest(SourceTest):
+    def guests(self, *words, **options):
+        return sorted(each["name"] for each in self.answer("guests", *words, exit_code=0, **options)["guests"])
+
+    def test_only_new_command_lines_list_the_namespace_of_the_context(self):
+        self.use_context(namespace="prod")
+        self.assertEqual(self.guests(), ["prod/web"])
+        self.assertIn("namespace prod; -A shows all", self.scoutctl("guests").stderr)
+        self.assertEqual(self.guests("-n", "vault"), ["vault/db"])
+        for words in (["-A"], ["--live"], ["--from", self.dump(self.cluster.objects)]):
+            self.assertEqual(self.guests(*words), ["prod/web", "vault/db"], words)
+        plugin = self.folder / "kubectl-scout"
+        plugin.symlink_to(Path(os.environ["SCOUTCTL"]).resolve())
+        self.enterContext(mock.patch.dict(os.environ, SCOUTCTL=str(plugin)))
+        self.assertEqual(self.guests(), ["prod/web", "vault/db"])
+
+    def test_a_kind_keeps_a_name_in_the_namespace_of_the_context(self):
+        self.use_context(namespace="vault")
+        self.where("web")
+        self.assertIn("vault/web", self.scoutctl("migrate", "vm/web", "--dry-run", exit_code=2).stderr)
+
+    def test_a_namespace_called_vms_is_not_a_kind(self):
+        self.add_vmi("vms", "web")
+        self.install({WHERE.replace("prod", "vms"): placement(n2="CAN")})
+        self.assertEqual(self.where("vms/web", "--aggregator", "kube:")[0], {"n2": "can"})
+
+    def test_labels_select_from_every_source(self):
+        self.assertEqual(self.guests("-l", "app=web"), ["prod/web"])
+        dump = self.dump(self.cluster.objects).read_text()
+        self.assertEqual(self.guests("-l", "app!=web", "--from", "-", stdin=dump), ["vault/db"])
+
+    def test_labels_that_cannot_be_read_are_an_error(self):
+        self.install({"/virtualmachineinstances": {}})
+        self.server.failing["virtualmachineinstances"] = 403
+        self.assertIn("failed to read labels", self.scoutctl("guests", "-l", "app=web", exit_code=2).stderr)
+
+
+class CompletionTest(SourceTest):
+    def complete(self, *words):
+        run = self.scoutctl("__complete", words[-1], *words[:-1], exit_code=0)
+        self.assertEqual(run.stderr, "")
+        return run.stdout.split()
+
+    def test_each_argument_gets_its_kind_of_name(self):
+        self.assertEqual(self.complete("why-not", ""), ["prod/web", "vault/db"])
+        self.assertEqual(self.complete("why-not", "-n", "prod", "vm/"), ["vm/web"])
+        self.assertEqual(self.complete("why-not", "web", "-o", "json", "n"), ["n1", "n2"])
+        self.assertEqual(self.complete("why-not", "web", "n1", ""), [])
+        self.assertEqual(self.complete("guests", "-n", "p"), ["prod"])
+        self.use_context(namespace="prod")
+        self.assertEqual(self.complete("protection", "web", ""), ["web"])
+        self.assertEqual(self.complete("protection", "vault/"), ["vault/db"])
+
+    def test_errors_are_silent(self):
+        self.server.failing["nodes"] = 403
+        self.assertEqual(self.complete("drain-plan", ""), [])
+        self.assertEqual(self.complete("drain-plan", "--from", "absent", ""), [])
+
+    def test_bash_reads_the_dump_on_the_line_and_names_stay_text(self):
+        self.cluster.node("n$(touch hit)")
+        self.cluster.node("n3")
+        self.dump(self.cluster.objects)
+        self.server.failing["nodes"] = 403
+        script = """source <(scoutctl completion bash)
+            COMP_WORDS=(scoutctl drain-plan --from = dump.json n); COMP_CWORD=5; _scoutctl; echo "${COMPREPLY[@]}" """
+        environment = {"PATH": f"{Path(os.environ['SCOUTCTL']).resolve().parent}:{os.environ['PATH']}"}
+        run = subprocess.run(["bash", "-c", script], cwd=self.folder, env=environment, capture_output=True, check=True)
+        self.assertEqual((run.stdout, run.stderr), (b"n1 n2 n3\n", b""))
+        self.assertFalse((self.folder / "hit").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
