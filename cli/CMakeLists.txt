@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(cli
     SOURCES
-        app.cpp command_line.cpp completion.cpp terminal.cpp
+        app.cpp command_line.cpp complete_names.cpp completion.cpp terminal.cpp version_command.cpp
 
-        backend/api_server.cpp backend/cluster_access.cpp backend/offline.cpp backend/offline_matrix.cpp
-        backend/subject.cpp
+        backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp
+        backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
 
         cpu/baseline_command.cpp cpu/compare_command.cpp cpu/guest_output.cpp cpu/guests_command.cpp
         cpu/host_documents.cpp cpu/labels_command.cpp cpu/matrix_command.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp
@@ -37,7 +37,8 @@ scout_library(cli
         preflight/check_query.cpp preflight/preflight_command.cpp preflight/preflight_report.cpp
         preflight/probe_command.cpp preflight/trust_command.cpp
 
-        session/commands.cpp session/selection.cpp session/session.cpp
+        session/commands.cpp session/selection.cpp session/session.cpp session/session_names.cpp
+        session/session_objects.cpp session/session_output.cpp
 
         setup/collect_command.cpp setup/doctor_command.cpp setup/doctor_input.cpp
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json

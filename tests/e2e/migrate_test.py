@@ -59,7 +59,7 @@ class MigrateTest(MoveStories):
     def test_04_ctrl_c_leaves_it_running(self):
         self.vm(**{TAKES: LONGER_THAN_ANY})
         told = self.follow_until("progress is not available")
-        self.assertIn("the query API of virt-scout is not installed", told)
+        self.assertIn("query API is not installed", told)
         self.assertEqual(len(self.moves()), 1)
         self.assertEqual(self.scoutctl(f"{self.space}/vm", "--cancel").returncode, 0, self.said)
 
