@@ -80,15 +80,6 @@ Result<std::unique_ptr<Fleet>> Session::fleet() {
     return open_source(&cluster::read_cluster, false, list_ns());
 }
 
-Result<std::unique_ptr<Fleet>> Session::cluster_aggregator() {
-    if (asks_dump()) {
-        return fail(Errc::not_found, "--from and --live do not use an aggregator");
-    }
-    auto settings = settings_;
-    settings.aggregator = cli::cluster_aggregator;
-    return surroundings_.open_fleet(settings, dump_.access);
-}
-
 Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
     // The local aggregator has no VMIs.
     if (automatic_) {
