@@ -3,7 +3,8 @@
 if(NOT TARGET scoutctl)
     return()
 endif()
-add_dependencies(unit_tests_answers scoutctl)
+# manual_test.py reads the daemons' --help.
+add_dependencies(unit_tests_answers scoutctl virt-scout-agent virt-scout-aggregator)
 
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.py)
 foreach(script IN LISTS scripts)
