@@ -123,6 +123,7 @@ Result<std::unique_ptr<Fleet>> Session::cluster_aggregator() {
     if (!automatic_) {
         return open_aggregator(cli::cluster_aggregator);
     }
+    settings_.aggregator.reset();  // The local aggregator has no history.
     auto aggregator = find_aggregator({});
     if (!aggregator) {
         return fail(Errc::unavailable, std::move(aggregator.error().message));

@@ -114,9 +114,10 @@ public:
     /// cluster's objects and its aggregator. Call it before printing or reading stdin: scoutctl may
     /// replace itself with scoutctl-fleet. The session must outlive the fleet.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> fleet();
-    /// The cluster's own aggregator. Call it before reading objects or printing: scoutctl may
-    /// replace itself with scoutctl-fleet. Errors: not_found or unavailable, if the source is a
-    /// dump or --live, or there is no such aggregator. Its queries can fail too.
+    /// The cluster's own aggregator. From here on the local one is used only if it was named. Call
+    /// it before reading objects or printing: scoutctl may replace itself with scoutctl-fleet.
+    /// Errors: not_found or unavailable, if the source is a dump or --live, or there is no such
+    /// aggregator. Its queries can fail too.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> cluster_aggregator();
     /// Reads the dump that is given, or what the API server has.
     [[nodiscard]] Result<std::unique_ptr<fleet::DumpFleet>> dump();

@@ -89,7 +89,7 @@ class SourceTest(AnswerTest):
         self.use_context()
 
     def add_vmi(self, namespace, name):
-        status = {"phase": "Running", "nodeName": "n2"}
+        status = {"phase": "Running", "nodeName": "old"}
         self.cluster.add("kubevirt.io/v1", "VirtualMachineInstance", name, namespace, spec={}, status=status)
 
     def use_context(self, **context):
@@ -100,6 +100,11 @@ class SourceTest(AnswerTest):
         }
         (self.folder / ".kube").mkdir(exist_ok=True)
         (self.folder / ".kube/config").write_text(json.dumps(config))
+
+    def run_as_plugin(self):
+        plugin = self.folder / "kubectl-scout"
+        plugin.symlink_to(Path(os.environ["SCOUTCTL"]).resolve())
+        self.enterContext(mock.patch.dict(os.environ, SCOUTCTL=str(plugin)))
 
     def install(self, queries):
         self.server.queries = {"": {"kind": "APIResourceList"}, **queries}
@@ -159,6 +164,7 @@ class BestAnswerTest(SourceTest):
     def test_a_user_who_may_not_list_nodes_gets_the_aggregator(self):
         self.server.failing["nodes"] = 403
         self.use_context(namespace="prod")
+        self.run_as_plugin()
         self.install({WHERE: placement(n2="CAN")})
         for name in ("web", "vm/web", "prod/web"):
             verdicts, stderr = self.where(name)
@@ -218,9 +224,7 @@ class SelectionTest(SourceTest):
         self.assertEqual(self.guests("-n", "vault"), ["vault/db"])
         for words in (["-A"], ["--live"], ["--from", self.dump(self.cluster.objects)]):
             self.assertEqual(self.guests(*words), ["prod/web", "vault/db"], words)
-        plugin = self.folder / "kubectl-scout"
-        plugin.symlink_to(Path(os.environ["SCOUTCTL"]).resolve())
-        self.enterContext(mock.patch.dict(os.environ, SCOUTCTL=str(plugin)))
+        self.run_as_plugin()
         self.assertEqual(self.guests(), ["prod/web", "vault/db"])
 
     def test_a_kind_keeps_a_name_in_the_namespace_of_the_context(self):

@@ -154,7 +154,7 @@ TEST(HelpTest, BashCompletesCommandsOptionsAndValues) {
     const auto command = "cd '" + folder.path().string() + "' && bash --norc ./try";
     ASSERT_EQ(std::system(command.c_str()), 0);
 
-    folder.write("want", "upgrade-impact\njson\n--all\ncompletion\nfish\n");
+    folder.write("want", "upgrade-impact\njson\n--all --all-namespaces\ncompletion\nfish\n");
     const auto same = "cd '" + folder.path().string() + "' && diff want got";
     EXPECT_EQ(std::system(same.c_str()), 0);
 }

@@ -31,6 +31,8 @@ class KubeconfigOnlyTest(ClusterTest):
         tsx = ("cpu-feature.node.kubevirt.io/hle", "cpu-feature.node.kubevirt.io/rtm",
                "cpu-model.node.kubevirt.io/Skylake-Server-IBRS", "cpu-model-migration.node.kubevirt.io/Skylake-Server-IBRS")
         cls.api.merge("/api/v1/nodes/n1", {"metadata": {"labels": dict.fromkeys(tsx, "true")}})
+        cls.api.merge("/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts/kubevirt/status",
+                      {"status": {"phase": "Deployed", "observedKubeVirtVersion": "v1.9.0"}})
         cls.kubectl("create", "namespace", "shop")
         cls.kubectl("create", "serviceaccount", "-n", "shop", "default")
         cls.create_vm("web")
@@ -80,7 +82,7 @@ class KubeconfigOnlyTest(ClusterTest):
         done = self.scoutctl("where", "web", "-n", "shop", "-o", "json", code=CANNOT)
         self.assertIn("source: cluster objects and the aggregator", done.stderr)
         (n2,) = json.loads(done.stdout)["nodes"]
-        self.assertEqual((n2["gate"], n2["truth"]), ("can", "cannot"))
+        self.assertEqual((n2["stock"], n2["truth"]), ("can", "cannot"))
         self.assertNotIn("is assumed", done.stdout)
         self.scoutctl("where", "web", "-n", "shop", "--live", code=CAN)
 

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/session/printed_commands.h"
+
 namespace scout::cli::cluster_access_test {
 namespace {
 
@@ -26,6 +28,13 @@ TEST(ClusterAccessTest, ImpersonationCannotAddHeaders) {
     EXPECT_FALSE(check_access_flags({.as_user = "a\r\nHost: b"}));
     EXPECT_FALSE(check_access_flags({.as_user = "a", .as_groups = {"b\nc"}}));
     EXPECT_FALSE(check_access_flags({.as_groups = {"ops"}}));
+}
+
+TEST(ClusterAccessTest, PrintedCommandsKeepTheFlags) {
+    const DumpRequest request{
+        .access = {.as_user = "eve", .as_groups = {"a b", "c"}, .request_timeout = "5s"}};
+    EXPECT_EQ(printed_commands(request).kubectl("get vmi"),
+              "kubectl --as eve --as-group 'a b' --as-group c --request-timeout 5s get vmi");
 }
 
 }  // namespace

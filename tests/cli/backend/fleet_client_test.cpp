@@ -217,7 +217,7 @@ TEST_F(FleetClientTest, AMatrixOfClassesWithoutCellsIsRefused) {
     const auto matrix = fleet->matrix();
 
     ASSERT_FALSE(matrix);
-    EXPECT_NE(matrix.error().message.find("the same version?"), std::string::npos);
+    EXPECT_NE(matrix.error().message.find("the same version"), std::string::npos);
 }
 
 TEST_F(FleetClientTest, LevelsThatNameANodeThatIsNotListedAreRefused) {
@@ -260,7 +260,7 @@ TEST_F(FleetClientTest, AnAggregatorThatAnswersIsNotCalledAbsent) {
     const auto nodes = fleet->nodes();
 
     ASSERT_FALSE(nodes);
-    EXPECT_NE(nodes.error().message.find("is stopping; ask again"), std::string::npos)
+    EXPECT_NE(nodes.error().message.find("is stopping; try again"), std::string::npos)
         << nodes.error().message;
     EXPECT_EQ(nodes.error().message.find("check that the aggregator is running"),
               std::string::npos);

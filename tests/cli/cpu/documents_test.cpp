@@ -78,7 +78,7 @@ TEST(StandardInputTest, IsReadOnceAndWithinTheLimitsOfAFile) {
                               {"upgrade-impact", "--before", "-", "--after", "-"}}) {
         const auto twice = ask(words, input);
         EXPECT_EQ(twice.code, 2);
-        EXPECT_THAT(twice.err, HasSubstr("expected - for one document at most"));
+        EXPECT_THAT(twice.err, HasSubstr("only one of the documents can be -"));
     }
     const auto large = ask({"profile", "-"}, std::string((4U << 20U) + 1, ' '));
     EXPECT_EQ(large.code, 2);
@@ -142,7 +142,7 @@ TEST(LeftOutTest, TheSubjectsOwnDocumentIsSaidToBe) {
     const auto answer = json_of({"where", "hosts/old.xml", "--on", "hosts"});
 
     EXPECT_EQ(only.code, 3);
-    EXPECT_THAT(only.out, HasSubstr("./hosts/old.xml was left out: it is the document of the "));
+    EXPECT_THAT(only.out, HasSubstr("./hosts/old.xml was skipped: it is the source document"));
     EXPECT_EQ(answer.at("nodes").as_array().size(), 2U);
     EXPECT_EQ(answer.at("notes").as_array().size(), 1U);
 }

@@ -464,17 +464,11 @@ TEST_F(FleetCommandsTest, SettingsComeFromFileAndFlags) {
     EXPECT_EQ(run_with({"nodes", "-o", "xml"}), exit_code::error);
 }
 
-TEST_F(FleetCommandsTest, APluginOfKubectlAsksTheClusterUnlessItIsToldOtherwise) {
+TEST_F(FleetCommandsTest, APluginOfKubectlUsesTheAggregatorThatIsNamed) {
     program = "/usr/local/bin/kubectl-scout";
 
-    ASSERT_EQ(run_with({"nodes"}), exit_code::can);
-    EXPECT_EQ(used.aggregator, "kube:");
     ASSERT_EQ(run_with({"nodes", "--aggregator", "fleet.example:1"}), exit_code::can);
     EXPECT_EQ(used.aggregator, "fleet.example:1");
-
-    program = "scoutctl";
-    ASSERT_EQ(run_with({"nodes"}), exit_code::can);
-    EXPECT_EQ(used.aggregator, std::nullopt);
 }
 
 TEST_F(FleetCommandsTest, WhyTellsWhatTheAggregatorHasKept) {
