@@ -100,6 +100,16 @@ int run_help(Session& session, const std::vector<std::string>& words) {
                : session.fail_with({Errc::invalid, unknown_command_text(app, words.front())});
 }
 
+/// Lists the commands before the options, as kubectl does.
+class CommandsFirst : public CLI::Formatter {
+public:
+    std::string make_help(const CLI::App* app, std::string name,
+                          CLI::AppFormatMode mode) const override {
+        return make_description(app) + "\n" + make_usage(app, name) + make_subcommands(app, mode) +
+               make_positionals(app) + make_groups(app, mode) + "\n" + make_footer(app);
+    }
+};
+
 }  // namespace
 
 void add_help_command(Commands& commands) {
@@ -114,6 +124,9 @@ void add_help_command(Commands& commands) {
 CommandLine::CommandLine()
     : app_(std::make_unique<CLI::App>(description, "scoutctl")), commands_(*app_, common_) {
     app_->set_version_flag("--version", fmt::format("scoutctl {} (commit {})", version, commit));
+    app_->formatter(std::make_shared<CommandsFirst>());
+    app_->get_formatter()->label("SUBCOMMAND", "COMMAND");
+    app_->get_formatter()->label("Positionals", "Arguments");
     app_->fallthrough();
     app_->require_subcommand(1);
     app_->footer(std::string("'scoutctl COMMAND --help' shows examples.\n\n") + exit_codes);

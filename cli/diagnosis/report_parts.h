@@ -13,9 +13,6 @@
 /// Parts of the answers that consist of sentences.
 namespace scout::cli {
 
-/// The first line of an answer, wrapped to the terminal.
-[[nodiscard]] std::string headline_text(std::string_view text, Tone tone, const TableStyle& style);
-
 /// "Title:   text", wrapped to the terminal with a hanging indent. Empty if the text is empty.
 [[nodiscard]] std::string prose_field(std::string_view title, std::string_view text,
                                       const TableStyle& style);

@@ -14,6 +14,7 @@
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/time_option.h"
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
@@ -129,7 +130,7 @@ std::string stuck_headline(const StuckList& list, const TableStyle& style) {
         text += fmt::format(" {} hidden by this filter; use -A without -l to see all.",
                             stuck_vm_count(list.filtered));
     }
-    return headline_text(text, Tone::strong, style);
+    return prose(text, style, 0, Tone::strong);
 }
 
 std::string stuck_rows(const StuckList& list, const TableStyle& style) {
@@ -190,7 +191,7 @@ std::string stuck_advice(const StuckList& list, const TableStyle& style) {
     }
     std::string out;
     for (const auto& each : paragraphs) {
-        out += "\n" + headline_text(each.vms, Tone::strong, style) +
+        out += "\n" + prose(each.vms, style, 0, Tone::strong) +
                prose_field("Next step", each.advice, style) + each.cancel;
     }
     return out;

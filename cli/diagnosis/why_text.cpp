@@ -13,6 +13,7 @@
 #include "cli/diagnosis/cause_text.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
+#include "cli/output/prose.h"
 
 /// `why` for people: the verdict, then the evidence, then the next step.
 namespace scout::cli {
@@ -247,7 +248,7 @@ std::string no_cause_verdict(const VmWhy& answer) {
 std::string vm_headline(const VmWhy& answer, const CauseText& cause, const TableStyle& style) {
     const auto& story = answer.story;
     const auto line = [&style](const std::string& text, Tone tone) {
-        return headline_text(text + ".", tone, style) + "\n";
+        return prose(text + ".", style, 0, tone) + "\n";
     };
     if (answer.not_started) {
         return line(fmt::format("{} does not start: {}", story.vmi, answer.not_started->summary),
@@ -325,8 +326,8 @@ std::string to_table(const VmWhy& answer, const TableStyle& style) {
     for (const auto& move : answer.story.moves) {
         if (move.diagnosis && (style.wide || &move == troubled)) {
             out += "\n" +
-                   headline_text(fmt::format("Migration {} {}.", move.name, failed_or_stuck(move)),
-                                 Tone::bad, style) +
+                   prose(fmt::format("Migration {} {}.", move.name, failed_or_stuck(move)), style,
+                         0, Tone::bad) +
                    diagnosis_lines(*move.diagnosis,
                                    &move == troubled ? answer.nodes : NodeReasons{}, style);
         }
@@ -341,17 +342,16 @@ std::string to_table(const MoveWhy& answer, const TableStyle& style) {
     const auto details = "\n" + prose_field("Migration", migration_text(move), style);
     if (move.diagnosis) {
         const bool known = move.diagnosis->cause != migration::MoveCause::unknown;
-        return headline_text(fmt::format("{} {}{}.", subject, failed_or_stuck(move),
-                                         known ? ": " + move.diagnosis->summary : ""),
-                             Tone::bad, style) +
+        return prose(fmt::format("{} {}{}.", subject, failed_or_stuck(move),
+                                 known ? ": " + move.diagnosis->summary : ""),
+                     style, 0, Tone::bad) +
                details + diagnosis_lines(*move.diagnosis, answer.nodes, style);
     }
     if (move.phase == "Failed") {
-        return headline_text(subject + " failed for an unknown reason.", Tone::bad, style) +
-               details;
+        return prose(subject + " failed for an unknown reason.", style, 0, Tone::bad) + details;
     }
     const auto* state = move.phase == "Succeeded" ? "succeeded" : "is in progress and not overdue";
-    return headline_text(fmt::format("{} {}.", subject, state), Tone::good, style) + details;
+    return prose(fmt::format("{} {}.", subject, state), style, 0, Tone::good) + details;
 }
 
 }  // namespace scout::cli

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cli/placement/placement_output.h"
 
@@ -79,17 +80,16 @@ json::value move_forecast_json(const cluster::MoveForecast& answer) {
 }
 
 std::string move_forecast_text(const cluster::MoveForecast& answer, const TableStyle& style) {
-    auto out =
-        prose_lines(forecast_verdict(answer, style.wide), style, forecast_tone(answer.verdict));
+    auto out = prose(forecast_verdict(answer, style.wide), style, 0, forecast_tone(answer.verdict));
     out += incomplete_warning(answer.verdict == MoveVerdict::ok, style);
     for (const auto& reason : answer.reasons) {
-        out += prose_lines(fmt::format("  {}: {}", reason.code, reason.text), style);
+        out += prose(fmt::format("{}: {}", reason.code, reason.text), style, 2);
     }
     if (!answer.source.empty()) {
-        out += prose_lines("Current node: " + answer.source, style);
+        out += prose("Current node: " + answer.source, style);
     }
     if (!answer.wish.empty()) {
-        out += prose_lines("Requested target: " + answer.wish, style);
+        out += prose("Requested target: " + answer.wish, style);
     }
     const bool may_start = answer.verdict == MoveVerdict::ok || answer.uncertain;
     return out + relevant_notes(answer.notes, answer.note_kinds, may_start, style);

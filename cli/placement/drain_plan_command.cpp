@@ -15,6 +15,7 @@
 #include "base/text/duration.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/placement/placement_output.h"
@@ -118,12 +119,11 @@ std::string drain_table(const cluster::DrainPlan& plan, const TableStyle& style)
     // drain_plan() has already demoted the assumptions about VMs that cannot migrate.
     const auto notes = relevant_notes(plan.notes, plan.note_kinds, true, style);
     if (plan.steps.empty()) {
-        return prose_lines(fmt::format("No VM runs on node {}.", plan.node), style) + notes;
+        return prose(fmt::format("No VM runs on node {}.", plan.node), style) + notes;
     }
     const auto verdict = drain_verdict(plan, style.incomplete);
-    return prose_lines(verdict.text, style, verdict.tone) +
-           prose_lines("Plan: " + summary(plan), style) + "\n" + drain_rows(plan).text(style) +
-           (notes.empty() ? "" : "\n" + notes);
+    return prose(verdict.text, style, 0, verdict.tone) + prose("Plan: " + summary(plan), style) +
+           "\n" + drain_rows(plan).text(style) + (notes.empty() ? "" : "\n" + notes);
 }
 
 int drain_plan_command(Session& session, const DrainPlanOptions& options) {

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/text.h"
 
 namespace scout::cli {
@@ -62,24 +63,9 @@ boost::json::value placement_json(const migration::Placement& placement) {
     return object;
 }
 
-std::string prose_lines(std::string_view text, const TableStyle& style, Tone tone) {
-    constexpr std::string_view hanging = "  ";
-    const auto indent = std::min(text.find_first_not_of(' '), text.size());
-    const auto margin = indent + hanging.size();
-    const auto safe = shown(text.substr(indent));
-    const auto lines =
-        style.columns > margin ? wrapped(safe, style.columns - margin) : std::vector{safe};
-    std::string out;
-    for (const auto& line : lines) {
-        out.append(out.empty() ? indent : margin, ' ');
-        out += paint(line, tone, style.colour) + "\n";
-    }
-    return out;
-}
-
 std::string incomplete_warning(bool positive, const TableStyle& style) {
     return positive && style.incomplete
-               ? prose_lines("Warning: the input is incomplete.", style, Tone::doubtful)
+               ? prose("Warning: the input is incomplete.", style, 0, Tone::doubtful)
                : "";
 }
 
@@ -91,7 +77,7 @@ std::string relevant_notes(const std::vector<std::string>& notes, const migratio
         const auto kind = kind_of_note(kinds, note);
         if (style.wide || kind == NoteKind::warning ||
             (kind == NoteKind::assumption && may_start)) {
-            out += prose_lines("note: " + note, style);
+            out += prose("note: " + note, style);
         }
     }
     return out;
@@ -113,15 +99,14 @@ std::string placement_notes(const migration::Placement& placement, const TableSt
     }
     auto out = relevant_notes(placement.notes, placement.note_kinds, may_start, style);
     if (!assumed.empty()) {
-        out +=
-            prose_lines(fmt::format("note: only a bare <cpu> element describes {}: the "
-                                    "hypervisor is assumed to support its features",
-                                    short_list(assumed, style.wide ? assumed.size() : max_names)),
-                        style);
+        out += prose(fmt::format("note: only a bare <cpu> element describes {}: the "
+                                 "hypervisor is assumed to support its features",
+                                 short_list(assumed, style.wide ? assumed.size() : max_names)),
+                     style);
     }
     if (style.wide && !maps.empty()) {
-        out += prose_lines(
-            "CPU map: " + migration::join(migration::make_feature_set(std::move(maps))), style);
+        out += prose("CPU map: " + migration::join(migration::make_feature_set(std::move(maps))),
+                     style);
     }
     return out;
 }

@@ -20,10 +20,6 @@ inline constexpr std::string_view libvirt_will_refuse =
 
 [[nodiscard]] boost::json::value placement_json(const migration::Placement& placement);
 
-/// Escapes the text and wraps it to the terminal's width, with a hanging indent.
-[[nodiscard]] std::string prose_lines(std::string_view text, const TableStyle& style,
-                                      Tone tone = Tone::plain);
-
 /// The warning under a positive verdict if the input has gaps; otherwise empty.
 [[nodiscard]] std::string incomplete_warning(bool positive, const TableStyle& style);
 

@@ -11,6 +11,7 @@
 
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/placement/placement_output.h"
 #include "cli/session/session.h"
@@ -77,16 +78,16 @@ std::string reach_table(const cluster::ClusterReach& answer, const std::string& 
         return reach_rows(answer).text(style);
     }
     if (answer.vms.empty()) {
-        return prose_lines(fmt::format("No running VMs found{}.", scope), style);
+        return prose(fmt::format("No running VMs found{}.", scope), style);
     }
-    auto out = prose_lines(summary(answer), style, Tone::strong) + incomplete_warning(true, style);
+    auto out = prose(summary(answer), style, 0, Tone::strong) + incomplete_warning(true, style);
     if (!scope.empty()) {
-        out += prose_lines(fmt::format("Only VMs{} are counted.", scope), style);
+        out += prose(fmt::format("Only VMs{} are counted.", scope), style);
     }
     if (std::ranges::any_of(answer.vms, [](const auto& vm) { return vm.gaps > 0; })) {
-        out += prose_lines(
-            fmt::format("Warning: WILL-FAIL counts the nodes where {}.", libvirt_will_refuse),
-            style, Tone::bad);
+        out +=
+            prose(fmt::format("Warning: WILL-FAIL counts the nodes where {}.", libvirt_will_refuse),
+                  style, 0, Tone::bad);
     }
     const bool may_start = std::ranges::any_of(
         answer.vms, [](const auto& vm) { return vm.can + vm.unknown + vm.gaps > 0; });

@@ -15,6 +15,7 @@
 #include <fmt/ranges.h>
 
 #include "cli/output/answers.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/placement/placement_output.h"
 #include "migration/placement/cheapest_change.h"
@@ -91,21 +92,20 @@ std::string where_verdict(const Placement& placement) {
 }
 
 std::string where_headline(const Placement& placement, const TableStyle& style) {
-    auto out = prose_lines(where_verdict(placement), style, tone_of(overall(placement)));
+    auto out = prose(where_verdict(placement), style, 0, tone_of(overall(placement)));
     out += incomplete_warning(overall(placement) == Verdict::can, style);
     if (const auto failing = nodes_with(placement, NodeOutcome::will_fail); !failing.empty()) {
-        out +=
-            prose_lines(fmt::format("Warning: a migration to {} will fail. {}.",
-                                    short_list(failing, max_headline_nodes), libvirt_will_refuse),
-                        style, Tone::bad);
+        out += prose(fmt::format("Warning: a migration to {} will fail. {}.",
+                                 short_list(failing, max_headline_nodes), libvirt_will_refuse),
+                     style, 0, Tone::bad);
     }
     if (const auto change = migration::cheapest_change(placement)) {
-        out += prose_lines("Cheapest change: " + *change, style);
+        out += prose("Cheapest change: " + *change, style);
     }
     if (!placement.source.empty() && !placement.subject.ends_with("@" + placement.source) &&
         !placement.subject.ends_with(":" + placement.source) &&
         placement.subject != placement.source) {
-        out += prose_lines("Current node: " + placement.source, style);
+        out += prose("Current node: " + placement.source, style);
     }
     return out;
 }

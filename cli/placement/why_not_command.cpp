@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cli/backend/offline.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/placement/placement_output.h"
 #include "cli/placement/placement_query.h"
@@ -31,24 +32,23 @@ std::string why_not_text(const migration::Placement& placement, const TableStyle
     std::string out;
     for (const auto& answer : placement.nodes) {
         const auto& comparison = answer.comparison;
-        out += prose_lines(why_not_verdict(placement.subject, answer), style,
-                           tone_of(comparison.verdict));
+        out += prose(why_not_verdict(placement.subject, answer), style, 0,
+                     tone_of(comparison.verdict));
         out += incomplete_warning(comparison.verdict == migration::Verdict::can, style);
         for (const auto& reason : distinct_reasons(comparison)) {
             const auto origin =
                 fmt::format(" [{} {}]", to_string(reason.layer), to_string(reason.code));
-            out +=
-                prose_lines(fmt::format("  - {}{}", reason.text, style.wide ? origin : ""), style);
+            out += prose(fmt::format("- {}{}", reason.text, style.wide ? origin : ""), style, 2);
         }
         if (comparison.gap()) {
-            out += prose_lines(fmt::format("Warning: {}.", libvirt_will_refuse), style, Tone::bad);
+            out += prose(fmt::format("Warning: {}.", libvirt_will_refuse), style, 0, Tone::bad);
         }
-        out += prose_lines(fmt::format("KubeVirt's checks: {}. CPU check: {}.",
-                                       gate_text(comparison.gate), gate_text(comparison.truth)),
-                           style);
+        out += prose(fmt::format("KubeVirt's checks: {}. CPU check: {}.",
+                                 gate_text(comparison.gate), gate_text(comparison.truth)),
+                     style);
     }
     if (style.wide && !placement.source.empty()) {
-        out += prose_lines("Source: " + placement.source, style);
+        out += prose("Source: " + placement.source, style);
     }
     return out + placement_notes(placement, style);
 }

@@ -11,6 +11,7 @@
 #include "cli/diagnosis/report_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/number_text.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/policy/policy_lint.h"
@@ -63,7 +64,7 @@ std::string policy_headline(const cluster::PolicyAnswer& answer) {
 }
 
 std::string policy_table(const cluster::PolicyAnswer& answer, const TableStyle& style) {
-    auto out = headline_text(policy_headline(answer), Tone::strong, style) + "\n" +
+    auto out = prose(policy_headline(answer), style, 0, Tone::strong) + "\n" +
                prose_field("Reason", answer.why, style);
     if (style.wide && answer.stock != answer.proposal) {
         out += prose_field("Proposal", answer.proposal.value_or("none"), style);

@@ -14,6 +14,7 @@
 #include "cli/diagnosis/report_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/number_text.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 
@@ -126,14 +127,14 @@ std::string displaced_table(const std::vector<DisplacedPolicy>& displaced,
 
 std::string plan_table(const TuneAnswer& answer, const TableStyle& style) {
     const auto& plan = answer.plan;
-    auto out = headline_text(
-                   fmt::format("Policy {} would apply to {} of {} selected VMs until {}.",
-                               plan.wish.name, plan.vms.size(), chosen(plan), rfc3339(answer.ends)),
-                   plan.vms.empty() ? Tone::bad : Tone::strong, style) +
-               "\n" + prose_field("VMs", plan.vms.empty() ? "" : names(plan.vms, style), style) +
-               prose_field("Selects", to_text(plan.wish.selectors), style) +
-               prose_field("Sets", fields_text(plan.wish.fields), style) +
-               prose_field("Based on", plan.based_on, style);
+    auto out =
+        prose(fmt::format("Policy {} would apply to {} of {} selected VMs until {}.",
+                          plan.wish.name, plan.vms.size(), chosen(plan), rfc3339(answer.ends)),
+              style, 0, plan.vms.empty() ? Tone::bad : Tone::strong) +
+        "\n" + prose_field("VMs", plan.vms.empty() ? "" : names(plan.vms, style), style) +
+        prose_field("Selects", to_text(plan.wish.selectors), style) +
+        prose_field("Sets", fields_text(plan.wish.fields), style) +
+        prose_field("Based on", plan.based_on, style);
     if (!plan.displaced.empty()) {
         out += displaced_table(plan.displaced, style);
     }

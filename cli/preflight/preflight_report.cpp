@@ -13,6 +13,7 @@
 #include <pugixml.hpp>
 
 #include "cli/diagnosis/report_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/text.h"
 
 namespace scout::cli {
@@ -51,9 +52,9 @@ std::string table_of(const preflight::VmReport& vm, const TableStyle& style) {
     }
     const auto overall = cell_of(result.overall_result);
     const auto& url = result.target_connection_url;
-    return headline_text(fmt::format("Pre-flight result for {}{}: {}", vm.vmi,
-                                     url.empty() ? "" : " to " + url, overall.text),
-                         overall.tone, style) +
+    return prose(fmt::format("Pre-flight result for {}{}: {}", vm.vmi,
+                             url.empty() ? "" : " to " + url, overall.text),
+                 style, 0, overall.tone) +
            prose_field("Error", result.error, style) + "\n" + table.text(style);
 }
 
@@ -103,8 +104,8 @@ std::string to_table(const PreflightListing& listing, const TableStyle& style) {
                               ? fmt::format("; the VMs that do not fail would migrate in {} s",
                                             *report.expected_seconds)
                               : "";
-    return headline_text(report.message + duration, cell_of(report.overall_result).tone, style) +
-           "\n" + table.text(style) + each;
+    return prose(report.message + duration, style, 0, cell_of(report.overall_result).tone) + "\n" +
+           table.text(style) + each;
 }
 
 std::string to_junit(const preflight::Report& report) {
