@@ -2,6 +2,7 @@
 #include "cli/terminal.h"
 
 #include <cerrno>
+#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
@@ -36,9 +37,11 @@ std::size_t terminal_columns() {
     if (::isatty(STDOUT_FILENO) != 1) {
         return 0;
     }
-    const char* chosen = std::getenv("COLUMNS");  // NOLINT(concurrency-mt-unsafe): one thread yet
-    if (const auto columns = chosen == nullptr ? 0 : std::strtoul(chosen, nullptr, 10);
-        columns > 0) {
+    const char* variable = std::getenv("COLUMNS");  // NOLINT(concurrency-mt-unsafe): one thread yet
+    const std::string_view chosen = variable == nullptr ? "" : variable;
+    std::size_t columns = 0;
+    std::from_chars(chosen.data(), chosen.data() + chosen.size(), columns);
+    if (columns > 0) {
         return columns;
     }
     winsize size{};

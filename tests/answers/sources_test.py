@@ -116,12 +116,11 @@ class SourceTest(AnswerTest):
 
 
 class BestAnswerTest(SourceTest):
-    FROM_OBJECTS = {"n2": "can", "old": "cannot", "small": "cannot"}
-
     def expect_objects_alone(self, reason, *words):
         verdicts, stderr = self.where("web", "-n", "prod", *words)
-        self.assertEqual(verdicts, self.FROM_OBJECTS)
-        self.assertRegex(stderr, rf"\Ascoutctl: source: cluster objects \(context lab\); aggregator not used: .*{reason}.*\n\Z")
+        self.assertEqual(verdicts, {"n2": "can", "old": "cannot", "small": "cannot"})
+        source = r"scoutctl: source: cluster objects \(context lab\)"
+        self.assertRegex(stderr, rf"\A{source}; aggregator not used: .*{reason}.*\n\Z")
 
     def test_nothing_is_installed(self):
         self.expect_objects_alone("query API is not installed")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """scoutctl with nothing but a kubeconfig, on a real API server: first without the query API, then with it.
 
@@ -28,11 +27,17 @@ class KubeconfigOnlyTest(ClusterTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.environment = {**os.environ, "KUBECONFIG": str(cls.kubeconfig), "HOME": str(cls.state)}
-        tsx = ("cpu-feature.node.kubevirt.io/hle", "cpu-feature.node.kubevirt.io/rtm",
-               "cpu-model.node.kubevirt.io/Skylake-Server-IBRS", "cpu-model-migration.node.kubevirt.io/Skylake-Server-IBRS")
+        tsx = (
+            "cpu-feature.node.kubevirt.io/hle",
+            "cpu-feature.node.kubevirt.io/rtm",
+            "cpu-model.node.kubevirt.io/Skylake-Server-IBRS",
+            "cpu-model-migration.node.kubevirt.io/Skylake-Server-IBRS",
+        )
         cls.api.merge("/api/v1/nodes/n1", {"metadata": {"labels": dict.fromkeys(tsx, "true")}})
-        cls.api.merge("/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts/kubevirt/status",
-                      {"status": {"phase": "Deployed", "observedKubeVirtVersion": "v1.9.0"}})
+        cls.api.merge(
+            "/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts/kubevirt/status",
+            {"status": {"phase": "Deployed", "observedKubeVirtVersion": "v1.9.0"}},
+        )
         cls.kubectl("create", "namespace", "shop")
         cls.kubectl("create", "serviceaccount", "-n", "shop", "default")
         cls.create_vm("web")
@@ -40,15 +45,31 @@ class KubeconfigOnlyTest(ClusterTest):
 
     @classmethod
     def create_vm(cls, name):
-        cls.api.make(vmis("shop"), {
-            "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance", "metadata": {"name": name},
-            "spec": {"domain": {"devices": {}, "cpu": {"model": "host-model"}, "memory": {"guest": "64Mi"}}},
-            "status": {"phase": "Running", "nodeName": "n1",
-                       "conditions": [{"type": "LiveMigratable", "status": "True"}]}})
+        cls.api.make(
+            vmis("shop"),
+            {
+                "apiVersion": "kubevirt.io/v1",
+                "kind": "VirtualMachineInstance",
+                "metadata": {"name": name},
+                "spec": {"domain": {"devices": {}, "cpu": {"model": "host-model"}, "memory": {"guest": "64Mi"}}},
+                "status": {
+                    "phase": "Running",
+                    "nodeName": "n1",
+                    "conditions": [{"type": "LiveMigratable", "status": "True"}],
+                },
+            },
+        )
 
     def scoutctl(self, *words, code=None):
-        done = subprocess.run([self.bin / "scoutctl", *words], env=self.environment, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=60, check=False)
+        done = subprocess.run(
+            [self.bin / "scoutctl", *words],
+            env=self.environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=60,
+            check=False,
+        )
         if code is not None:
             self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
         return done
@@ -57,13 +78,20 @@ class KubeconfigOnlyTest(ClusterTest):
         done = self.scoutctl("where", "vm/web", "-n", "shop", code=CAN)
         self.assertRegex(done.stderr, r"\Ascoutctl: source: cluster objects .*query API is not installed\n\Z")
         self.assertIn("KubeVirt version: v1.9.0", self.scoutctl("version", code=CAN).stdout)
-        self.assertEqual(self.scoutctl("__complete", "", "where", "-n", "shop").stdout, "web\n")
+        self.assertEqual(self.scoutctl("__complete", "", "protection", "-n", "shop").stdout, "web\n")
         self.assertIn('User "eve" cannot list', self.scoutctl("nodes", "--as", "eve", code=ERROR).stderr)
 
     def test_2_a_watch_reports_vmis(self):
-        watch = Lines(subprocess.Popen([self.bin / "scoutctl", "guests", "--watch", "-o", "json"], env=self.environment,
-                                       stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                                       text=True))
+        watch = Lines(
+            subprocess.Popen(
+                [self.bin / "scoutctl", "guests", "--watch", "-o", "json"],
+                env=self.environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.DEVNULL,
+                text=True,
+            )
+        )
         self.addCleanup(watch.process.stdout.close)
         self.addCleanup(watch.process.wait)
         self.addCleanup(watch.process.terminate)
@@ -87,9 +115,17 @@ class KubeconfigOnlyTest(ClusterTest):
         self.scoutctl("where", "web", "-n", "shop", "--live", code=CAN)
 
     def test_4_a_user_of_one_namespace_gets_the_aggregator(self):
-        self.api.make("/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles", {
-            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "viewer"},
-            "rules": [{"apiGroups": ["kubevirt.io", "query.virt-scout.io"], "resources": ["*"], "verbs": ["get", "list"]}]})
+        self.api.make(
+            "/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles",
+            {
+                "apiVersion": "rbac.authorization.k8s.io/v1",
+                "kind": "Role",
+                "metadata": {"name": "viewer"},
+                "rules": [
+                    {"apiGroups": ["kubevirt.io", "query.virt-scout.io"], "resources": ["*"], "verbs": ["get", "list"]}
+                ],
+            },
+        )
         self.kubectl("create", "rolebinding", "-n", "shop", "viewer", "--role=viewer", "--group=shop")
         viewer = ("-n", "shop", "--as", "eve", "--as-group", "shop")
         self.until(lambda: "web" in self.scoutctl("guests", *viewer).stdout)
