@@ -71,8 +71,9 @@ void ClusterFleet::fetch_reports(const kube::Vmi& vmi, fleet::DumpFleet& objects
         }
     }
     // Without a report the answer has a note that the CPU is assumed.
-    auto reported = sources_.aggregator->guests(vmi.node.str()).value_or(fleet::GuestsAnswer{});
-    objects.use_reports(std::move(reported.guests), std::move(pressures));
+    const auto reported =
+        sources_.aggregator->guests(vmi.node.str()).value_or(fleet::GuestsAnswer{});
+    objects.use_reports(reported.guests, std::move(pressures));
 }
 
 Result<migration::Placement> ClusterFleet::where(const fleet::FleetSubject& subject,

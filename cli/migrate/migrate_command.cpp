@@ -178,6 +178,10 @@ int migrate_command(Session& session, const MigrateOptions& options) {
         return cancel_moves(session, options.vm);
     }
     const auto& path = options.manifest_path;
+    if (!path.empty()) {
+        // This may start scoutctl-fleet, which could not read a pipe a second time.
+        (void)session.cluster_aggregator();
+    }
     const auto manifest = read_manifest(path);
     if (!manifest) {
         return session.fail_with(manifest.error());

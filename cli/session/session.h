@@ -126,15 +126,14 @@ public:
     /// The same with what decides where kube-scheduler puts pods.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> placing_fleet();
     /// The same as objects, for who asks neither for places nor for CPUs. What cannot be used is
-    /// told on stderr. Errors beside: invalid, if neither a dump nor the API server is asked.
+    /// told on stderr.
     [[nodiscard]] Result<cluster::Objects> objects();
     /// The same with what could not be used, which is told on stderr too.
     [[nodiscard]] Result<cluster::Dump> objects_and_gaps();
-    /// As placing_fleet(), as objects with their moment. What cannot be used is told on stderr.
-    /// Errors beside: invalid, if neither a dump nor the API server is asked.
+    /// The objects that decide placement, with the running CPUs that the cluster's aggregator
+    /// knows. Reports unusable objects on stderr. Like fleet(), it may replace the process.
     [[nodiscard]] Result<cluster::Dump> objects_of_places();
-    /// The same as who looks back needs it. What cannot be used is told on stderr. Errors beside:
-    /// invalid, if neither a dump nor the API server is asked.
+    /// The same as who looks back needs it. What cannot be used is told on stderr.
     [[nodiscard]] Result<cluster::RecordDump> records();
     [[nodiscard]] const Clock& clock() const noexcept { return *surroundings_.clock; }
     /// The command line has --from or --live.

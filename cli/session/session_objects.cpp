@@ -7,6 +7,7 @@
 #include "cli/output/progress.h"
 #include "cli/output/text.h"
 #include "cli/session/session.h"
+#include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/source/live.h"
 #include "documents/cpu_map_files.h"
@@ -86,7 +87,23 @@ Result<cluster::Dump> Session::objects_and_gaps() {
 }
 
 Result<cluster::Dump> Session::objects_of_places() {
-    return told<cluster::Dump>(&cluster::read_dump, &cluster::read_placing_cluster);
+    const auto aggregator = asks_live() && automatic_ ? find_aggregator({}) : nullptr;
+    if (!aggregator) {
+        return fail(aggregator.error());
+    }
+    auto dump = told<cluster::Dump>(&cluster::read_dump, &cluster::read_placing_cluster);
+    if (!dump || !*aggregator) {
+        return dump;
+    }
+    const auto vmi = cluster::find_vmi(dump->objects, needs_.objects.vm);
+    const auto reported = (*aggregator)->guests(vmi ? (*vmi)->node.str() : needs_.objects.node);
+    if (reported) {
+        fleet::add_running_cpus(*dump, reported->guests, map().value_or(nullptr));
+        used_.aggregator = true;
+    } else {
+        used_.why_no_aggregator = reported.error().message;
+    }
+    return dump;
 }
 
 Result<cluster::RecordDump> Session::records() {

@@ -100,6 +100,36 @@ std::optional<GuestLine> guest_of(const kube::Vmi& vmi) {
     return is_there(vmi) ? std::optional{guest_line(vmi)} : std::nullopt;
 }
 
+void add_running_cpus(cluster::Dump& dump, const std::vector<GuestLine>& guests,
+                      const migration::CpuMap* map) {
+    auto& objects = dump.objects;
+    std::map<std::string, std::string_view> node_of_vm;
+    for (const auto& vmi : objects.vmis) {
+        node_of_vm.emplace(cluster::full_name(vmi.meta), vmi.node.view());
+    }
+    std::map<std::string_view, std::vector<const GuestLine*>> by_node;
+    for (const auto& guest : guests) {
+        const auto vm = node_of_vm.find(guest.name);
+        if (vm != node_of_vm.end() && vm->second == guest.node && guest.cpu_error.empty() &&
+            guest.cpu.mode == migration::CpuMode::custom && !guest.cpu.model.empty()) {
+            by_node[guest.node].push_back(&guest);
+        }
+    }
+    for (const auto& node : objects.nodes) {
+        const auto there = by_node.find(node.meta.name);
+        if (there == by_node.end()) {
+            continue;
+        }
+        const auto stock = cluster::node_state(node, dump.moment).stock;
+        const auto chosen = cluster::node_profile(node, stock, objects);
+        const auto& profile = cluster::truth_profile(chosen, stock, map);
+        for (const auto* guest : there->second) {
+            objects.running_cpus.insert_or_assign(guest->name,
+                                                  migration::running_on(guest->cpu, profile));
+        }
+    }
+}
+
 void keep_refusals(migration::Placement& placement, const migration::Placement& other) {
     std::map<std::string_view, const migration::Comparison*> refused;
     for (const auto& [node, answer] : other.nodes) {
@@ -239,21 +269,10 @@ Result<migration::Placement> DumpFleet::where(const FleetSubject& subject,
     return placement;
 }
 
-void DumpFleet::use_reports(std::vector<GuestLine> guests, std::optional<ToldPressures> pressures) {
-    reported_ = std::move(guests);
+void DumpFleet::use_reports(const std::vector<GuestLine>& guests,
+                            std::optional<ToldPressures> pressures) {
+    add_running_cpus(dump_, guests, options_.map);
     options_.pressures = std::move(pressures);
-}
-
-std::optional<migration::GuestCpu> DumpFleet::running_cpu(const kube::Vmi& vmi) const {
-    const auto guest = std::ranges::find(reported_, cluster::full_name(vmi.meta), &GuestLine::name);
-    const auto node = cluster::find_node(dump_.objects, vmi.node.view());
-    if (guest == reported_.end() || !node || vmi.node != guest->node || !guest->cpu_error.empty() ||
-        guest->cpu.mode != migration::CpuMode::custom || guest->cpu.model.empty()) {
-        return std::nullopt;
-    }
-    const auto stock = cluster::node_state(**node, dump_.moment).stock;
-    const auto chosen = cluster::node_profile(**node, stock, dump_.objects);
-    return migration::running_on(guest->cpu, cluster::truth_profile(chosen, stock, options_.map));
 }
 
 Result<migration::Placement> DumpFleet::placement_of(const FleetSubject& subject) const {
@@ -267,12 +286,6 @@ Result<migration::Placement> DumpFleet::placement_of(const FleetSubject& subject
                 return fail(vmi.error());
             }
             auto placement = cluster::place_vmi(dump_.objects, **vmi, options_.map);
-            if (const auto cpu = running_cpu(**vmi)) {
-                auto actual =
-                    cluster::place_vmi(dump_.objects, **vmi, options_.map, {}, nullptr, &*cpu);
-                keep_refusals(actual, placement);
-                placement = std::move(actual);
-            }
             if (options_.pressures) {
                 note_coming_pressure(*options_.pressures, placement);
             }

@@ -79,7 +79,7 @@ public:
     [[nodiscard]] Result<PressureListing> pressure(const std::vector<std::string>& nodes) override;
 
     /// Makes where() use what agents report: the CPUs of running guests, and node pressure.
-    void use_reports(std::vector<GuestLine> guests, std::optional<ToldPressures> pressures);
+    void use_reports(const std::vector<GuestLine>& guests, std::optional<ToldPressures> pressures);
     [[nodiscard]] const cluster::Objects& objects() const noexcept { return dump_.objects; }
 
     /// The labels of each node against the rules.
@@ -95,8 +95,6 @@ private:
     [[nodiscard]] std::vector<GuestLine> guests_on(const std::string& node) const;
 
     [[nodiscard]] Result<migration::Placement> placement_of(const FleetSubject& subject) const;
-    /// Empty unless the agent of the VMI's node reports a named CPU model for it.
-    [[nodiscard]] std::optional<migration::GuestCpu> running_cpu(const kube::Vmi& vmi) const;
     /// Nodes of which a baseline is wanted if none are named: those that take VMs, of the
     /// architecture that most of them have. Of the others of KubeVirt it is told why not.
     [[nodiscard]] Nodes taking_vms(std::string& left_out) const;
@@ -104,11 +102,14 @@ private:
 
     cluster::Dump dump_;
     DumpOptions options_;
-    std::vector<GuestLine> reported_;
 };
 
 /// Empty if the VMI has no node or has ended.
 [[nodiscard]] std::optional<GuestLine> guest_of(const kube::Vmi& vmi);
+
+/// Records the CPU of each guest that has a named model and runs on the node of its VMI.
+void add_running_cpus(cluster::Dump& dump, const std::vector<GuestLine>& guests,
+                      const migration::CpuMap* map);
 
 /// Where `other` says that the VM cannot go to a node and `placement` does not, takes over the
 /// answer of `other`. Both are about the same VM.

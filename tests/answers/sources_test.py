@@ -159,6 +159,15 @@ class BestAnswerTest(SourceTest):
         self.install({WHERE: placement(n2="CAN", small="CAN", twin="CAN"), "/virtualmachineinstances": guests})
         self.assertEqual(self.where("web", "--live")[0]["n2"], "can")
         self.assertEqual(self.where("web")[0], {"n2": "cannot", "old": "cannot", "small": "cannot", "twin": "can"})
+        # Every command that places VMs uses the running CPU.
+        self.assertEqual(self.scoutctl("migrate", "web", "--to", "n2", "--dry-run", "--live").returncode, 0)
+        self.assertEqual(self.scoutctl("migrate", "web", "--to", "n2", "--dry-run").returncode, 1)
+        for words, key in ((("drain-plan", "n1"), "candidates"), (("where", "--all"), "can")):
+            counts = []
+            for source in (["--live"], []):
+                vms = json.loads(self.scoutctl(*words, *source, "-o", "json").stdout)["vms"]
+                counts += [vm[key] for vm in vms if vm["vmi"] == "prod/web"]
+            self.assertEqual(counts, [2, 1], words)
 
     def test_a_user_who_may_not_list_nodes_gets_the_aggregator(self):
         self.server.failing["nodes"] = 403

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +19,7 @@
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/labelled.h"
 #include "kube/objects/node.h"
+#include "migration/cpu/guest.h"
 
 namespace scout::cluster {
 
@@ -37,6 +41,9 @@ struct Objects {
     std::vector<kube::Plugin> plugins = {};
     /// What kube-scheduler goes by besides; null: nobody asked for it.
     std::shared_ptr<const SchedulingObjects> scheduling = nullptr;
+    /// The CPUs that agents report for running guests, by NAMESPACE/NAME. Placement assumes the CPU
+    /// of any other VMI.
+    std::map<std::string, migration::GuestCpu, std::less<>> running_cpus = {};
 };
 
 /// The KubeVirt object that is in force: the one with a phase (dossier §10), or the only one, for

@@ -188,8 +188,8 @@ std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
 
 migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                const migration::CpuMap* map, const migration::MoveWish& wish,
-                               const SchedulingView* view, const migration::GuestCpu* running) {
-    auto placement = place_without_obstacles(objects, vmi, map, wish, view, running);
+                               const SchedulingView* view) {
+    auto placement = place_without_obstacles(objects, vmi, map, wish, view);
     apply_obstacles(Obstacles(objects).of(vmi, wish.evacuation), placement);
     return placement;
 }
@@ -197,8 +197,7 @@ migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
 migration::Placement place_without_obstacles(const Objects& objects, const kube::Vmi& vmi,
                                              const migration::CpuMap* map,
                                              const migration::MoveWish& wish,
-                                             const SchedulingView* view,
-                                             const migration::GuestCpu* running) {
+                                             const SchedulingView* view) {
     const auto own = find_node(objects, vmi.node.view());
     const auto* launcher = launcher_of(objects, vmi);
     auto vm = moving_vm(objects, vmi, launcher, own ? *own : nullptr);
@@ -209,7 +208,7 @@ migration::Placement place_without_obstacles(const Objects& objects, const kube:
     vm.term = wish.term;
     const NodeClasses classes(objects, map, tsc_labels_for(vm));
     CpuDemand demand(vm, classes, map);
-    if (running != nullptr) {
+    if (const auto* running = running_cpu_of(objects, vmi)) {
         demand.use_running_cpu(*running, map);
     }
     VmSearch search(objects, vmi, launcher, demand, view);

@@ -26,25 +26,24 @@ class SchedulingView;
 
 /// Both layers for every node but its own. Stock layer: what its next target pod will ask for
 /// (migration/placement/target_pod.h), nodes that take no VMs now, and what keeps the VMI itself
-/// from being migrated. Truth layer: objects do not tell the CPU of a running guest, so that of a
+/// from being migrated. Truth layer: unless Objects::running_cpus has it, the CPU of a
 /// host-model guest is taken from its selectors or, before its first migration, from the labels of
 /// its node; a note says so. What kube-scheduler goes by is judged where the objects have their
 /// `scheduling`; else a note says that it is not. `map` may be null. The placement's subject is
 /// "NAMESPACE/NAME". `wish`: what its migration asks for besides. `view`: of these objects, where
 /// many VMIs are asked about; null: one is made. Failed migrations count (failed_migrations.h). A
 /// VMI that waits for its first node gets `not_running` and the reasons of place_pending_vmi().
-/// `running`: the CPU that an agent reports for the guest; null if it is not known.
 [[nodiscard]] migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                              const migration::CpuMap* map,
                                              const migration::MoveWish& wish = {},
-                                             const SchedulingView* view = nullptr,
-                                             const migration::GuestCpu* running = nullptr);
+                                             const SchedulingView* view = nullptr);
 
 /// As place_vmi(), without the obstacles of a running VM that hold for every node (vm_obstacles.h).
-[[nodiscard]] migration::Placement place_without_obstacles(
-    const Objects& objects, const kube::Vmi& vmi, const migration::CpuMap* map,
-    const migration::MoveWish& wish, const SchedulingView* view,
-    const migration::GuestCpu* running = nullptr);
+[[nodiscard]] migration::Placement place_without_obstacles(const Objects& objects,
+                                                           const kube::Vmi& vmi,
+                                                           const migration::CpuMap* map,
+                                                           const migration::MoveWish& wish,
+                                                           const SchedulingView* view);
 
 /// The reason if the VMI does not run or is being deleted.
 [[nodiscard]] std::optional<migration::Reason> why_not_running(const kube::Vmi& vmi);

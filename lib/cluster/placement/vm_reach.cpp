@@ -29,7 +29,14 @@ struct Guest {
 /// VMs that ask the same of CPUs: they are alike, and so are their nodes.
 struct Sort {
     migration::MovingVm without_node;
+    const migration::GuestCpu* running_cpu = nullptr;
     std::vector<Guest> guests;
+
+    [[nodiscard]] bool holds(const migration::MovingVm& vm, const migration::GuestCpu* cpu) const {
+        const bool same_cpu = cpu == running_cpu ||
+                              (cpu != nullptr && running_cpu != nullptr && *cpu == *running_cpu);
+        return same_cpu && vm == without_node;
+    }
 };
 /// By the class of their nodes; none: it is not known.
 using Sorts = std::map<std::optional<std::size_t>, std::vector<Sort>>;
@@ -79,9 +86,12 @@ Sorts sorts_of(const Objects& objects, const NodeClasses& classes, const VmSelec
             vm.pod->erase(std::string{migration::hostname_label});  // not in the next target pod
         }
         auto& sorts = out[node_class];
-        auto sort = std::ranges::find(sorts, vm, &Sort::without_node);
+        const auto* cpu = running_cpu_of(objects, vmi);
+        auto sort = std::ranges::find_if(
+            sorts, [&vm, cpu](const Sort& each) { return each.holds(vm, cpu); });
         if (sort == sorts.end()) {
-            sort = sorts.insert(sort, {.without_node = std::move(vm), .guests = {}});
+            sort = sorts.insert(sort,
+                                {.without_node = std::move(vm), .running_cpu = cpu, .guests = {}});
         }
         sort->guests.push_back(guest);
     }
@@ -140,7 +150,10 @@ public:
             for (const auto& sort : sorts) {
                 const auto& first = sort.guests.front();
                 const auto vm = moving_vm(objects_, *first.vmi, first.launcher, first.node);
-                const CpuDemand demand(vm, classes_for(vm), map_);
+                CpuDemand demand(vm, classes_for(vm), map_);
+                if (sort.running_cpu != nullptr) {
+                    demand.use_running_cpu(*sort.running_cpu, map_);
+                }
                 SharedOutcomes shared;
                 for (const auto& guest : sort.guests) {
                     add(guest, demand, shared);

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/model/find_vmi.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_placement.h"
@@ -61,10 +62,21 @@ CpuDemand::CpuDemand(migration::TargetPod next, const migration::MovingVm& runni
       answers(classes.compare(migration::prepare(cpu, pod.stock, map))),
       carried(classes.carry(migration::selectors_of(pod))) {}
 
+const migration::GuestCpu* running_cpu_of(const Objects& objects, const kube::Vmi& vmi) {
+    const auto found = objects.running_cpus.find(full_name(vmi.meta));
+    return found == objects.running_cpus.end() ? nullptr : &found->second;
+}
+
 void CpuDemand::use_running_cpu(migration::GuestCpu running, const migration::CpuMap* map) {
     cpu = std::move(running);
     cpu.ties.reset();  // KubeVirt's LiveMigratable condition covers devices.
-    answers = classes.compare(migration::prepare(cpu, pod.stock, map));
+    auto actual = classes.compare(migration::prepare(cpu, pod.stock, map));
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+        if (answers[i].verdict != migration::Verdict::cannot ||
+            actual[i].verdict == migration::Verdict::cannot) {
+            answers[i] = std::move(actual[i]);
+        }
+    }
     cpu_assumed = false;
 }
 

@@ -22,6 +22,10 @@ namespace scout::cluster {
 /// By which classes such a VM is to be judged.
 [[nodiscard]] TscLabels tsc_labels_for(const migration::MovingVm& vm) noexcept;
 
+/// Null unless an agent reports the CPU of the VMI's guest.
+[[nodiscard]] const migration::GuestCpu* running_cpu_of(const Objects& objects,
+                                                        const kube::Vmi& vmi);
+
 /// What a VM asks of CPUs, and what each class of nodes says to that. Refers to the classes.
 struct CpuDemand {
     CpuDemand(const migration::MovingVm& vm, const NodeClasses& of_nodes,
@@ -30,7 +34,8 @@ struct CpuDemand {
     CpuDemand(migration::TargetPod next, const migration::MovingVm& running,
               const NodeClasses& of_nodes, const migration::CpuMap* map);
 
-    /// Replaces the assumed CPU with the one that the running guest has.
+    /// Replaces the assumed CPU with the one that the running guest has. A class that refuses the
+    /// assumed CPU stays refused.
     void use_running_cpu(migration::GuestCpu running, const migration::CpuMap* map);
 
     const NodeClasses& classes;
