@@ -89,7 +89,7 @@ class SourceTest(AnswerTest):
         self.use_context()
 
     def add_vmi(self, namespace, name):
-        status = {"phase": "Running", "nodeName": "n2"}
+        status = {"phase": "Running", "nodeName": "old"}
         self.cluster.add("kubevirt.io/v1", "VirtualMachineInstance", name, namespace, spec={}, status=status)
 
     def use_context(self, **context):
@@ -101,6 +101,11 @@ class SourceTest(AnswerTest):
         (self.folder / ".kube").mkdir(exist_ok=True)
         (self.folder / ".kube/config").write_text(json.dumps(config))
 
+    def run_as_plugin(self):
+        plugin = self.folder / "kubectl-scout"
+        plugin.symlink_to(Path(os.environ["SCOUTCTL"]).resolve())
+        self.enterContext(mock.patch.dict(os.environ, SCOUTCTL=str(plugin)))
+
     def install(self, queries):
         self.server.queries = {"": {"kind": "APIResourceList"}, **queries}
 
@@ -111,12 +116,11 @@ class SourceTest(AnswerTest):
 
 
 class BestAnswerTest(SourceTest):
-    FROM_OBJECTS = {"n2": "can", "old": "cannot", "small": "cannot"}
-
     def expect_objects_alone(self, reason, *words):
         verdicts, stderr = self.where("web", "-n", "prod", *words)
-        self.assertEqual(verdicts, self.FROM_OBJECTS)
-        self.assertRegex(stderr, rf"\Ascoutctl: source: cluster objects \(context lab\); aggregator not used: .*{reason}.*\n\Z")
+        self.assertEqual(verdicts, {"n2": "can", "old": "cannot", "small": "cannot"})
+        source = r"scoutctl: source: cluster objects \(context lab\)"
+        self.assertRegex(stderr, rf"\A{source}; aggregator not used: .*{reason}.*\n\Z")
 
     def test_nothing_is_installed(self):
         self.expect_objects_alone("query API is not installed")
@@ -155,10 +159,20 @@ class BestAnswerTest(SourceTest):
         self.install({WHERE: placement(n2="CAN", small="CAN", twin="CAN"), "/virtualmachineinstances": guests})
         self.assertEqual(self.where("web", "--live")[0]["n2"], "can")
         self.assertEqual(self.where("web")[0], {"n2": "cannot", "old": "cannot", "small": "cannot", "twin": "can"})
+        # Every command that places VMs uses the running CPU.
+        self.assertEqual(self.scoutctl("migrate", "web", "--to", "n2", "--dry-run", "--live").returncode, 0)
+        self.assertEqual(self.scoutctl("migrate", "web", "--to", "n2", "--dry-run").returncode, 1)
+        for words, key in ((("drain-plan", "n1"), "candidates"), (("where", "--all"), "can")):
+            counts = []
+            for source in (["--live"], []):
+                vms = json.loads(self.scoutctl(*words, *source, "-o", "json").stdout)["vms"]
+                counts += [vm[key] for vm in vms if vm["vmi"] == "prod/web"]
+            self.assertEqual(counts, [2, 1], words)
 
     def test_a_user_who_may_not_list_nodes_gets_the_aggregator(self):
         self.server.failing["nodes"] = 403
         self.use_context(namespace="prod")
+        self.run_as_plugin()
         self.install({WHERE: placement(n2="CAN")})
         for name in ("web", "vm/web", "prod/web"):
             verdicts, stderr = self.where(name)
@@ -218,9 +232,7 @@ class SelectionTest(SourceTest):
         self.assertEqual(self.guests("-n", "vault"), ["vault/db"])
         for words in (["-A"], ["--live"], ["--from", self.dump(self.cluster.objects)]):
             self.assertEqual(self.guests(*words), ["prod/web", "vault/db"], words)
-        plugin = self.folder / "kubectl-scout"
-        plugin.symlink_to(Path(os.environ["SCOUTCTL"]).resolve())
-        self.enterContext(mock.patch.dict(os.environ, SCOUTCTL=str(plugin)))
+        self.run_as_plugin()
         self.assertEqual(self.guests(), ["prod/web", "vault/db"])
 
     def test_a_kind_keeps_a_name_in_the_namespace_of_the_context(self):
