@@ -34,7 +34,7 @@ def main():
     scene = Scene(cluster, "shop")
     scene.add_vm("web")
     scene.await_protection("web")
-    show(cluster, "protection")
+    show(cluster, "protection", "-A")
     print(f"Filling the memory of {scene.node.name} past its kubelet's soft threshold.", flush=True)
     evicted = sandbox.until("the kubelet evicts", lambda: scene.pass_soft_memory() or scene.pod_events("web", "Evicted"))
     begun = now()
