@@ -92,6 +92,9 @@ int report_collection(const Session& session, const cluster::Collection& collect
     }
     session.tell(fmt::format("wrote {} {} to {} ({})", total, total == 1 ? "object" : "objects",
                              destination, fmt::join(counts, ", ")));
+    session.tell(
+        "agents' reports are not in the dump: --from assumes the CPUs of running VMs, and has no "
+        "pressure forecasts");
     if (failed.empty()) {
         return exit_code::can;
     }

@@ -121,20 +121,54 @@ void redact_containers(json::value& pod) {
     }
 }
 
+/// The kubelet quotes the command, URL and output of a probe or hook that failed. Commands read
+/// only which kind of probe it was.
+void redact_probe_event(json::value& event) {
+    const auto* reason = value_in(event, "/reason");
+    auto* note = value_in(event, "/note");
+    if (reason == nullptr || !reason->is_string() || note == nullptr || !note->is_string()) {
+        return;
+    }
+    const std::string_view why = reason->get_string();
+    if (why != "Unhealthy" && why != "ProbeWarning" && why != "ProbeError" &&
+        !(why.starts_with("Failed") && why.ends_with("Hook"))) {
+        return;
+    }
+    std::string kept{redacted};
+    for (const auto* probe : {"Liveness", "Readiness", "Startup"}) {
+        for (const auto* result : {"failed", "errored", "warning"}) {
+            if (const auto start = fmt::format("{} probe {}", probe, result);
+                note->get_string().starts_with(start)) {
+                kept = fmt::format("{}: {}", start, redacted);
+            }
+        }
+    }
+    *note = kept;
+}
+
+/// Cuts off a hook's command, which other Events and a container's status may quote too.
+void redact_hook_failure(json::string& text) {
+    constexpr std::string_view mark = " lifecycle hook (";
+    if (const auto at = text.subview().find(mark); at != std::string_view::npos) {
+        text = fmt::format("{}{}redacted)", std::string_view{text}.substr(0, at), mark);
+    }
+}
+
 /// Also drops the nulls that stand for fields which were not kept.
 // NOLINTNEXTLINE(misc-no-recursion): the parser limits the depth
-void redact_urls(json::value& value) {
-    if (const auto* text = value.if_string()) {
+void redact_strings(json::value& value) {
+    if (auto* text = value.if_string()) {
+        redact_hook_failure(*text);
         if (text->subview().find("://") != std::string_view::npos) {
             value = without_url_credentials(text->subview());
         }
     } else if (auto* items = value.if_array()) {
         for (auto& item : *items) {
-            redact_urls(item);
+            redact_strings(item);
         }
     } else if (auto* members = value.if_object()) {
         for (auto* member = members->begin(); member != members->end();) {
-            redact_urls(member->value());
+            redact_strings(member->value());
             member = member->value().is_null() ? members->erase(member) : member + 1;
         }
     }
@@ -171,6 +205,8 @@ Result<std::string> redact(const List& list, std::string_view object) {
     keep_members(value_in(kept, "/metadata/annotations"), &keep_annotation);
     if (resource.kind == "Pod") {
         redact_containers(kept);
+    } else if (resource.kind == "Event") {
+        redact_probe_event(kept);
     } else if (resource.kind == "ConfigMap") {
         keep_members(value_in(kept, "/data"), [](std::string_view key, const json::value&) {
             return key == "ca-bundle" || key == "ca.crt";
@@ -179,7 +215,7 @@ Result<std::string> redact(const List& list, std::string_view object) {
                config != nullptr && resource.kind == "NetworkAttachmentDefinition") {
         *config = fmt::format(R"({{"mtu":{}}})", preflight::mtu_of(document.root()));
     }
-    redact_urls(kept);
+    redact_strings(kept);
     auto& members = kept.as_object();
     members["apiVersion"] = api_version_of(resource);
     members["kind"] = resource.kind;

@@ -80,6 +80,15 @@ def add_canaries(cluster):
     set_condition(vm, "DataVolumesReady", False, 5, message=f'failed to get "{url}": timeout')
     cluster.event(vmi, "SyncFailed", f"failed to download {url} twice", 5)
     cluster.event(cluster.get("Pod", "cache"), "Unhealthy", CANARY, 5)
+    for reason, message in (
+        ("Unhealthy", f'Liveness probe failed: command "virt-probe --command mysql -- -p{CANARY}" timed out'),
+        ("Unhealthy", f"Readiness probe errored: {CANARY}"),
+        ("ProbeWarning", f"Readiness probe warning: {CANARY}"),
+        ("FailedPreStopHook", f"Exec lifecycle hook ([sh -c {CANARY}]) for Container compute failed"),
+        ("FailedPostStartHook", CANARY),
+        ("FailedSync", f"PostStartHookError: Exec lifecycle hook ([{CANARY}]) failed"),
+    ):
+        cluster.event(cluster.launcher(vmi), reason, message, 5)
     cluster.add("cdi.kubevirt.io/v1beta1", "DataVolume", "d", spec=source)
     cluster.add("v1", "Secret", "password", data={"password": CANARY})
     cluster.add("v1", "ConfigMap", "unattend", data={"autounattend.xml": CANARY})
@@ -173,6 +182,8 @@ class CollectTest(AnswerTest):
         run = self.collect()
         text = (self.folder / "dump.json").read_text()
         self.assertEqual([line for line in (text + run.stderr).splitlines() if CANARY in line], [])
+        self.assertIn("Liveness probe failed: (redacted)", text)
+        self.assertIn("agents' reports are not in the dump", run.stderr)
         self.assertNotIn("secrets", {resource for resource, _ in self.server.requests})
         self.assertIn("failed to download https://files.example/disk.img twice", text)
         self.assertEqual(find(self.items(), "ConfigMap")["data"], {"ca-bundle": "PEM"})
