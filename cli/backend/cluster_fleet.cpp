@@ -7,9 +7,19 @@
 
 namespace scout::cli {
 
+Error with_aggregator_failure(Error error, const std::string& failure) {
+    if (error.code == Errc::refused && !failure.empty()) {
+        error.message += "; the aggregator could not answer instead: " + failure;
+    }
+    return error;
+}
+
 const Result<std::unique_ptr<fleet::DumpFleet>>& ClusterFleet::objects() {
     if (!objects_) {
         objects_ = sources_.read_objects();
+        if (!*objects_ && !sources_.aggregator) {
+            objects_->error() = with_aggregator_failure(objects_->error(), used_.why_no_aggregator);
+        }
     }
     return *objects_;
 }
@@ -28,6 +38,12 @@ auto ClusterFleet::ask(Query query) -> decltype(query(*this)) {
     }
     const auto& own = objects();
     if (!own) {
+        // An unknown name or a bad query is an answer, which the objects would not change.
+        const bool answered =
+            failure && (failure->code == Errc::not_found || failure->code == Errc::invalid);
+        if (failure && !answered && own.error().code == Errc::refused) {
+            return fail(with_aggregator_failure(own.error(), failure->message));
+        }
         return fail(failure.value_or(own.error()));
     }
     auto answer = query(**own);
@@ -107,7 +123,7 @@ Result<migration::Placement> ClusterFleet::where(const fleet::FleetSubject& subj
     used_.aggregator = true;
     if (sources_.lacks_objects()) {
         used_.objects = false;
-        used_.why_no_objects = "some objects could not be read; --live names them";
+        used_.why_no_objects = "some objects could not be read";
         std::swap(ours, theirs);
     }
     fleet::keep_refusals(*ours, *theirs);

@@ -20,6 +20,9 @@ struct SourcesUsed {
     std::string why_no_objects;
 };
 
+/// Adds to a refusal to read objects why the aggregator could not answer either.
+[[nodiscard]] Error with_aggregator_failure(Error error, const std::string& failure);
+
 /// Answers each query from the cluster's objects, from its aggregator, or from both: whichever
 /// knows most. Either source may be missing or may fail.
 class ClusterFleet final : public fleet::Fleet {

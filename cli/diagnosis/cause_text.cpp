@@ -15,7 +15,9 @@ CauseText describe_node_cause(Cause cause, const cluster::CauseStory& story,
                               const migration::PrintedCommands& commands) {
     const auto node = story.node.empty() ? "its node" : "node " + story.node;
     const auto& resource = story.answer.resource;
-    const auto protection = commands.query("protection " + shell_word(story.vmi));
+    // `protection` knows running VMs only.
+    const auto protection =
+        story.vmi_phase == "Running" ? commands.query("protection " + shell_word(story.vmi)) : "";
     const auto describe =
         story.node.empty() ? "" : commands.kubectl("describe node " + shell_word(story.node));
     if (cause == Cause::node_pressure) {
@@ -55,7 +57,8 @@ CauseText describe_node_cause(Cause cause, const cluster::CauseStory& story,
                 describe};
     }
     return {"the pod garbage collector deleted its pod",
-            "check whether the node was deleted, not ready or out of service", describe};
+            "check whether the node was deleted, not ready or out of service",
+            commands.kubectl("get nodes")};
 }
 
 }  // namespace
@@ -99,9 +102,10 @@ CauseText describe_cause(const cluster::CauseStory& story,
         case Cause::start_failure:
             return {"the guest could not be launched", "fix the error that the evidence shows"};
         case Cause::migration_failure:
-            return {"a failed migration left no running guest",
-                    "check the migration network, and whether the VM's policy allows post-copy",
-                    commands.query("policy " + shell_word(story.vmi))};
+            return {
+                "a failed migration left no running guest",
+                "check the migration network, and whether the VM's policy allows post-copy",
+                story.vmi_phase.empty() ? "" : commands.query("policy " + shell_word(story.vmi))};
         case Cause::unknown:
             break;
     }

@@ -20,6 +20,7 @@
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/diagnosis/stuck_moves.h"
+#include "cluster/model/find_vmi.h"
 #include "kube/client/resource.h"
 
 namespace scout::cli {
@@ -34,8 +35,9 @@ struct StuckOptions {
 struct StuckList {
     std::vector<StuckAnswer> rows;  ///< by namespace and name
     WallTime at;
-    std::string scope;         ///< " in namespace shop"; empty without a filter
-    std::size_t filtered = 0;  ///< rows that the filter removed
+    std::string scope;          ///< " in namespace shop"; empty without a filter
+    std::size_t filtered = 0;   ///< rows that the filter removed
+    bool selects_none = false;  ///< no VM matches the filter
 };
 
 boost::json::object json_stuck(const StuckAnswer& stuck) {
@@ -123,6 +125,9 @@ std::string stuck_headline(const StuckList& list, const TableStyle& style) {
     auto text = fmt::format(
         "{}{}{}.", stuck == 0 ? "Nothing is stuck" : stuck_vm_count(stuck) + " stuck or waiting",
         list.scope, when);
+    if (list.selects_none) {
+        text += fmt::format(" No VMs were found{}.", list.scope);
+    }
     if (migrating > 0) {
         text += fmt::format(" {} being evacuated.", stuck_vm_count(migrating));
     }
@@ -245,6 +250,15 @@ int run_stuck(Session& session, const StuckOptions& options) {
                             (selector.empty() ? "" : " with labels " + selector)};
     list.filtered = std::erase_if(
         list.rows, [&filter](const StuckAnswer& row) { return !filter->includes(row.vmi); });
+    const auto selected = [&filter](const auto& vm) {
+        return filter->includes(cluster::full_name(vm.meta));
+    };
+    list.selects_none = !list.scope.empty() && list.rows.empty() && !session.style().incomplete &&
+                        std::ranges::none_of(dump->records.vmis, selected) &&
+                        std::ranges::none_of(dump->records.vms, selected);
+    if (list.selects_none && !(session.for_people() && session.style().headers)) {
+        session.tell(fmt::format("no VMs were found{}", list.scope));
+    }
     return session.format() == Format::name ? show_stuck_names(session, list, *filter)
                                             : session.show(list, &stuck_json, &stuck_table);
 }

@@ -18,6 +18,7 @@
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/diagnosis/start_failure.h"
+#include "cluster/model/find_vmi.h"
 
 namespace scout::cli {
 namespace {
@@ -63,6 +64,8 @@ public:
     explicit History(Session& session) : session_(&session) {
         if (auto opened = session.cluster_aggregator()) {
             aggregator_ = std::move(*opened);
+        } else if (!session.asks_dump()) {
+            failure_ = opened.error().message;
         }
     }
 
@@ -78,10 +81,13 @@ public:
 
     /// Says on stderr if the last query failed, because the VM may exist in the history.
     void report_failure() const {
-        if (!failure_.empty()) {
+        if (available() && !failure_.empty()) {
             session_->tell("failed to read the aggregator's history: " + failure_);
         }
     }
+
+    /// Why there is no aggregator, or why its last query failed; empty otherwise.
+    [[nodiscard]] const std::string& failure() const { return failure_; }
 
     [[nodiscard]] bool available() const { return aggregator_ != nullptr; }
 
@@ -91,7 +97,21 @@ private:
     std::string failure_;
 };
 
+/// Removes the commands that need a VMI from the advice about its past migrations.
+void drop_vmi_commands(cluster::CauseStory& story) {
+    for (auto& move : story.moves) {
+        if (move.diagnosis) {
+            auto& step = move.diagnosis->next_step;
+            step = step.substr(0, std::min(step.find(": scoutctl where "),
+                                           step.find("; for the settings in force: ")));
+        }
+    }
+}
+
 int show_vm_why(Session& session, VmWhy answer) {
+    if (answer.story.vmi_phase.empty() && !session.style().incomplete) {
+        drop_vmi_commands(answer.story);
+    }
     answer.commands = printed_commands(session.input());
     return session.show(with_node_reasons(session, std::move(answer)));
 }
@@ -106,15 +126,29 @@ std::string history_key(const std::string& asked, const cluster::CauseStory& sto
     return names_pod ? story.vmi.substr(0, story.vmi.find('/') + 1) + story.pod : story.vmi;
 }
 
-Result<VmWhy> explain_vm(const std::string& name, const cluster::Records& records, WallTime at,
-                         const migration::PrintedCommands& commands, History& history) {
+std::optional<WallTime> vmi_creation(const cluster::Records& records, const std::string& name) {
+    for (const auto& vmi : records.vmis) {
+        if (cluster::full_name(vmi.meta) == name) {
+            return vmi.creation;
+        }
+    }
+    return std::nullopt;
+}
+
+Result<VmWhy> explain_vm(Session& session, const std::string& name, const cluster::Records& records,
+                         WallTime at, History& history) {
     auto story = cluster::find_story(records, name);
     if (!story) {
         return fail(std::move(story.error()));
     }
-    cluster::diagnose_moves(*story, records, at, commands);
+    cluster::diagnose_moves(*story, records, at, printed_commands(session.input()));
     if (const auto kept = history.find(history_key(name, *story))) {
-        add_history(*story, *kept);
+        add_history(*story, *kept, vmi_creation(records, story->vmi));
+        // The aggregator has seen the objects that this user cannot read.
+        if (kube::is_final_phase(story->vmi_phase) && story->pod == kept->pod &&
+            kept->answer.certain && story->answer.cause == kept->answer.cause) {
+            session.ignore_gaps();
+        }
     }
     auto not_started = cluster::diagnose_start(records, story->vmi);
     return VmWhy{.story = std::move(*story), .not_started = std::move(not_started)};
@@ -160,11 +194,10 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
     History history(session);
     const auto dump = session.records();
     const auto at = dump ? asked.value_or(dump->moment) : WallTime{};
-    const auto commands = printed_commands(session.input());
     auto error = dump ? Error{Errc::not_found, {}} : Error{dump.error()}.within("why");
     for (const auto& name : subject.vms) {
         if (dump) {
-            auto answer = explain_vm(name, dump->records, at, commands, history);
+            auto answer = explain_vm(session, name, dump->records, at, history);
             if (answer) {
                 return show_vm_why(session, std::move(*answer));
             }
@@ -186,7 +219,7 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
         history.report_failure();
         error.message += history_hint(session, history, subject.vms.back());
     }
-    return session.fail_with(error);
+    return session.fail_with(with_aggregator_failure(error, history.failure()));
 }
 
 Result<cluster::CauseStory> ask_for_vm(Session& session, const std::vector<std::string>& names) {

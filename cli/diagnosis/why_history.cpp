@@ -15,7 +15,8 @@ bool names_cause(const cluster::PastMove& move) {
     return move.diagnosis && move.diagnosis->cause != migration::MoveCause::unknown;
 }
 
-bool history_knows_better(const cluster::CauseStory& story, const cluster::CauseStory& history) {
+bool history_knows_better(const cluster::CauseStory& story, const cluster::CauseStory& history,
+                          std::optional<WallTime> vmi_created) {
     const auto& seen = story.answer;
     const auto& kept = history.answer;
     if (!kept.cause || !kept.ended) {
@@ -34,8 +35,16 @@ bool history_knows_better(const cluster::CauseStory& story, const cluster::Cause
     if (story.ended) {
         return history.ended > story.ended;
     }
-    return !names_cause(seen) && story.pod.empty() && story.vmi_phase != "Failed" &&
-           story.vmi_phase != "Succeeded";
+    if (names_cause(seen) || !story.pod.empty()) {
+        return false;
+    }
+    if (!kube::is_final_phase(story.vmi_phase)) {
+        return true;
+    }
+    // No pod of the ended VMI could be read, so the end counts if it is this VMI's.
+    const bool of_this_vmi = vmi_created && history.ended ? history.ended >= vmi_created
+                                                          : history.vmi_phase == story.vmi_phase;
+    return names_cause(kept) && of_this_vmi;
 }
 
 }  // namespace
@@ -48,8 +57,9 @@ void add_history(cluster::PastMove& move, const cluster::CauseStory& history) {
     }
 }
 
-void add_history(cluster::CauseStory& story, const cluster::CauseStory& history) {
-    if (history_knows_better(story, history)) {
+void add_history(cluster::CauseStory& story, const cluster::CauseStory& history,
+                 std::optional<WallTime> vmi_created) {
+    if (history_knows_better(story, history, vmi_created)) {
         story.pod = history.pod;
         story.pod_phase = history.pod_phase;
         story.node = history.node;

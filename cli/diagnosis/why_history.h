@@ -7,8 +7,9 @@
 namespace scout::cli {
 
 /// Takes the end from the history if the objects do not explain it, or show only an earlier one.
-/// Adds the migrations that the objects lack.
-void add_history(cluster::CauseStory& story, const cluster::CauseStory& history);
+/// Adds the migrations that the objects lack. `vmi_created` identifies an earlier VMI's end.
+void add_history(cluster::CauseStory& story, const cluster::CauseStory& history,
+                 std::optional<WallTime> vmi_created = std::nullopt);
 
 /// Takes the cause of a failed migration from the history if the objects do not show one.
 void add_history(cluster::PastMove& move, const cluster::CauseStory& history);

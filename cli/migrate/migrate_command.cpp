@@ -16,6 +16,7 @@
 #include "cli/output/progress.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
+#include "cli/session/dry_run_flag.h"
 #include "cluster/migrate/move_forecast.h"
 #include "cluster/migrate/move_manifest.h"
 #include "cluster/model/find_vmi.h"
@@ -195,10 +196,15 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
     }
+    auto typed = options.vm;
+    if (typed.empty() && request->space.empty()) {
+        typed = request->vmi;
+    }
     auto forecast = evaluate_request(session, options, dump->objects, *map, *request);
     if (!forecast) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
+    session.warn_if_other_namespace(typed, forecast->vmi);
     const int code = forecast_exit_code(*forecast);
     if (forecast->verdict == cluster::MoveVerdict::refused) {
         session.ignore_missing_nodes();
@@ -237,7 +243,7 @@ void add_migrate_command(Commands& commands) {
                     "migrate only to nodes that match this label selector, such as "
                     "'disktype=ssd,zone in (a,b)'; also !=, notin, KEY, !KEY, KEY>N, KEY<N")
         ->type_name("LABELS");
-    migrate.add_flag("--dry-run", options.dry_run, "only check the migration, and create nothing");
+    add_dry_run_flag(migrate, options.dry_run, "only check the migration, and create nothing");
     migrate.add_flag("--wait", options.wait,
                      "watch the migration until it ends; Ctrl-C leaves it running");
     migrate.add_flag("--cancel", options.cancel, "cancel the VM's migrations that are in progress");

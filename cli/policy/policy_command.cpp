@@ -112,6 +112,10 @@ int run_policy(Session& session, const PolicyOptions& options) {
                          options.subject)});
     }
     if (options.subject == "lint") {
+        if (session.input().live && !session.asks_live()) {
+            return session.fail_with(
+                {Errc::invalid, "policy lint: --from cannot be used with --cluster or --live"});
+        }
         return run_policy_lint(session, options.arguments);
     }
     if (!options.arguments.empty()) {

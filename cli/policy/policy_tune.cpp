@@ -16,6 +16,7 @@
 #include "cli/backend/run_task.h"
 #include "cli/output/text.h"
 #include "cli/policy/tune_output.h"
+#include "cli/session/dry_run_flag.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/policy/tune_calls.h"
@@ -141,6 +142,7 @@ Result<cluster::TuneChoice> choice(const Session& session, const TuneOptions& tu
     if (!vmi) {
         return fail(vmi.error());
     }
+    session.warn_if_other_namespace(vms.front(), cluster::full_name((*vmi)->meta));
     return cluster::choose_alone(objects, **vmi);
 }
 
@@ -316,7 +318,8 @@ void add_tune_options(CLI::App& command, TuneOptions& tune) {
     add_optional_flag(command, "--workload-disruption", tune.workload_disruption,
                       "pause the guest after the timeout; =false forbids it");
     option("--name", tune.name, "NAME", "name of the policy (default: virt-scout-tune-DATE-TIME)");
-    flag("--dry-run", tune.dry_run, "show the affected VMs and create nothing");
+    add_dry_run_flag(command, tune.dry_run, "show the affected VMs and create nothing")
+        ->group(tune_heading);
     flag("--without-aggregator", tune.without_aggregator,
          "create the policy even if no aggregator would delete it");
     flag("--list", tune.list, "list the temporary policies and when they expire");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -57,6 +58,11 @@ inline std::vector<NeededKind> placement_kinds(const NeededKind& nodes) {
             {.kind = "PersistentVolume"},
             {.kind = "CSINode"},
             {.kind = "ResourceQuota"}};
+}
+
+/// Whether the command checks capacity and volumes, as those that need placement_kinds() do.
+inline bool checks_scheduling(const CommandNeeds& needs) {
+    return std::ranges::count(needs.objects.kinds, "PersistentVolumeClaim", &NeededKind::kind) > 0;
 }
 
 }  // namespace needs

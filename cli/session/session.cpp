@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/backend/api_server.h"
 #include "cli/backend/watch_vmis.h"
@@ -218,6 +219,10 @@ void Session::tell_source() const {
         line += "; cluster objects not used: " + used_.why_no_objects;
     }
     tell(line);
+    if (used_.objects && !forbidden_kinds_.empty()) {
+        tell(fmt::format("left out: you are not allowed to list these kinds cluster-wide: {}",
+                         fmt::join(forbidden_kinds_, ", ")));
+    }
 }
 
 }  // namespace scout::cli

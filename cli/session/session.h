@@ -83,6 +83,11 @@ public:
     /// Resolves a VM's name with -n and the context's namespace; see cli::vm_name(). Call it after
     /// reading the input: without objects a name is never searched for in other namespaces.
     [[nodiscard]] Result<std::string> vm(std::string_view text) const;
+    /// The namespace in which kubectl would look for a name: -n, the context's, or "default".
+    [[nodiscard]] std::string default_ns() const;
+    /// Warns on stderr if `text` has no namespace, and `found` (NAMESPACE/NAME) is outside
+    /// default_ns(). Call it before acting on a VM.
+    void warn_if_other_namespace(std::string_view text, std::string_view found) const;
     /// The VMs or nodes that a list shows, by -n, -A and -l. An answer with -l that used
     /// neither filter becomes an error.
     [[nodiscard]] Result<NameFilter> vm_filter();
@@ -168,7 +173,11 @@ public:
         const auto gaps = gaps_for(code);
         auto form = gaps.empty() ? IncompleteForm{} : incomplete_form(answer);
         if (!for_people()) {
-            return show_text(serialize(json(answer), gaps, std::move(form)), code);
+            return show_text(serialize(json(answer), gaps, std::move(form), code), code);
+        }
+        if (const auto caveat = aggregator_caveat(code); !caveat.empty() && !no_headers_) {
+            return show_text(
+                below_verdict(table(answer, style()), table(answer, TableStyle{}), caveat), code);
         }
         return show_text(form.instead.empty() ? table(answer, style()) : form.instead + "\n", code);
     }
@@ -199,6 +208,8 @@ public:
 
     /// For an answer that holds whichever nodes there are.
     void ignore_missing_nodes();
+    /// For an answer that no further object could change.
+    void ignore_gaps() { gaps_.emplace(); }
 
     /// A line on stderr.
     void tell(std::string_view line) const;
@@ -208,9 +219,18 @@ public:
 private:
     /// JSON or YAML, with the gaps and the note about KubeVirt's version.
     [[nodiscard]] std::string serialize(boost::json::value answer, const Gaps& gaps,
-                                        IncompleteForm form) const;
+                                        IncompleteForm form, int code) const;
 
-    /// None if the answer is not based on the objects.
+    /// Whether this is a placement from the cluster's aggregator, which does not check capacity or
+    /// volumes.
+    [[nodiscard]] bool placed_by_aggregator() const;
+    /// What such a placement leaves unchecked, for command lines whose exit code does not show it.
+    [[nodiscard]] std::string aggregator_caveat(int code) const;
+    /// Inserts a warning after the verdict, which is the first line of `unwrapped`.
+    [[nodiscard]] std::string below_verdict(std::string text, std::string_view unwrapped,
+                                            std::string_view warning) const;
+
+    /// The objects that the answer needs and lacks.
     [[nodiscard]] Gaps input_gaps() const;
     /// The gaps that could change an answer with this exit code.
     [[nodiscard]] Gaps gaps_for(int code) const;
@@ -219,6 +239,8 @@ private:
     [[nodiscard]] int write(std::string_view text, int code = exit_code::can) const;
     /// Says once, on stderr, what the answer is based on, unless the command line names the source.
     void tell_source() const;
+    /// A line about the input, unless tell_source() summarizes it.
+    void tell_about_input(std::string_view line) const;
     /// Fails if the command has ignored -l.
     [[nodiscard]] Status check_selector_used() const;
     [[nodiscard]] int told_all(bool written, int code = exit_code::can) const;
@@ -274,6 +296,7 @@ private:
     bool automatic_;  ///< neither the flags nor the settings name a source
     mutable std::optional<Result<kube::ClusterAccess>> access_;
     SourcesUsed used_;
+    NameSet forbidden_kinds_;
     bool has_cluster_aggregator_ = false;
     bool asked_local_aggregator_ = false;
     bool listed_context_ns_ = false;  ///< a list was limited to the context's namespace

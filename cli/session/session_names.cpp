@@ -29,6 +29,24 @@ std::string Session::context_ns() const {
     return uses_kubeconfig && access() ? access()->space : std::string{};
 }
 
+std::string Session::default_ns() const {
+    if (!dump_.selection.ns.empty()) {
+        return dump_.selection.ns;
+    }
+    return access() && !access()->space.empty() ? access()->space : "default";
+}
+
+void Session::warn_if_other_namespace(std::string_view text, std::string_view found) const {
+    const auto slash = found.find('/');
+    if (!asks_live() || slash == std::string_view::npos || text.ends_with(found)) {
+        return;
+    }
+    const auto name = found.substr(slash + 1);
+    if (const auto ns = default_ns(); text.ends_with(name) && found.substr(0, slash) != ns) {
+        tell(fmt::format("warning: {} is not in namespace {}; using {}", name, ns, found));
+    }
+}
+
 std::string Session::list_ns() const {
     const auto& selection = dump_.selection;
     if (selection.all_namespaces) {
@@ -40,8 +58,7 @@ std::string Session::list_ns() const {
 }
 
 Result<std::string> Session::vm(std::string_view text) const {
-    const auto default_ns = context_ns();
-    return vm_name(text, dump_.selection.ns, default_ns, [this, text](std::string_view name) {
+    return vm_name(text, dump_.selection.ns, context_ns(), [this, text](std::string_view name) {
         if (known_vms_) {
             return known_vms_->contains(name);
         }

@@ -34,7 +34,17 @@ bool is_optional_kind(const cluster::LeftOut& each) {
            (each.kind == "CPUProfile" || each.kind == "ScoutConfig" || each.kind == "Plugin");
 }
 
+bool says_forbidden(std::string_view message) {
+    return message.find(": HTTP 403") != std::string_view::npos;
+}
+
 }  // namespace
+
+void Session::tell_about_input(std::string_view line) const {
+    if (!automatic_ || !says_forbidden(line)) {
+        tell(line);
+    }
+}
 
 Result<const migration::CpuMap*> Session::map() {
     if (!map_looked_for_) {
@@ -71,7 +81,7 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> 
         return fail(std::move(objects.error()));
     }
     return fleet::open_dump(std::move(*objects), wishes,
-                            [this](std::string_view line) { tell(line); });
+                            [this](std::string_view line) { tell_about_input(line); });
 }
 
 Result<cluster::Objects> Session::objects() {
@@ -114,7 +124,8 @@ template <class Dump>
 Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
     auto dump = read_checked<Dump>(of_files, of_server);
     if (dump) {
-        fleet::tell_left_out(dump->left_out, [this](std::string_view line) { tell(line); });
+        fleet::tell_left_out(dump->left_out,
+                             [this](std::string_view line) { tell_about_input(line); });
     }
     return dump;
 }
@@ -126,6 +137,11 @@ Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
         used_.objects = true;
     } else if (dump.error().code == Errc::refused) {
         used_.why_no_objects = "you are not allowed to list nodes";
+        if (!asks_dump() && says_forbidden(dump.error().message)) {
+            dump.error().message =
+                "this command needs to list nodes cluster-wide, which you are not allowed to do "
+                "(HTTP 403)";
+        }
     }
     // A command that reads twice answers from its first input.
     if (dump && !gaps_) {
@@ -141,6 +157,11 @@ Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     }
     if (dump && automatic_) {
         std::erase_if(dump->left_out, is_optional_kind);
+        for (const auto& each : dump->left_out) {
+            if (says_forbidden(each.reason)) {
+                forbidden_kinds_.insert(each.kind);
+            }
+        }
     }
     return dump;
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "cli/output/json_parts.h"
+#include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/output/write_levels.h"
@@ -41,6 +43,11 @@ int Session::show_text(std::string_view text, int code) {
         footer = version_note_.empty() ? "" : note_lines({version_note_});
         footer += gap_lines(gaps, style());
     }
+    // These forms have neither a verdict nor notes.
+    if (const auto caveat = aggregator_caveat(code);
+        !caveat.empty() && (format_ == Format::name || (for_people() && no_headers_))) {
+        tell("warning: " + caveat);
+    }
     code = write(text, !gaps.empty() && needs_.is_question ? exit_code::unknown : code);
     return footer.empty() || code == exit_code::error ? code : write(footer, code);
 }
@@ -53,14 +60,17 @@ int Session::write(std::string_view text, int code) const {
     return told_all(surroundings_.write(text), code);
 }
 
-std::string Session::serialize(boost::json::value answer, const Gaps& gaps,
-                               IncompleteForm form) const {
-    if (!version_note_.empty()) {
+std::string Session::serialize(boost::json::value answer, const Gaps& gaps, IncompleteForm form,
+                               int code) const {
+    for (const auto& note : {aggregator_caveat(code), version_note_}) {
+        if (note.empty()) {
+            continue;
+        }
         auto* notes = answer.is_object() ? answer.as_object().if_contains("notes") : nullptr;
         if (notes != nullptr && notes->is_array()) {
-            notes->as_array().push_back(json_text(version_note_));
+            notes->as_array().push_back(json_text(note));
         } else {
-            tell(version_note_);
+            tell(note);
         }
     }
     if (!gaps.empty()) {
@@ -75,8 +85,53 @@ void Session::ignore_missing_nodes() {
     }
 }
 
+bool Session::placed_by_aggregator() const {
+    const bool named = !asks_dump() && settings_.aggregator == cli::cluster_aggregator;
+    return needs::checks_scheduling(needs_) && !used_.objects && (used_.aggregator || named);
+}
+
+std::string Session::aggregator_caveat(int code) const {
+    if (code == exit_code::cannot || !placed_by_aggregator() || !input_gaps().empty()) {
+        return {};
+    }
+    const bool partly = gaps_ && std::ranges::none_of(*gaps_, [](const cluster::Gap& gap) {
+                            return gap.kind == "Pod" || gap.kind == "VirtualMachineInstance";
+                        });
+    return partly ? "capacity and volumes were not checked in full, because some objects could not "
+                    "be read"
+                  : "capacity and volumes were not checked, because the aggregator does not check "
+                    "them";
+}
+
+std::string Session::below_verdict(std::string text, std::string_view unwrapped,
+                                   std::string_view warning) const {
+    const auto verdict = prose(unwrapped.substr(0, unwrapped.find('\n')), style());
+    std::size_t end = 0;
+    for (auto lines = std::ranges::count(verdict, '\n'); lines > 0; --lines) {
+        end = text.find('\n', end) + 1;
+    }
+    text.insert(end, prose(fmt::format("Warning: {}.", warning), style(), 0, Tone::doubtful));
+    return text;
+}
+
 Gaps Session::input_gaps() const {
-    return used_.objects ? gaps_.value_or(Gaps{}) : Gaps{};
+    if (used_.objects) {
+        return gaps_.value_or(Gaps{});
+    }
+    // Command lines that worked in 0.6.0 keep their exit code.
+    if (!automatic_ || is_plugin_ || !placed_by_aggregator()) {
+        return {};
+    }
+    auto gaps = gaps_.value_or(Gaps{
+        {.kind = "Node",
+         .cause = cluster::Loss::unreadable,
+         .text =
+             "capacity and volumes were not checked, because you are not allowed to list nodes"}});
+    // The aggregator knows every node, so further objects could only rule nodes out.
+    for (auto& gap : gaps) {
+        gap.affects = cluster::Affects::yes;
+    }
+    return gaps;
 }
 
 Gaps Session::gaps_for(int code) const {
@@ -111,7 +166,8 @@ int Session::fail_with(const Error& error) const {
     if (gaps.empty() || !needs_.is_question) {
         return exit_code::error;
     }
-    const auto text = for_people() ? gap_lines(gaps, style()) : serialize(json_answer(), gaps, {});
+    const auto text = for_people() ? gap_lines(gaps, style())
+                                   : serialize(json_answer(), gaps, {}, exit_code::unknown);
     return told_all(surroundings_.write(text), exit_code::unknown);
 }
 

@@ -68,7 +68,7 @@ class NameTest(PlacementCommandTest):
 
     def test_contradictions_are_errors(self):
         for words, error in (
-            (["where", "prod/app", "-n", "dev"], "namespace 'dev'"),
+            (["where", "prod/app", "-n", "dev"], "does not match -n dev"),
             (["where", "app", "-n", "dev"], "no VMI 'dev/app'"),
             (["where", "app", "-l", "a=b"], "select many VMs"),
             (["where", "-A", "-o", "name"], "of one VM"),

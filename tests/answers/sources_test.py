@@ -7,12 +7,13 @@ import shutil
 import subprocess
 import threading
 import unittest
+from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from unittest import mock
 from urllib.parse import urlsplit
 
-from cluster_builder import CASCADE_LAKE, SKYLAKE, Cluster
+from cluster_builder import CASCADE_LAKE, SKYLAKE, Cluster, ago
 from harness import AnswerTest
 
 QUERY_API = "/apis/query.virt-scout.io/v1alpha1"
@@ -38,6 +39,8 @@ class Api(BaseHTTPRequestHandler):
             return
         code = response if isinstance(response, int) else 200
         body = json.dumps(response if code == 200 else {"kind": "Status", "code": code, "message": "refused"}).encode()
+        if code == 503:
+            body = b"service unavailable\n"
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -47,6 +50,8 @@ class Api(BaseHTTPRequestHandler):
         if parts[-1] in self.server.failing:
             return self.server.failing[parts[-1]]
         if "virt-scout.io" in parts:
+            return 404
+        if parts[-2] == "virtualmachineinstances":
             return 404
         if "watch=" in self.path:
             return 422
@@ -182,9 +187,10 @@ class BestAnswerTest(SourceTest):
     def test_forbidden_pods_do_not_spoil_the_aggregator(self):
         self.server.failing["pods"] = 403
         self.install({WHERE: placement(n2="CAN", old="CAN")})
-        verdicts, stderr = self.where("prod/web")
+        verdicts, stderr = self.where("prod/web", exit_code=3)
         self.assertEqual(verdicts, {"n2": "can", "old": "cannot"})
         self.assertIn("some objects could not be read", stderr)
+        self.assertNotIn("left out", stderr)
 
     def test_live_does_not_ask_the_aggregator(self):
         self.where("web", "--live")
@@ -193,6 +199,93 @@ class BestAnswerTest(SourceTest):
     def test_no_source_at_all(self):
         (self.folder / ".kube/config").unlink()
         self.assertRegex(self.scoutctl("nodes", exit_code=2).stderr, "no kubeconfig.*aggregator.sock.*--from")
+
+
+class PermissionsTest(SourceTest):
+    def test_a_can_without_capacity_is_incomplete(self):
+        for resource, kind in (("pods", "Pod"), ("nodes", "Node")):
+            self.server.failing = {resource: 403}
+            self.install({WHERE: placement(small="CAN", n2="CAN")})
+            lines = self.scoutctl("where", "prod/web", exit_code=3).stdout.splitlines()
+            self.assertIn("can migrate", lines[0])
+            self.assertIn("incomplete", lines[1])
+            self.assertEqual(self.answer("why-not", "prod/web", "n2", exit_code=3)["missing"][0]["kind"], kind)
+            self.install({WHERE: placement(n2="CANNOT")})
+            self.where("prod/web", exit_code=1)
+
+    def test_old_command_lines_warn_and_keep_their_exit_code(self):
+        def expect_warning(*flags):
+            warning = "capacity and volumes were not checked"
+            for words in (("where", "prod/web", *flags), ("why-not", "prod/web", "n2", *flags)):
+                self.assertIn(warning, self.scoutctl(*words, exit_code=0).stdout.splitlines()[1])
+                self.assertIn(warning, self.answer(*words, exit_code=0)["notes"][-1])
+            self.assertIn(warning, self.scoutctl("where", "prod/web", *flags, "-o", "name", exit_code=0).stderr)
+
+        self.install({WHERE: placement(n2="CAN")})
+        expect_warning("--aggregator", "kube:")
+        self.run_as_plugin()
+        self.assertNotIn("capacity and volumes", self.scoutctl("where", "prod/web", exit_code=0).stdout)
+        for resource in ("pods", "nodes"):
+            self.server.failing = {resource: 403}
+            expect_warning()
+
+    def test_why_takes_the_cause_from_the_aggregator_without_pods(self):
+        vmi = self.cluster.vm("dead", "n1", age=600)
+        vmi["status"]["phase"] = "Failed"
+        self.server.failing = {"pods": 403, "events": 403}
+        end = {"vmi": "prod/dead", "pod": "virt-launcher-dead-x", "cause": "node-pressure", "certain": True}
+        for age, code, text in ((60, 0, "was low on"), (6000, 3, "unknown")):
+            ended = {"ended": True, "endedUnixMs": int(datetime.fromisoformat(ago(age)).timestamp() * 1000)}
+            self.install({"/namespaces/prod/virtualmachineinstances/dead/why": end | ended})
+            out = self.scoutctl("why", "prod/dead", exit_code=code).stdout
+            self.assertIn(text, out.splitlines()[0])
+            self.assertNotIn("scoutctl protection", out)
+
+    def test_a_user_without_any_source_learns_why(self):
+        self.server.failing["nodes"] = 403
+        why = WHERE.replace("where", "why")
+        for queries, reason in (({}, "not installed"), ({"": {}, WHERE: 403, why: 403, "/nodes": 403}, "HTTP 403")):
+            self.server.queries = queries
+            for words in (["where", "prod/web"], ["why", "prod/web"], ["nodes"]):
+                stderr = self.scoutctl(*words, exit_code=2).stderr
+                self.assertRegex(stderr, f"needs to list nodes cluster-wide.*could not answer instead: .*{reason}")
+        self.assertIn("needs to list nodes cluster-wide", self.scoutctl("stuck", exit_code=2).stderr)
+
+    def test_forbidden_kinds_take_one_line(self):
+        self.server.failing = dict.fromkeys(("pods", "resourcequotas", "csinodes"), 403)
+        (line,) = [each for each in self.where("prod/web", exit_code=3)[1].splitlines() if "left out" in each]
+        self.assertIn("CSINode, Pod, ResourceQuota", line)
+        self.assertEqual(self.where("prod/web", "--live", exit_code=3)[1].count("HTTP 403"), 3)
+
+
+class ActionTest(SourceTest):
+    TUNE = ("policy", "tune", "--for", "2h", "--post-copy")
+
+    def test_a_vm_in_another_namespace_gets_a_warning(self):
+        self.use_context(namespace="vault")
+        manifest = {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceMigration"}
+        manifest |= {"metadata": {"name": "m"}, "spec": {"vmiName": "web"}}
+        (self.folder / "m.json").write_text(json.dumps(manifest))
+        warning = "web is not in namespace vault; using prod/web"
+        for words in (["migrate", "web"], ["migrate", "-f", "m.json"], [*self.TUNE, "web"]):
+            self.assertIn(warning, self.scoutctl(*words).stderr)
+            self.assertNotIn("is not in namespace", self.scoutctl(*words, "-n", "prod").stderr)
+        self.assertNotIn(warning, self.scoutctl("migrate", "prod/web").stderr)
+
+    def test_cancel_stays_in_its_namespace(self):
+        for context, ns in (({}, "default"), ({"namespace": "vault"}, "vault")):
+            self.use_context(**context)
+            stderr = self.scoutctl("migrate", "web", "--cancel", exit_code=2).stderr
+            self.assertIn(f"no VMI {ns}/web; did you mean prod/web?", stderr)
+        self.assertEqual([each.path for each in self.server.requests if "/prod/" in each.path], [])
+
+    def test_dry_run_takes_kubectls_values(self):
+        dump = self.dump(self.cluster.objects)
+        for words in (["migrate", "web"], [*self.TUNE, "--all"]):
+            for flag in ("--dry-run=client", "--dry-run=server", "--dry-run=true"):
+                self.scoutctl(*words, flag, "--from", dump, exit_code=0)
+            self.assertRegex(self.scoutctl(*words, "--dry-run=none", "--from", dump, exit_code=2).stderr, "in a dump")
+            self.assertIn("clinet", self.scoutctl(*words, "--dry-run=clinet", exit_code=2).stderr)
 
 
 class FlagsTest(SourceTest):
@@ -213,6 +306,8 @@ class FlagsTest(SourceTest):
 
     def test_version(self):
         self.assertIn("not installed", self.answer("version", exit_code=0)["aggregator"]["error"])
+        self.install({"/status": 503})
+        self.assertRegex(self.scoutctl("version", exit_code=0).stdout, r'service unavailable"?\)')
         self.install({"/status": {"version": "0.7.1"}})
         lines = self.scoutctl("version", exit_code=0).stdout.splitlines()
         self.assertEqual(lines[1:], ["Aggregator version: 0.7.1", "KubeVirt version: v1.8.4"])
@@ -239,6 +334,14 @@ class SelectionTest(SourceTest):
         self.use_context(namespace="vault")
         self.where("web")
         self.assertIn("vault/web", self.scoutctl("migrate", "vm/web", "--dry-run", exit_code=2).stderr)
+
+    def test_stuck_says_that_a_namespace_has_no_vms(self):
+        self.assertIn("No VMs were found in namespace shpo", self.scoutctl("stuck", "-n", "shpo", exit_code=0).stdout)
+        self.assertIn("no VMs were found", self.scoutctl("stuck", "-n", "shpo", "-o", "json", exit_code=0).stderr)
+        self.assertNotIn("No VMs", self.scoutctl("stuck", "-n", "prod", exit_code=0).stdout)
+
+    def test_where_all_says_that_cpus_are_assumed(self):
+        self.assertIn("CPUs of host-model VMs are assumed", self.scoutctl("where", "-l", "app=web").stdout)
 
     def test_a_namespace_called_vms_is_not_a_kind(self):
         self.add_vmi("vms", "web")

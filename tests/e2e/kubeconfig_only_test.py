@@ -10,7 +10,7 @@ import os
 import subprocess
 
 from cluster import ClusterTest, Lines, vmis
-from daemons import CAN, CANNOT, ERROR
+from daemons import CAN, CANNOT, ERROR, UNKNOWN
 from stories import run_stories
 
 QUERY_API = "/apis/query.virt-scout.io/v1alpha1"
@@ -129,7 +129,7 @@ class KubeconfigOnlyTest(ClusterTest):
         self.kubectl("create", "rolebinding", "-n", "shop", "viewer", "--role=viewer", "--group=shop")
         viewer = ("-n", "shop", "--as", "eve", "--as-group", "shop")
         self.until(lambda: "web" in self.scoutctl("guests", *viewer).stdout)
-        self.assertIn("source: the aggregator", self.scoutctl("where", "web", *viewer, code=CAN).stderr)
+        self.assertIn("source: the aggregator", self.scoutctl("where", "web", *viewer, code=UNKNOWN).stderr)
 
 
 if __name__ == "__main__":

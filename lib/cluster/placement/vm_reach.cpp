@@ -146,6 +146,7 @@ public:
     }
 
     [[nodiscard]] ClusterReach count(const VmSelector& selects) && {
+        bool cpus_assumed = false;
         for (const auto& [node_class, sorts] : sorts_of(objects_, classes_, selects)) {
             for (const auto& sort : sorts) {
                 const auto& first = sort.guests.front();
@@ -158,10 +159,17 @@ public:
                 for (const auto& guest : sort.guests) {
                     add(guest, demand, shared);
                 }
+                cpus_assumed = cpus_assumed || (vm.cpu_model == "host-model" &&
+                                                demand.cpu.doubt.empty() && demand.cpu_assumed);
             }
         }
         ClusterReach out;
         out.vms = std::move(vms_);
+        if (cpus_assumed) {
+            add_note(out, migration::NoteKind::assumption,
+                     "the CPUs of host-model VMs are assumed from selectors or node labels, unless "
+                     "an agent reported them: run 'scoutctl where VM' to see which");
+        }
         for (auto& note : commonest(notes_)) {
             add_note(out, migration::NoteKind::assumption, std::move(note));
         }

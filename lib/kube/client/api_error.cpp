@@ -121,6 +121,7 @@ bool may_pass(const ApiError& failure) noexcept {
 
 ApiError api_error(const CallName& call, const HttpHead& head, std::string_view body) {
     ApiError failure{.status = head.status, .retry_after = head.retry_after};
+    body = body.substr(0, body.find_last_not_of(" \t\r\n") + 1);
     std::string message = to_text(call) + ": HTTP " + std::to_string(head.status);
     if (read_status(body, failure)) {
         message += failure.reason.empty() ? "" : " " + failure.reason;

@@ -46,7 +46,7 @@ std::string text_of(const cluster::CauseStory& story, const TableStyle& style = 
 TEST(WhyTextTest, StaysShortHoweverMuchIsKept) {
     const auto text = text_of(long_story());
 
-    EXPECT_EQ(lines(text), 12) << text;
+    EXPECT_EQ(lines(text), 11) << text;
     EXPECT_TRUE(text.starts_with("shop/db ended, probably because node n1 was low on")) << text;
     EXPECT_THAT(text, HasSubstr("pod event c\nEvidence:     contradiction: the evidence allows "
                                 "more than one cause (1 more with -o wide)"));
@@ -62,7 +62,7 @@ TEST(WhyTextTest, ACertainCauseShowsOnlyTheDecidingEvidence) {
 
     const auto text = text_of(story);
 
-    EXPECT_EQ(lines(text), 8) << text;
+    EXPECT_EQ(lines(text), 7) << text;
     EXPECT_THAT(text, HasSubstr("pod event a (3 more with -o wide)"));
 }
 
@@ -81,23 +81,23 @@ TEST(WhyTextTest, OfAnActAndAMigrationTheOneThatTellsMoreHasTheLine) {
     const auto told = [&story] { return text_of(story); };
 
     story.moves[0].created = noon - 1s;
-    EXPECT_EQ(lines(told()), 12) << told();
+    EXPECT_EQ(lines(told()), 11) << told();
     EXPECT_THAT(told(),
                 HasSubstr("virt-scout:   gave up at 1971-01-01T00:00:00Z: too late (2 more"));
     story.moves[0].created = noon + 1s;
-    EXPECT_EQ(lines(told()), 12) << told();
+    EXPECT_EQ(lines(told()), 11) << told();
     EXPECT_THAT(told(), HasSubstr("requested by user (2 more with -o wide"));
     story.ended = noon;
     EXPECT_THAT(told(), HasSubstr("gave up at"));
     story.answer.evidence.clear();
-    EXPECT_EQ(lines(told()), 9) << "there is room for both" << told();
+    EXPECT_EQ(lines(told()), 8) << "there is room for both" << told();
 }
 
 TEST(WhyTextTest, OfAnEndThatOnlyVirtScoutSawThatIsSaid) {
     auto story = long_story();
     story.moves.clear();
     story.acts = {{.at = {}, .reason = "LauncherEnded", .text = "it ended"}};
-    EXPECT_EQ(lines(text_of(story)), 11);
+    EXPECT_EQ(lines(text_of(story)), 10);
 
     story.answer.cause = migration::Cause::unknown;
     EXPECT_THAT(text_of(story), HasSubstr("virt-scout:   LauncherEnded: it ended"));
@@ -107,7 +107,7 @@ TEST(WhyTextTest, WideHasAll) {
     TableStyle style;
     style.wide = true;
 
-    EXPECT_EQ(lines(text_of(long_story(), style)), 62);
+    EXPECT_EQ(lines(text_of(long_story(), style)), 61);
 }
 
 TEST(WhyHistoryTest, AnEarlierEndDoesNotExplainALaterOne) {
