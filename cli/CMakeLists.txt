@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(cli
     SOURCES
-        app.cpp command_line.cpp complete_names.cpp completion.cpp terminal.cpp version_command.cpp
+        app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp version_command.cpp
 
         backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp

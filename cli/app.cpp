@@ -12,6 +12,7 @@
 #include "base/version.h"
 #include "cli/command_line.h"
 #include "cli/complete_names.h"
+#include "cli/help_format.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 
@@ -19,7 +20,7 @@ namespace scout::cli {
 namespace {
 
 constexpr const char* description =
-    "scoutctl explains where KubeVirt VMs can migrate, why they ended, and whether they are\n"
+    "scoutctl explains where KubeVirt VMs can migrate, why they ended, and whether they are "
     "protected. It reads the cluster of your kubeconfig, or a dump that --from names.";
 
 /// Prints the help, the version, or what is wrong with the command line.
@@ -100,16 +101,6 @@ int run_help(Session& session, const std::vector<std::string>& words) {
                : session.fail_with({Errc::invalid, unknown_command_text(app, words.front())});
 }
 
-/// Lists the commands before the options, as kubectl does.
-class CommandsFirst : public CLI::Formatter {
-public:
-    std::string make_help(const CLI::App* app, std::string name,
-                          CLI::AppFormatMode mode) const override {
-        return make_description(app) + "\n" + make_usage(app, name) + make_subcommands(app, mode) +
-               make_positionals(app) + make_groups(app, mode) + "\n" + make_footer(app);
-    }
-};
-
 }  // namespace
 
 void add_help_command(Commands& commands) {
@@ -124,9 +115,7 @@ void add_help_command(Commands& commands) {
 CommandLine::CommandLine()
     : app_(std::make_unique<CLI::App>(description, "scoutctl")), commands_(*app_, common_) {
     app_->set_version_flag("--version", fmt::format("scoutctl {} (commit {})", version, commit));
-    app_->formatter(std::make_shared<CommandsFirst>());
-    app_->get_formatter()->label("SUBCOMMAND", "COMMAND");
-    app_->get_formatter()->label("Positionals", "Arguments");
+    set_help_format(*app_);
     app_->fallthrough();
     app_->require_subcommand(1);
     app_->footer(std::string("'scoutctl COMMAND --help' shows examples.\n\n") + exit_codes);

@@ -5,9 +5,12 @@
 #include <utility>
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
 #include "base/text/edit_distance.h"
+#include "cli/complete_names.h"
 #include "cli/output/text.h"
+#include "cli/session/selection.h"
 #include "migration/core/feature_set.h"
 
 namespace scout::cli {
@@ -57,6 +60,38 @@ std::string documents_option(const CLI::App& command) {
     return {};
 }
 
+/// What a word such as "vmi" or "nodes" stands for in kubectl's KIND/NAME.
+NameKind kind_named(const std::string& word) {
+    if (word.find('/') != std::string::npos) {
+        return NameKind::none;
+    }
+    if (has_vm_kind(word + "/x")) {
+        return NameKind::vm;
+    }
+    return node_name(word + "/x") == "x" ? NameKind::node : NameKind::none;
+}
+
+/// Suggests KIND/NAME if they were given as two words, which left `extra` over. Otherwise empty.
+std::string kind_and_name_hint(const CLI::App& command, const std::string& extra) {
+    std::string kind;
+    const auto hint = [&kind](const std::string& name) {
+        return fmt::format("; did you mean {}?", in_quotes(kind + "/" + name));
+    };
+    for (const auto* option : command.get_options()) {
+        if (!option->get_positional() || option->results().empty()) {
+            continue;
+        }
+        const auto& word = option->results().front();
+        if (!kind.empty()) {
+            return hint(word);
+        }
+        if (kind_named(word) != NameKind::none && kind_named(word) == name_kind(*option)) {
+            kind = word;
+        }
+    }
+    return kind.empty() ? "" : hint(extra);
+}
+
 std::string unexpected_word(const CLI::App& app, const CLI::App& command) {
     auto rest = command.remaining();
     const auto of_app = app.remaining();
@@ -68,7 +103,9 @@ std::string unexpected_word(const CLI::App& app, const CLI::App& command) {
         return each.size() > 1 && each.starts_with('-');
     });
     if (option == rest.end()) {
-        return "unexpected argument " + in_quotes(rest.front()) + documents_option(command);
+        const auto hint = kind_and_name_hint(command, rest.front());
+        return "unexpected argument " + in_quotes(rest.front()) +
+               (hint.empty() ? documents_option(command) : hint);
     }
     std::vector<std::string> known;
     add_option_names(app, known);
@@ -108,6 +145,11 @@ std::vector<std::string> parser_arguments(std::span<const char* const> words) {
         if (word.size() > 3 && word[0] == '-' && word[1] != '-' && word[2] == '=') {
             word.erase(2, 1);
         }
+    }
+    if (arguments.size() > 1 && arguments[0] == "get" &&
+        kind_named(arguments[1]) != NameKind::none) {
+        arguments.erase(arguments.begin());
+        arguments[0] = kind_named(arguments[0]) == NameKind::vm ? "vms" : "nodes";
     }
     std::ranges::reverse(arguments);
     return arguments;
@@ -155,6 +197,10 @@ std::optional<std::string> empty_value(const CLI::App& app) {
 
 std::string fault_text(const CLI::App& app, const CLI::ParseError& error) {
     const auto chosen = app.get_subcommands();
+    if (const auto rest = app.remaining(); !rest.empty() && rest.front() == "get") {
+        return "unknown command 'get'; to list VMs or nodes, use 'scoutctl vms' or 'scoutctl "
+               "nodes'";
+    }
     if (chosen.empty() && dynamic_cast<const CLI::RequiredError*>(&error) != nullptr) {
         return unknown_command(app);
     }

@@ -16,7 +16,7 @@ class ParseError;
 namespace scout::cli {
 
 /// The arguments without the program's name, in the reverse order that CLI11 takes. kubectl's
-/// "-o=json" becomes "-ojson".
+/// "-o=json" becomes "-ojson", and a leading "get vms" or "get nodes" loses its "get".
 [[nodiscard]] std::vector<std::string> parser_arguments(std::span<const char* const> words);
 
 /// The command with this name or alias; null if there is none.

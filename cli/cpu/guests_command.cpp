@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
 #include "cli/cpu/guest_output.h"
 #include "cli/listing/listing.h"
@@ -18,6 +21,7 @@ namespace {
 namespace json = boost::json;
 
 struct GuestsOptions {
+    std::vector<std::string> vms;
     std::string node;
     bool watch = false;
 };
@@ -29,7 +33,65 @@ json::value guests_json(const GuestsAnswer& answer) {
     return object;
 }
 
-int watch_guests(Session& session, const std::string& node) {
+/// `name` is NAMESPACE/NAME, or a bare NAME that stands for the VMs of that name in any namespace.
+bool guest_has_name(std::string_view guest, const std::string& name) {
+    return guest == name || guest.ends_with("/" + name);
+}
+
+/// The VMs that the command line asks for.
+struct GuestSelection {
+    NameFilter filter;
+    std::vector<std::string> names;
+
+    [[nodiscard]] bool includes(std::string_view guest) const {
+        return filter.includes(guest) &&
+               (names.empty() || std::ranges::any_of(names, [guest](const auto& name) {
+                    return guest_has_name(guest, name);
+                }));
+    }
+};
+
+Result<GuestSelection> select_guests(Session& session, const std::vector<std::string>& arguments) {
+    auto filter = session.vm_filter();
+    if (!filter) {
+        return fail(std::move(filter.error()));
+    }
+    GuestSelection selection{.filter = *filter, .names = {}};
+    for (const auto& argument : arguments) {
+        auto name = session.vm(argument);
+        if (!name) {
+            return fail(std::move(name.error()));
+        }
+        if (argument.find('/') == std::string::npos) {
+            *name = filter->ns.empty() ? argument : fmt::format("{}/{}", filter->ns, argument);
+        }
+        // A VM that is named is shown even if it is outside the context's namespace.
+        if (!filter->includes(*name)) {
+            selection.filter.ns.clear();
+        }
+        selection.names.push_back(std::move(*name));
+    }
+    return selection;
+}
+
+Status check_guests_found(const GuestsAnswer& answer, const std::vector<std::string>& names,
+                          const std::string& node) {
+    for (const auto& name : names) {
+        if (std::ranges::none_of(answer.guests, [&name](const GuestLine& guest) {
+                return guest_has_name(guest.name, name);
+            })) {
+            return fail(Errc::not_found,
+                        fmt::format("no running VM '{}' found{}{}", name,
+                                    node.empty() ? "" : " on node " + node,
+                                    answer.errors.empty() ? ""
+                                                          : "; the list may be incomplete: " +
+                                                                answer.errors.front()));
+        }
+    }
+    return {};
+}
+
+int watch_guests(Session& session, const std::vector<std::string>& vms, const std::string& node) {
     if (!session.input().selection.selector.empty()) {
         return session.fail_with(
             {Errc::invalid, "--selector cannot be used with --watch: events have no labels"});
@@ -38,16 +100,16 @@ int watch_guests(Session& session, const std::string& node) {
     if (!fleet) {
         return session.fail_with(fleet.error());
     }
-    const auto filter = session.vm_filter();
-    if (!filter) {
-        return session.fail_with(filter.error());
+    const auto selection = select_guests(session, vms);
+    if (!selection) {
+        return session.fail_with(selection.error());
     }
     int code = exit_code::can;
     const auto ended =
-        (*fleet)->watch_guests(node, [&session, &filter, &code](const GuestEvent& event) {
-            if (filter->includes(event.guest.name)) {
+        (*fleet)->watch_guests(node, [&session, &selection, &code](const GuestEvent& event) {
+            if (selection->includes(event.guest.name)) {
                 code = session.format() == Format::name
-                           ? show_vm_names(session, *filter, {event.guest.name})
+                           ? show_vm_names(session, selection->filter, {event.guest.name})
                            : session.show_event(event);
             }
             return code == exit_code::can;
@@ -90,6 +152,10 @@ int show_guests(Session& session, const GuestsAnswer& answer, const NameFilter& 
 }
 
 int run_guests(Session& session, const GuestsOptions& options) {
+    const auto& vms = options.vms;
+    if (const auto checked = check_names_or_selector(session, vms); !checked) {
+        return session.fail_with(checked.error());
+    }
     const auto node = node_option(options.node);
     if (!node) {
         return session.fail_with(node.error());
@@ -98,20 +164,24 @@ int run_guests(Session& session, const GuestsOptions& options) {
     wanted.works_without_nodes = true;
     session.expect(wanted);
     if (options.watch) {
-        return watch_guests(session, *node);
+        return watch_guests(session, vms, *node);
     }
     auto answer = query_fleet(session, session.fleet(),
                               [&node](Fleet& fleet) { return fleet.guests(*node); });
     if (!answer) {
         return session.fail_with(answer.error());
     }
-    const auto filter = session.vm_filter();
-    if (!filter) {
-        return session.fail_with(filter.error());
+    const auto selection = select_guests(session, vms);
+    if (!selection) {
+        return session.fail_with(selection.error());
     }
-    std::erase_if(answer->guests,
-                  [&filter](const GuestLine& guest) { return !filter->includes(guest.name); });
-    return show_guests(session, *answer, *filter, *node);
+    std::erase_if(answer->guests, [&selection](const GuestLine& guest) {
+        return !selection->includes(guest.name);
+    });
+    if (const auto found = check_guests_found(*answer, selection->names, *node); !found) {
+        return session.fail_with(found.error());
+    }
+    return show_guests(session, *answer, selection->filter, *node);
 }
 
 }  // namespace
@@ -126,10 +196,10 @@ void add_guests_command(Commands& commands) {
                                             .extra_format = Format::name},
                                            run_guests);
     command.alias("vms")->alias("vmis");
+    command.add_option("VM", options.vms, "VMs to show (default: all)")->type_name("VM");
     commands.add_vm_filter_options(command);
     command.add_option("--node", options.node, "only VMs on this node")->type_name("NODE");
-    command.add_flag("-w,--watch", options.watch,
-                     "after the list, print every change; needs an aggregator");
+    command.add_flag("-w,--watch", options.watch, "after the list, print every change");
     commands.add_source_options(command);
 }
 

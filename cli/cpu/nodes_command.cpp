@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <chrono>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
+#include "base/text/duration.h"
 #include "cli/cpu/node_output.h"
 #include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
@@ -19,7 +23,9 @@ namespace {
 
 namespace json = boost::json;
 
-struct NodesOptions {};
+struct NodesOptions {
+    std::vector<std::string> nodes;
+};
 
 json::value nodes_json(const NodesAnswer& answer) {
     auto object = json_answer();
@@ -44,6 +50,11 @@ std::string node_note_lines(const std::vector<NodeLine>& nodes, const TableStyle
     std::map<std::string, std::vector<std::string>> by_note;
     for (const auto& node : nodes) {
         by_note[node_note(node)].push_back(node.name);
+        if (!node.freshness.empty() && node.freshness != "fresh") {
+            by_note[fmt::format("the agent is {}; its last report is {} old", node.freshness,
+                                age_text(std::chrono::milliseconds(node.age_ms)))]
+                .push_back(node.name);
+        }
     }
     by_note.erase("");
     std::string out = by_note.empty() ? "" : "\n";
@@ -53,11 +64,18 @@ std::string node_note_lines(const std::vector<NodeLine>& nodes, const TableStyle
     return out;
 }
 
-std::vector<Cell> node_row(const NodeLine& node, bool wide) {
+std::vector<Cell> node_row(const NodeLine& node) {
+    return {{.text = node.name},
+            node_status_cell(node),
+            {.text = node.host_model},
+            {.text = std::to_string(node.guests)},
+            {.text = node.level ? std::to_string(node.destinations) : ""},
+            {.text = node.level ? std::to_string(*node.level) : ""},
+            {.text = node.freshness, .tone = node_agent_cell(node).tone}};
+}
+
+std::vector<Cell> wide_node_row(const NodeLine& node) {
     constexpr std::size_t digest_length = 12;
-    const auto if_wide = [wide](std::string text) {
-        return wide ? Cell{.text = std::move(text)} : Cell{};
-    };
     return {{.text = node.name},
             node_status_cell(node),
             {.text = node.arch},
@@ -67,24 +85,26 @@ std::vector<Cell> node_row(const NodeLine& node, bool wide) {
             {.text = node.level ? std::to_string(node.destinations) : ""},
             {.text = node.level ? std::to_string(*node.level) : ""},
             node_agent_cell(node),
-            if_wide(node.virt_type),
-            if_wide(node.source),
-            if_wide(node.digest.substr(0, digest_length)),
-            if_wide(migration::join(node.notices)),
-            if_wide(node_note(node))};
+            {.text = node.virt_type},
+            {.text = node.source},
+            {.text = node.digest.substr(0, digest_length)},
+            {.text = migration::join(node.notices)},
+            {.text = node_note(node)}};
 }
 
 std::string nodes_table(const NodesAnswer& answer, const TableStyle& style) {
-    constexpr std::size_t fixed_columns = 8;
     std::vector<std::vector<Cell>> rows;
     rows.reserve(answer.nodes.size());
     for (const auto& node : answer.nodes) {
-        rows.push_back(node_row(node, style.wide));
+        rows.push_back(style.wide ? wide_node_row(node) : node_row(node));
     }
     const auto table =
-        compact_table({"NAME", "STATUS", "ARCH", "VENDOR", "HOST-MODEL", "VMS", "TARGETS", "LEVEL",
-                       "AGENT", "DOMAIN", "SOURCE", "PROFILE", "NOTICES", "NOTE"},
-                      std::move(rows), fixed_columns);
+        style.wide
+            ? compact_table({"NAME", "STATUS", "ARCH", "VENDOR", "HOST-MODEL", "VMS", "TARGETS",
+                             "LEVEL", "AGENT", "DOMAIN", "SOURCE", "PROFILE", "NOTICES", "NOTE"},
+                            std::move(rows), 8)
+            : compact_table({"NAME", "STATUS", "HOST-MODEL", "VMS", "TARGETS", "LEVEL", "AGENT"},
+                            std::move(rows), 6);
     if (!style.headers) {
         return table.text(style);
     }
@@ -92,11 +112,36 @@ std::string nodes_table(const NodesAnswer& answer, const TableStyle& style) {
            legend_lines({targets_legend, level_legend}, style);
 }
 
-int run_nodes(Session& session, const NodesOptions& /*options*/) {
+/// Keeps the named nodes, or all nodes if there are no names.
+Status keep_named_nodes(std::vector<NodeLine>& nodes, const std::vector<std::string>& arguments) {
+    NameSet names;
+    for (const auto& argument : arguments) {
+        auto name = node_argument("nodes", argument);
+        if (!name) {
+            return fail(std::move(name.error()));
+        }
+        if (std::ranges::count(nodes, *name, &NodeLine::name) == 0) {
+            return fail(Errc::not_found, fmt::format("node '{}' not found", *name));
+        }
+        names.insert(std::move(*name));
+    }
+    std::erase_if(nodes, [&names](const NodeLine& node) {
+        return !names.empty() && !names.contains(node.name);
+    });
+    return {};
+}
+
+int run_nodes(Session& session, const NodesOptions& options) {
+    if (const auto checked = check_names_or_selector(session, options.nodes); !checked) {
+        return session.fail_with(checked.error());
+    }
     session.expect(needs::listing({needs::all_nodes}));
     auto answer = query_fleet(session, session.fleet(), [](Fleet& fleet) { return fleet.nodes(); });
     if (!answer) {
         return session.fail_with(answer.error());
+    }
+    if (const auto kept = keep_named_nodes(answer->nodes, options.nodes); !kept) {
+        return session.fail_with(kept.error());
     }
     const auto filter = session.node_filter();
     if (!filter) {
@@ -110,16 +155,16 @@ int run_nodes(Session& session, const NodesOptions& /*options*/) {
 }  // namespace
 
 void add_nodes_command(Commands& commands) {
-    auto& command = commands
-                        .add({.name = "nodes",
-                              .group = Group::placement,
-                              .summary = "List the nodes with their CPUs and migration targets",
-                              .examples = "  scoutctl nodes\n"
-                                          "  scoutctl nodes -l kubernetes.io/arch=amd64 -o wide\n"
-                                          "  scoutctl nodes --from must-gather/ -o json\n",
-                              .extra_format = Format::name},
-                             run_nodes)
-                        .first;
+    auto [command, options] =
+        commands.add({.name = "nodes",
+                      .group = Group::placement,
+                      .summary = "List the nodes with their CPUs and migration targets",
+                      .examples = "  scoutctl nodes\n"
+                                  "  scoutctl nodes -l kubernetes.io/arch=amd64 -o wide\n"
+                                  "  scoutctl nodes --from must-gather/ -o json\n",
+                      .extra_format = Format::name},
+                     run_nodes);
+    command.add_option("NODE", options.nodes, "nodes to show (default: all)")->type_name("NODE");
     commands.add_node_filter_option(command);
     commands.add_source_options(command);
     commands.add_machine_type_option(command);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/cpu/pair_output.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include <fmt/format.h>
@@ -59,7 +60,10 @@ json::value pair_json(const PairAnswer& answer) {
 std::string pair_text(const PairAnswer& answer, const TableStyle& style) {
     const auto& comparison = answer.comparison;
     std::string details;
-    if (!comparison.missing.empty()) {
+    const auto names_missing = [&comparison](const migration::Reason& reason) {
+        return reason.text.ends_with(" " + migration::join(comparison.missing));
+    };
+    if (!comparison.missing.empty() && std::ranges::none_of(comparison.reasons, names_missing)) {
         details += field("Missing", migration::join(comparison.missing), style);
     }
     for (const auto& reason : comparison.reasons) {

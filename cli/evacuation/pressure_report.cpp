@@ -17,6 +17,7 @@
 #include "base/text/duration.h"
 #include "cli/listing/listing.h"
 #include "cli/output/prose.h"
+#include "migration/core/feature_set.h"
 #include "migration/pressure/eviction_order.h"
 #include "migration/pressure/forecast_text.h"
 
@@ -46,6 +47,9 @@ PressureStatus pressure_status(const PressureNode& node) {
     }
     if (has_line([](const PressureLine& line) { return line.warned; })) {
         return PressureStatus::warning;
+    }
+    if (has_line([](const PressureLine& line) { return !line.room; })) {
+        return PressureStatus::unknown;
     }
     const bool measured =
         has_line([](const PressureLine& line) { return line.room.has_value(); }) &&
@@ -118,16 +122,53 @@ double headroom(const PressureLine& line) {
            static_cast<double>(line.room->capacity);
 }
 
-/// The thresholds that are passed, approached or unreadable, or else the nearest one.
+bool is_approached(const PressureLine& line) {
+    return line.warned || line.passed_for || line.reached;
+}
+
+/// The thresholds that are passed or approached, or else the nearest one; and all unreadable ones.
 std::vector<PressureLine> thresholds_to_show(const PressureReport& report, bool wide) {
-    auto lines = report.lines;
-    std::erase_if(lines, [wide](const PressureLine& line) {
-        return !wide && line.room && !line.warned && !line.passed_for && !line.reached;
-    });
-    if (lines.empty() && !report.lines.empty()) {
-        lines.push_back(*std::ranges::min_element(report.lines, {}, headroom));
+    const PressureLine* nearest = nullptr;
+    if (std::ranges::none_of(report.lines, is_approached)) {
+        for (const auto& line : report.lines) {
+            if (line.room && (nearest == nullptr || headroom(line) < headroom(*nearest))) {
+                nearest = &line;
+            }
+        }
+    }
+    std::vector<PressureLine> lines;
+    for (const auto& line : report.lines) {
+        if (wide || !line.room || is_approached(line) || &line == nearest) {
+            lines.push_back(line);
+        }
     }
     return lines;
+}
+
+/// A threshold has no value until the agent has read the signal's capacity.
+std::string threshold_text(const PressureLine& line) {
+    return fmt::format("{} ({})",
+                       line.room || line.at > 0 ? amount(line.signal, line.at) : "unknown",
+                       line.soft_grace ? "soft" : "hard");
+}
+
+/// The columns of -o wide, as a sentence.
+std::string forecast_remark(const PressureReport& report, const PressureLine& line) {
+    auto text = fmt::format("the {} threshold of {} ", line.soft_grace ? "soft" : "hard",
+                            to_string(line.signal));
+    if (line.passed_for) {
+        text += "was " + reached_text(line);
+    } else if (line.reached) {
+        text += fmt::format("is expected in {} ({} % confidence)", age_text(line.reached->in),
+                            std::lround(migration::confidence_percent(line.reached->confidence)));
+    } else {
+        text += "was near in the last minutes";
+    }
+    if (line.evicts_in) {
+        text += "; eviction starts in " + age_text(*line.evicts_in);
+    }
+    const auto first = first_text(report, line.signal);
+    return first.empty() ? text : fmt::format("{}; evicted first: {}", text, first);
 }
 
 struct PressureRows {
@@ -148,18 +189,20 @@ void add_pressure_rows(const PressureNode& node, bool wide, PressureRows& rows) 
         const auto warning = line.warned ? Tone::doubtful : Tone::plain;
         rows.has_thresholds = true;
         rows.has_disk_order =
-            rows.has_disk_order || (!first.empty() && is_of_filesystem(line.signal));
-        rows.cells.push_back(
-            {{.text = node.name},
-             status,
-             {.text = std::string(to_string(line.signal)),
-              .tone = line.passed_for ? Tone::bad : warning},
-             {.text = line.room ? amount(line.signal, line.room->available) : "unknown"},
-             {.text = fmt::format("{} ({})", amount(line.signal, line.at),
-                                  line.soft_grace ? "soft" : "hard")},
-             {.text = reached_text(line)},
-             {.text = line.evicts_in ? age_text(*line.evicts_in) : ""},
-             {.text = first}});
+            rows.has_disk_order ||
+            ((wide || is_approached(line)) && !first.empty() && is_of_filesystem(line.signal));
+        auto& row = rows.cells.emplace_back(std::vector<Cell>{
+            {.text = node.name},
+            status,
+            {.text = std::string(to_string(line.signal)),
+             .tone = line.passed_for ? Tone::bad : warning},
+            {.text = line.room ? amount(line.signal, line.room->available) : "unknown"},
+            {.text = threshold_text(line)}});
+        if (wide) {
+            row.insert(row.end(), {{.text = reached_text(line)},
+                                   {.text = line.evicts_in ? age_text(*line.evicts_in) : ""},
+                                   {.text = first}});
+        }
     }
 }
 
@@ -198,6 +241,19 @@ std::vector<std::string> pressure_remarks(const PressureNode& node, bool wide) {
     if (node.told) {
         const auto& report = *node.told->report;
         remarks = {kubelet_line(report, wide), report.trouble};
+        std::vector<std::string> unread;
+        for (const auto& line : report.lines) {
+            if (!line.room) {
+                unread.emplace_back(to_string(line.signal));
+            }
+            if (!wide && is_approached(line)) {
+                remarks.push_back(forecast_remark(report, line));
+            }
+        }
+        if (!unread.empty()) {
+            remarks.push_back("the agent could not read " +
+                              migration::join(migration::make_feature_set(std::move(unread))));
+        }
         if (is_guessed(report)) {
             remarks.emplace_back(
                 "the eviction order is a guess, because the agent does not know the priority and "
@@ -273,20 +329,16 @@ std::string pressure_text(const PressureListing& answer, std::string_view scope,
     }
     const std::vector<std::string> headers{"NAME",      "STATUS",     "SIGNAL",    "AVAILABLE",
                                            "THRESHOLD", "REACHED-IN", "EVICTS-IN", "FIRST-EVICTED"};
-    auto table =
-        compact_table(headers, std::move(rows.cells), rows.has_thresholds ? headers.size() : 2)
-            .text(style);
+    const std::size_t fixed = rows.has_thresholds && style.wide ? headers.size() : 2;
+    auto table = compact_table(headers, std::move(rows.cells), fixed).text(style);
     if (!style.headers) {
         return table;
     }
     if (rows.has_thresholds) {
-        std::vector<std::string> legend{
-            "REACHED-IN: forecast time until the threshold, with its confidence."};
-        if (!style.wide) {
-            legend.emplace_back(
-                "Only the nearest thresholds are shown. Use -o wide for all of them.");
-        }
-        table += legend_lines(legend, style);
+        table += legend_lines(
+            {style.wide ? "REACHED-IN: forecast time until the threshold, with its confidence."
+                        : "Use -o wide for all thresholds and the eviction order."},
+            style);
     }
     return prose(pressure_verdict(answer, scope), style, 0, Tone::strong) + "\n" + table +
            pressure_notes(answer, rows.has_disk_order, style);

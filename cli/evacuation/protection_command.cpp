@@ -15,6 +15,7 @@
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
+#include "cli/session/printed_commands.h"
 
 namespace scout::cli {
 namespace {
@@ -106,7 +107,8 @@ int show_protection(Session& session, const ProtectionListing& answer, const Nam
                                     .none_found = none_found("running VMs", scope, filter),
                                     .not_installed = prints_prose(session) &&
                                                      std::ranges::none_of(answer.vms, has_hook) &&
-                                                     scout_is_absent(session)};
+                                                     scout_is_absent(session),
+                                    .commands = printed_commands(session.input())};
     if (answer.vms.empty() && !scope.empty() && !prints_prose(session)) {
         session.tell(context.none_found);
     }

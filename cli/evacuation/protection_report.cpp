@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "cli/output/prose.h"
 
 namespace scout::cli {
@@ -65,13 +66,20 @@ std::string fix_of(const VmProtection& vm) {
         return vm.advice;
     }
     if (vm.answer.verdict == ProtectionVerdict::not_migratable) {
-        return "remove what prevents the migration from the VM, then restart it";
+        return "correct the cause above in the VM's spec or volumes, then restart the VM";
     }
     if (vm.answer.verdict == ProtectionVerdict::strategy) {
         return "if no external controller migrates it, set evictionStrategy: LiveMigrate in the "
                "VM's template";
     }
     return {};
+}
+
+/// How `count` VMs get the preStop hook. The command names `vm`, which is one of them.
+std::string hook_fix(const std::string& vm, std::size_t count, const ProtectionContext& context) {
+    return fmt::format("to add the preStop hook, restart or migrate {}: {}",
+                       count == 1 ? "the VM once" : "each VM once, for example",
+                       context.commands.action("migrate " + shell_word(vm)));
 }
 
 std::string heading_line(ProtectionVerdict verdict, std::size_t vms, const TableStyle& style) {
@@ -92,8 +100,8 @@ std::string lines_by_text(const VmsByText& groups, std::string_view prefix,
 }
 
 /// One group for each verdict and fix, the largest first.
-std::string unprotected_groups(const std::vector<VmProtection>& vms, bool not_installed,
-                               const TableStyle& style) {
+std::string unprotected_groups(const std::vector<VmProtection>& vms,
+                               const ProtectionContext& context, const TableStyle& style) {
     struct ReasonGroup {
         std::size_t size = 0;
         VmsByText reasons;
@@ -103,7 +111,8 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms, bool not_in
         const auto verdict = vm.answer.verdict;
         if (verdict != ProtectionVerdict::guarded) {
             // The first line of the report already gives this reason.
-            const bool needs_install = not_installed && verdict == ProtectionVerdict::no_hook;
+            const bool needs_install =
+                context.not_installed && verdict == ProtectionVerdict::no_hook;
             auto& group = groups[{verdict, needs_install ? "install virt-scout" : fix_of(vm)}];
             ++group.size;
             group.reasons[needs_install ? "" : vm.answer.why].push_back(vm.vmi);
@@ -111,7 +120,10 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms, bool not_in
     }
     std::multimap<std::size_t, std::string, std::greater<>> by_size;
     for (const auto& [key, group] : groups) {
-        const auto& [verdict, fix] = key;
+        const auto& [verdict, advice] = key;
+        const auto fix = advice == cluster::get_hook_advice
+                             ? hook_fix(group.reasons.begin()->second.front(), group.size, context)
+                             : advice;
         by_size.emplace(
             group.size,
             heading_line(verdict, group.size, style) + lines_by_text(group.reasons, "", style) +
@@ -165,18 +177,24 @@ std::string protected_group(const std::vector<VmProtection>& vms, const TableSty
 }
 
 /// VMs that lack the preStop hook, unless their group's fix already says so.
-std::string hook_line(const std::vector<VmProtection>& vms, const TableStyle& style) {
+std::string hook_line(const std::vector<VmProtection>& vms, const ProtectionContext& context,
+                      const TableStyle& style) {
     std::vector<std::string> names;
     for (const auto& vm : vms) {
         if (vm.needs_hook && vm.advice != cluster::get_hook_advice) {
             names.push_back(vm.vmi);
         }
     }
-    return names.empty() ? ""
-                         : "\n" + prose(fmt::format("Recommended for {}: {}",
-                                                    some_names(names, style, most_vm_names),
-                                                    cluster::get_hook_advice),
-                                        style);
+    if (names.empty()) {
+        return {};
+    }
+    return "\n" +
+           prose(fmt::format("Without the preStop hook, only the KubeVirt plugin can delay the "
+                             "shutdown of {}. The hook also works if the plugin or its feature "
+                             "gate is removed.",
+                             some_names(names, style, most_vm_names)),
+                 style) +
+           prose("Recommended: " + hook_fix(names.front(), names.size(), context), style);
 }
 
 /// The best, expected and worst duration, such as "3/5/22 s".
@@ -277,9 +295,8 @@ std::string protection_report(const ProtectionListing& answer, const ProtectionC
     if (vms.empty()) {
         return out + prose(context.none_found, style);
     }
-    out += protection_verdict(vms, context.scope, style) +
-           unprotected_groups(vms, context.not_installed, style) + protected_group(vms, style) +
-           hook_line(vms, style);
+    out += protection_verdict(vms, context.scope, style) + unprotected_groups(vms, context, style) +
+           protected_group(vms, style) + hook_line(vms, context, style);
     if (style.wide) {
         out += "\n" + vm_table(vms, style) +
                legend_lines(

@@ -37,7 +37,7 @@ constexpr std::size_t narrowest_wrapped = 24;
 
 struct Layout {
     std::vector<std::size_t> widths;
-    bool last_below = false;  ///< the last cell stands on its own lines, under the row
+    bool last_below = false;  ///< the last column is prose, and stands under each row
 };
 
 std::size_t longest_word_width(std::string_view text) {
@@ -81,7 +81,8 @@ Layout layout_of(std::span<const std::vector<Cell>> rows, std::size_t count, std
         }
     }
     const auto full = layout.widths;
-    if (limit > 0 && !shrink(layout.widths, minimums, limit) && count > 1) {
+    const bool ends_in_prose = full.back() > minimums.back();
+    if (limit > 0 && !shrink(layout.widths, minimums, limit) && count > 1 && ends_in_prose) {
         layout = {.widths = full, .last_below = true};
         shrink(std::span(layout.widths).first(count - 1), minimums, limit);
     }

@@ -19,6 +19,7 @@
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/placement/placement_output.h"
+#include "cli/placement/placement_query.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cluster/evacuation/drain_plan.h"
@@ -138,8 +139,11 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
         return session.fail_with(Error{dump.error()}.within("drain-plan"));
     }
     Progress progress(session.waits_for(), session.progress());
-    const auto plan = cluster::drain_plan(dump->objects, node, *map);
+    auto plan = cluster::drain_plan(dump->objects, node, *map);
     progress.end();
+    if (plan) {
+        drop_settled_notes(session, plan->notes);
+    }
     return plan ? session.show(*plan, &drain_json, &drain_table)
                 : session.fail_with(Error{plan.error()}.within("drain-plan"));
 }

@@ -63,6 +63,20 @@ boost::json::value placement_json(const migration::Placement& placement) {
     return object;
 }
 
+std::string_view gap_explanation(const migration::Placement& placement) {
+    const auto names_features = [](const Reason& reason) {
+        return reason.code == migration::ReasonCode::feature && !reason.keys.empty();
+    };
+    for (const auto& [node, comparison] : placement.nodes) {
+        if (comparison.gap() && (comparison.reasons.empty() ||
+                                 !std::ranges::all_of(comparison.reasons, names_features))) {
+            return libvirt_will_refuse;
+        }
+    }
+    return "KubeVirt does not require the target to have the missing CPU features, but the running "
+           "VM uses them, so libvirt will refuse the VM";
+}
+
 std::string incomplete_warning(bool positive, const TableStyle& style) {
     return positive && style.incomplete
                ? prose("Warning: the input is incomplete.", style, 0, Tone::doubtful)

@@ -16,7 +16,10 @@ namespace scout::cli {
 
 /// Explains why KubeVirt's choice of a node can end in a failed migration.
 inline constexpr std::string_view libvirt_will_refuse =
-    "KubeVirt's label check allows the migration, but libvirt will refuse the VM";
+    "KubeVirt would start the migration, but libvirt will refuse the VM";
+
+/// The same, with the cause if all such nodes of the placement lack CPU features.
+[[nodiscard]] std::string_view gap_explanation(const migration::Placement& placement);
 
 [[nodiscard]] boost::json::value placement_json(const migration::Placement& placement);
 

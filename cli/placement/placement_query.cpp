@@ -80,7 +80,18 @@ Result<migration::Placement> query_placement(Session& session, const Subject& su
     if (placement && placement->blocked) {
         session.ignore_missing_nodes();
     }
+    if (placement) {
+        drop_settled_notes(session, placement->notes);
+    }
     return placement;
+}
+
+void drop_settled_notes(const Session& session, std::vector<std::string>& notes) {
+    if (session.asks_live() && session.reads_objects() && !session.style().incomplete) {
+        std::erase_if(notes, [](const std::string& note) {
+            return note.find("only launcher pods were found") != std::string::npos;
+        });
+    }
 }
 
 }  // namespace scout::cli

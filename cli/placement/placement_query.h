@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "cli/backend/subject.h"
@@ -23,5 +24,8 @@ namespace scout::cli {
 [[nodiscard]] Result<migration::Placement> query_placement(Session& session, const Subject& subject,
                                                            const std::string& text,
                                                            const std::string& target);
+
+/// Removes the note that other pods may exist, if the API server listed all pods.
+void drop_settled_notes(const Session& session, std::vector<std::string>& notes);
 
 }  // namespace scout::cli

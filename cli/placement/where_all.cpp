@@ -9,11 +9,13 @@
 
 #include <fmt/format.h>
 
+#include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
 #include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/placement/placement_output.h"
+#include "cli/placement/placement_query.h"
 #include "cli/session/session.h"
 #include "cluster/placement/vm_reach.h"
 
@@ -52,30 +54,32 @@ std::string reach_scope(const std::string& ns, const std::string& selector) {
            (selector.empty() ? "" : " with labels " + selector);
 }
 
-Table reach_rows(const cluster::ClusterReach& answer) {
-    Table table({"VM", "NODE", "VERDICT", "CAN", "UNKNOWN", "WILL-FAIL", "CANNOT"});
+Table reach_rows(const cluster::ClusterReach& answer, bool wide) {
+    std::vector<std::vector<Cell>> rows;
+    rows.reserve(answer.vms.size());
     for (const auto& reach : answer.vms) {
         std::vector<std::string> cannot;
         cannot.reserve(reach.cannot.size());
         for (const auto& [code, nodes] : reach.cannot) {
             cannot.push_back(fmt::format("{} {}", nodes, to_string(code)));
         }
-        table.add(
+        rows.push_back(
             {{.text = reach.vmi},
-             {.text = reach.node},
+             {.text = wide ? reach.node : ""},
              {.text = std::string{to_string(reach.verdict())}, .tone = tone_of(reach.verdict())},
              {.text = std::to_string(reach.can)},
              {.text = std::to_string(reach.unknown)},
              {.text = std::to_string(reach.gaps), .tone = reach.gaps > 0 ? Tone::bad : Tone::plain},
              {.text = cannot.empty() ? "0" : migration::join(cannot)}});
     }
-    return table;
+    return compact_table({"VM", "NODE", "VERDICT", "CAN", "UNKNOWN", "WILL-FAIL", "CANNOT"},
+                         std::move(rows), 1);
 }
 
 std::string reach_table(const cluster::ClusterReach& answer, const std::string& scope,
                         const TableStyle& style) {
     if (!style.headers) {
-        return reach_rows(answer).text(style);
+        return reach_rows(answer, style.wide).text(style);
     }
     if (answer.vms.empty()) {
         return prose(fmt::format("No running VMs found{}.", scope), style);
@@ -92,7 +96,8 @@ std::string reach_table(const cluster::ClusterReach& answer, const std::string& 
     const bool may_start = std::ranges::any_of(
         answer.vms, [](const auto& vm) { return vm.can + vm.unknown + vm.gaps > 0; });
     const auto notes = relevant_notes(answer.notes, answer.note_kinds, may_start, style);
-    return out + "\n" + reach_rows(answer).text(style) + (notes.empty() ? "" : "\n" + notes);
+    return out + "\n" + reach_rows(answer, style.wide).text(style) +
+           (notes.empty() ? "" : "\n" + notes);
 }
 
 }  // namespace
@@ -120,9 +125,10 @@ int show_where_all(Session& session) {
         return session.fail_with(filter.error());
     }
     Progress progress(session.waits_for(), session.progress());
-    const auto reach = cluster::reach_of_all(
+    auto reach = cluster::reach_of_all(
         objects, *map, [&filter](std::string_view vm) { return filter->includes(vm); });
     progress.end();
+    drop_settled_notes(session, reach.notes);
     const auto scope = reach_scope(filter->ns, session.input().selection.selector);
     return session.show(reach, &reach_json, [&scope](const auto& answer, const TableStyle& style) {
         return reach_table(answer, scope, style);

@@ -85,15 +85,18 @@ int where_command(Session& session, const WhereOptions& options) {
         return session.fail_with({Errc::invalid, fmt::format("where: {}", why)});
     };
     const auto& input = session.input();
-    if (!options.all && !input.selection.all_namespaces && input.selection.selector.empty()) {
+    const bool names_scope = input.selection.all_namespaces || !input.selection.ns.empty();
+    const bool all_vms = options.all || (names_scope && options.vm.empty());
+    if (!all_vms && input.selection.selector.empty()) {
         return options.vm.empty()
                    ? refuse("expected a VM or --all, found neither; see 'scoutctl where --help'")
                    : where_one(session, options);
     }
     if (!options.vm.empty() || !options.host_documents.empty() || !input.machine_type.empty()) {
-        return refuse(
-            "-A and -l select many VMs, and cannot be used with a VM's name, --on or "
-            "--machine-type");
+        return refuse(options.vm.empty()
+                          ? "without a VM, -n, -A and -l select many VMs, and cannot be used with "
+                            "--on or --machine-type"
+                          : "expected a VM's name or -l to select many VMs, found both");
     }
     if (session.format() == Format::name) {
         return refuse(
@@ -133,7 +136,8 @@ void add_where_command(Commands& commands) {
     commands.add_machine_type_option(where);
     where
         .add_flag("--all", options.all,
-                  "count the target nodes of every running VM; -A and -l imply it")
+                  "count the target nodes of every running VM; the default if -n, -A or -l is "
+                  "given without a VM")
         ->excludes("VM")
         ->excludes("--on")
         ->excludes("--machine-type");

@@ -95,9 +95,10 @@ std::string where_headline(const Placement& placement, const TableStyle& style) 
     auto out = prose(where_verdict(placement), style, 0, tone_of(overall(placement)));
     out += incomplete_warning(overall(placement) == Verdict::can, style);
     if (const auto failing = nodes_with(placement, NodeOutcome::will_fail); !failing.empty()) {
-        out += prose(fmt::format("Warning: a migration to {} will fail. {}.",
-                                 short_list(failing, max_headline_nodes), libvirt_will_refuse),
-                     style, 0, Tone::bad);
+        out +=
+            prose(fmt::format("Warning: a migration to {} will fail. {}.",
+                              short_list(failing, max_headline_nodes), gap_explanation(placement)),
+                  style, 0, Tone::bad);
     }
     if (const auto change = migration::cheapest_change(placement)) {
         out += prose("Cheapest change: " + *change, style);

@@ -41,7 +41,8 @@ std::string why_not_text(const migration::Placement& placement, const TableStyle
             out += prose(fmt::format("- {}{}", reason.text, style.wide ? origin : ""), style, 2);
         }
         if (comparison.gap()) {
-            out += prose(fmt::format("Warning: {}.", libvirt_will_refuse), style, 0, Tone::bad);
+            out +=
+                prose(fmt::format("Warning: {}.", gap_explanation(placement)), style, 0, Tone::bad);
         }
         out += prose(fmt::format("KubeVirt's checks: {}. CPU check: {}.",
                                  gate_text(comparison.gate), gate_text(comparison.truth)),

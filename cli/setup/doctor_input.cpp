@@ -85,8 +85,9 @@ kube::ApiResult<void> read_doctor_list(ApiServer& server, const DoctorList& list
 
 /// The server's own words, without the request's path if it answered.
 std::string doctor_failure(std::string_view what, const kube::ApiError& error) {
+    const auto& text = error.text.empty() ? error.error.message : error.text;
     return fmt::format("failed to {}: {}", what,
-                       error.text.empty() ? error.error.message : error.text);
+                       text.substr(0, text.find_last_not_of(" \t\r\n") + 1));
 }
 
 /// Only the leader knows the agents. Another replica closes its connection after answering, so a

@@ -64,14 +64,14 @@ Finding agent_not_ready(const Installation& installation, const std::string& nod
     auto fix = read_agent_log(installation, pod);
     fix.text = "The pod's Events and its log show the cause.";
     if (!scheduled) {
-        fix = {.text = "The agent never preempts a pod. If the node is full, migrate one VM away."};
+        fix = {.text = "The agent never preempts a pod. If a node is full, migrate one VM away."};
     }
     fix.commands.insert(fix.commands.begin(),
                         installation.kubectl("describe pod " + shell_word(name_of(pod))));
     return {.code = scheduled ? "agent-not-ready" : "agent-pending",
-            .message = scheduled ? "The agent is not ready, so the node's VMs are not protected."
-                                 : "The agent cannot be scheduled, so the node's VMs are not "
-                                   "protected.",
+            .message = scheduled
+                           ? "VMs are not protected on nodes whose agent is not ready."
+                           : "VMs are not protected on nodes whose agent cannot be scheduled.",
             .nodes = {node},
             .details = {fmt::format("{}: {}", node, pod_state(pod))},
             .fix = std::move(fix)};
@@ -86,7 +86,7 @@ Finding agent_missing(const Installation& installation, const std::string& node)
             "OpenShift admits the agent only with the SCC that its overlay grants. " + fix.text;
     }
     return {.code = "agent-missing",
-            .message = "The node has no agent pod, so its VMs are not protected.",
+            .message = "VMs are not protected on nodes that have no agent pod.",
             .nodes = {node},
             .fix = std::move(fix)};
 }
@@ -94,10 +94,10 @@ Finding agent_missing(const Installation& installation, const std::string& node)
 Finding agent_node_down(const Installation& installation, const std::string& node) {
     return {.code = "agent-node-down",
             .status = Severity::warning,
-            .message = "The node is not Ready, so its agent was not checked.",
+            .message = "Agents were not checked on nodes that are not Ready.",
             .nodes = {node},
             .fix = Fix{
-                .text = "Repair or remove the node.",
+                .text = "Repair or remove each node.",
                 .commands = {installation.commands.kubectl("describe node " + shell_word(node))}}};
 }
 
@@ -115,20 +115,23 @@ void check_agent_reports(const Installation& installation, const ReportedAgents&
     if (silent) {
         auto fix = read_agent_log(installation, pod);
         fix.text += " Agents must reach the aggregator's Service on port 9286.";
-        check.add({.code = "agent-silent",
-                   .message = "The agent does not report to the aggregator, so the node's VMs are "
-                              "not protected.",
-                   .nodes = {node},
-                   .fix = std::move(fix)});
+        check.add(
+            {.code = "agent-silent",
+             .message =
+                 "VMs are not protected on nodes whose agent does not report to the aggregator.",
+             .nodes = {node},
+             .fix = std::move(fix)});
     } else if (agent != nullptr && (agent->probe_error || agent->guests_error)) {
         const auto& error = agent->guests_error ? agent->guests_error : agent->probe_error;
-        check.add({.code = agent->guests_error ? "agent-vms-unread" : "agent-cpu-unread",
-                   .status = Severity::warning,
-                   .message = agent->guests_error ? "The agent cannot read the node's running VMs."
-                                                  : "The agent cannot read the node's CPU.",
-                   .nodes = {node},
-                   .details = {fmt::format("{}: {}", node, error.value_or(""))},
-                   .fix = read_agent_log(installation, pod)});
+        check.add(
+            {.code = agent->guests_error ? "agent-vms-unread" : "agent-cpu-unread",
+             .status = Severity::warning,
+             .message = agent->guests_error
+                            ? "Each listed node has an agent that cannot read its running VMs."
+                            : "Each listed node has an agent that cannot read its CPU.",
+             .nodes = {node},
+             .details = {fmt::format("{}: {}", node, error.value_or(""))},
+             .fix = read_agent_log(installation, pod)});
     }
 }
 

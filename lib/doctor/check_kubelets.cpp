@@ -170,8 +170,8 @@ void check_kubelets(const Installation& installation, Check& check) {
         const auto& name = node->meta.name;
         const auto* agent = reported->contains(name) ? reported->at(name) : nullptr;
         if (agent == nullptr || !agent->fresh) {
-            check.unknown("the node's agent does not report",
-                          Fix{.text = "Fix the node or its agent first."}, {name});
+            check.unknown("no agent reports from the listed nodes",
+                          Fix{.text = "Fix each node or its agent first."}, {name});
         } else if (const auto& kubelet = agent->kubelet) {
             check_eviction(installation, name, *kubelet, check);
             check_shutdown(installation, name, *kubelet, check);

@@ -16,6 +16,12 @@ void append_all(std::vector<std::string>& to, const std::vector<std::string>& mo
     to.insert(to.end(), more.begin(), more.end());
 }
 
+/// Servers often end the body of an error with a newline.
+std::string without_last(std::string text, const char* characters) {
+    text.erase(text.find_last_not_of(characters) + 1);
+    return text;
+}
+
 Fix read_again(const Installation& installation) {
     if (installation.input.live) {
         return {.text = "Run the check again as a user who may list these objects."};
@@ -66,6 +72,9 @@ bool Installation::plugin_works() const {
 }
 
 void Check::add(Finding finding) {
+    for (auto& detail : finding.details) {
+        detail = without_last(std::move(detail), " \t\r\n");
+    }
     const auto same = std::ranges::find_if(findings_, [&finding](const Finding& each) {
         return each.code == finding.code && each.message == finding.message;
     });
@@ -82,7 +91,8 @@ void Check::add(Finding finding) {
 void Check::unknown(std::string why, std::optional<Fix> fix, std::vector<std::string> nodes) {
     add({.code = name_ + "-unknown",
          .status = Severity::unknown,
-         .message = fmt::format("Could not check {}: {}.", subject_, why),
+         .message = fmt::format("Could not check {}: {}.", subject_,
+                                without_last(std::move(why), " \t\r\n.")),
          .nodes = std::move(nodes),
          .fix = fix ? std::move(fix) : read_again(*installation_)});
 }

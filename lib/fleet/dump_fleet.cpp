@@ -393,7 +393,7 @@ Result<std::unique_ptr<DumpFleet>> open_dump(cluster::Dump dump, const DumpWishe
     tell_left_out(dump.left_out, tell);
     if (dump.objects.nodes.empty() && (wishes.needs_nodes || dump.objects.vmis.empty())) {
         return dump.files == 0
-                   ? fail(Errc::invalid, "the cluster has no nodes")
+                   ? fail(Errc::invalid, "found no usable Node objects")
                    : fail(Errc::invalid,
                           "expected Node objects (run 'scoutctl collect' to make a dump), found "
                           "none in " +

@@ -123,7 +123,7 @@ class ApiServer(BaseHTTPRequestHandler):
         url, server = urlsplit(self.path), self.server
         plural, query = url.path.rpartition("/")[2], parse_qs(url.query)
         if plural in server.failing:
-            self.respond(server.failing[plural], {"kind": "Status", "message": f"no {plural} here"})
+            self.respond(server.failing[plural], {"kind": "Status", "message": f"no {plural} here\n"})
         elif plural == "status":
             server.status_queries += 1
             follower = {"hearsAgents": False, "agents": []} if server.status_queries == 1 else {}
@@ -460,7 +460,7 @@ class DoctorTest(AnswerTest):
         self.assertEqual((first(3, "--live")["code"], server.status_queries), ("kubelets-unknown", 2))
         for plural, code in (("status", 404), ("services", 403), ("nodes", 403)):
             server.failing = {plural: code}
-            self.assertIn(f"no {plural} here", first(3)["message"])
+            self.assertIn(f"no {plural} here.", first(3)["message"])
         server.failing = {"nodes": 401}
         self.scoutctl("doctor", "--kubeconfig", "config", exit_code=2)
 

@@ -68,7 +68,7 @@ class NameTest(PlacementCommandTest):
 
     def test_contradictions_are_errors(self):
         for words, error in (
-            (["where", "prod/app", "-n", "dev"], "namespace 'dev'"),
+            (["where", "prod/app", "-n", "dev"], "does not match -n dev"),
             (["where", "app", "-n", "dev"], "no VMI 'dev/app'"),
             (["where", "app", "-l", "a=b"], "select many VMs"),
             (["where", "-A", "-o", "name"], "of one VM"),
@@ -124,6 +124,7 @@ class WhereTest(PlacementCommandTest):
         for words, vms in (
             (["-A"], {"prod/app", "shop/web", "shop/db"}),
             (["--all", "-n", "shop"], {"shop/web", "shop/db"}),
+            (["-n", "shop"], {"shop/web", "shop/db"}),
             (["-l", "app=web"], {"shop/web"}),
         ):
             with self.subTest(words):
@@ -148,7 +149,7 @@ class NoteTest(PlacementCommandTest):
 
     def test_assumptions_are_shown_only_if_a_node_may_accept_the_vm(self):
         for words in self.COMMANDS:
-            self.assertIn("only launcher pods are known", str(self.notes(*words)))
+            self.assertIn("only launcher pods were found", str(self.notes(*words)))
         find(self.objects, "Node", "n2")["spec"] = {"unschedulable": True}
         for words in self.COMMANDS:
             self.assertEqual(self.notes(*words), [], words)

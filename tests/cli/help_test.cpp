@@ -48,7 +48,10 @@ std::vector<std::string> examples_of(const std::string& help) {
     std::vector<std::string> lines;
     std::istringstream in(help.substr(help.find("Examples:")));
     for (std::string line; std::getline(in, line) && !line.empty();) {
-        if (line.find("scoutctl ") != std::string::npos) {
+        if (!lines.empty() && lines.back().ends_with('\\')) {
+            lines.back().pop_back();
+            lines.back() += line;
+        } else if (line.find("scoutctl ") != std::string::npos) {
             lines.push_back(line);
         }
     }

@@ -45,6 +45,12 @@ std::size_t count(const Placement& placement, Verdict verdict) {
                       [verdict](const auto& each) { return each.comparison.verdict == verdict; }));
 }
 
+bool is_about_the_vm(const migration::Reason& reason) {
+    return reason.code == migration::ReasonCode::not_running ||
+           reason.code == migration::ReasonCode::not_migratable ||
+           reason.text.starts_with("ResourceQuota");
+}
+
 /// What is most in its way where it can go nowhere.
 std::string why_not(const Placement& placement) {
     const auto nearest =
@@ -56,8 +62,10 @@ std::string why_not(const Placement& placement) {
         return "there is no other node";
     }
     const auto& reasons = chosen->comparison.reasons;
-    std::string text = reasons.empty() ? std::string{"no node can accept the VM"}
-                                       : chosen->node + ": " + reasons.front().text;
+    std::string text = reasons.empty() ? "no node can accept the VM" : reasons.front().text;
+    if (!reasons.empty() && !is_about_the_vm(reasons.front())) {
+        text = chosen->node + ": " + text;
+    }
     for (std::size_t i = 1; i < reasons.size(); ++i) {
         if (reasons[i].code == migration::ReasonCode::not_migratable) {
             text += "; " + reasons[i].text;

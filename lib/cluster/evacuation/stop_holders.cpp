@@ -58,12 +58,18 @@ std::optional<StopHolder> agent_obstacle(const kube::ScoutConfig& config) {
                           .why = "no agent holds stops in this cluster",
                           .advice = "check the DaemonSet virt-scout-agent"};
     }
-    if (condition->reason == "TooFewAgents" || condition->reason == "Starting" ||
-        condition->reason == "Beginning" || condition->reason == "NotActing") {
-        return StopHolder{.why =
-                              "it is not known whether its node has an agent: the ScoutConfig's "
-                              "condition Protecting says " +
-                              condition->reason.str()};
+    const auto unknown = [](const char* cause) {
+        return StopHolder{.why = std::string{"it is not known whether its node has an agent: "} +
+                                 cause};
+    };
+    if (condition->reason == "TooFewAgents") {
+        return unknown("so many nodes lack one that the aggregator does not list them");
+    }
+    if (condition->reason == "Starting" || condition->reason == "Beginning") {
+        return unknown("the aggregator is still checking the nodes; try again in a minute");
+    }
+    if (condition->reason == "NotActing") {
+        return unknown("the aggregator has not applied evacuation.mode act yet");
     }
     return std::nullopt;
 }

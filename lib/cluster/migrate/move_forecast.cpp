@@ -299,13 +299,14 @@ private:
 
     /// What else may keep a migration that is made from its end (dossier §6.5).
     void note_unseen() {
-        if (!knows_quotas(objects_, vmi_) || launcher_of(objects_, vmi_) == nullptr) {
-            add_note(
-                out_, migration::NoteKind::assumption,
-                "ResourceQuotas of namespace " + vmi_.meta.space.str() +
-                    " are not known: the source and target pods both count, and if a quota is "
-                    "exceeded, KubeVirt creates no target pod and the migration waits without a "
-                    "timeout (migrationRejectedByResourceQuota)");
+        const bool known = knows_quotas(objects_, vmi_);
+        if (!known || launcher_of(objects_, vmi_) == nullptr) {
+            const auto quotas = "ResourceQuotas of namespace " + vmi_.meta.space.str();
+            add_note(out_, migration::NoteKind::assumption,
+                     (known ? quotas + " are not checked, because the launcher pod was not read"
+                            : "no " + quotas + " were found") +
+                         "; if the source and target pods together exceed a quota, the migration "
+                         "waits without a timeout (migrationRejectedByResourceQuota)");
         }
     }
 

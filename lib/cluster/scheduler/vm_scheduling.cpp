@@ -279,8 +279,8 @@ std::vector<std::string> VmScheduling::notes() const {
         out.emplace_back("no node reports allocatable resources: free resources are not checked");
     } else if (view_.index().has_only_launchers()) {
         out.emplace_back(
-            "only launcher pods are known: the requests and anti-affinity of other pods are not "
-            "counted");
+            "only launcher pods were found: if the cluster has other pods, their requests and "
+            "anti-affinity are not counted");
     }
     if (!told.pods.empty() && !missing.empty()) {
         out.push_back(missing);

@@ -260,6 +260,28 @@ TEST_F(FleetCommandsTest, PressureShowsTheNearestThresholdUnlessWide) {
     EXPECT_THAT(out, HasSubstr("nodefs.available"));
 }
 
+TEST_F(FleetCommandsTest, PressureOfANodeWithAnUnreadSignalIsUnknown) {
+    using migration::PressureSignal;
+    migration::PressureReport report;
+    report.lines = {{.signal = PressureSignal::memory_available},
+                    {.signal = PressureSignal::pid_available,
+                     .room = {{.available = 30, .capacity = 100}},
+                     .at = 10}};
+    const auto shared = std::make_shared<const migration::PressureReport>(report);
+    fleet.pressure_answer.nodes = {{.name = "n1",
+                                    .told = {{.report = shared, .freshness = "fresh"}},
+                                    .conditions = {{.type = "MemoryPressure", .status = "False"}}}};
+
+    ASSERT_EQ(run_with({"pressure"}), exit_code::can);
+
+    EXPECT_THAT(out, testing::StartsWith(
+                         "0 of 1 nodes are under pressure. The status of 1 node is unknown.\n\n"
+                         "NAME  STATUS   SIGNAL            AVAILABLE  THRESHOLD\n"
+                         "n1    unknown  memory.available  unknown    unknown (hard)\n"
+                         "n1    unknown  pid.available     30         10 (hard)\n"));
+    EXPECT_THAT(out, HasSubstr("n1: the agent could not read memory.available\n"));
+}
+
 TEST_F(FleetCommandsTest, GuestsNamesNodesThatAreNotKnown) {
     fleet.guests_answer.guests = {{.node = "n1",
                                    .uuid = "u",
@@ -559,9 +581,9 @@ TEST_F(FleetCommandsTest, PressureRoundsConfidenceDownAndCallsADiskOrderAnEstima
         run_with({"pressure", "-o", format});
     };
     run_pressure("table");
-    EXPECT_THAT(out, testing::AllOf(HasSubstr("(79 %)"), HasSubstr("(29 %)"),
+    EXPECT_THAT(out, testing::AllOf(HasSubstr("(79 % confidence)"), HasSubstr("(29 % confidence)"),
                                     testing::Not(HasSubstr("estimate"))));
-    report.lines.push_back({.signal = migration::PressureSignal::nodefs_available});
+    report.lines.push_back({.signal = migration::PressureSignal::nodefs_available, .warned = true});
     report.order.push_back(
         {.signal = migration::PressureSignal::nodefs_available, .first = {{.vmi = "shop/a"}}});
     run_pressure("table");

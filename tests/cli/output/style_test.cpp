@@ -40,5 +40,12 @@ TEST(StyleTest, TheLastCellGoesBelowARowThatCannotFit) {
               node + "\n    the target lacks avx512f and two\n    other features\n");
 }
 
+TEST(StyleTest, AShortLastCellStaysInItsRow) {
+    const std::string node(40, 'n');
+    Table table({"NODE", "LEVEL"});
+    table.add({{.text = node}, {.text = "100"}});
+    EXPECT_EQ(table.text({.headers = false, .columns = 36}), node + "  100\n");
+}
+
 }  // namespace
 }  // namespace scout::cli::style_test

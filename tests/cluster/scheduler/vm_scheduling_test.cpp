@@ -222,7 +222,7 @@ TEST_F(VmSchedulingTest, WhatNobodyToldIsSaid) {
 
     told.rooms.front().allocatable = scheduling::Resources{{"cpu", 1000}};
     std::erase_if(told.pods, [](const auto& pod) { return !pod.launcher; });
-    EXPECT_THAT(place().notes, Contains(HasSubstr("only launcher pods are known")));
+    EXPECT_THAT(place().notes, Contains(HasSubstr("only launcher pods were found")));
 
     told.pods.clear();
     EXPECT_THAT(place().notes, Contains(HasSubstr("no other pods are known")));
