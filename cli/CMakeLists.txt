@@ -1,46 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
+file(GLOB_RECURSE commands CONFIGURE_DEPENDS *_command.cpp)
 scout_library(cli
     SOURCES
-        app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp version_command.cpp
-
+        app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp
         backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
-
-        cpu/baseline_command.cpp cpu/compare_command.cpp cpu/guest_output.cpp cpu/guests_command.cpp
-        cpu/host_documents.cpp cpu/labels_command.cpp cpu/matrix_command.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp
-        cpu/node_command.cpp cpu/node_output.cpp cpu/nodes_command.cpp cpu/pair_output.cpp cpu/pair_stream.cpp
-        cpu/profile_command.cpp cpu/profile_output.cpp cpu/upgrade_impact_command.cpp
-
-        diagnosis/cause_text.cpp diagnosis/debug_command.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp
-        diagnosis/stuck_command.cpp diagnosis/why_command.cpp diagnosis/why_details.cpp diagnosis/why_history.cpp
-        diagnosis/why_json.cpp diagnosis/why_text.cpp
-
-        evacuation/installation.cpp evacuation/pressure_command.cpp evacuation/pressure_report.cpp
-        evacuation/protection_command.cpp evacuation/protection_report.cpp
-
+        cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
+        cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
+        diagnosis/cause_text.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
+        diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
+        evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
         listing/listing.cpp
-
         migrate/cancel_move.cpp migrate/follow_move.cpp migrate/forecast_output.cpp migrate/make_move.cpp
-        migrate/migrate_command.cpp migrate/move_numbers.cpp migrate/move_output.cpp
-
-        output/answers.cpp output/json_parts.cpp output/json_text.cpp output/object_stream.cpp
-        output/progress.cpp output/prose.cpp output/render_gaps.cpp output/render_json.cpp output/settings.cpp
-        output/style.cpp output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp
-        output/yaml_text.cpp
-
-        placement/drain_plan_command.cpp placement/placement_output.cpp placement/placement_query.cpp
-        placement/where_all.cpp placement/where_command.cpp placement/where_table.cpp placement/why_not_command.cpp
-
-        policy/number_text.cpp policy/policy_command.cpp policy/policy_lint.cpp policy/policy_tune.cpp
-        policy/tune_output.cpp
-
-        preflight/check_query.cpp preflight/preflight_command.cpp preflight/preflight_report.cpp
-        preflight/probe_command.cpp preflight/trust_command.cpp
-
+        migrate/move_numbers.cpp migrate/move_output.cpp
+        output/answers.cpp output/json_parts.cpp output/json_text.cpp output/object_stream.cpp output/progress.cpp
+        output/prose.cpp output/render_gaps.cpp output/render_json.cpp output/settings.cpp output/style.cpp
+        output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp output/yaml_text.cpp
+        placement/placement_output.cpp placement/placement_query.cpp placement/where_all.cpp placement/where_table.cpp
+        policy/number_text.cpp policy/policy_lint.cpp policy/policy_tune.cpp policy/tune_output.cpp
+        preflight/check_query.cpp preflight/preflight_report.cpp
         session/commands.cpp session/selection.cpp session/session.cpp session/session_names.cpp
         session/session_objects.cpp session/session_output.cpp
-
-        setup/collect_command.cpp setup/doctor_command.cpp setup/doctor_input.cpp
+        setup/doctor_input.cpp
+        ${commands}
     PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
     PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC

@@ -14,6 +14,7 @@
 #include "cli/migrate/forecast_output.h"
 #include "cli/migrate/make_move.h"
 #include "cli/output/progress.h"
+#include "cli/placement/placement_query.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/dry_run_flag.h"
@@ -205,6 +206,9 @@ int migrate_command(Session& session, const MigrateOptions& options) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
     session.warn_if_other_namespace(typed, forecast->vmi);
+    if (dump->left_out.empty()) {
+        drop_settled_notes(session, forecast->notes);
+    }
     const int code = forecast_exit_code(*forecast);
     if (forecast->verdict == cluster::MoveVerdict::refused) {
         session.ignore_missing_nodes();

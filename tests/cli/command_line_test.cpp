@@ -62,7 +62,7 @@ TEST(CommandLineTest, AnEmptyValueIsNeverPassedOver) {
     EXPECT_TRUE(refusal({"compare", "-o=", "json"}).starts_with("scoutctl: expected a value"));
     EXPECT_TRUE(refusal({"--config", "", "nodes"})
                     .starts_with("scoutctl: --config: expected a value, found an empty one"));
-    EXPECT_TRUE(refusal({"compare", "", "b"}).starts_with("scoutctl: A: expected a value"));
+    EXPECT_TRUE(refusal({"compare", "", "b"}).starts_with("scoutctl: SOURCE: expected a value"));
     EXPECT_TRUE(refusal({"where", "vm", "--on", ""}).starts_with("scoutctl: --on: expected a"));
 }
 

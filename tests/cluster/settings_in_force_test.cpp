@@ -94,7 +94,7 @@ TEST(SettingsInForceTest, HowLongWhatBecameOfVmsIsKeptIsSaid) {
     const auto wrong = settings_in_force(given, &object, nullptr);
     EXPECT_EQ(wrong.history_keep, 24h);
     EXPECT_THAT(wrong.faults, ElementsAre(AllOf(HasSubstr("spec.history.keep"),
-                                                HasSubstr("168h at most"), HasSubstr("169h"))));
+                                                HasSubstr("at most 168h"), HasSubstr("169h"))));
 }
 
 TEST(SettingsInForceTest, PoliciesAreWarnedOfUnlessSomebodyWantsThemRefused) {

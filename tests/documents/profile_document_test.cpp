@@ -235,7 +235,7 @@ TEST(DomainDocumentTest, DoubtsWhatOnlyTheStartOfTheGuestSettles) {
     EXPECT_EQ(doubt("check='full'>", ""), "");
     EXPECT_THAT(doubt("match='strict' check='partial'>"), HasSubstr("match='strict'"));
     EXPECT_THAT(doubt("match='minimum'>"), HasSubstr("match='minimum'"));
-    EXPECT_THAT(doubt("check='partial'>" + forbid), HasSubstr("forbidden"));
+    EXPECT_THAT(doubt("check='partial'>" + forbid), HasSubstr("forbids features"));
     EXPECT_THAT(doubt("check='none'>" + optional), HasSubstr("optional"));
     EXPECT_THAT(doubt("check='full'>" + optional, ""), HasSubstr("optional"));
     EXPECT_THAT(doubt("mode='host-model' check='partial'>"), HasSubstr("host-model"));

@@ -103,7 +103,7 @@ TEST_F(MigrationCausesTest, TheCauseOfAFailureIsKeptFromEvents) {
     const auto diagnosis = received->moves.at(0).diagnosis.value_or(migration::MoveDiagnosis{});
     EXPECT_EQ(diagnosis.cause, migration::MoveCause::no_node_fits);
     EXPECT_THAT(diagnosis.evidence, ElementsAre(HasSubstr("Insufficient memory")));
-    EXPECT_THAT(diagnosis.next_step, HasSubstr("scoutctl where shop/web --live"));
+    EXPECT_THAT(diagnosis.next_step, HasSubstr("scoutctl where shop/web"));
 }
 
 TEST_F(MigrationCausesTest, OfAUserTheClientIsNamedWhereNothingElseIsKnown) {

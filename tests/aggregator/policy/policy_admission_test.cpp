@@ -143,7 +143,7 @@ TEST_F(PolicyAdmissionTest, WhatIsWrongIsWarnedOfUnlessItIsToBeRefused) {
 
     auto response = ask_about(loses);
     EXPECT_TRUE(response.at("allowed").as_bool());
-    EXPECT_THAT(warnings_of(response), ElementsAre("virt-scout: b: chooses VMI label db=pg, as a "
+    EXPECT_THAT(warnings_of(response), ElementsAre("virt-scout: b: selects VMI label db=pg, as a "
                                                    "does",
                                                    HasSubstr("b: is never applied: ")));
     response = ask_about(policy("c", unlimited));
@@ -176,7 +176,7 @@ TEST_F(PolicyAdmissionTest, OnesThatTakeThePlaceOfOthersAreToldWhich) {
     know({policy("b", choosing({{"db", "pg"}}))});
 
     EXPECT_THAT(warnings_of(ask_about(policy("a", choosing({{"db", "pg"}})))),
-                ElementsAre(HasSubstr("a: overrides b, never applied")));
+                ElementsAre(HasSubstr("a: overrides b for as long as it exists")));
     EXPECT_THAT(warnings_of(ask_about(policy("b", choosing({{"db", "pg"}})))), IsEmpty())
         << "that is itself";
 }

@@ -325,7 +325,8 @@ TEST_F(ClusterOutlookQuestionsTest,
         EXPECT_EQ(nobody.error().code, Errc::not_found);
         EXPECT_THAT(nobody.error().message, HasSubstr("not in the history of the last 1d"));
     }
-    EXPECT_THAT(reader_of(api, clock)->why("web").error().message, HasSubstr("NAMESPACE/NAME"));
+    EXPECT_TRUE(reader_of(api, clock)->why("web"));
+    EXPECT_THAT(api.requests().back().target, HasSubstr("/namespaces/default/"));
 }
 
 TEST_F(ClusterOutlookQuestionsTest, GuestsHaveTheLiveCpuThatTheirNodesAgentReports) {

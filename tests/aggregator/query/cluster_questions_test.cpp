@@ -372,7 +372,7 @@ TEST_F(ClusterQuestionsTest, ScoutctlSaysWhatIsMissing) {
     });
     const auto nothing = reader_of(empty, clock)->nodes();
     ASSERT_FALSE(nothing);
-    EXPECT_THAT(nothing.error().message, HasSubstr("no query API of virt-scout"));
+    EXPECT_THAT(nothing.error().message, HasSubstr("query API is not installed"));
 
     FakeServer strict([](Peer& peer, const SeenRequest& /*request*/) {
         peer.say(scout::test::answer(403, scout::test::status_json(403, "Forbidden")));
@@ -387,7 +387,8 @@ TEST_F(ClusterQuestionsTest, ScoutctlSaysWhatIsMissing) {
                              .described = {}};
     const auto where = reader_of(strict, clock)->where(bare, {});
     ASSERT_FALSE(where);
-    EXPECT_THAT(where.error().message, HasSubstr("NAMESPACE/NAME"));
+    EXPECT_THAT(where.error().message,
+                HasSubstr("/namespaces/default/virtualmachineinstances/web/"));
 }
 
 }  // namespace

@@ -524,7 +524,7 @@ TEST_F(FleetCommandsTest, SaysThatStdoutIsFull) {
 
     for (const auto* word : {"nodes", "--help", "--version"}) {
         EXPECT_EQ(run_with({word}), exit_code::error) << word;
-        EXPECT_NE(err.find("cannot write"), std::string::npos) << word;
+        EXPECT_NE(err.find("failed to write"), std::string::npos) << word;
     }
 }
 

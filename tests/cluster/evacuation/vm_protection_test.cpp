@@ -216,7 +216,8 @@ const std::vector<Row> obstacles{
          all.kubevirts.clear();
          all.vmis.front().eviction_strategy = {};
      },
-     ProtectionVerdict::unknown, "the VMI has no evictionStrategy", "a dump that includes kubevirts"},
+     ProtectionVerdict::unknown, "the VMI has no evictionStrategy",
+     "a dump that includes kubevirts"},
     {"strategy of the cluster",
      [](auto& all) {
          all.vmis.front().eviction_strategy = {};
@@ -388,7 +389,7 @@ TEST(VmProtectionTest, WherePluginsWereNotReadNothingSaysThatNobodyIsAsked) {
     ASSERT_THAT(all, SizeIs(1));
     EXPECT_EQ(all[0].answer.verdict, ProtectionVerdict::unknown);
     EXPECT_THAT(all[0].answer.why, HasSubstr("no Plugin object was read"));
-    EXPECT_THAT(all[0].advice, HasSubstr("scoutconfigs,plugins.plugin.kubevirt.io"));
+    EXPECT_THAT(all[0].advice, HasSubstr("scoutconfigs and plugins"));
     objects.kubevirts.front().feature_gates.clear();
     objects.launchers = {launcher_of(objects.vmis.front(), "n1", 45s)};
     EXPECT_EQ(vm_protections(objects, {}, false)[0].answer.verdict, ProtectionVerdict::no_hook)

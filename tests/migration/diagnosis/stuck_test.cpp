@@ -255,7 +255,7 @@ const std::vector<MoveCase> waiting_moves{
          around.node_there = false;
          vm.moves[0].target_pod = "target";
      },
-     StuckState::pending, "target pod target to be ready"},
+     StuckState::pending, "target pod target and the hotplug attachment pod to be ready"},
     {"backup with a target",
      [](auto& vm, auto&) {
          vm.moves[0].target_pod = "target";
