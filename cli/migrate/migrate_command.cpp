@@ -206,9 +206,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
     session.warn_if_other_namespace(typed, forecast->vmi);
-    if (dump->left_out.empty()) {
-        drop_settled_notes(session, forecast->notes);
-    }
+    drop_settled_notes(session, forecast->notes);
     const int code = forecast_exit_code(*forecast);
     if (forecast->verdict == cluster::MoveVerdict::refused) {
         session.ignore_missing_nodes();

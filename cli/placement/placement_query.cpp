@@ -87,7 +87,7 @@ Result<migration::Placement> query_placement(Session& session, const Subject& su
 }
 
 void drop_settled_notes(const Session& session, std::vector<std::string>& notes) {
-    if (session.asks_live() && session.reads_objects() && !session.style().incomplete) {
+    if (session.has_whole_lists() && !session.style().incomplete) {
         std::erase_if(notes, [](const std::string& note) {
             return note.find("only launcher pods were found") != std::string::npos ||
                    note.starts_with("no ResourceQuotas");

@@ -25,7 +25,7 @@ namespace scout::cli {
                                                            const std::string& text,
                                                            const std::string& target);
 
-/// Removes the notes that other pods or quotas may exist, if the API server listed all of them.
+/// Removes the notes that other pods or quotas may exist, if the input has all of them.
 void drop_settled_notes(const Session& session, std::vector<std::string>& notes);
 
 }  // namespace scout::cli

@@ -145,6 +145,8 @@ public:
     [[nodiscard]] bool asks_dump() const noexcept { return dump_.live || !dump_.paths.empty(); }
     /// Objects come from the API server, not from a dump.
     [[nodiscard]] bool asks_live() const noexcept { return dump_.paths.empty(); }
+    /// The objects that were read are all there are: they come from the API server or `collect`.
+    [[nodiscard]] bool has_whole_lists() const noexcept { return whole_lists_; }
     /// fleet() answers from the cluster's objects, not from an aggregator alone.
     [[nodiscard]] bool reads_objects() const noexcept {
         return asks_dump() || !settings_.aggregator;
@@ -301,6 +303,7 @@ private:
     bool asked_local_aggregator_ = false;
     bool listed_context_ns_ = false;  ///< a list was limited to the context's namespace
     mutable bool source_told_ = false;
+    bool whole_lists_ = false;
     bool selector_used_ = false;
     std::optional<NameSet> known_vms_;  ///< empty until VMIs were read
     std::optional<Gaps> gaps_;

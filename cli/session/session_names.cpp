@@ -159,6 +159,9 @@ Status Session::check_selector_used() const {
 }
 
 void Session::remember(const cluster::Dump& dump) {
+    whole_lists_ =
+        cluster::has_whole_lists(dump) &&
+        std::ranges::count(dump.left_out, cluster::Loss::unreadable, &cluster::LeftOut::loss) == 0;
     if (asks_live() && dump.objects.vmis.empty() && lacks_vmis(dump.left_out)) {
         return;
     }

@@ -204,7 +204,7 @@ class TreeTest(FormTest):
         nested = zipped({"a.yaml": self.text})
         for _ in range(4):
             nested = zipped({"a.zip": nested})
-        self.assert_left_out(self.write("a.zip", nested), "at most 4 archives")
+        self.assert_left_out(self.write("a.zip", nested), "at most 4 nested archives")
 
     def test_nothing_is_written(self):
         self.assert_same(self.write("in/a.tgz", tarred({"../a.yaml": self.text})))

@@ -155,7 +155,7 @@ TEST(RecordCommandsTest, RefuseWhatCannotBeAnswered) {
         {{"stuck"}, "kubeconfig"},
         {{"why", "shop/dbb", "--from", "night"}, "did you mean 'shop/db'?"},
         {{"stuck", "--from", "night", "--at", "yesterday"}, "--at must be a time"},
-        {{"stuck", "--from", "night", "--live"}, "found both"},
+        {{"stuck", "--from", "night", "--live"}, "--from and --live cannot be used together"},
         {{"why", "a", "--live", "--kubeconfig", "none"}, "none"},
         {{"stuck", "--from", "no-such-folder"}, "no-such-folder"}};
     for (const auto& [words, expected] : cases) {
