@@ -8,6 +8,7 @@
 #include "cli/backend/labelled_objects.h"
 #include "cli/session/session.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/source/collection.h"
 #include "migration/placement/selector_syntax.h"
 
 // Applies -n, -A, -l and the context's namespace.

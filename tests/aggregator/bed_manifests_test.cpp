@@ -279,7 +279,7 @@ TEST_F(BedManifestsTest, TheFenceLeavesTheAggregatorNothingOfANodeButItsLevel) {
     ASSERT_TRUE(run_until([this] { return !refusal("fence-a", labels("else", "x")).empty(); }));
 
     EXPECT_THAT(refusal("fence-a", labels("kubevirt.io/schedulable", "false")),
-                HasSubstr("changes only kubevirt/host-model-migratability-level"));
+                HasSubstr("only this node label: kubevirt/host-model-migratability-level"));
     EXPECT_THAT(refusal("fence-a", labels("kubevirt.io/schedulable", nullptr)),
                 HasSubstr("may change only"));
     const std::string level_key{cluster::level_label};
@@ -287,9 +287,9 @@ TEST_F(BedManifestsTest, TheFenceLeavesTheAggregatorNothingOfANodeButItsLevel) {
     EXPECT_THAT(refusal("fence-a", labels(level_key, "007")), HasSubstr("from 0 to 100"));
     EXPECT_THAT(refusal("fence-a", {{"spec", {{"unschedulable", true}}}}),
                 HasSubstr("and nothing else"));
-    EXPECT_THAT(
-        refusal("fence-a", annotations("a", "b")),
-        HasSubstr("changes only virt-scout.io/cpu-profile and virt-scout.io/cpu-profile-be"));
+    EXPECT_THAT(refusal("fence-a", annotations("a", "b")),
+                HasSubstr("only these node annotations: virt-scout.io/cpu-profile and "
+                          "virt-scout.io/cpu-profile-be"));
     const auto name = "cpu-" + std::string(40, 'a');
     for (const auto* key : {"virt-scout.io/cpu-profile", "virt-scout.io/cpu-profile-before"}) {
         EXPECT_THAT(refusal("fence-a", annotations(key, "x")), HasSubstr("names of CPUProfiles"));

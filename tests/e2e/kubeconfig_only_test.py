@@ -79,7 +79,7 @@ class KubeconfigOnlyTest(ClusterTest):
         self.assertRegex(done.stderr, r"\Ascoutctl: source: cluster objects .*query API is not installed\n\Z")
         self.assertIn("KubeVirt version: v1.9.0", self.scoutctl("version", code=CAN).stdout)
         self.assertEqual(self.scoutctl("__complete", "", "protection", "-n", "shop").stdout, "web\n")
-        self.assertIn('User "eve" cannot list', self.scoutctl("nodes", "--as", "eve", code=ERROR).stderr)
+        self.assertIn("needs to list nodes cluster-wide", self.scoutctl("nodes", "--as", "eve", code=ERROR).stderr)
 
     def test_2_a_watch_reports_vmis(self):
         watch = Lines(

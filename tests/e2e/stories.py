@@ -113,7 +113,7 @@ class StoryTest(ClusterTest):
     def decisions(self, node="n1"):
         """The evacuation states that the node's agent has logged: VM name -> [(state, reason)], in order."""
         found = {}
-        pattern = rf'launcher told to stop state=(\S+) vmi={self.space}/(\S+) pod=\S+ reason="?(.*?)"?$'
+        pattern = rf'launcher pod is stopping state=(\S+) vmi={self.space}/(\S+) pod=\S+ reason="?(.*?)"?$'
         for state, name, reason in re.findall(pattern, self.whole_log_of(node), re.MULTILINE):
             found.setdefault(name, []).append((state, reason))
         return found

@@ -460,7 +460,7 @@ class Faults(TwoClustersTest):
         (East.state / "vm.json").write_text(json.dumps(self.vm("Halted")))
         for words in (("patch", "vmim", "-n", "shop", "fenced", "--subresource=status", "--type=merge", "-p",
                        '{"status": {"phase": "Failed"}}'), ("create", "-f", East.state / "vm.json")):
-            with self.assertRaisesRegex(AssertionError, "no say in the status|but as a dry run"):
+            with self.assertRaisesRegex(AssertionError, "may change only preFlightCheckResult|only as a dry run"):
                 East.kubectl("--as=system:serviceaccount:virt-scout:virt-scout-aggregator", *words)
         self.assertEqual(East.api.get(status)["status"]["phase"], "Pending")
 
