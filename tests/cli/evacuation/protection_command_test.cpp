@@ -124,9 +124,8 @@ TEST(ProtectionCommandTest, RefusesWhatCannotBeAnswered) {
         {{"protection", "webb", "--from", "pressed"}, "did you mean"},
         {{"protection", "--node", "n9", "--from", "pressed"}, "no node 'n9'"},
         {{"protection", "--node", "n/1", "--from", "pressed"}, "--node"},
-        {{"protection", "web", "--node", "n1", "--from", "pressed"},
-         "--from and --live cannot be used together"},
-        {{"protection", "--from", "pressed", "--live"}, "found both"},
+        {{"protection", "web", "--node", "n1", "--from", "pressed"}, "found both"},
+        {{"protection", "--from", "pressed", "--live"}, "cannot be used together"},
         {{"protection", "--live", "--kubeconfig", "none"}, "none"}};
     for (const auto& [words, expected] : cases) {
         const auto outcome = scoutctl(words);
