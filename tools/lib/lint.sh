@@ -17,27 +17,53 @@ need_python_linters() {
     cp "$pins" "$lint_tools/installed.txt"
 }
 
-# tidy_file FILE: runs clang-tidy, unless the file passed before and nothing that the check reads has changed.
-# Each new header is checked as a file of its own, so findings in included headers are left out.
-tidy_file() {
-    local sums=build/tidy/passed/$1.sha256 status=0
+# tidy_files FILE…: runs clang-tidy on the files as one translation unit, with the flags of the first. It does nothing
+# if they passed before and nothing that the check reads has changed.
+tidy_files() {
+    local sums file option options=() filter
+    sums=build/tidy/passed/$(sha256sum <<<"$*" | cut -c 1-16)
     sha256sum --check --status "$sums" 2>/dev/null && return
     mkdir -p "$(dirname "$sums")"
-    # With -H, the compiler names each included file on stderr, after one dot for each level.
-    clang-tidy-19 --quiet -p build/tidy --header-filter='^$' --extra-arg=-fno-caret-diagnostics --extra-arg=-H "$1" \
-        2>"$sums.log" || status=$?
-    grep -v '^\.\+ ' "$sums.log" >&2 || true
-    ((status == 0)) || return 1
-    sed -n 's/^\.\+ //p' "$sums.log" | sort -u |
-        xargs -d '\n' sha256sum "$1" {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
-            "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
+    rm -f -- "$sums.read"
+    for file in "${@:2}"; do
+        echo "#include \"$PWD/$file\""
+    done >"$sums.h"
+    for option in -include "$PWD/$sums.h" -Xclang -sys-header-deps -Xclang -header-include-file -Xclang "$PWD/$sums.read"; do
+        options+=("--extra-arg=$option")
+    done
+    filter=$(IFS='|' && echo "/($*)\$")
+    clang-tidy-19 --quiet -p build/tidy --header-filter="$filter" --extra-arg=-fno-caret-diagnostics "${options[@]}" "$1" ||
+        return 1
+    sort -u "$sums.read" | xargs -d '\n' sha256sum "$@" {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
+        "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
+}
+
+# Prints one line of files for each run of clang-tidy. Most of its time goes into library headers, so the files of a
+# product folder share a run, as they share a unit in the build.
+tidy_groups() {
+    local file folder
+    local -A groups=()
+    for file in "$@"; do
+        [[ $file != *.cpp || $file == tests/* || $file == bench/* ]] || groups[${file%/*}]+="$file "
+    done
+    for file in "$@"; do
+        folder=${file%/*}
+        if [[ -z ${groups[$folder]:-} ]]; then
+            echo "$file"
+        elif [[ $file == *.h ]]; then
+            groups[$folder]+="$file "
+        fi
+    done
+    for folder in "${!groups[@]}"; do
+        echo "${groups[$folder]% }"
+    done
 }
 
 lint_cpp() {
     clang-format-19 --dry-run --Werror "$@" || return
     build tidy scout_proto_sources || return
-    export -f tidy_file
-    printf '%s\0' "$@" | xargs -0 -n 1 -P "$(jobs_for_build)" bash -c 'tidy_file "$@"' tidy_file
+    export -f tidy_files
+    tidy_groups "$@" | xargs -L 1 -P "$(jobs_for_build)" bash -c 'tidy_files "$@"' tidy_files
 }
 
 # go vet checks whole packages.
