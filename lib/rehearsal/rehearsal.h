@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/describe/class.hpp>
+#include <boost/describe/enum.hpp>
+
+#include "base/result.h"
+#include "cluster/model/objects.h"
+#include "migration/cpu/cpu_map.h"
+#include "migration/cpu/profile.h"
+
+/// Simulates a rolling drain, or the loss of a node. Pure. Member names, in camelCase, are the JSON
+/// keys. VMs and pods are named NAMESPACE/NAME.
+namespace scout::rehearsal {
+
+struct Options {
+    /// Drained in this order. Empty: all nodes that match `selector`, by name.
+    std::vector<std::string> nodes = {};
+    std::string selector = {};        ///< a label selector, as for kubectl; empty: every node
+    std::size_t max_unavailable = 1;  ///< nodes that are drained together in one step
+    /// The CPU profile that a node has once it is uncordoned.
+    std::optional<migration::Profile> after = std::nullopt;
+    bool propose_order = true;  ///< false saves a second simulation
+    /// Input that the caller failed to read, one sentence each. The drain then never `completes`.
+    std::vector<std::string> missing = {};
+};
+
+enum class Verdict : std::uint8_t { completes, blocks, unknown };
+BOOST_DESCRIBE_ENUM(Verdict, completes, blocks, unknown)
+
+struct Migration {
+    std::string vmi;
+    std::string source;
+    std::string target;
+    std::int64_t start_seconds = 0;       ///< from the start of the first step
+    std::optional<std::int64_t> seconds;  ///< null: there is no forecast
+};
+BOOST_DESCRIBE_STRUCT(Migration, (), (vmi, source, target, start_seconds, seconds))
+
+/// Nodes that are cordoned, drained and uncordoned together.
+struct Step {
+    std::vector<std::string> nodes;
+    Verdict verdict = Verdict::completes;
+    std::int64_t start_seconds = 0;
+    std::int64_t seconds = 0;
+    std::vector<Migration> migrations;
+    std::vector<std::string> pending_pods;  ///< evicted pods that fit nowhere until the uncordon
+};
+BOOST_DESCRIBE_STRUCT(Step, (), (nodes, verdict, start_seconds, seconds, migrations, pending_pods))
+
+/// A VM or another pod that keeps a node from being drained.
+struct Blocker {
+    std::string vmi;   ///< empty if `pod` is set
+    std::string node;  ///< where it runs at that step
+    std::vector<std::string> reasons;
+    std::string fix;
+    std::optional<std::string> pod = std::nullopt;  ///< a pod that is not a launcher
+    std::size_t step = 0;                           ///< index in Rehearsal::steps
+};
+BOOST_DESCRIBE_STRUCT(Blocker, (), (vmi, node, reasons, fix, pod, step))
+
+struct Shutdown {
+    std::string vmi;
+    std::string node;
+    std::string reason;
+};
+BOOST_DESCRIBE_STRUCT(Shutdown, (), (vmi, node, reason))
+
+struct Warning {
+    /// "other-choice": another legal target, or another order of the evictions, may block.
+    /// "may-fail": KubeVirt may choose a node where the migration fails. It may block too.
+    /// "pod-lost": the drain deletes a pod that has no controller.
+    std::string code;
+    std::vector<std::string> subjects;  ///< VMs or pods
+    std::string text;
+};
+BOOST_DESCRIBE_STRUCT(Warning, (), (code, subjects, text))
+
+/// The best order that a heuristic found. A better one may exist.
+struct Order {
+    std::vector<std::string> nodes;
+    Verdict verdict = Verdict::completes;
+    std::size_t migrations = 0;
+    std::int64_t seconds = 0;
+};
+BOOST_DESCRIBE_STRUCT(Order, (), (nodes, verdict, migrations, seconds))
+
+struct Rehearsal {
+    int schema = 1;
+    Verdict verdict = Verdict::completes;
+    std::int64_t seconds = 0;  ///< of the migrations alone, without the upgrade of the nodes
+    /// Steps after a blocked one are simulated too, with the blockers left on their nodes.
+    std::vector<Step> steps;
+    std::vector<Blocker> blockers;
+    std::vector<Shutdown> shutdowns;
+    std::vector<Warning> warnings;
+    std::vector<std::string> unknowns;    ///< what could not be checked, one sentence each
+    std::optional<Order> proposed_order;  ///< null: no better order was found
+};
+BOOST_DESCRIBE_STRUCT(Rehearsal, (),
+                      (schema, verdict, seconds, steps, blockers, shutdowns, warnings, unknowns,
+                       proposed_order))
+
+/// `map` may be null. Errors: not_found for an unknown node or a selector that matches no node;
+/// invalid for bad options, or objects without their `scheduling`.
+[[nodiscard]] Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& options,
+                                         const migration::CpuMap* map);
+
+struct Restart {
+    std::string vmi;
+    std::string target;
+};
+BOOST_DESCRIBE_STRUCT(Restart, (), (vmi, target))
+
+/// The loss of one node. `completes`: all its VMs can restart elsewhere, together.
+struct NodeLoss {
+    std::string node;
+    Verdict verdict = Verdict::completes;
+    std::vector<Restart> restarts;
+};
+BOOST_DESCRIBE_STRUCT(NodeLoss, (), (node, verdict, restarts))
+
+struct Failover {
+    int schema = 1;
+    Verdict verdict = Verdict::completes;
+    std::vector<NodeLoss> steps;
+    std::vector<Blocker> blockers;  ///< VMs that cannot restart; `node` is the lost node
+    std::vector<std::string> unknowns;
+};
+BOOST_DESCRIBE_STRUCT(Failover, (), (schema, verdict, steps, blockers, unknowns))
+
+/// The N+1 check. An empty `node` checks the loss of each node that runs VMs, one at a time.
+/// `missing` and errors are as for rehearse().
+[[nodiscard]] Result<Failover> fail_node(const cluster::Objects& objects, std::string_view node,
+                                         const migration::CpuMap* map,
+                                         const std::vector<std::string>& missing = {});
+
+/// Every key is present; an empty optional is written as null.
+[[nodiscard]] std::string to_json(const Rehearsal& rehearsal);
+[[nodiscard]] std::string to_json(const Failover& failover);
+[[nodiscard]] std::string_view to_string(Verdict verdict) noexcept;
+
+}  // namespace scout::rehearsal
