@@ -101,6 +101,12 @@ std::vector<List> workload_lists() {
         {resource_of(Kind::config), "spec status"},
         {resource_of(Kind::cpu_profile), "spec status"},
         {resource_of(Kind::quota), "spec status"},
+        {{.group = "policy",
+          .version = "v1",
+          .plural = "poddisruptionbudgets",
+          .kind = "PodDisruptionBudget"},
+         "spec status.observedGeneration status.disruptionsAllowed status.currentHealthy "
+         "status.desiredHealthy"},
     };
 }
 

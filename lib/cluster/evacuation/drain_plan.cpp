@@ -231,19 +231,6 @@ seconds schedule(std::vector<Leaving>& all, unsigned at_once) {
     return *std::max_element(free_at.begin(), free_at.end());
 }
 
-InDrain in_drain(const kube::Vmi& vmi, const VmProtection& protection, bool kubevirt_known) {
-    if (protection.strategy_of_cluster && !kubevirt_known) {
-        return InDrain::unknown;
-    }
-    if (protection.strategy == migration::EvictionStrategy::external) {
-        return InDrain::awaited;
-    }
-    const auto* said = kube::find_condition(vmi.conditions, "LiveMigratable");
-    const bool migratable = said != nullptr && said->status == "True";
-    const auto outcome = migration::eviction_outcome(protection.strategy, migratable);
-    return outcome == migration::EvictionOutcome::evicted ? InDrain::shut_down : InDrain::moved;
-}
-
 /// How long the move of one that has a place takes, by the forecast.
 void add_forecast(const VmProtection& protection, DrainStep& step) {
     const auto& forecast = protection.answer.forecast;
@@ -369,6 +356,19 @@ void add_notes(const Leaving& one, DrainPlan& plan) {
 }
 
 }  // namespace
+
+InDrain in_drain(const kube::Vmi& vmi, const VmProtection& protection, bool kubevirt_known) {
+    if (protection.strategy_of_cluster && !kubevirt_known) {
+        return InDrain::unknown;
+    }
+    if (protection.strategy == migration::EvictionStrategy::external) {
+        return InDrain::awaited;
+    }
+    const auto* said = kube::find_condition(vmi.conditions, "LiveMigratable");
+    const bool migratable = said != nullptr && said->status == "True";
+    const auto outcome = migration::eviction_outcome(protection.strategy, migratable);
+    return outcome == migration::EvictionOutcome::evicted ? InDrain::shut_down : InDrain::moved;
+}
 
 Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
                              const migration::CpuMap* map) {

@@ -27,6 +27,10 @@ enum class InDrain : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(InDrain in_drain) noexcept;  // "moved", "shut-down", …
 
+struct VmProtection;
+[[nodiscard]] InDrain in_drain(const kube::Vmi& vmi, const VmProtection& protection,
+                               bool kubevirt_known);
+
 /// One VM of a node that is to be emptied.
 struct DrainStep {
     std::string vmi;  ///< "NAMESPACE/NAME"

@@ -8,6 +8,7 @@
 
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/node_state.h"
+#include "cluster/placement/vm_placement.h"
 #include "cluster/scheduler/target_quota.h"
 #include "cluster/scheduler/vm_scheduling.h"
 
@@ -80,6 +81,15 @@ migration::Comparison judge_first_launcher(const SchedulingView& view, const Ren
 bool waits_for_node(const kube::Vmi& vmi) {
     return vmi.node.empty() &&
            (vmi.phase.empty() || vmi.phase == "Pending" || vmi.phase == "Scheduling");
+}
+
+RenderedTarget render_restart(const SchedulingView& view, const kube::Vmi& vmi) {
+    auto vm = moving_vm(view.objects(), vmi, nullptr, nullptr);
+    vm.moved = false;
+    vm.machine_type = vmi.machine_asked.str();
+    auto first = render_first_launcher(view.index(), vmi, first_selectors(std::move(vm)));
+    doubt_absent_claims(view.cluster(), first);
+    return first;
 }
 
 migration::Placement place_pending_vmi(const Objects& objects, const kube::Vmi& vmi,

@@ -10,6 +10,12 @@ namespace scout::cluster {
 /// Whether the VMI still waits for its first node.
 [[nodiscard]] bool waits_for_node(const kube::Vmi& vmi);
 
+class SchedulingView;
+struct RenderedTarget;
+
+/// The first launcher that a running VMI would get if it were started again.
+[[nodiscard]] RenderedTarget render_restart(const SchedulingView& view, const kube::Vmi& vmi);
+
 /// For every node, whether it takes the first launcher of a VMI that waits for one. The launcher
 /// pod is judged if it exists; otherwise it is rendered from the VMI. `vm` is moving_vm() of the
 /// VMI. The objects must have their `scheduling`. Pure.

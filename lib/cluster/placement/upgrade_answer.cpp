@@ -44,27 +44,6 @@ bool is_running(const kube::Vmi& vmi) {
     return vmi.phase == "Running" && !vmi.deletion;
 }
 
-/// The node's labels of now with what the labeller made of the profile before in the place of what
-/// it makes of a CPU. What no profile tells stays.
-migration::Labels labels_before(const Upgrade& upgrade) {
-    namespace label = migration::label;
-    constexpr std::array<std::string_view, 7> families{
-        label::cpu_feature,      label::cpu_model, label::known_model, label::host_model,
-        label::required_feature, label::vendor,    label::machine_type};
-    auto labels = plain_labels(upgrade.node.labels);
-    const auto made = migration::labeller_labels(upgrade.before.profile, {}, upgrade.options.map);
-    for (const auto family : families) {
-        const auto first = made.lower_bound(family);
-        if (first != made.end() && first->first.starts_with(family)) {
-            std::erase_if(labels, [family](const auto& each) {
-                return std::string_view{each.first}.starts_with(family);
-            });
-        }
-    }
-    labels.insert(made.begin(), made.end());
-    return labels;
-}
-
 /// The node with one of its profiles. Whether it takes VMs at the moment is not the question.
 struct NodeThen {
     migration::Labels labels;
@@ -105,7 +84,8 @@ class LosingGuests {
 public:
     explicit LosingGuests(const Upgrade& upgrade)
         : map_(upgrade.options.map),
-          before_(labels_before(upgrade), upgrade.before, map_),
+          before_(labels_with_profile(upgrade.node, upgrade.before.profile, map_), upgrade.before,
+                  map_),
           after_(plain_labels(upgrade.node.labels), upgrade.after, map_) {}
 
     [[nodiscard]] bool has(const migration::MovingVm& vm) {
@@ -265,6 +245,26 @@ Result<const CpuProfile*> profile_of(const Objects& objects, const kube::Node& n
 }
 
 }  // namespace
+
+migration::Labels labels_with_profile(const kube::Node& node, const migration::Profile& profile,
+                                      const migration::CpuMap* map) {
+    namespace label = migration::label;
+    constexpr std::array<std::string_view, 7> families{
+        label::cpu_feature,      label::cpu_model, label::known_model, label::host_model,
+        label::required_feature, label::vendor,    label::machine_type};
+    auto labels = plain_labels(node.labels);
+    const auto made = migration::labeller_labels(profile, {}, map);
+    for (const auto family : families) {
+        const auto first = made.lower_bound(family);
+        if (first != made.end() && first->first.starts_with(family)) {
+            std::erase_if(labels, [family](const auto& each) {
+                return std::string_view{each.first}.starts_with(family);
+            });
+        }
+    }
+    labels.insert(made.begin(), made.end());
+    return labels;
+}
 
 Result<migration::UpgradeImpact> node_upgrade_impact(const Objects& objects, std::string_view name,
                                                      const LevelOptions& options) {

@@ -23,6 +23,11 @@ namespace scout::cluster {
                                                                    std::string_view node,
                                                                    const LevelOptions& options);
 
+/// The node's labels if it had that CPU profile. Labels that the profile does not determine stay.
+[[nodiscard]] migration::Labels labels_with_profile(const kube::Node& node,
+                                                    const migration::Profile& profile,
+                                                    const migration::CpuMap* map);
+
 /// The change in one sentence for an Event: names, host-models, what of the features of guests is
 /// lost and gained.
 [[nodiscard]] std::string profile_change_note(const CpuProfile& before, const CpuProfile& now,

@@ -87,6 +87,17 @@ void take(std::vector<OtherPods> from, std::vector<scheduling::PodTerm>& to) {
     }
 }
 
+/// A preferred term of a node affinity or of a pod affinity.
+struct Weighted {
+    std::int64_t weight = 0;
+    Term nodes;
+    OtherPods pods;
+};
+Status read_json(JsonValue value, Weighted& target) {
+    return read_members(value, Field{"weight", target.weight}, Field{"preference", target.nodes},
+                        Field{"podAffinityTerm", target.pods});
+}
+
 struct Spread {
     scheduling::SpreadConstraint constraint;
     std::string when;
@@ -151,9 +162,24 @@ Status read_json(JsonValue value, AffinityOf& target) {
     NodeTerms nodes{target.pod.node_terms};
     std::vector<OtherPods> with;
     std::vector<OtherPods> without;
-    auto done = read_members(value, Nested{"nodeAffinity", Field{required, nodes}},
-                             Nested{"podAffinity", Field{required, with}},
-                             Nested{"podAntiAffinity", Field{required, without}});
+    constexpr std::string_view preferred = "preferredDuringSchedulingIgnoredDuringExecution";
+    std::vector<Weighted> liked_nodes;
+    std::vector<Weighted> liked;
+    std::vector<Weighted> disliked;
+    auto done = read_members(
+        value, Nested{"nodeAffinity", Field{required, nodes}, Field{preferred, liked_nodes}},
+        Nested{"podAffinity", Field{required, with}, Field{preferred, liked}},
+        Nested{"podAntiAffinity", Field{required, without}, Field{preferred, disliked}});
+    for (auto& each : liked_nodes) {
+        target.preferences.nodes.emplace_back(each.weight, std::move(each.nodes.term));
+    }
+    for (auto* terms : {&liked, &disliked}) {
+        for (auto& each : *terms) {
+            const auto weight = std::clamp<std::int64_t>(each.weight, 0, 100);
+            target.preferences.pods.emplace_back(terms == &liked ? weight : -weight,
+                                                 std::move(each.pods.term));
+        }
+    }
     take(std::move(with), target.pod.affinity);
     take(std::move(without), target.pod.anti_affinity);
     return done;
@@ -163,10 +189,16 @@ Status read_json(JsonValue value, SpreadOf& target) {
     std::vector<Spread> all;
     auto done = kube::read_json(value, all);
     for (auto& each : all) {
-        if (each.when != "ScheduleAnyway") {
-            target.pod.spread.push_back(std::move(each.constraint));
-        }
+        (each.when == "ScheduleAnyway" ? target.preferences.spread : target.pod.spread)
+            .push_back(std::move(each.constraint));
     }
+    return done;
+}
+
+Status read_json(JsonValue value, LabelSelectorOf& target) {
+    std::optional<Selector> selector;
+    auto done = kube::read_json(value, selector);
+    target.target = taken(std::move(selector));
     return done;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cluster/scheduler/guest_spec.h"
+#include "cluster/scheduler/scheduling_objects.h"
 #include "kube/json/json.h"
 #include "migration/scheduler/cluster.h"
 #include "migration/scheduler/requests.h"
@@ -13,17 +14,24 @@
 
 namespace scout::cluster {
 
-/// A v1 Affinity, of which only what is required counts.
+/// A v1 Affinity.
 struct AffinityOf {
     migration::scheduling::Pod& pod;
+    Preferences& preferences;
 };
 [[nodiscard]] Status read_json(kube::JsonValue value, AffinityOf& target);
 
-/// Those of spec.topologySpreadConstraints that may keep a pod away.
+/// spec.topologySpreadConstraints.
 struct SpreadOf {
     migration::scheduling::Pod& pod;
+    Preferences& preferences;
 };
 [[nodiscard]] Status read_json(kube::JsonValue value, SpreadOf& target);
+
+struct LabelSelectorOf {
+    std::optional<migration::scheduling::LabelSelector>& target;
+};
+[[nodiscard]] Status read_json(kube::JsonValue value, LabelSelectorOf& target);
 
 struct TolerationsOf {
     migration::scheduling::Pod& pod;

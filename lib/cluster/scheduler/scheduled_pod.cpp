@@ -228,6 +228,26 @@ void name_pod(const kube::ObjectMeta& meta, scheduling::Pod& pod) {
     pod.name = meta.name;
 }
 
+/// One of metadata.ownerReferences.
+struct PodOwner {
+    kube::SharedText kind;
+    bool controller = false;
+};
+Status read_json(JsonValue value, PodOwner& target) {
+    return read_members(value, Field{"kind", target.kind}, Field{"controller", target.controller});
+}
+
+/// What decides how a drain treats the pod.
+void take_drain_facts(const std::vector<PodOwner>& owners, const Amounted& found,
+                      ScheduledPod& out) {
+    if (const auto owner = std::ranges::find(owners, true, &PodOwner::controller);
+        owner != owners.end()) {
+        out.controller = owner->kind;
+    }
+    const auto* ready = kube::find_condition(found.conditions, "Ready");
+    out.ready = ready != nullptr && ready->status == "True";
+}
+
 /// Only that it is there counts.
 struct Something {};
 Status read_json(JsonValue /*value*/, Something& /*target*/) {
@@ -310,15 +330,17 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     Amounted amounted;
     std::optional<WallTime> deletion;
     std::string phase;
+    std::vector<PodOwner> owners;
     PlainLabels labels{pod.labels};
     PlainLabels node_selector{pod.node_selector};
-    AffinityOf affinity{pod};
-    SpreadOf spread{pod};
+    AffinityOf affinity{pod, out.preferences};
+    SpreadOf spread{pod, out.preferences};
     TolerationsOf tolerations{pod};
     Amounts overhead{amounted.overhead};
     Amounts allocated{amounted.whole_allocated};
     auto status = object.read(
-        metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion}),
+        metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion},
+                 Field{"ownerReferences", owners}),
         Nested{
             "spec", Field{"nodeName", pod.node}, Field{"nodeSelector", node_selector},
             Field{"affinity", affinity}, Field{"tolerations", tolerations},
@@ -337,6 +359,7 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     out.final = kube::is_final_phase(phase);
     const auto role = pod.labels.find("kubevirt.io");
     out.launcher = role != pod.labels.end() && role->second == "virt-launcher";
+    take_drain_facts(owners, amounted, out);
     take_amounts(std::move(amounted), out);
     return kube::decoded(std::move(out), std::move(status));
 }
@@ -355,8 +378,8 @@ Result<VmiWishes> decode_vmi_wishes(JsonObject& object) {
     auto& pod = out.pod;
     Spec spec;
     PlainLabels labels{pod.labels};
-    AffinityOf affinity{pod};
-    SpreadOf spread{pod};
+    AffinityOf affinity{pod, out.preferences};
+    SpreadOf spread{pod, out.preferences};
     TolerationsOf tolerations{pod};
     DomainOf domain{out.guest};
     std::optional<Something> liveness;

@@ -183,6 +183,27 @@ Result<ResourceQuota> decode_resource_quota(JsonObject& object) {
     return kube::decoded(std::move(out), std::move(status));
 }
 
+Result<DisruptionBudget> decode_disruption_budget(JsonObject& object) {
+    DisruptionBudget out;
+    LabelSelectorOf pods{out.pods};
+    std::string policy;
+    std::int64_t observed = 0;
+    std::int64_t allowed = 0;
+    std::int64_t healthy = 0;
+    std::int64_t desired = 0;
+    auto status = object.read(
+        metadata(out.meta),
+        Nested{"spec", Field{"selector", pods}, Field{"unhealthyPodEvictionPolicy", policy}},
+        Nested{"status", Field{"observedGeneration", observed},
+               Field{"disruptionsAllowed", allowed}, Field{"currentHealthy", healthy},
+               Field{"desiredHealthy", desired}});
+    if (observed > 0 || allowed > 0 || desired > 0) {
+        out.allowed = allowed > 0 ? allowed : (healthy < desired ? -1 : 0);
+    }
+    out.evicts_unhealthy = policy == "AlwaysAllow";
+    return kube::decoded(std::move(out), std::move(status));
+}
+
 Result<PersistentVolume> decode_persistent_volume(JsonObject& object) {
     PersistentVolume out;
     auto& volume = out.volume;

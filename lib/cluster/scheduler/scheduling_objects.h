@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -34,6 +35,14 @@ struct LauncherContainer {
     std::int64_t memory_limit = 0;
 };
 
+/// What a pod prefers. It affects the scheduler's scores only.
+struct Preferences {
+    std::vector<std::pair<std::int64_t, migration::NodeSelectorTerm>> nodes;  ///< with weights
+    /// With weights, which are negative for anti-affinity.
+    std::vector<std::pair<std::int64_t, migration::scheduling::PodTerm>> pods;
+    std::vector<migration::scheduling::SpreadConstraint> spread;  ///< with ScheduleAnyway
+};
+
 /// A v1 Pod as the scheduler sees it.
 struct ScheduledPod {
     kube::ObjectMeta meta;
@@ -46,6 +55,9 @@ struct ScheduledPod {
     std::string priority_class = {};
     std::vector<LauncherContainer> containers = {};  ///< of launchers only: those KubeVirt renders
     kube::SharedText runtime_class = {};
+    kube::SharedText controller = {};  ///< the kind of its controller; "Node" for a mirror pod
+    bool ready = false;
+    Preferences preferences = {};
 };
 [[nodiscard]] Result<ScheduledPod> decode_scheduled_pod(kube::JsonObject& object);
 
@@ -56,6 +68,7 @@ struct VmiWishes {
     migration::scheduling::Pod pod;
     std::vector<std::string> moved_away;  ///< claims that its volumes leave by the next migration
     GuestSpec guest = {};
+    Preferences preferences = {};
 };
 [[nodiscard]] Result<VmiWishes> decode_vmi_wishes(kube::JsonObject& object);
 
@@ -111,6 +124,16 @@ struct ResourceQuota {
 };
 [[nodiscard]] Result<ResourceQuota> decode_resource_quota(kube::JsonObject& object);
 
+/// A policy/v1 PodDisruptionBudget.
+struct DisruptionBudget {
+    kube::ObjectMeta meta;
+    std::optional<migration::scheduling::LabelSelector> pods;  ///< none: no pod
+    /// Evictions that its status allows; negative if healthy pods are lacking. None: no status.
+    std::optional<std::int64_t> allowed;
+    bool evicts_unhealthy = false;  ///< unhealthyPodEvictionPolicy is AlwaysAllow
+};
+[[nodiscard]] Result<DisruptionBudget> decode_disruption_budget(kube::JsonObject& object);
+
 /// All of it, wherever it came from. An empty list: nothing of it was told.
 struct SchedulingObjects {
     std::vector<ScheduledPod> pods;
@@ -126,6 +149,8 @@ struct SchedulingObjects {
     /// Nodes with a pod that could not be read, and so is not among `pods`.
     std::set<std::string, std::less<>> with_unread_pods = {};
     std::vector<ResourceQuota> quotas = {};
+    std::vector<DisruptionBudget> budgets = {};
+    bool knows_budgets = false;  ///< they were listed, even if there are none
 };
 
 /// The same as the scheduler's view. Its nodes are in the order of `nodes`.

@@ -46,6 +46,8 @@ Dump DumpReader::take() {
     scheduling->classes = classes_.take();
     scheduling->attachments = attachments_.take();
     scheduling->quotas = quotas_.take();
+    scheduling->budgets = budgets_.take();
+    scheduling->knows_budgets = walk_.kinds().contains("PodDisruptionBudget");
     Objects objects{.nodes = {},
                     .kubevirts = std::move(kubevirts),
                     .vmis = {},
@@ -56,11 +58,11 @@ Dump DumpReader::take() {
                     .policies = policies_.take(),
                     .namespaces = namespaces_.take(),
                     .plugins = plugins_.take()};
-    auto left_out = collection().losses({"Node", "KubeVirt", "VirtualMachineInstance",
-                                         "VirtualMachineInstanceMigration", "Pod", "CPUProfile",
-                                         "ScoutConfig", "MigrationPolicy", "Namespace", "Plugin",
-                                         "PersistentVolumeClaim", "PersistentVolume", "CSINode",
-                                         "StorageClass", "VolumeAttachment", "ResourceQuota"});
+    auto left_out = collection().losses(
+        {"Node", "KubeVirt", "VirtualMachineInstance", "VirtualMachineInstanceMigration", "Pod",
+         "CPUProfile", "ScoutConfig", "MigrationPolicy", "Namespace", "Plugin",
+         "PersistentVolumeClaim", "PersistentVolume", "CSINode", "StorageClass", "VolumeAttachment",
+         "ResourceQuota", "PodDisruptionBudget"});
     TakeApart apart(objects, *scheduling, left_out);
     apart.take(nodes_.take());
     apart.take(vmis_.take());
@@ -133,6 +135,9 @@ Result<bool> DumpReader::decode_protecting(kube::JsonObject& object, std::string
     }
     if (kind == "ResourceQuota" && group.empty()) {
         return quotas_.put(walk_, decode_resource_quota(object));
+    }
+    if (kind == "PodDisruptionBudget" && (group == "policy" || group.empty())) {
+        return budgets_.put(walk_, decode_disruption_budget(object));
     }
     // Others have plugins too.
     return is(kube::resources::plugins()) ? plugins_.put(walk_, kube::decode_plugin(object))

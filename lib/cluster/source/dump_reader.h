@@ -61,6 +61,7 @@ private:
     KnownObjects<StorageClass> classes_;
     KnownObjects<VolumeAttachment> attachments_;
     KnownObjects<ResourceQuota> quotas_;
+    KnownObjects<DisruptionBudget> budgets_;
 };
 
 }  // namespace scout::cluster

@@ -47,7 +47,10 @@ struct PlacingKinds {
                   .plural = "resourcequotas",
                   .kind = "ResourceQuota",
                   .namespaced = true},
-                 &decode_resource_quota) {}
+                 &decode_resource_quota),
+          budgets(transport, clock,
+                  of_storage("policy", "poddisruptionbudgets", "PodDisruptionBudget", true),
+                  &decode_disruption_budget) {}
 
     template <class Visit>
     void each(Visit visit) {
@@ -66,6 +69,7 @@ struct PlacingKinds {
         visit(classes);
         visit(attachments);
         visit(quotas);
+        visit(budgets);
     }
 
     [[nodiscard]] Objects take(std::vector<LeftOut>& left_out) const {
@@ -89,6 +93,10 @@ struct PlacingKinds {
         scheduling->classes = classes.take(left_out);
         scheduling->attachments = attachments.take(left_out);
         scheduling->quotas = quotas.take(left_out);
+        // Only a rehearsal needs them, and it reports their absence itself.
+        std::vector<LeftOut> lost_budgets;
+        scheduling->budgets = budgets.take(lost_budgets);
+        scheduling->knows_budgets = lost_budgets.empty();
         objects.scheduling = std::move(scheduling);
         return objects;
     }
@@ -108,6 +116,7 @@ struct PlacingKinds {
     Kind<StorageClass> classes;
     Kind<VolumeAttachment> attachments;
     Kind<ResourceQuota> quotas;
+    Kind<DisruptionBudget> budgets;
 };
 
 }  // namespace

@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: Apache-2.0
+scout_library(rehearsal
+    SOURCES
+        blockers.cpp failover.cpp model.cpp node_fits.cpp other_choices.cpp rehearsal.cpp rolling_drain.cpp scores.cpp
+        state.cpp
+    PUBLIC scout::base scout::migration scout::cluster Boost::json)

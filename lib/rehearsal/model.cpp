@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/model.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cluster/model/find_vmi.h"
+#include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/pending_vmi.h"
+#include "cluster/placement/vm_placement.h"
+#include "cluster/placement/vm_search.h"
+#include "cluster/scheduler/target_quota.h"
+
+namespace scout::rehearsal {
+namespace {
+
+Role role_of(const cluster::ScheduledPod& object) {
+    const auto component = object.pod.labels.find("kubevirt.io");
+    const bool handler =
+        component != object.pod.labels.end() && component->second == "virt-handler";
+    if (handler || object.controller == "DaemonSet" || object.controller == "Node") {
+        return Role::stays;
+    }
+    const bool replaced = !object.launcher && !object.pod.deleting && !object.controller.empty();
+    // A pending pod may get a node at any time.
+    return replaced || (object.pod.node.empty() && !object.pod.deleting) ? Role::rescheduled
+                                                                         : Role::vanishes;
+}
+
+/// The budget with which older KubeVirt versions protect one VM.
+bool protects_one_vm(const cluster::DisruptionBudget& budget) {
+    return budget.meta.name.starts_with("kubevirt-") && budget.pods &&
+           budget.pods->labels.contains("kubevirt.io/created-by");
+}
+
+void take_protection(const cluster::VmProtection& protection, bool kubevirt_known, Workload& vm) {
+    vm.in_drain = cluster::in_drain(*vm.vmi, protection, kubevirt_known);
+    vm.strategy = to_string(protection.strategy);
+    if (vm.in_drain == cluster::InDrain::unknown) {
+        vm.doubts.emplace_back("its eviction strategy is not known without the KubeVirt object");
+    }
+    const auto& forecast = protection.answer.forecast;
+    if (forecast && forecast->expected.moved()) {
+        vm.seconds = std::chrono::ceil<std::chrono::seconds>(forecast->expected.duration).count();
+    } else if (forecast) {
+        vm.doubts.emplace_back("its migration is not expected to finish before it times out");
+    }
+}
+
+void doubt_volumes(const cluster::SchedulingView& view, Workload& vm) {
+    const auto& all = view.cluster();
+    if (!vm.next->claims.empty() && (!all.claims || !all.volumes)) {
+        vm.doubts.emplace_back("its claims or their volumes are missing from the input");
+    }
+    for (const auto& name : vm.next->claims) {
+        const auto* claim = all.find_claim(vm.next->space, name);
+        if (claim != nullptr && !claim->volume.empty() &&
+            !view.index().attach_errors(claim->volume).empty()) {
+            vm.doubts.push_back(fmt::format("the volume of its claim {} fails to attach", name));
+        }
+    }
+}
+
+}  // namespace
+
+Model::Model(const cluster::Objects& objects, Arrival arrival,
+             const std::optional<migration::Profile>& after, const migration::CpuMap* map)
+    : view_(objects),
+      arrival_(arrival),
+      map_(map),
+      fits_(view_, after, map),
+      failures_(objects),
+      obstacles_(objects) {
+    for (std::size_t i = 0; i < node_count(); ++i) {
+        nodes_.emplace(node_name(i), i);
+    }
+    add_pods();
+    add_vms();
+    add_budgets();
+}
+
+std::size_t Model::node_index(std::string_view name) const {
+    const auto found = nodes_.find(name);
+    return found == nodes_.end() ? no_node : found->second;
+}
+
+void Model::add_pods() {
+    std::map<std::pair<std::string_view, std::string_view>, const cluster::ScheduledPod*> read;
+    for (const auto& object : objects().scheduling->pods) {
+        if (!object.final) {
+            read.try_emplace({object.pod.space, object.pod.name}, &object);
+        }
+    }
+    for (const auto& pod : cluster().pods) {
+        Workload one{.name = fmt::format("{}/{}", pod.space, pod.name),
+                     .home = node_index(pod.node),
+                     .pod = &pod,
+                     .next = &pod};
+        const auto found = read.find({pod.space, pod.name});
+        if (found != read.end() && found->second->pod.labels == pod.labels) {
+            one.object = found->second;
+            one.preferences = &one.object->preferences;
+            one.role = role_of(*one.object);
+        }
+        if (one.role == Role::rescheduled) {
+            one.fits = &fits_.fits(pod, nullptr);
+        }
+        if (one.home != no_node || pod.node.empty()) {
+            workloads_.push_back(std::move(one));
+        }
+    }
+}
+
+void Model::add_vms() {
+    std::map<std::pair<std::string, std::size_t>, std::size_t> pods;  // by name and node
+    for (std::size_t i = 0; i < workloads_.size(); ++i) {
+        if (workloads_[i].object == nullptr || workloads_[i].object->launcher) {
+            pods.try_emplace({workloads_[i].name, workloads_[i].home}, i);
+        }
+    }
+    cluster::VmNeighbours neighbours;
+    for (const auto& pod : objects().launchers) {
+        neighbours.add(pod);
+    }
+    const auto protections = cluster::vm_protections(objects());
+    auto protection = protections.begin();  // They are in the order of the running VMIs.
+    for (const auto& vmi : objects().vmis) {
+        if (!cluster::is_running(vmi)) {
+            continue;
+        }
+        const auto& own = *protection++;
+        const auto* launcher = neighbours.of(vmi).launcher;
+        const auto home = node_index(vmi.node.view());
+        const auto found =
+            pods.find({launcher == nullptr ? own.vmi : cluster::full_name(launcher->meta), home});
+        auto& vm = found == pods.end() ? workloads_.emplace_back() : workloads_[found->second];
+        vm.name = own.vmi;
+        vm.role = Role::vm;
+        vm.home = home;
+        vm.vmi = &vmi;
+        vm.launcher = launcher;
+        if (arrival_ == Arrival::migration) {
+            take_protection(own, view_.index().kubevirt() != nullptr, vm);
+            add_obstacles(vm);
+        }
+        render(vm);
+    }
+}
+
+void Model::add_budgets() {
+    const auto& all = objects().scheduling->budgets;
+    std::unordered_multimap<std::string_view, std::size_t> by_namespace;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        if (!protects_one_vm(all[i])) {
+            by_namespace.emplace(all[i].meta.space.view(), i);
+        }
+    }
+    for (auto& one : workloads_) {
+        // A launcher that has migrated away ends without an eviction.
+        if (one.role == Role::stays || one.migrates() || one.pod->deleting) {
+            continue;
+        }
+        for (auto [each, end] = by_namespace.equal_range(one.pod->space); each != end; ++each) {
+            const auto& selector = all[each->second].pods;
+            if (selector && scheduling::matches(*selector, one.pod->labels)) {
+                one.budgets.push_back(each->second);
+            }
+        }
+        std::ranges::sort(one.budgets);
+    }
+}
+
+Guest Model::guest_of(const Workload& vm) const {
+    const auto* node = vm.home == no_node ? nullptr : &objects().nodes[vm.home];
+    Guest guest;
+    guest.vm = cluster::moving_vm(objects(), *vm.vmi, vm.launcher, node);
+    guest.selectors = migration::target_pod(guest.vm);
+    guest.cpu = migration::assumed_guest(guest.vm, guest.selectors, map_);
+    guest.running = cluster::running_cpu_of(objects(), *vm.vmi);
+    guest.priority = vm.launcher == nullptr ? 0 : vm.launcher->priority;
+    guest.failures =
+        failures_.against(*vm.vmi, guest.running == nullptr ? guest.cpu : *guest.running);
+    return guest;
+}
+
+void Model::render(Workload& vm) {
+    const bool migrates = arrival_ == Arrival::migration;
+    const auto guest = migrates ? guest_of(vm) : Guest{};
+    auto target = migrates ? cluster::render_target(view_.index(), *vm.vmi, vm.launcher,
+                                                    guest.selectors, cluster())
+                           : cluster::render_restart(view_, *vm.vmi);
+    vm.may_need_less = target.least != target.pod.requests || !target.perhaps_tolerated.empty() ||
+                       !target.perhaps_asked.empty();
+    target.pod.node_selector.merge(target.also_asked);
+    target.pod.node_selector.merge(target.perhaps_asked);
+    std::ranges::move(target.open, std::back_inserter(vm.doubts));
+    if (target.pod.requests.empty()) {
+        vm.doubts.emplace_back("its resource requests are not known");
+    }
+    vm.next = &rendered_.emplace_back(std::move(target.pod));
+    vm.pod = vm.pod == nullptr ? vm.next : vm.pod;
+    vm.fits = &fits_.fits(*vm.next, migrates ? &guest : nullptr);
+    if (const auto* wishes = view_.index().wishes_of(*vm.vmi)) {
+        vm.preferences = &wishes->preferences;
+    }
+    doubt_volumes(view_, vm);
+}
+
+void Model::add_obstacles(Workload& vm) const {
+    const auto block = [&vm](std::string text, std::string_view fix) {
+        vm.obstacles.push_back(std::move(text));
+        vm.fix = vm.fix.empty() ? std::string{fix} : vm.fix;
+    };
+    for (auto& each : obstacles_.of(*vm.vmi, true)) {
+        if (each.effect == cluster::Obstacle::Effect::doubt) {
+            vm.doubts.push_back(std::move(each.text));
+        } else if (each.effect == cluster::Obstacle::Effect::blocks) {
+            block(std::move(each.text),
+                  each.code == "not-migratable"
+                      ? "stop the VM, or set its evictionStrategy to LiveMigrateIfPossible so that "
+                        "the drain shuts it down"
+                      : "resolve this condition, or stop the VM");
+        }
+    }
+    if (vm.in_drain == cluster::InDrain::awaited) {
+        block(
+            "its eviction strategy is External: the drain waits for another controller",
+            "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");
+    }
+    if (auto why = cluster::why_none_begins(objects()); !why.empty()) {
+        block(std::move(why), "raise the limit on parallel migrations in the KubeVirt object");
+    }
+    if (auto quota = cluster::exceeded_quota(view_.index(), *vm.vmi, vm.launcher)) {
+        block(std::move(quota->text),
+              "raise the ResourceQuota, or stop another VM in the namespace");
+    } else if (cluster::may_exceed_quota(view_.index(), *vm.vmi, vm.launcher)) {
+        vm.doubts.emplace_back("its target pod may exceed a ResourceQuota");
+    }
+    if (vm.vmi->migration && !vm.vmi->migration->completed) {
+        vm.doubts.emplace_back("it is migrating now");
+        vm.may_need_less = true;
+    }
+}
+
+std::vector<migration::Comparison> Model::answers(const Workload& workload, bool drained) const {
+    if (workload.role != Role::vm || arrival_ == Arrival::restart) {
+        return fits_.answers(*workload.next, nullptr, drained);
+    }
+    const auto guest = guest_of(workload);
+    return fits_.answers(*workload.next, &guest, drained);
+}
+
+std::vector<std::string> Model::missing_input() const {
+    std::vector<std::string> out;
+    const auto& read = *objects().scheduling;
+    if (read.pods.empty() || !read.all_pods) {
+        out.emplace_back("the input does not have the cluster's pods");
+    }
+    for (const auto& node : read.with_unread_pods) {
+        out.push_back(fmt::format("a pod on {} cannot be read", node));
+    }
+    if (objects().vmis.empty() && !objects().launchers.empty()) {
+        out.emplace_back("the input has launcher pods but no VMIs");
+    }
+    return out;
+}
+
+bool Model::selects(const scheduling::PodTerm& term, const scheduling::Pod& owner,
+                    const scheduling::Pod& other) const {
+    if (!term.pods || !scheduling::matches(*term.pods, other.labels)) {
+        return false;
+    }
+    if (!term.space_labels) {
+        return term.spaces.empty() ? owner.space == other.space
+                                   : std::ranges::count(term.spaces, other.space) > 0;
+    }
+    const auto& spaces = cluster().spaces;
+    return std::ranges::count(term.spaces, other.space) > 0 || !spaces ||
+           !spaces->contains(other.space) ||
+           scheduling::matches(*term.space_labels, spaces->at(other.space));
+}
+
+}  // namespace scout::rehearsal

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/node_fits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cluster/model/node_state.h"
+#include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/upgrade_answer.h"
+#include "cluster/placement/vm_search.h"
+#include "migration/scheduler/node_marks.h"
+
+namespace scout::rehearsal {
+namespace {
+
+cluster::Objects only_nodes(const cluster::Objects& all) {
+    return {.nodes = all.nodes,
+            .kubevirts = all.kubevirts,
+            .vmis = {},
+            .migrations = {},
+            .launchers = {},
+            .profiles = all.profiles,
+            .configs = all.configs};
+}
+
+cluster::Objects drained_nodes(const cluster::Objects& all,
+                               const std::optional<migration::Profile>& after,
+                               const migration::CpuMap* map) {
+    auto out = only_nodes(all);
+    const auto name = after ? cluster::profile_name(*after) : std::string{};
+    if (after && cluster::find_profile(out, name) == nullptr) {
+        auto& object = out.profiles.emplace_back();
+        object.meta.name = name;
+        object.profile = *after;
+        std::ranges::sort(out.profiles, {}, [](const auto& each) { return each.meta.name; });
+    }
+    for (auto& node : out.nodes) {
+        node.unschedulable = false;
+        std::erase_if(node.taints, [](const auto& taint) {
+            return taint.key == "node.kubernetes.io/unschedulable";
+        });
+        if (after && cluster::is_of_kubevirt(node)) {
+            node.labels = SharedMap{cluster::labels_with_profile(node, *after, map)};
+            node.annotations = SharedMap{{cluster::profile_annotation, std::string_view{name}}};
+        }
+    }
+    return out;
+}
+
+scheduling::Cluster without_pods(const cluster::Objects& nodes, const cluster::Objects& all) {
+    auto out = cluster::scheduling_cluster(*all.scheduling, nodes.nodes, all.namespaces);
+    out.pods.clear();
+    for (auto& node : out.nodes) {
+        node.attached.clear();
+    }
+    return out;
+}
+
+/// The pod without what State checks.
+scheduling::Pod alone(scheduling::Pod pod) {
+    pod.requests.clear();
+    pod.ports.clear();
+    pod.affinity.clear();
+    pod.anti_affinity.clear();
+    pod.spread.clear();
+    return pod;
+}
+
+Fit fit_of(const migration::Comparison& answer) {
+    if (answer.verdict != migration::Verdict::cannot) {
+        return answer.verdict == migration::Verdict::can ? Fit::can : Fit::unknown;
+    }
+    const bool may_be_chosen =
+        answer.gate != migration::Verdict::cannot || cluster::fails_there(answer);
+    return may_be_chosen ? Fit::fails : Fit::no;
+}
+
+void check_guest(const Guest& guest, const kube::Node& node, migration::Comparison& answer) {
+    for (auto& closed : cluster::why_closed(node)) {
+        if (!closed.keys.empty()) {  // The filters check a cordon.
+            migration::refuse(answer, std::move(closed));
+        }
+    }
+    migration::apply(guest.selectors, node.labels, answer);
+}
+
+void doubt_capacity(const cluster::SchedulingView& view, std::size_t at,
+                    migration::Comparison& answer) {
+    const auto& node = view.cluster().nodes[at];
+    const std::string_view why = node.allocatable
+                                     ? view.why_use_unknown(node.name)
+                                     : "the node does not report its allocatable resources";
+    if (!why.empty() && answer.gate != migration::Verdict::cannot) {
+        scheduling::Findings open;
+        scheduling::leave_open(open, std::string{why}, {});
+        add_findings(std::move(open), answer);
+    }
+}
+
+}  // namespace
+
+void add_findings(scheduling::Findings findings, migration::Comparison& answer) {
+    for (auto& finding : findings) {
+        (finding.verdict == migration::Verdict::cannot ? migration::refuse : migration::leave_open)(
+            answer, std::move(finding.reason));
+    }
+}
+
+NodeFits::EmptyNodes::EmptyNodes(cluster::Objects of_nodes, const cluster::SchedulingView& view,
+                                 const migration::CpuMap* map)
+    : objects(std::move(of_nodes)),
+      cluster(without_pods(objects, view.objects())),
+      filters(cluster),
+      classes(objects, map,
+              std::ranges::any_of(view.objects().vmis,
+                                  [](const auto& vmi) { return vmi.tsc_hz.has_value(); })
+                  ? scout::cluster::TscLabels::told_apart
+                  : scout::cluster::TscLabels::ignored) {}
+
+NodeFits::NodeFits(const cluster::SchedulingView& view,
+                   const std::optional<migration::Profile>& after, const migration::CpuMap* map)
+    : view_(view), map_(map) {
+    nodes_.emplace_back(only_nodes(view.objects()), view, map);
+    if (auto drained = drained_nodes(view.objects(), after, map);
+        drained.nodes != view.objects().nodes) {
+        nodes_.emplace_back(std::move(drained), view, map);
+    }
+}
+
+const scheduling::Node& NodeFits::node(std::size_t at, bool drained) const {
+    return nodes(drained).cluster.nodes[at];
+}
+
+std::vector<migration::Comparison> NodeFits::answers(const scheduling::Pod& pod, const Guest* guest,
+                                                     bool drained) const {
+    constexpr auto can = migration::Verdict::can;
+    const auto& all = nodes(drained);
+    std::vector<migration::Comparison> out(all.cluster.nodes.size(),
+                                           {.verdict = can, .gate = can, .truth = can});
+    if (guest != nullptr) {
+        cluster::CpuDemand demand(guest->vm, all.classes, map_);
+        if (guest->running != nullptr) {
+            demand.use_running_cpu(*guest->running, map_);
+        }
+        for (std::size_t i = 0; i < out.size(); ++i) {
+            out[i] = demand.answers[all.classes.class_of(i)];
+            check_guest(*guest, all.objects.nodes[i], out[i]);
+        }
+    }
+    const auto single = alone(pod);
+    const auto filters = all.filters.prepare(single);
+    for (std::size_t i = 0; i < out.size(); ++i) {
+        const bool refused = out[i].gate == migration::Verdict::cannot;
+        add_findings(filters.judge(i, refused ? scheduling::NodeSelector::passed_over
+                                              : scheduling::NodeSelector::judged),
+                     out[i]);
+        doubt_capacity(view_, i, out[i]);
+        if (guest != nullptr) {
+            cluster::refuse_under_pressure(all.objects.nodes[i], guest->priority, out[i]);
+            guest->failures.judge(i, out[i]);
+        }
+    }
+    return out;
+}
+
+std::string NodeFits::shape(const scheduling::Pod& pod, const Guest* guest) {
+    const auto single = alone(pod);
+    auto out = nodes(false).filters.prepare(single).shape();
+    scheduling::add_to_shape(out, pod.node_selector);
+    if (guest == nullptr) {
+        return out;
+    }
+    for (const auto* cpu :
+         {&guest->cpu, guest->running == nullptr ? &guest->cpu : guest->running}) {
+        const auto index = std::ranges::find(cpus_, *cpu) - cpus_.begin();
+        if (std::cmp_equal(index, cpus_.size())) {
+            cpus_.push_back(*cpu);
+        }
+        out += fmt::format("{};", index);
+    }
+    const auto& stock = guest->selectors.stock;
+    const bool failed = !guest->failures.by_node.empty() || guest->failures.elsewhere;
+    return out + fmt::format("{};{};{};{}", guest->priority, stock.impossible.has_value(),
+                             stock.not_told.has_value(), failed ? pod.space + "/" + pod.name : "");
+}
+
+const Fits& NodeFits::fits(const scheduling::Pod& pod, const Guest* guest) {
+    auto& known = by_shape_[shape(pod, guest)];
+    if (known == nullptr) {
+        Fits out;
+        std::ranges::transform(answers(pod, guest, false), std::back_inserter(out[0]), fit_of);
+        out[1] = out[0];
+        if (nodes_.size() > 1) {
+            std::ranges::transform(answers(pod, guest, true), out[1].begin(), fit_of);
+        }
+        known = &*distinct_.insert(std::move(out)).first;
+    }
+    return *known;
+}
+
+}  // namespace scout::rehearsal

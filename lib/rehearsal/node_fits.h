@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster/levels/node_classes.h"
+#include "cluster/placement/failed_migrations.h"
+#include "cluster/scheduler/vm_scheduling.h"
+#include "migration/placement/target_pod.h"
+#include "rehearsal/workload.h"
+
+namespace scout::rehearsal {
+
+/// What a VM's migrations require of a node's labels and CPU. All its migrations require the same:
+/// the first one freezes the selectors, and the guest keeps its CPU.
+struct Guest {
+    migration::MovingVm vm;
+    migration::TargetPod selectors;
+    migration::GuestCpu cpu;
+    const migration::GuestCpu* running = nullptr;  ///< as an agent reports it
+    std::int64_t priority = 0;
+    cluster::FailureEvidence failures = {};
+};
+
+/// Checks all that does not depend on other pods. Refers to the view and the map.
+class NodeFits {
+public:
+    NodeFits(const cluster::SchedulingView& view, const std::optional<migration::Profile>& after,
+             const migration::CpuMap* map);
+
+    /// The node before its drain, or after it.
+    [[nodiscard]] const scheduling::Node& node(std::size_t at, bool drained) const;
+    /// For each node. `guest` is null unless the pod is a migration's target.
+    [[nodiscard]] std::vector<migration::Comparison> answers(const scheduling::Pod& pod,
+                                                             const Guest* guest,
+                                                             bool drained) const;
+    /// The same without the reasons. Equal results have the same address.
+    [[nodiscard]] const Fits& fits(const scheduling::Pod& pod, const Guest* guest);
+
+private:
+    /// All nodes in one of the two conditions, without pods.
+    struct EmptyNodes {
+        EmptyNodes(cluster::Objects of_nodes, const cluster::SchedulingView& view,
+                   const migration::CpuMap* map);
+
+        cluster::Objects objects;
+        scheduling::Cluster cluster;
+        scheduling::Filters filters;
+        cluster::NodeClasses classes;
+    };
+
+    [[nodiscard]] const EmptyNodes& nodes(bool drained) const {
+        return drained ? nodes_.back() : nodes_.front();
+    }
+    [[nodiscard]] std::string shape(const scheduling::Pod& pod, const Guest* guest);
+
+    const cluster::SchedulingView& view_;
+    const migration::CpuMap* map_;
+    std::deque<EmptyNodes> nodes_;  ///< one only if a drain changes no node
+    std::vector<migration::GuestCpu> cpus_;
+    std::set<Fits> distinct_;
+    std::map<std::string, const Fits*> by_shape_;
+};
+
+/// Adds the scheduler's findings to an answer.
+void add_findings(scheduling::Findings findings, migration::Comparison& answer);
+
+}  // namespace scout::rehearsal

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/rolling_drain.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cluster/model/find_vmi.h"
+#include "cluster/model/name_list.h"
+#include "cluster/policy/migration_numbers.h"
+#include "rehearsal/blockers.h"
+#include "rehearsal/state.h"
+
+namespace scout::rehearsal {
+namespace {
+
+/// Gives the migrations their start times within KubeVirt's limits, and the step its duration.
+void set_times(const cluster::MoveLimits& limits, Step& step) {
+    const auto slots = [&step](unsigned limit) {
+        const auto count =
+            std::max<std::size_t>(std::min<std::size_t>(limit, step.migrations.size()), 1);
+        return std::vector<std::int64_t>(count, step.start_seconds);
+    };
+    auto in_cluster = slots(limits.in_cluster);
+    std::map<std::string, std::vector<std::int64_t>> outbound;
+    for (auto& each : step.migrations) {
+        auto& of_node = *std::ranges::min_element(
+            outbound.try_emplace(each.source, slots(limits.outbound)).first->second);
+        auto& of_cluster = *std::ranges::min_element(in_cluster);
+        each.start_seconds = std::max(of_node, of_cluster);
+        of_node = of_cluster = each.start_seconds + each.seconds.value_or(0);
+        step.seconds = std::max(step.seconds, of_node - step.start_seconds);
+    }
+}
+
+class RollingDrain {
+public:
+    RollingDrain(const Model& model, Reasons reasons)
+        : model_(model),
+          budgets_(model.objects().scheduling->budgets),
+          state_(model),
+          explains_(reasons == Reasons::find) {
+        allowed_.reserve(budgets_.size());
+        for (const auto& budget : budgets_) {
+            allowed_.push_back(budget.allowed.value_or(0));
+        }
+        for (std::size_t i = 0; i < model.workloads().size(); ++i) {
+            if (workload(i).role == Role::rescheduled && workload(i).home == no_node) {
+                pending_.push_back(i);
+            }
+        }
+    }
+
+    void drain(const std::vector<std::size_t>& nodes) {
+        step_ = {};
+        step_.start_seconds = out_.seconds;
+        for (const auto node : nodes) {
+            state_.cordon(node);
+            step_.nodes.push_back(model_.node_name(node));
+        }
+        auto left = leaving(nodes);
+        // An eviction that is refused is retried, and one pod's departure can free another.
+        while (std::erase_if(left, [this](std::size_t each) { return evict(each); }) +
+                   retry_pending() >
+               0) {
+        }
+        for (const auto each : left) {
+            workload(each).migrates() ? report_vm(each) : report_budget(each);
+        }
+        for (const auto each : pending_) {
+            if (workload(each).home != no_node) {
+                step_.pending_pods.push_back(workload(each).name);
+            }
+        }
+        for (const auto node : nodes) {
+            state_.reopen(node, std::ranges::none_of(left, [this, node](std::size_t each) {
+                              return state_.node_of(each) == node;
+                          }));
+        }
+        retry_pending();
+        set_times(cluster::move_limits(cluster::kubevirt_in_force(model_.objects().kubevirts)),
+                  step_);
+        out_.seconds += step_.seconds;
+        out_.verdict = worse(out_.verdict, step_.verdict);
+        out_.steps.push_back(std::move(step_));
+    }
+
+    [[nodiscard]] Rehearsal take() {
+        unknowns_.append_to(out_.unknowns);
+        if (!lost_.empty()) {
+            auto text =
+                "the drain deletes pods that have no controller (kubectl drain needs --force): " +
+                cluster::first_names(lost_, 3);
+            out_.warnings.push_back(
+                {.code = "pod-lost", .subjects = std::move(lost_), .text = std::move(text)});
+        }
+        return std::move(out_);
+    }
+
+private:
+    [[nodiscard]] const Workload& workload(std::size_t index) const {
+        return model_.workloads()[index];
+    }
+
+    /// Other pods come first, because they are replaced sooner. The nodes' VMs take turns.
+    [[nodiscard]] std::vector<std::size_t> leaving(const std::vector<std::size_t>& nodes) const {
+        std::vector<std::pair<std::size_t, std::size_t>> turns;
+        for (const auto node : nodes) {
+            std::size_t vms = 0;
+            for (const auto each : state_.on(node)) {
+                if (workload(each).role != Role::stays) {
+                    turns.emplace_back(workload(each).migrates() ? ++vms : 0, each);
+                }
+            }
+        }
+        std::ranges::sort(turns);
+        std::vector<std::size_t> out(turns.size());
+        std::ranges::transform(turns, out.begin(), [](const auto& each) { return each.second; });
+        return out;
+    }
+
+    void doubt(const Workload& one, const std::string& reason) {
+        unknowns_.add(one.name, reason);
+        step_.verdict = worse(step_.verdict, Verdict::unknown);
+    }
+
+    void doubt_node(std::size_t index, std::size_t node) {
+        // Similar pods have the same reason, and finding it is slow.
+        auto& reason = node_doubts_[workload(index).fits];
+        if (explains_ && reason.empty()) {
+            reason = "a target cannot be checked, for example " + explain_node(state_, index, node);
+        }
+        doubt(workload(index), reason);
+    }
+
+    bool evict(std::size_t index) {
+        const auto& one = workload(index);
+        if (one.migrates()) {
+            return migrate(index);
+        }
+        if (!take_from_budget(one)) {
+            return false;
+        }
+        if (one.role == Role::vm) {
+            out_.shutdowns.push_back(
+                {.vmi = one.name,
+                 .node = model_.node_name(state_.node_of(index)),
+                 .reason =
+                     fmt::format("its eviction strategy is {}{}", one.strategy,
+                                 one.strategy == "None" ? "" : ", and it is not live-migratable")});
+        } else if (one.object != nullptr && !one.object->launcher && !one.pod->deleting) {
+            if (one.role == Role::vanishes) {
+                lost_.push_back(one.name);
+            }
+            if (!model_.objects().scheduling->knows_budgets && budgets_.empty()) {
+                doubt(one,
+                      "PodDisruptionBudgets are missing from the input; allow listing them, or use "
+                      "a dump from scoutctl collect");
+            }
+        }
+        state_.move(index, no_node);
+        if (one.role == Role::rescheduled && !reschedule(index)) {
+            pending_.push_back(index);
+        }
+        return true;
+    }
+
+    /// As the eviction API does it.
+    bool take_from_budget(const Workload& one) {
+        if (one.budgets.size() != 1) {
+            return one.budgets.empty();
+        }
+        const auto& budget = budgets_[one.budgets[0]];
+        auto& allowed = allowed_[one.budgets[0]];
+        if (!budget.allowed) {
+            return false;
+        }
+        if (!one.is_ready()) {
+            return budget.evicts_unhealthy || allowed >= 0;
+        }
+        if (allowed <= 0) {
+            return false;
+        }
+        --allowed;
+        return true;
+    }
+
+    bool reschedule(std::size_t index) {
+        const auto& one = workload(index);
+        const auto target = schedule(state_, index);
+        if (target.fit == Fit::no) {
+            return false;
+        }
+        if (!one.budgets.empty() && target.fit != Fit::can) {
+            doubt_node(index, target.node);
+        }
+        if (!one.budgets.empty() && one.is_ready()) {
+            ++allowed_[one.budgets[0]];
+        }
+        state_.move(index, target.node);
+        return true;
+    }
+
+    std::size_t retry_pending() {
+        return std::erase_if(pending_, [this](std::size_t each) { return reschedule(each); });
+    }
+
+    bool migrate(std::size_t index) {
+        const auto& vm = workload(index);
+        const auto target = vm.obstacles.empty() ? schedule(state_, index) : Candidate{};
+        if (target.fit > Fit::unknown) {
+            return false;
+        }
+        if (target.fit == Fit::unknown) {
+            doubt_node(index, target.node);
+        }
+        for (const auto& reason : vm.doubts) {
+            doubt(vm, reason);
+        }
+        step_.migrations.push_back({.vmi = vm.name,
+                                    .source = model_.node_name(state_.node_of(index)),
+                                    .target = model_.node_name(target.node),
+                                    .start_seconds = 0,
+                                    .seconds = vm.seconds});
+        state_.move(index, target.node);
+        return true;
+    }
+
+    void block(Blocker blocker) {
+        blocker.step = out_.steps.size();
+        out_.blockers.push_back(std::move(blocker));
+        step_.verdict = Verdict::blocks;
+    }
+
+    void report_vm(std::size_t index) {
+        const auto& vm = workload(index);
+        const auto source = state_.node_of(index);
+        Blocker blocker{.vmi = vm.name,
+                        .node = model_.node_name(source),
+                        .reasons = vm.obstacles,
+                        .fix = vm.fix};
+        if (explains_ && vm.obstacles.empty()) {
+            if (const auto target = schedule(state_, index); target.fit == Fit::fails) {
+                blocker.reasons = {"the scheduler prefers a node where the migration fails",
+                                   explain_node(state_, index, target.node)};
+                blocker.fix = fmt::format(
+                    "migrate the VM to a compatible node first, keep it off {} with a node "
+                    "affinity, or stop it",
+                    model_.node_name(target.node));
+            } else {
+                blocker = explain_no_node(state_, index, source);
+                blocker.fix = blocker.fix.empty() ? "stop the VM before the drain" : blocker.fix;
+            }
+        }
+        if (vm.in_drain == cluster::InDrain::unknown) {
+            doubt(vm,
+                  "it cannot migrate, and its eviction strategy is not known without the KubeVirt "
+                  "object");
+        } else if (vm.may_need_less && vm.obstacles.empty()) {
+            doubt(vm,
+                  "no target was found, but the requirements of its next launcher pod are not "
+                  "certain");
+        } else {
+            block(std::move(blocker));
+        }
+    }
+
+    void report_budget(std::size_t index) {
+        const auto& one = workload(index);
+        const auto& budget = budgets_[one.budgets[0]];
+        const auto name = cluster::full_name(budget.meta);
+        Blocker blocker{
+            .vmi = one.name,
+            .node = model_.node_name(state_.node_of(index)),
+            .reasons = {fmt::format("PodDisruptionBudget {} allows no further disruption", name)},
+            .fix = fmt::format("relax PodDisruptionBudget {}, or add a replica", name)};
+        const auto waiting = std::ranges::find_if(pending_, [this, &one](std::size_t each) {
+            return workload(each).budgets == one.budgets;
+        });
+        if (one.budgets.size() > 1) {
+            blocker.reasons = {
+                fmt::format("PodDisruptionBudgets {} and {} both select the pod, so the API server "
+                            "refuses to evict it",
+                            name, cluster::full_name(budgets_[one.budgets[1]].meta))};
+            blocker.fix =
+                "change the selectors so that only one PodDisruptionBudget selects the pod";
+        } else if (!budget.allowed) {
+            doubt(one, fmt::format("PodDisruptionBudget {} has no status", name));
+            return;
+        } else if (waiting != pending_.end()) {
+            blocker.reasons.push_back(fmt::format("pod {} fits no node", workload(*waiting).name));
+            blocker.fix = fmt::format(
+                "relax PodDisruptionBudget {}, or add a node for the pending pod", name);
+        }
+        if (one.role != Role::vm) {
+            blocker.pod = std::exchange(blocker.vmi, {});
+        }
+        block(std::move(blocker));
+    }
+
+    const Model& model_;
+    const std::vector<cluster::DisruptionBudget>& budgets_;
+    State state_;
+    bool explains_;
+    std::vector<std::int64_t> allowed_;  ///< evictions, by budget
+    std::vector<std::size_t> pending_;
+    std::vector<std::string> lost_;
+    std::map<const Fits*, std::string> node_doubts_;
+    Unknowns unknowns_;
+    Step step_;
+    Rehearsal out_;
+};
+
+}  // namespace
+
+Rehearsal simulate(const Model& model, const Steps& steps, Reasons reasons) {
+    RollingDrain drain(model, reasons);
+    for (const auto& nodes : steps) {
+        drain.drain(nodes);
+    }
+    return drain.take();
+}
+
+}  // namespace scout::rehearsal

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/evacuation/drain_plan.h"
+#include "cluster/scheduler/scheduling_objects.h"
+#include "migration/scheduler/cluster.h"
+
+namespace scout::rehearsal {
+
+namespace scheduling = migration::scheduling;
+
+/// Nodes are indexes in Objects::nodes.
+inline constexpr std::size_t no_node = std::numeric_limits<std::size_t>::max();
+
+/// Whether a node accepts a pod, from best to worst.
+enum class Fit : std::uint8_t {
+    can,
+    unknown,
+    fails,  ///< the scheduler may choose the node, but the migration fails there
+    no,
+};
+
+/// A pod's fit on each node, apart from other pods: before the node's drain and after it.
+using Fits = std::array<std::vector<Fit>, 2>;
+
+/// What a drain does with a pod.
+enum class Role : std::uint8_t {
+    stays,        ///< a DaemonSet's pod or a mirror pod
+    vanishes,     ///< nothing replaces it
+    rescheduled,  ///< its controller replaces it
+    vm,
+};
+
+/// A VM or another pod.
+struct Workload {
+    std::string name;
+    Role role = Role::vanishes;
+    std::size_t home = no_node;
+    const scheduling::Pod* pod = nullptr;               ///< as it is now
+    const scheduling::Pod* next = nullptr;              ///< its replacement or target pod
+    const cluster::ScheduledPod* object = nullptr;      ///< null for a rendered launcher
+    const cluster::Preferences* preferences = nullptr;  ///< may be null
+    const Fits* fits = nullptr;                         ///< null unless it can be placed again
+    std::vector<std::size_t> budgets = {};              ///< indexes in SchedulingObjects::budgets
+
+    // Of VMs only.
+    const kube::Vmi* vmi = nullptr;
+    const kube::LauncherPod* launcher = nullptr;
+    cluster::InDrain in_drain = cluster::InDrain::moved;
+    std::string strategy = {};
+    std::optional<std::int64_t> seconds = std::nullopt;  ///< of one migration
+    std::vector<std::string> obstacles = {};             ///< they hold for every node
+    std::string fix = {};                                ///< for the obstacles
+    std::vector<std::string> doubts = {};                ///< why no node is certain
+    bool may_need_less = false;  ///< `next` may be stricter than the real target pod
+
+    [[nodiscard]] bool migrates() const {
+        return role == Role::vm && in_drain != cluster::InDrain::shut_down;
+    }
+    [[nodiscard]] bool is_ready() const { return object == nullptr || object->ready; }
+};
+
+}  // namespace scout::rehearsal
