@@ -52,11 +52,14 @@ bool is_plugin(std::string_view program) {
 
 Result<Format> format_of(const Settings& settings, const CommandInfo& command) {
     const auto text = settings.output.value_or("table");
-    if (text != "name" && text != "junit") {
+    if (text == "html" && command.has_html) {
+        return Format::html;
+    }
+    if (text != "name" && text != "junit" && text != "html") {
         return parse_format(text);
     }
     const auto format = text == "name" ? Format::name : Format::junit;
-    if (command.extra_format != format) {
+    if (text == "html" || command.extra_format != format) {
         return fail(Errc::invalid,
                     fmt::format("{} does not support -o {}; use table, wide, json or yaml",
                                 command.name, text));

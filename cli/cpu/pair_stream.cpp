@@ -48,6 +48,7 @@ std::string PairStream::head(const std::vector<DocumentState>& documents) const 
             return yaml_head(documents);
         case Format::name:
         case Format::junit:
+        case Format::html:
         case Format::table:
         case Format::wide:
             break;
@@ -66,6 +67,7 @@ std::string PairStream::pair(const PairAnswer& answer) {
             return (first ? "\n" : "") + to_yaml_text(json::array{pair_json(answer)});
         case Format::name:
         case Format::junit:
+        case Format::html:
         case Format::table:
         case Format::wide:
             break;
@@ -81,6 +83,7 @@ std::string PairStream::tail() const {
             return pairs_ == 0 ? " []\n" : "";
         case Format::name:
         case Format::junit:
+        case Format::html:
         case Format::table:
         case Format::wide:
             break;

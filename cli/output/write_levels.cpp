@@ -270,6 +270,7 @@ void write_levels(const LevelsAnswer& answer, Format format, const TableStyle& s
             return;
         case Format::name:
         case Format::junit:
+        case Format::html:
         case Format::table:
         case Format::wide:
             write_tables(answer, style, sink);

@@ -161,8 +161,9 @@ void Commands::add_layer_option(CLI::App& command) const {
 
 void Commands::add_global_options() const {
     auto& flags = common_->flags;
-    app_->add_option("-o,--output", flags.output,
-                     "output format; lists also have name, and preflight has junit")
+    app_->add_option(
+            "-o,--output", flags.output,
+            "output format; lists also have name, preflight junit, and check junit and html")
         ->type_name("table|wide|json|yaml");
     app_->add_flag("--no-headers", common_->no_headers, "print tables without their header");
     add_namespace_option(*app_);

@@ -201,6 +201,7 @@ public:
                 return write("---\n" + to_yaml_text(to_json(event)));
             case Format::name:
             case Format::junit:
+            case Format::html:
             case Format::table:
             case Format::wide:
                 break;
@@ -208,6 +209,8 @@ public:
         return write(to_table(event, style()) + "\n");
     }
 
+    /// The objects that the answer needs and lacks.
+    [[nodiscard]] Gaps input_gaps() const;
     /// For an answer that holds whichever nodes there are.
     void ignore_missing_nodes();
     /// For an answer that no further object could change.
@@ -232,8 +235,6 @@ private:
     [[nodiscard]] std::string below_verdict(std::string text, std::string_view unwrapped,
                                             std::string_view warning) const;
 
-    /// The objects that the answer needs and lacks.
-    [[nodiscard]] Gaps input_gaps() const;
     /// The gaps that could change an answer with this exit code.
     [[nodiscard]] Gaps gaps_for(int code) const;
 

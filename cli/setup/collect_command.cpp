@@ -30,7 +30,7 @@ struct CollectOptions {
 
 Status check_collect_options(const CollectOptions& options, const DumpRequest& input) {
     constexpr auto formats =
-        std::to_array<std::string_view>({"json", "yaml", "wide", "table", "name", "junit",
+        std::to_array<std::string_view>({"json", "yaml", "wide", "table", "name", "junit", "html",
                                          "jsonpath", "go-template", "custom-columns"});
     const auto word = options.file.substr(0, options.file.find('='));
     if (std::ranges::count(formats, word) > 0) {

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/result.h"
+#include "check/check.h"
+#include "cli/session/session.h"
+
+namespace scout::cli {
+
+using CheckInput = check::Input;
+using check::Report;
+
+/// Reads the cluster or the dump, and evaluates it; check::examine() makes the report. Call it once
+/// for each session, which must outlive the result. Like Session::fleet(), it may replace the
+/// process with scoutctl-fleet, so call it before printing.
+[[nodiscard]] Result<CheckInput> read_check_input(Session& session);
+
+}  // namespace scout::cli

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/placement/vm_reach.h"
+#include "cluster/source/dump.h"
+#include "cluster/source/records.h"
+#include "fleet/answers.h"
+#include "migration/cpu/cpu_map.h"
+#include "migration/diagnosis/printed_commands.h"
+#include "migration/diagnosis/stuck.h"
+#include "rehearsal/rehearsal.h"
+
+namespace scout::check {
+
+/// The answers that the findings are made from. They cover the whole cluster, also with `ns`.
+struct Input {
+    cluster::Dump dump;
+    cluster::RecordDump records;
+    const migration::CpuMap* map = nullptr;  ///< may be null; must outlive the input
+    std::string ns;                          ///< limits the findings about VMs; empty: all
+    migration::PrintedCommands commands;
+    std::vector<std::string> missing;  ///< input that could not be read, one sentence each
+
+    cluster::ClusterReach reach;
+    fleet::ProtectionListing protection;
+    fleet::PressureListing pressure;
+    fleet::LabelCheckAnswer labels;
+    std::vector<migration::StuckAnswer> stuck;
+    rehearsal::Rehearsal drain;    ///< of all nodes, one at a time
+    rehearsal::Failover failover;  ///< the loss of each node
+};
+
+}  // namespace scout::check

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/describe/class.hpp>
+
+/// The answer of `scoutctl check`. Member names are the JSON keys (docs/json.md).
+namespace scout::check {
+
+/// The most serious comes first.
+enum class Severity : std::uint8_t {
+    error,    ///< a drain hangs, a migration fails, or a VM is about to be stopped
+    unknown,  ///< something could not be checked
+    warning,  ///< VMs are at risk
+    info,
+};
+[[nodiscard]] std::string_view to_string(Severity severity) noexcept;
+
+struct Finding {
+    std::string code;
+    Severity severity = Severity::error;
+    /// "vmi/NAMESPACE/NAME", "node/NAME" or "migrationpolicy/NAME"; empty for the whole cluster.
+    std::vector<std::string> subjects;
+    std::string text;
+    std::string fix;
+};
+BOOST_DESCRIBE_STRUCT(Finding, (), (code, severity, subjects, text, fix))
+
+struct Report {
+    std::int64_t schema = 1;
+    std::vector<Finding> findings;  ///< the most harmful first
+};
+BOOST_DESCRIBE_STRUCT(Report, (), (schema, findings))
+
+}  // namespace scout::check
