@@ -31,6 +31,6 @@ scout_library(aggregator GRPC
         runtime/cluster_objects.cpp runtime/leader_call.cpp runtime/live_settings.cpp runtime/loop_share.cpp
         runtime/pod_admission.cpp
     PUBLIC scout::base scout::migration scout::documents scout::cluster scout::kube scout::wire
-        scout::daemon_grpc scout::fleet scout::preflight scout::wire_fleet
+        scout::check scout::daemon_grpc scout::fleet scout::preflight scout::wire_fleet
     PRIVATE Boost::json simdjson::simdjson)
 scout_program(virt-scout-aggregator GRPC SOURCES main.cpp LINK scout::aggregator)

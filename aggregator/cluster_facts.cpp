@@ -54,6 +54,7 @@ ClusterFacts ClusterSide::facts() const {
     facts.agents_certified = parts_->agents.count();
     if (parts_->protection != nullptr) {
         facts.protection = parts_->protection->counts();
+        facts.findings = parts_->protection->findings();
     }
     facts.placement = parts_->placement.counters();
     facts.grace = parts_->grace.counters();

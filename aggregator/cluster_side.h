@@ -102,6 +102,7 @@ struct ClusterFacts {
     std::size_t history_bytes = 0;
     kube::EventRecorderCounters events;
     std::optional<ProtectionCount::Counts> protection;  ///< none: not counted here
+    ProtectionCount::FindingCounts findings;
     std::uint64_t crowded_out = 0;  ///< questions for whose bodies there was no room
 };
 

@@ -263,6 +263,23 @@ void add_protection(const std::optional<ProtectionCount::Counts>& counts,
                         counts->at(static_cast<std::size_t>(ProtectionVerdict::guarded))));
 }
 
+void add_findings(const ProtectionCount::FindingCounts& counts, std::vector<MetricFamily>& out) {
+    if (counts.empty()) {
+        return;
+    }
+    auto findings = family("virt_scout_check_findings",
+                           "Subjects with a finding of scoutctl check, by code and severity.",
+                           MetricType::Gauge, {});
+    for (const auto& [code, count] : counts) {
+        const auto info = check::info_of(code);
+        auto& metric = findings.metric.emplace_back();
+        metric.label = {{"code", std::string{info.name}},
+                        {"severity", std::string{to_string(info.severity)}}};
+        metric.gauge.value = static_cast<double>(count);
+    }
+    out.push_back(std::move(findings));
+}
+
 void add_events(const kube::EventRecorderCounters& events, std::vector<MetricFamily>& out) {
     out.push_back(family("virt_scout_events_total", "Kubernetes Events, by result of writing them.",
                          MetricType::Counter,
@@ -335,6 +352,7 @@ void add_cluster(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
     add_relief(facts.relief, out);
     add_cause_metrics(facts, out);
     add_protection(facts.protection, out);
+    add_findings(facts.findings, out);
     add_certificates(facts, out);
 }
 

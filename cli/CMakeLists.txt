@@ -5,6 +5,7 @@ scout_library(cli
         app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp
         backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
+        check/check_input.cpp check/check_output.cpp
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
         diagnosis/cause_text.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
@@ -23,7 +24,7 @@ scout_library(cli
         session/session_objects.cpp session/session_output.cpp
         setup/doctor_input.cpp
         ${commands}
-    PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
+    PUBLIC scout::base scout::migration scout::documents scout::fleet scout::check scout::rehearsal Boost::json
     PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -11,6 +13,8 @@
 #include "aggregator/runtime/kubevirts.h"
 #include "aggregator/runtime/policies.h"
 #include "base/logging.h"
+#include "check/check.h"
+#include "fleet/pressure_status.h"
 
 namespace scout::aggregator {
 namespace {
@@ -22,19 +26,28 @@ constexpr std::chrono::milliseconds work_limit = 60s;
 /// Of the time that a count takes; so it takes half a percent of a core.
 constexpr int pause_factor = 200;
 
+struct MomentCounts {
+    ProtectionCount::Counts verdicts{};
+    ProtectionCount::FindingCounts findings;
+};
+
 /// The objects of one moment, for the pool.
 struct Moment {
     template <class T>
     using Pointers = std::vector<std::shared_ptr<const T>>;
 
-    Moment(const ClusterObjects& objects, const Registry* registry)
-        : kubevirts(kubevirts_of(objects.kubevirts)),
+    Moment(const ClusterObjects& objects, const Registry* registry, WallTime time)
+        : now(time),
+          has_migrations(objects.migrations.readable()),
+          kubevirts(kubevirts_of(objects.kubevirts)),
           config(objects.configs.find({}, kube::ScoutConfig::name_in_force)),
           plugin(objects.plugins.find({}, cluster::hook_plugin_name)) {
         take(objects.vmis, vmis);
         take(objects.launchers, launchers);
         take(objects.namespaces, namespaces);
         take(objects.nodes, nodes);
+        take(objects.migrations, migrations);
+        take(objects.policies, policy_objects);
         policies = lasting_policies_of(objects.policies);
         if (registry != nullptr) {
             take_kubelets(*registry);
@@ -55,8 +68,12 @@ struct Moment {
         informer.each([&out](const auto& object) { out.push_back(object); });
     }
 
-    [[nodiscard]] ProtectionCount::Counts count() const;
+    [[nodiscard]] MomentCounts count() const;
+    [[nodiscard]] ProtectionCount::FindingCounts count_findings(check::Input input) const;
+    [[nodiscard]] std::vector<kube::Migration> migrations_of_failed_vms() const;
 
+    WallTime now;
+    bool has_migrations;
     std::vector<kube::KubeVirt> kubevirts;
     std::shared_ptr<const kube::ScoutConfig> config;
     std::shared_ptr<const kube::Plugin> plugin;
@@ -65,10 +82,60 @@ struct Moment {
     Pointers<kube::LauncherPod> launchers;
     Pointers<kube::LabelledObject> namespaces;
     Pointers<kube::Node> nodes;
+    Pointers<kube::Migration> migrations;
+    Pointers<kube::MigrationPolicy> policy_objects;
     cluster::KubeletWords kubelets;
 };
 
-ProtectionCount::Counts Moment::count() const {
+std::vector<kube::Migration> Moment::migrations_of_failed_vms() const {
+    std::set<std::pair<std::string_view, std::string_view>> failed;
+    for (const auto& each : migrations) {
+        if (each->phase == "Failed") {
+            failed.emplace(each->meta.space.view(), each->vmi_name.view());
+        }
+    }
+    std::vector<kube::Migration> out;
+    for (const auto& each : migrations) {
+        if (failed.contains({each->meta.space.view(), each->vmi_name.view()})) {
+            out.push_back(*each);
+        }
+    }
+    return out;
+}
+
+/// `input` has the protection of the VMs.
+ProtectionCount::FindingCounts Moment::count_findings(check::Input input) const {
+    using check::Code;
+    auto& objects = input.dump.objects;
+    input.dump.moment = now;
+    objects.kubevirts = kubevirts;
+    objects.migrations = migrations_of_failed_vms();
+    if (config != nullptr) {
+        objects.configs.push_back(*config);
+    }
+    objects.policies.reserve(policy_objects.size());
+    for (const auto& policy : policy_objects) {
+        objects.policies.push_back(*policy);
+    }
+    input.pressure.nodes.reserve(nodes.size());
+    for (const auto& node : nodes) {
+        input.pressure.nodes.push_back(fleet::pressure_node(*node));
+    }
+    ProtectionCount::FindingCounts counts{{Code::node_under_pressure, 0},
+                                          {Code::protection_off, 0},
+                                          {Code::vm_unprotected, 0},
+                                          {Code::policy_ineffective, 0}};
+    if (has_migrations) {
+        counts.emplace(Code::migration_failing, 0);
+    }
+    const auto report = check::examine(input);
+    for (auto& [code, count] : counts) {
+        count = check::count_subjects(report, code);
+    }
+    return counts;
+}
+
+MomentCounts Moment::count() const {
     const cluster::ProtectionRules rules(cluster::kubevirt_in_force(kubevirts), config.get(),
                                          plugin.get(), policies);
     cluster::VmNeighbours neighbours(&kubelets);
@@ -85,13 +152,15 @@ ProtectionCount::Counts Moment::count() const {
         neighbours.add(*node);
     }
     ProtectionCount::Counts counts{};
+    check::Input input;
     for (const auto& vmi : vmis) {
         if (cluster::is_running(*vmi)) {
-            const auto verdict = rules.judge(*vmi, neighbours.of(*vmi)).answer.verdict;
-            ++counts.at(static_cast<std::size_t>(verdict));
+            const auto& vm =
+                input.protection.vms.emplace_back(rules.judge(*vmi, neighbours.of(*vmi)));
+            ++counts.at(static_cast<std::size_t>(vm.answer.verdict));
         }
     }
-    return counts;
+    return {.verdicts = counts, .findings = count_findings(std::move(input))};
 }
 
 }  // namespace
@@ -105,6 +174,7 @@ ProtectionCount::ProtectionCount(const asio::any_io_executor& loop, ClusterObjec
     };
     mark(objects.vmis);
     mark(objects.launchers);
+    mark(objects.migrations);
     mark(objects.namespaces);
     mark(objects.nodes);
     mark(objects.policies);
@@ -140,6 +210,7 @@ Task<> ProtectionCount::run() {
 Task<> ProtectionCount::turn() {
     if (!may_count()) {
         counts_.reset();
+        findings_.clear();
         changed_ = true;
         co_return;
     }
@@ -148,15 +219,16 @@ Task<> ProtectionCount::turn() {
         co_return;
     }
     changed_ = false;
-    auto moment = std::make_shared<const Moment>(objects_, registry_);
-    auto work = [moment]() -> Result<Counts> { return moment->count(); };
+    auto moment = std::make_shared<const Moment>(objects_, registry_, clock_.wall());
+    auto work = [moment]() -> Result<MomentCounts> { return moment->count(); };
     moment.reset();
     const auto counted = co_await offload(pool_, work_limit, std::move(work));
     const auto ended = clock_.steady();
     not_before_ =
         ended + std::max<SteadyTime::duration>(count_every, (ended - began) * pause_factor);
     if (counted) {
-        counts_ = *counted;
+        counts_ = counted->verdicts;
+        findings_ = counted->findings;
         co_return;
     }
     changed_ = true;

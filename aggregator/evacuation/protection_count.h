@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
 
 #include <boost/asio/any_io_executor.hpp>
@@ -16,6 +17,7 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/result.h"
+#include "check/codes.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "migration/evacuation/vm_protection.h"
 
@@ -24,7 +26,8 @@ namespace scout::aggregator {
 /// How many of the VMs that run would be moved if their nodes told their launchers to stop, and how
 /// many would not for which reason. Counted anew after changes, all at once and in the pool: every
 /// ten seconds, and less often where there are so many VMs that it would take more than half a
-/// percent of a core. Only the leader counts.
+/// percent of a core. Only the leader counts. The same pass counts those findings of
+/// `scoutctl check` that need neither all pods nor a simulation.
 ///
 /// Loop thread. Everything that the constructor takes by reference must outlive it; it adds
 /// handlers to the informers, which run elsewhere.
@@ -32,6 +35,8 @@ class ProtectionCount {
 public:
     /// By migration::ProtectionVerdict.
     using Counts = std::array<std::size_t, migration::protection_verdicts>;
+    /// The number of subjects by code; a finding about the whole cluster counts as one.
+    using FindingCounts = std::map<check::Code, std::size_t>;
 
     ProtectionCount(const asio::any_io_executor& loop, ClusterObjects& objects,
                     std::function<bool()> leads, BlockingPool& pool, const Clock& clock);
@@ -44,6 +49,8 @@ public:
 
     /// As of the last count; none: not counted yet, or another process leads.
     [[nodiscard]] const std::optional<Counts>& counts() const noexcept { return counts_; }
+    /// Empty while counts() is.
+    [[nodiscard]] const FindingCounts& findings() const noexcept { return findings_; }
 
     static constexpr std::chrono::milliseconds count_every{10'000};
 
@@ -60,6 +67,7 @@ private:
     bool changed_ = true;
     std::optional<SteadyTime> not_before_;
     std::optional<Counts> counts_;
+    FindingCounts findings_;
 };
 
 }  // namespace scout::aggregator

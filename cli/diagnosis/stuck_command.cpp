@@ -11,6 +11,7 @@
 #include <boost/json/object.hpp>
 #include <fmt/format.h>
 
+#include "cli/diagnosis/migrations_read.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/time_option.h"
 #include "cli/output/json_parts.h"
@@ -21,7 +22,6 @@
 #include "cli/session/printed_commands.h"
 #include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/model/find_vmi.h"
-#include "kube/client/resource.h"
 
 namespace scout::cli {
 namespace {
@@ -210,14 +210,6 @@ std::string stuck_table(const StuckList& list, const TableStyle& style) {
     return list.rows.empty()
                ? headline
                : headline + "\n" + stuck_rows(list, style) + stuck_advice(list, style);
-}
-
-/// Whether the absence of a migration means that there is none.
-bool migrations_were_read(const cluster::RecordDump& dump) {
-    const auto kind = kube::display_name(kube::resources::migrations());
-    const bool is_live = dump.files == 0;
-    return !dump.records.moves.empty() || dump.kinds.contains("VirtualMachineInstanceMigration") ||
-           (is_live && std::ranges::count(dump.left_out, kind, &cluster::LeftOut::place) == 0);
 }
 
 int show_stuck_names(Session& session, const StuckList& list, const NameFilter& filter) {

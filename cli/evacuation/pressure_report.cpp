@@ -17,6 +17,7 @@
 #include "base/text/duration.h"
 #include "cli/listing/listing.h"
 #include "cli/output/prose.h"
+#include "fleet/pressure_status.h"
 #include "migration/core/feature_set.h"
 #include "migration/pressure/eviction_order.h"
 #include "migration/pressure/forecast_text.h"
@@ -24,40 +25,13 @@
 namespace scout::cli {
 namespace {
 
+using fleet::PressureStatus;
 using migration::EvictionLine;
 using migration::PressureLine;
 using migration::PressureReport;
 using migration::PressureSignal;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-enum class PressureStatus : std::uint8_t { normal, warning, pressure, unknown };
-
-PressureStatus pressure_status(const PressureNode& node) {
-    const auto has_condition = [&node](std::string_view status) {
-        return std::ranges::any_of(node.conditions,
-                                   [status](const auto& each) { return each.status == status; });
-    };
-    const auto has_line = [&node](auto matches) {
-        return node.told && std::ranges::any_of(node.told->report->lines, matches);
-    };
-    if (has_condition("True") ||
-        has_line([](const PressureLine& line) { return line.passed_for.has_value(); })) {
-        return PressureStatus::pressure;
-    }
-    if (has_line([](const PressureLine& line) { return line.warned; })) {
-        return PressureStatus::warning;
-    }
-    if (has_line([](const PressureLine& line) { return !line.room; })) {
-        return PressureStatus::unknown;
-    }
-    const bool measured =
-        has_line([](const PressureLine& line) { return line.room.has_value(); }) &&
-        node.told->freshness == "fresh";
-    return !has_condition("Unknown") && (measured || has_condition("False"))
-               ? PressureStatus::normal
-               : PressureStatus::unknown;
-}
 
 Cell pressure_cell(PressureStatus status) {
     switch (status) {

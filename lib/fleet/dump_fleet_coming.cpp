@@ -9,6 +9,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/collection.h"
 #include "fleet/dump_fleet.h"
+#include "fleet/pressure_status.h"
 
 namespace scout::fleet {
 namespace {
@@ -28,25 +29,6 @@ constexpr const char* thresholds_note =
 constexpr const char* no_agent_note =
     "a node has no thresholds until its agent reports them: the agent needs the kubelet's "
     "configuration";
-
-PressureNode pressure_node(const kube::Node& node) {
-    PressureNode line;
-    line.name = node.meta.name;
-    for (const auto& condition : node.conditions) {
-        if (condition.type.view().ends_with("Pressure")) {
-            line.conditions.push_back(
-                {.type = condition.type.str(),
-                 .status = condition.status.str(),
-                 .since_unix_ms = std::chrono::floor<std::chrono::milliseconds>(
-                                      condition.since.time_since_epoch())
-                                      .count()});
-        }
-    }
-    for (const auto& taint : node.taints) {
-        line.taints.push_back(taint.key.str() + ":" + taint.effect.str());
-    }
-    return line;
-}
 
 /// Of agents that are heard now: a kubelet may have been configured anew since.
 cluster::KubeletWords kubelet_words(const std::optional<ToldPressures>& pressures) {

@@ -21,6 +21,7 @@ LIBRARIES = {
     "doctor": COMMON | {"cluster", "fleet", "kube"},
     "preflight": COMMON | {"cluster", "kube", "probe"},
     "collect": COMMON | {"cluster", "fleet", "kube", "preflight"},
+    "check": COMMON | {"cluster", "fleet", "kube", "rehearsal"},
     "libvirt_glue": COMMON | {"documents"},
     "wire": COMMON | {"proto", "documents", "fleet", "cluster"},
     "launcher": COMMON | {"libvirt_glue", "documents", "kube/json", "wire", "proto"},

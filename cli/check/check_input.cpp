@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/check/check_input.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cli/diagnosis/migrations_read.h"
+#include "cli/output/progress.h"
+#include "cli/session/printed_commands.h"
+#include "cluster/diagnosis/stuck_moves.h"
+#include "fleet/dump_fleet.h"
+
+namespace scout::cli {
+namespace {
+
+/// What an aggregator adds to the objects. Each is empty if it did not answer.
+struct AggregatorAnswers {
+    std::optional<PressureListing> pressure;
+    std::optional<ProtectionListing> protection;
+};
+
+CommandNeeds check_needs() {
+    auto kinds = needs::placement_kinds(needs::all_nodes);
+    kinds.insert(kinds.end(), {needs::any_policies,
+                               needs::any_events,
+                               {.kind = "PodDisruptionBudget"},
+                               {.kind = "ScoutConfig"}});
+    return needs::question(std::move(kinds));
+}
+
+AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
+    auto aggregator = session.cluster_aggregator();
+    const bool of_cluster = aggregator.has_value();
+    if (!of_cluster && !session.reads_objects()) {
+        aggregator = session.fleet();
+    }
+    auto pressure = aggregator ? (*aggregator)->pressure({}) : fail(aggregator.error());
+    if (!pressure && !session.reads_objects()) {
+        input.missing.push_back("the aggregator did not answer: " + pressure.error().message);
+    }
+    if (!pressure || !pressure->hears_agents) {
+        return {};
+    }
+    AggregatorAnswers answers{.pressure = std::move(*pressure), .protection = {}};
+    if (of_cluster) {
+        if (auto protection = (*aggregator)->protection({})) {
+            answers.protection = std::move(*protection);
+        }
+    }
+    return answers;
+}
+
+void add_missing_input(const Gaps& gaps, CheckInput& input) {
+    for (const auto& gap : gaps) {
+        if (std::ranges::count(input.missing, gap.text) == 0) {
+            input.missing.push_back(gap.text);
+        }
+    }
+}
+
+/// Reads the objects that decide placement, and the records of what happened.
+Status read_check_objects(Session& session, CheckInput& input, bool needs_plugins) {
+    auto dump = session.objects_of_places();
+    auto records = dump ? session.records() : fail(dump.error());
+    if (!records) {
+        return fail(std::move(records.error()));
+    }
+    input.dump = std::move(*dump);
+    input.records = std::move(*records);
+    // A dump has its Plugins already; the placement objects of a cluster do not include them.
+    if (needs_plugins && session.asks_live()) {
+        auto protecting = session.objects_and_gaps();
+        if (!protecting) {
+            return fail(std::move(protecting.error()));
+        }
+        add_missing_input(
+            cluster::find_gaps(*protecting, needs::question({{.kind = "Plugin"}}).objects), input);
+        input.dump.objects.plugins = std::move(protecting->objects.plugins);
+    }
+    const auto gaps = session.input_gaps();
+    add_missing_input(gaps, input);
+    auto record_gaps = cluster::find_gaps(input.records, check_needs().objects);
+    std::erase_if(record_gaps, [&gaps](const cluster::Gap& gap) {
+        return std::ranges::count(gaps, gap.kind, &cluster::Gap::kind) > 0;
+    });
+    add_missing_input(record_gaps, input);
+    session.ignore_gaps();  // They are findings now.
+    return {};
+}
+
+Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
+    const auto own = fleet::open_dump(
+        input.dump, {.machine_type = {}, .layer = {}, .map = input.map, .needs_nodes = false},
+        [](std::string_view /*line*/) {});
+    if (!own) {
+        return fail(own.error());
+    }
+    input.labels = (*own)->check_labels();
+    input.pressure = answers.pressure ? std::move(*answers.pressure)
+                                      : (*own)->pressure({}).value_or(PressureListing{});
+    input.protection = answers.protection ? std::move(*answers.protection)
+                                          : (*own)->protection({}).value_or(ProtectionListing{});
+    return {};
+}
+
+void evaluate_migrations(CheckInput& input) {
+    const auto& objects = input.dump.objects;
+    const auto& records = input.records;
+    input.reach = cluster::reach_of_all(objects, input.map);
+    input.stuck = cluster::stuck_moves(records.records, records.moment,
+                                       migrations_were_read(records), input.commands);
+    auto drain = rehearsal::rehearse(objects, {.missing = input.missing}, input.map);
+    auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing);
+    if (drain && failover) {
+        input.drain = std::move(*drain);
+        input.failover = std::move(*failover);
+        return;
+    }
+    input.drain.verdict = input.failover.verdict = rehearsal::Verdict::unknown;
+    input.drain.unknowns.push_back(drain ? failover.error().message : drain.error().message);
+}
+
+}  // namespace
+
+Result<CheckInput> read_check_input(Session& session) {
+    session.expect(check_needs());
+    const auto map = session.map();
+    if (!map) {
+        return fail(map.error());
+    }
+    CheckInput input;
+    input.map = *map;
+    input.ns = session.input().selection.ns;
+    input.commands = printed_commands(session.input());
+    auto answers = ask_aggregator(session, input);
+    if (auto read = read_check_objects(session, input, !answers.protection); !read) {
+        return fail(std::move(read.error()));
+    }
+    const Progress progress("evaluating the cluster", session.progress());
+    if (auto evaluated = evaluate_fleet(std::move(answers), input); !evaluated) {
+        return fail(std::move(evaluated.error()));
+    }
+    evaluate_migrations(input);
+    return input;
+}
+
+}  // namespace scout::cli

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include <boost/json/value.hpp>
+
+#include "check/input.h"
+#include "check/report.h"
+#include "cli/output/style.h"
+
+namespace scout::cli {
+
+[[nodiscard]] boost::json::value check_json(const check::Report& report);
+
+/// The verdict, then each finding. A report without findings is one line.
+[[nodiscard]] std::string check_text(const check::Input& input, const check::Report& report,
+                                     const TableStyle& style);
+
+/// One test case for each finding. Those that `fails` selects are failures; unknown ones are
+/// errors, and the rest are skipped.
+[[nodiscard]] std::string check_junit(const check::Report& report,
+                                      const std::function<bool(const check::Finding&)>& fails);
+
+}  // namespace scout::cli

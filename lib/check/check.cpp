@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "check/check.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "check/findings.h"
+#include "cluster/policy/move_policy.h"
+#include "cluster/policy/policy_lint.h"
+
+namespace scout::check {
+namespace {
+
+void find_missing_input(const Input& input, Findings& out) {
+    for (const auto& text : input.missing) {
+        out.add({.code = Code::missing_input,
+                 .text = fmt::format("The input is incomplete: {}.", text),
+                 .fix = input.dump.files > 0
+                            ? "make a complete dump with: scoutctl collect -o FILE"
+                            : "run the check as a user who may list these objects cluster-wide"});
+    }
+    for (const auto* unknowns : {&input.drain.unknowns, &input.failover.unknowns}) {
+        for (const auto& text : *unknowns) {
+            const auto repeats = [&text](const std::string& missing) {
+                return text.find(missing) != std::string::npos;
+            };
+            if (std::ranges::none_of(input.missing, repeats)) {
+                out.add(
+                    {.code = Code::not_checked,
+                     .text = fmt::format("Drains and failover are not fully checked: {}.", text),
+                     .command = "drain-plan --all"});
+            }
+        }
+    }
+}
+
+void find_policy_problems(const cluster::Objects& objects, Findings& out) {
+    std::set<std::string_view> temporary;
+    for (const auto& policy : objects.policies) {
+        if (cluster::is_move_policy(policy)) {
+            temporary.insert(policy.meta.name);
+        }
+    }
+    for (const auto& finding : cluster::lint_policies(objects).findings) {
+        if (temporary.contains(finding.policy)) {
+            continue;
+        }
+        const bool unused = finding.code == "chooses-none";
+        out.add({.code = unused ? Code::policy_unused : Code::policy_ineffective,
+                 .text = fmt::format("MigrationPolicy {}: {}.", finding.code, finding.text),
+                 .fix = unused ? "correct its selectors, or delete it"
+                               : "correct the policy, and check the manifest with: scoutctl policy "
+                                 "lint FILE"},
+                "migrationpolicy", finding.policy);
+    }
+}
+
+}  // namespace
+
+std::string_view to_string(Severity severity) noexcept {
+    constexpr std::array names{"error", "unknown", "warning", "info"};
+    return names.at(static_cast<std::size_t>(severity));
+}
+
+Report examine(const Input& input) {
+    Findings findings(input);
+    find_missing_input(input, findings);
+    find_vm_problems(input, findings);
+    find_node_problems(input, findings);
+    find_policy_problems(input.dump.objects, findings);
+    return findings.report();
+}
+
+std::size_t count_subjects(const Report& report, Code code) {
+    std::set<std::string_view> subjects;
+    for (const auto& finding : report.findings) {
+        if (finding.code == info_of(code).name) {
+            subjects.insert(finding.subjects.begin(), finding.subjects.end());
+            if (finding.subjects.empty()) {
+                subjects.emplace();
+            }
+        }
+    }
+    return subjects.size();
+}
+
+}  // namespace scout::check
