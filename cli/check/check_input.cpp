@@ -141,11 +141,12 @@ Result<CheckInput> read_check_input(Session& session) {
     if (auto read = read_check_objects(session, input, !answers.protection); !read) {
         return fail(std::move(read.error()));
     }
-    const Progress progress("evaluating the cluster", session.progress());
+    Progress progress("evaluating the cluster", session.progress());
     if (auto evaluated = evaluate_fleet(std::move(answers), input); !evaluated) {
         return fail(std::move(evaluated.error()));
     }
     evaluate_migrations(input);
+    progress.end();
     return input;
 }
 
