@@ -9,6 +9,7 @@ environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's def
 
 import json
 import subprocess
+import urllib.request
 
 from move_stories import MoveStories
 from stories import run_stories
@@ -85,6 +86,18 @@ class PoliciesTest(MoveStories):
         self.assertEqual(self.scoutctl("tune", "--end", "a-drain", command="policy").returncode, 0, self.said)
         self.assertIsNone(self.api.get(policies("a-drain")))
         self.assertEqual(self.scoutctl("tune", "--end", "fine", command="policy").returncode, 2, self.said)
+
+    def test_4_the_check_and_the_leaders_metrics_count_the_same_policies(self):
+        def metrics():
+            address = self.address_of(self.leader(), "http")
+            with urllib.request.urlopen(f"http://{address}/metrics", timeout=5) as response:
+                return response.read().decode()
+
+        findings = json.loads(self.scoutctl("-o", "json", command="check").stdout)["findings"]
+        subjects = [each["subjects"] for each in findings if each["code"] == "policy-ineffective"]
+        self.assertEqual(subjects, [["migrationpolicy/odd"]], self.said)
+        self.until(lambda: 'check_findings{code="policy-ineffective",severity="warning"} 1\n' in metrics(), 60)
+        self.assertIn('virt_scout_check_findings{code="migration-failing",severity="error"} 0\n', metrics())
 
 
 if __name__ == "__main__":

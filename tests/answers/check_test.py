@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`scoutctl check` on dumps, and on a mock API server and aggregator on loopback."""
+
+import unittest
+from xml.etree import ElementTree
+
+from cluster_builder import CASCADE_LAKE, Cluster, ago, set_condition, set_phase, uid_of
+from harness import AnswerTest, without
+from sources_test import SourceTest
+
+HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
+MIB = 1 << 20
+
+
+class HealthyCluster(Cluster):
+    """Three equal nodes with protection turned on."""
+
+    def __init__(self):
+        super().__init__()
+        self.nodes("n1", "n2", "n3")
+        self.config = self.add("virt-scout.io/v1alpha1", "ScoutConfig", "default", None, status={})
+        self.config["spec"] = {"evacuation": {"mode": "act"}}
+        set_condition(self.config, "Protecting", True, 60, reason="PreStopHook")
+        self.web = self.vm("web", "n1")
+
+    def vm(self, name, node, gib=1, **options):
+        vmi = super().vm(name, node, gib, **options)
+        self.launcher(vmi)["spec"]["containers"][0]["lifecycle"] = HOOK
+        return vmi
+
+    def pinned(self, name, node):
+        return self.vm(name, node, selector={"kubernetes.io/hostname": node})
+
+    def policy(self, name, **spec):
+        spec.setdefault("selectors", {"namespaceSelector": {"kubernetes.io/metadata.name": "prod"}})
+        self.add("migrations.kubevirt.io/v1alpha1", "MigrationPolicy", name, None, spec=spec)
+
+
+class Findings:
+    def expect(self, exit_code, expected, *words, **options):
+        """Compares the codes and subjects, in order, and returns the findings."""
+        answer = self.answer("check", *words, exit_code=exit_code, **options)
+        self.assertEqual(list(answer), ["schema", "findings"])
+        findings = answer["findings"]
+        self.assertEqual([(each["code"], *each["subjects"]) for each in findings], expected, findings)
+        for each in findings:
+            self.assertEqual(list(each), ["code", "severity", "subjects", "text", "fix"])
+            self.assertTrue(each["text"] and each["fix"], each)
+        return findings
+
+
+class DumpTest(Findings, AnswerTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = HealthyCluster()
+
+    def check(self, exit_code, expected, *words):
+        return self.expect(exit_code, expected, "--from", self.dump(self.cluster.objects), *words)
+
+    def text(self, *words, exit_code):
+        return self.scoutctl("check", "--from", self.dump(self.cluster.objects), *words, exit_code=exit_code).stdout
+
+    def test_a_healthy_cluster_gives_one_line(self):
+        self.assertEqual(self.text(exit_code=0), "No problems found in 3 nodes and 1 running VM (no agent reports).\n")
+        self.check(0, [], "--fail-on", "info")
+        suite = ElementTree.fromstring(self.text("-o", "junit", exit_code=0))[0]
+        self.assertEqual((suite.get("tests"), suite.get("failures"), len(suite)), ("1", "0", 1))
+
+    def test_a_vm_that_hangs_the_third_drain_is_named_once(self):
+        self.cluster.pinned("db", "n3")
+        (finding,) = self.check(1, [("drain-blocked", "vmi/prod/db")])
+        self.assertIn("node n3 (step 3 of 3)", finding["text"])
+        self.assertIn("kubernetes.io/hostname", finding["text"] + finding["fix"])
+        self.assertIn("\nerror drain-blocked: vmi/prod/db\n", self.text(exit_code=1))
+        self.check(0, [("drain-blocked", "vmi/prod/db")], "--fail-on", "never")
+        self.check(0, [], "-n", "other")
+
+    def test_a_dump_on_stdin_gives_the_findings_from_objects_and_records(self):
+        self.cluster.pinned("db", "n3")
+        self.cluster.web["status"]["evacuationNodeName"] = "n2"
+        expected = [("drain-blocked", "vmi/prod/db"), ("migration-waiting", "vmi/prod/web")]
+        self.expect(1, expected, "--from", "-", stdin=self.dump(self.cluster.objects).read_text())
+
+    def test_equal_findings_are_grouped_and_warnings_fail_on_request(self):
+        for name in ("a", "b"):
+            self.cluster.vm(name, "n2")["spec"]["evictionStrategy"] = "None"
+        expected = [("drain-shuts-down", "vmi/prod/a", "vmi/prod/b")]
+        self.check(0, expected)
+        self.check(1, expected, "--fail-on", "warning")
+
+    def test_a_node_where_the_migration_fails(self):
+        self.cluster.node("n4", CASCADE_LAKE)
+        labels = self.cluster.get("Node", "n4")["metadata"]["labels"]
+        labels |= {key: "true" for key in self.cluster.host_model_selector("n1")}
+        del labels["machine-type.node.kubevirt.io/pc-q35-rhel9.6.0"]
+        labels["machine-type.node.kubevirt.io/pc-q35-rhel9.4.0"] = "true"
+        self.check(1, [("migration-may-fail", "vmi/prod/web")])
+
+    def test_protection_that_is_off_is_one_finding(self):
+        self.cluster.vm("db", "n2")
+        self.cluster.config["spec"]["evacuation"]["mode"] = "observe"
+        self.check(0, [("protection-off",)])
+
+    def test_a_launcher_without_the_hook(self):
+        del self.cluster.launcher(self.cluster.web)["spec"]["containers"][0]["lifecycle"]
+        self.check(0, [("vm-unprotected", "vmi/prod/web")])
+
+    def test_only_recent_failures_in_a_row_count(self):
+        def end(name, phase, age):
+            set_phase(self.cluster.migration(self.cluster.web, name, age), phase, age - 5)
+
+        end("old", "Failed", 80 * 3600)
+        end("first", "Failed", 3000)
+        self.check(0, [])
+        end("second", "Failed", 2000)
+        self.check(1, [("migration-failing", "vmi/prod/web")])
+        end("third", "Succeeded", 1000)
+        self.check(0, [])
+
+    def test_a_stuck_migration(self):
+        self.cluster.migration(self.cluster.web, "waits", 3000)
+        findings = self.answer("check", "--from", self.dump(self.cluster.objects), exit_code=1)["findings"]
+        self.assertEqual((findings[0]["code"], findings[0]["subjects"]), ("migration-stuck", ["vmi/prod/web"]))
+
+    def test_nodes_and_policies_are_ranked_and_ignore_the_namespace(self):
+        set_condition(self.cluster.get("Node", "n2"), "MemoryPressure", True, 60, lastHeartbeatTime=ago(0))
+        self.cluster.get("Node", "n3")["metadata"]["labels"]["cpu-vendor.node.kubevirt.io/AMD"] = "true"
+        self.cluster.policy("slow", bandwidthPerMigration="1m")
+        self.cluster.policy("idle", selectors={"virtualMachineInstanceSelector": {"no": "vm"}}, allowPostCopy=True)
+        expected = [("node-under-pressure", "node/n2"), ("node-labels", "node/n3")]
+        expected += [("policy-ineffective", "migrationpolicy/slow"), ("policy-unused", "migrationpolicy/idle")]
+        self.check(1, expected, "-n", "other")
+
+    def test_no_capacity_for_the_loss_of_a_node(self):
+        self.cluster.vm("big", "n1", gib=150)
+        self.cluster.vm("large", "n2", gib=150)
+        self.cluster.vm("huge", "n3", gib=150)
+        findings = self.answer("check", "--from", self.dump(self.cluster.objects), exit_code=1)["findings"]
+        # The lack of capacity is one problem.
+        named = [name for each in findings if each["code"] != "vm-unprotected" for name in each["subjects"]]
+        self.assertEqual(sorted(named), ["vmi/prod/big", "vmi/prod/huge", "vmi/prod/large"], findings)
+
+    def test_missing_input_is_never_clean(self):
+        for kind in ("Pod", "KubeVirt", "VirtualMachineInstance", "Node", "PersistentVolumeClaim"):
+            with self.subTest(kind):
+                dump = self.dump(without(self.cluster.objects, kind))
+                findings = self.answer("check", "--from", dump, "--fail-on", "never", exit_code=3)["findings"]
+                self.assertIn(kind, "".join(each["text"] for each in findings if each["code"] == "missing-input"))
+
+    def test_junit_keeps_text_as_text(self):
+        name = 'a<b>&"\x1b'
+        self.cluster.policy(name, bandwidthPerMigration="1m")
+        self.cluster.pinned("db", "n3")
+        suite = ElementTree.fromstring(self.text("-o", "junit", exit_code=1))[0]
+        self.assertEqual([suite.get(key) for key in ("tests", "failures", "skipped")], ["2", "1", "1"])
+        self.assertEqual([case[0].tag for case in suite], ["failure", "skipped"])
+        self.assertEqual(suite[1].get("name"), 'migrationpolicy/a<b>&"\\x1b')
+        self.assertNotIn("\x1b", self.text(exit_code=1))
+
+    def test_bad_arguments(self):
+        self.assertIn("--fail-on must be", self.scoutctl("check", "--fail-on", "bad", exit_code=2).stderr)
+        self.assertIn("does not support -o html", self.scoutctl("stuck", "-o", "html", exit_code=2).stderr)
+
+
+class ClusterTest(Findings, SourceTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = HealthyCluster()
+        self.server.objects = self.cluster.objects
+
+    def test_the_namespace_of_the_context_does_not_limit_the_check(self):
+        self.cluster.pinned("db", "n3")
+        self.use_context(namespace="other")
+        self.expect(1, [("drain-blocked", "vmi/prod/db"), ("protection-off",)])
+
+    def test_a_forbidden_kind_is_missing_input(self):
+        for plural in ("events", "poddisruptionbudgets"):
+            with self.subTest(plural):
+                self.server.failing = {plural: 403}
+                self.expect(3, [("missing-input",), ("protection-off",)])
+
+    def test_agents_report_pressure_and_full_launchers(self):
+        def launcher(name, usage_mib):
+            pod = self.cluster.launcher(self.cluster.vm(name, "n1", limits=True))
+            return {"vmi": f"prod/{name}", "podUid": uid_of(pod), "usage": usage_mib * MIB}
+
+        threshold = {"signal": "memory.available", "available": 900, "capacity": 9000, "at": 100, "warned": True}
+        order = {"signal": "memory.available", "first": [launcher("full", 1280), launcher("fine", 1200)]}
+        node = {"name": "n1", "freshness": "FRESH", "pressure": {"thresholds": [threshold], "order": [order]}}
+        self.install({"/pressure": {"nodes": [node], "hearsAgents": True}, "/protection": {"vms": []}})
+        self.expect(0, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/full")])
+
+
+if __name__ == "__main__":
+    unittest.main()
