@@ -1,5 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 file(GLOB_RECURSE commands CONFIGURE_DEPENDS *_command.cpp)
+
+# Embeds the page's sources. Editing one of them runs CMake again.
+foreach(kind html css js)
+    file(READ check/page/page.${kind} page_${kind})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS check/page/page.${kind})
+endforeach()
+configure_file(check/page/sources.h.in "${CMAKE_BINARY_DIR}/cli/page_sources.h" @ONLY)
+
 scout_library(cli
     SOURCES
         app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp
@@ -7,6 +15,7 @@ scout_library(cli
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
+        check/page.cpp check/page_data.cpp check/page_events.cpp check/page_server.cpp
         diagnosis/cause_text.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp

@@ -145,17 +145,6 @@ json::object json_node(const PressureNode& node) {
     return object;
 }
 
-json::value pressure_json(const PressureListing& answer) {
-    json::array nodes;
-    for (const auto& node : answer.nodes) {
-        nodes.push_back(json_node(node));
-    }
-    auto object = json_answer();
-    object["nodes"] = std::move(nodes);
-    object["notes"] = json_sentences(answer.notes);
-    return object;
-}
-
 int run_pressure(Session& session, const PressureOptions& options) {
     if (const auto checked = check_names_or_selector(session, options.nodes); !checked) {
         return session.fail_with(checked.error());
@@ -188,6 +177,17 @@ int run_pressure(Session& session, const PressureOptions& options) {
 }
 
 }  // namespace
+
+json::value pressure_json(const PressureListing& answer) {
+    json::array nodes;
+    for (const auto& node : answer.nodes) {
+        nodes.push_back(json_node(node));
+    }
+    auto object = json_answer();
+    object["nodes"] = std::move(nodes);
+    object["notes"] = json_sentences(answer.notes);
+    return object;
+}
 
 void add_pressure_command(Commands& commands) {
     auto [command, options] =

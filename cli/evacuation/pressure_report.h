@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include <boost/json/fwd.hpp>
+
 #include "cli/output/answers.h"
 #include "cli/output/style.h"
 
@@ -13,5 +15,7 @@ namespace scout::cli {
 /// `scope` describes the filter.
 [[nodiscard]] std::string pressure_text(const PressureListing& answer, std::string_view scope,
                                         const TableStyle& style);
+
+[[nodiscard]] boost::json::value pressure_json(const PressureListing& answer);
 
 }  // namespace scout::cli

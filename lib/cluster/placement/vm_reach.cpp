@@ -129,6 +129,7 @@ void apply_to_reach(const std::vector<Obstacle>& obstacles, VmReach& reach) {
         }
     } else if (has_effect(obstacles, Obstacle::Effect::doubt)) {
         reach.unknown += std::exchange(reach.can, 0);
+        reach.targets.assign(reach.targets.size(), false);
         reach.gaps = 0;  // A gap needs a stock gate that certainly passes.
     }
 }
@@ -189,11 +190,13 @@ private:
         search.consider(failures_.against(*guest.vmi, demand.cpu));
         const auto outcomes = search.outcomes(shared);
         VmReach reach{.vmi = full_name(guest.vmi->meta), .node = guest.vmi->node.str()};
+        reach.targets.resize(objects_.nodes.size());
         for (std::size_t i = 0; i < objects_.nodes.size(); ++i) {
             if (&objects_.nodes[i] == guest.node) {
                 continue;
             }
             const auto [verdict, reason, gap] = outcomes[i];
+            reach.targets[i] = verdict == Verdict::can;
             reach.gaps += gap ? 1U : 0U;
             if (verdict == Verdict::cannot) {
                 ++reach.cannot[reason];

@@ -25,6 +25,8 @@ struct VmReach {
     std::size_t gaps = 0;  ///< of those that cannot: KubeVirt may send it there, and it fails
     std::map<migration::ReasonCode, std::size_t>
         cannot;  ///< each node once, by a reason that decides
+    /// By index in Objects::nodes: whether it is one of the nodes that `can` counts.
+    std::vector<bool> targets = {};
 
     /// Whether it can go anywhere.
     [[nodiscard]] migration::Verdict verdict() const noexcept;

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "cli/check/check_input.h"
+
+namespace scout::cli {
+
+/// A served page may fetch new data from its own origin. A file may fetch nothing.
+enum class PageMode : std::uint8_t { file, served };
+
+/// The Content-Security-Policy, which allows only the page's own script and style.
+[[nodiscard]] std::string page_policy(PageMode mode);
+
+/// The page around the JSON of page_data().
+[[nodiscard]] std::string page_html(std::string_view data, PageMode mode);
+
+/// The self-contained page of `check -o html`.
+[[nodiscard]] std::string check_page(const CheckInput& input, const Report& report);
+
+}  // namespace scout::cli

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "cli/check/check_input.h"
+
+namespace scout::cli {
+
+/// The JSON that page/page.js renders. It is private to the page, and may change in any release.
+[[nodiscard]] std::string page_data(const CheckInput& input, const Report& report);
+
+}  // namespace scout::cli

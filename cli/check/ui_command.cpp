@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "cli/check/check_input.h"
+#include "cli/check/page_data.h"
+#include "cli/check/page_server.h"
+#include "cli/session/command_list.h"
+#include "cli/session/commands.h"
+
+namespace scout::cli {
+namespace {
+
+struct UiOptions {
+    std::uint16_t port = 0;
+};
+
+/// Reads with a copy of the session, so that the kubeconfig and the gaps are read again too.
+Result<std::string> gather_page_data(const Session& unused) {
+    auto session = unused;
+    const auto input = read_check_input(session);
+    if (!input) {
+        return fail(input.error());
+    }
+    return page_data(*input, check::examine(*input));
+}
+
+int run_ui(Session& session, const UiOptions& options) {
+    if (!session.for_people()) {
+        return session.fail_with(
+            {Errc::invalid, "ui has no output formats: use 'scoutctl check -o json'"});
+    }
+    // This may replace the process with scoutctl-fleet, so it comes before the port is opened.
+    auto first = gather_page_data(session);
+    if (!first) {
+        return session.fail_with(first.error());
+    }
+    int code = exit_code::can;
+    const auto served = serve_page(
+        options.port,
+        {.data = std::move(*first), .gather = [session] { return gather_page_data(session); }},
+        [&session, &code](const std::string& url) {
+            session.tell("Open this URL in a browser. Press Ctrl-C to stop.");
+            code = session.show_text(url + "\n");
+            return code == exit_code::can;
+        });
+    return served ? code : session.fail_with(served.error());
+}
+
+}  // namespace
+
+void add_ui_command(Commands& commands) {
+    auto [command, options] =
+        commands.add({.name = "ui",
+                      .group = Group::diagnosis,
+                      .summary = "Serve the cluster check as a page on this machine",
+                      .examples = "  scoutctl ui\n  scoutctl ui --port 8080 --context prod\n"
+                                  "  scoutctl ui --from must-gather/\n"},
+                     &run_ui);
+    command.add_option("--port", options.port, "port on 127.0.0.1 (default: a free one)")
+        ->type_name("N");
+    commands.add_source_options(command);
+}
+
+}  // namespace scout::cli
