@@ -8,6 +8,7 @@
 
 #include "cli/check/check_input.h"
 #include "cli/check/check_output.h"
+#include "cli/check/page.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 
@@ -60,6 +61,9 @@ int run_health_check(Session& session, const HealthCheckOptions& options) {
     }
     const auto report = check::examine(*input);
     const auto code = check_exit_code(*input, report, *fails);
+    if (session.format() == Format::html) {
+        return session.show_text(check_page(*input, report), code);
+    }
     if (session.format() == Format::junit) {
         return session.show_text(check_junit(report, *fails), code);
     }

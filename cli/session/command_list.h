@@ -16,6 +16,7 @@ void add_drain_plan_command(Commands& commands);
 void add_why_command(Commands& commands);
 void add_stuck_command(Commands& commands);
 void add_check_command(Commands& commands);
+void add_ui_command(Commands& commands);
 void add_protection_command(Commands& commands);
 void add_pressure_command(Commands& commands);
 void add_doctor_command(Commands& commands);
@@ -39,16 +40,16 @@ void add_help_command(Commands& commands);
 
 /// Every command, in the order of --help.
 inline constexpr std::array command_list{
-    &add_nodes_command,    &add_guests_command,         &add_where_command,
-    &add_why_not_command,  &add_drain_plan_command,     &add_check_command,
-    &add_why_command,      &add_stuck_command,          &add_protection_command,
-    &add_pressure_command, &add_doctor_command,         &add_migrate_command,
-    &add_policy_command,   &add_preflight_command,      &add_probe_command,
-    &add_trust_command,    &add_node_command,           &add_matrix_command,
-    &add_baseline_command, &add_upgrade_impact_command, &add_compare_command,
-    &add_profile_command,  &add_labels_command,         &add_collect_command,
-    &add_debug_command,    &add_completion_command,     &add_version_command,
-    &add_help_command,
+    &add_nodes_command,      &add_guests_command,     &add_where_command,
+    &add_why_not_command,    &add_drain_plan_command, &add_check_command,
+    &add_ui_command,         &add_why_command,        &add_stuck_command,
+    &add_protection_command, &add_pressure_command,   &add_doctor_command,
+    &add_migrate_command,    &add_policy_command,     &add_preflight_command,
+    &add_probe_command,      &add_trust_command,      &add_node_command,
+    &add_matrix_command,     &add_baseline_command,   &add_upgrade_impact_command,
+    &add_compare_command,    &add_profile_command,    &add_labels_command,
+    &add_collect_command,    &add_debug_command,      &add_completion_command,
+    &add_version_command,    &add_help_command,
 };
 
 }  // namespace scout::cli

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Runs each language's linter on the files added since 0.6.0. Needs common.sh and build.sh.
+# Runs each language's linter on the files added since 0.6.0. Needs common.sh, packages.sh and build.sh.
 : "${root:?}"
 
 readonly lint_base=96bd070
 readonly lint_tools=$root/build/lint-tools
+readonly biome_version=2.2.4
+readonly web_lint_tools=$root/build/biome-$biome_version
+readonly biome=$web_lint_tools/node_modules/.bin/biome
 
 # Installs ruff and mypy into build/, unless the pinned versions are there.
 need_python_linters() {
@@ -15,6 +18,19 @@ need_python_linters() {
         die "pip cannot install ruff and mypy; the full output is in build/lint-tools.log"
     }
     cp "$pins" "$lint_tools/installed.txt"
+}
+
+# Installs Biome into build/, unless the pinned version is there.
+need_web_linter() {
+    local log=$root/build/web-lint-tools.log
+    [[ -x $biome ]] && return
+    # Node.js from another source brings its own npm, and conflicts with Debian's.
+    command -v npm >/dev/null || need_packages npm
+    npm install --prefix "$web_lint_tools" --ignore-scripts --no-audit --no-fund "@biomejs/biome@$biome_version" \
+        >"$log" 2>&1 || {
+        tail -n 5 "$log" >&2
+        die "npm cannot install Biome; the full output is in build/web-lint-tools.log"
+    }
 }
 
 # tidy_file FILE: runs clang-tidy, unless the file passed before and nothing that the check reads has changed.
@@ -63,7 +79,7 @@ run_linter() {
 }
 
 lint_new_files() {
-    local files file cpp=() python=() typed=() shell=() go=() failed=()
+    local files file cpp=() python=() typed=() shell=() go=() web=() failed=()
     if ! git -C "$root" cat-file -e "$lint_base^{commit}" 2>/dev/null; then
         [[ -z ${CI:-} ]] || die "the linters need commit $lint_base to find new files: run 'git fetch --unshallow'"
         note "skipped: new files are unknown, because this copy lacks commit $lint_base"
@@ -76,15 +92,18 @@ lint_new_files() {
             *.cpp | *.h) cpp+=("$file") ;;
             tests/*.py) python+=("$file") ;;
             *.py) python+=("$file") typed+=("$file") ;;
+            *.js | *.css) web+=("$file") ;;
             *.go) go+=("$file") ;;
             *.sh) shell+=("$file") ;;
             *) if head -n 1 "$root/$file" | grep -qE '^#!.*[/ ](ba)?sh$'; then shell+=("$file"); fi ;;
         esac
     done <<<"$files"
     need_python_linters
+    ((${#web[@]} == 0)) || need_web_linter
     run_linter ruff "$lint_tools/bin/ruff" check --quiet -- "${python[@]}"
     run_linter mypy "$lint_tools/bin/mypy" --no-error-summary -- "${typed[@]}"
     run_linter shellcheck shellcheck --external-sources -- "${shell[@]}"
+    run_linter biome "$biome" check --error-on-warnings -- "${web[@]}"
     run_linter "go vet" lint_go -- "${go[@]}"
     run_linter clang-tidy lint_cpp -- "${cpp[@]}"
     ((${#failed[@]} == 0)) || die "these linters have findings, printed above: ${failed[*]}"

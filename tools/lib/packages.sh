@@ -37,6 +37,7 @@ readonly nodes_packages=(mmdebstrap buildah e2fsprogs iproute2 util-linux procps
 readonly test_packages=(
     libgtest-dev libgmock-dev openssl dbus-daemon iperf3 iputils-ping "${lab_packages[@]}"
     libclang-rt-19-dev llvm-19 clang-tidy-19 clang-format-19 shellcheck python3-venv python3-yaml
+    chromium chromium-driver python3-selenium
 )
 readonly full_packages=(libclang-19-dev llvm-19-dev)
 

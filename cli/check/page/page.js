@@ -39,7 +39,12 @@ const paragraph = (...children) => el("p", {}, children);
 const muted = (...children) => el("p", { class: "muted" }, children);
 const notice = (tone, ...children) => el("div", { class: `notice ${tone}` }, children);
 const labelled = (label, text) => text && paragraph(el("strong", {}, `${label}: `), text);
-const row = (...cells) => el("tr", {}, cells.map((cell) => el("td", {}, cell)));
+const row = (...cells) =>
+  el(
+    "tr",
+    {},
+    cells.map((cell) => el("td", {}, cell)),
+  );
 const detailRow = (columns, ...children) => el("tr", { class: "detail" }, el("td", { colspan: columns }, children));
 const percent = (part, whole) => `${Math.min(100, (100 * part) / (whole || 1))}%`;
 const timeText = (time) => (time ? time.replace("T", " ").replace("Z", " UTC") : "an unknown time");
@@ -54,7 +59,11 @@ function duration(seconds) {
 }
 
 function table(headings, rows, kind = "") {
-  const head = el("tr", {}, headings.map((heading) => el("th", { scope: "col" }, heading)));
+  const head = el(
+    "tr",
+    {},
+    headings.map((heading) => el("th", { scope: "col" }, heading)),
+  );
   return el("div", { class: "scroll" }, el("table", { class: kind }, el("thead", {}, head), el("tbody", {}, rows)));
 }
 
@@ -144,11 +153,23 @@ function stepDetails(key, step) {
 function stepRows(step, index, total) {
   const key = `step:${step.nodes[0]}`;
   const tone = DRAIN_TONES[step.verdict];
-  const style = { left: `calc(${percent(step.startSeconds, total)} * 0.98)`, width: percent(step.seconds * 0.98, total) };
+  const style = {
+    left: `calc(${percent(step.startSeconds, total)} * 0.98)`,
+    width: percent(step.seconds * 0.98, total),
+  };
   const migrations = count(step.migrations.length, "migration");
-  const [blockers, pager] = paged(`${key}:blockers`, data.drain.blockers.filter((each) => each.step === index), "Blockers", 3);
+  const [blockers, pager] = paged(
+    `${key}:blockers`,
+    data.drain.blockers.filter((each) => each.step === index),
+    "Blockers",
+    3,
+  );
   const details = blockers.map(({ vmi, pod, node, reasons, fix }) =>
-    notice("error", paragraph(el("strong", {}, vmi || `Pod ${pod}`), ` cannot leave ${node}: ${reasons.join("; ")}`), labelled("Fix", fix)),
+    notice(
+      "error",
+      paragraph(el("strong", {}, vmi || `Pod ${pod}`), ` cannot leave ${node}: ${reasons.join("; ")}`),
+      labelled("Fix", fix),
+    ),
   );
   if (view.open.has(key)) details.push(stepDetails(key, step));
   return [
@@ -177,12 +198,26 @@ function drainSection() {
   const [shown, remarkPager] = paged("remarks", remarks, "Remarks", 5);
   const order = drain.proposedOrder;
   return [
-    paragraph(drainStatus(), ` · ${count(migrations, "migration")} in about ${duration(drain.seconds)}, without the time to upgrade the nodes.`),
-    table(["Node", "Result", "Migrations", "Time", `Timeline, 0 to ${duration(total)}`], steps.map(([index, step]) => stepRows(step, index, total)), "timeline"),
+    paragraph(
+      drainStatus(),
+      ` · ${count(migrations, "migration")} in about ${duration(drain.seconds)}, without the time to upgrade the nodes.`,
+    ),
+    table(
+      ["Node", "Result", "Migrations", "Time", `Timeline, 0 to ${duration(total)}`],
+      steps.map(([index, step]) => stepRows(step, index, total)),
+      "timeline",
+    ),
     pager,
-    shown.map(([tone, label, text, names]) => notice(tone, status(tone, label), text, nameList(`remark:${text}`, names))),
+    shown.map(([tone, label, text, names]) =>
+      notice(tone, status(tone, label), text, nameList(`remark:${text}`, names)),
+    ),
     remarkPager,
-    order && notice("info", `Proposed order (${order.verdict}, ${count(order.migrations, "migration")}):`, nameList("order", order.nodes)),
+    order &&
+      notice(
+        "info",
+        `Proposed order (${order.verdict}, ${count(order.migrations, "migration")}):`,
+        nameList("order", order.nodes),
+      ),
   ];
 }
 
@@ -248,12 +283,22 @@ function classesSection() {
   };
   const lines = rows.map((from) => {
     const size = el("span", { class: "muted" }, ` ${count(data.classes[from].nodes.length, "node")}`);
-    return el("tr", {}, el("th", { scope: "row" }, className(from), size), columns.map((to) => el("td", {}, cell(from, to))));
+    return el(
+      "tr",
+      {},
+      el("th", { scope: "row" }, className(from), size),
+      columns.map((to) => el("td", {}, cell(from, to))),
+    );
   });
   const heat = table(["From ↓ to →", ...columns.map((to) => `${to + 1}`)], lines, "heat");
   const legend = Object.values(CELLS).map(({ tone, label }) => el("span", {}, status(tone, ""), label));
   return [
-    el("div", { class: "split" }, heat, el("div", { id: "reason", role: "status" }, cellReason(selectedFrom, selectedTo))),
+    el(
+      "div",
+      { class: "split" },
+      heat,
+      el("div", { id: "reason", role: "status" }, cellReason(selectedFrom, selectedTo)),
+    ),
     el("div", { class: "controls muted" }, legend),
     rowPager,
     columnPager,
@@ -310,7 +355,11 @@ function vmsSection() {
   const found = vms.filter((vm) => (vm.problem || !onlyProblems) && words.every((word) => vm.words.includes(word)));
   const [shown, pager] = paged("vms", found, "VMs");
   return [
-    el("p", { class: "muted", role: "status" }, `${found.length.toLocaleString("en")} of ${count(vms.length, "VM")}. Each VM is evaluated separately.`),
+    el(
+      "p",
+      { class: "muted", role: "status" },
+      `${found.length.toLocaleString("en")} of ${count(vms.length, "VM")}. Each VM is evaluated separately.`,
+    ),
     found.length > 0 && table(["VM", "Node", "Can migrate to", "Targets", "Protection"], shown.map(vmRows)),
     pager,
     data.notes.map((note) => muted(`Note: ${note}`)),
@@ -333,23 +382,38 @@ function amount(signal, value) {
   return value < 2 ** 30 ? `${Math.round(value / 2 ** 20)} MiB` : `${(value / 2 ** 30).toFixed(1)} GiB`;
 }
 
-function thresholdRow({ signal, kind, available, capacity, threshold, passedSeconds, reachedInSeconds, warned }, fresh) {
+function thresholdRow(
+  { signal, kind, available, capacity, threshold, passedSeconds, reachedInSeconds, warned },
+  fresh,
+) {
   const limit = `${kind} threshold ${amount(signal, threshold)}`;
   if (available === null) return row("", "", signal, `unknown; ${limit}`, "");
   let tone = warned ? "warning" : "ok";
   if (passedSeconds !== null) tone = "error";
   const forecast = reachedInSeconds === null ? "" : `, reached in ${duration(reachedInSeconds)}`;
-  const bar = el("div", { class: `bar ${fresh ? tone : "unknown"}`, style: { width: percent(capacity - available, capacity) } });
+  const bar = el("div", {
+    class: `bar ${fresh ? tone : "unknown"}`,
+    style: { width: percent(capacity - available, capacity) },
+  });
   const mark = el("div", { class: "limit", style: { left: percent(capacity - threshold, capacity) } });
-  return row("", "", signal, `${amount(signal, available)} free; ${limit}${forecast}`, el("div", { class: "track" }, bar, mark));
+  return row(
+    "",
+    "",
+    signal,
+    `${amount(signal, available)} free; ${limit}${forecast}`,
+    el("div", { class: "track" }, bar, mark),
+  );
 }
 
 // A node shows the threshold with the least headroom, and all of them when it is opened.
 function pressureRows([node, [, tone, text]]) {
   const key = `pressure:${node.node}`;
-  const headroom = (line) => (line.available === null ? -Infinity : (line.available - line.threshold) / (line.capacity || 1));
+  const headroom = (line) =>
+    line.available === null ? -Infinity : (line.available - line.threshold) / (line.capacity || 1);
   const lines = [...(node.thresholds ?? [])].sort((a, b) => headroom(a) - headroom(b));
-  const rows = lines.slice(0, view.open.has(key) ? lines.length : 1).map((line) => thresholdRow(line, node.freshness === "fresh"));
+  const rows = lines
+    .slice(0, view.open.has(key) ? lines.length : 1)
+    .map((line) => thresholdRow(line, node.freshness === "fresh"));
   if (rows.length === 0) {
     const conditions = node.conditions.map((condition) => `${condition.type}=${condition.status}`).join(", ");
     rows.push(row("", "", "–", el("span", { class: "muted" }, conditions || "no conditions reported"), ""));
@@ -377,9 +441,13 @@ function eventsSection() {
     row(el("time", {}, timeText(at)), vmi, status(tone, title), [text, labelled("Next step", fix)]),
   );
   return [
-    rows.length > 0 ? table(["Time", "VM", "Event", "Details"], rows) : paragraph("The input records no evacuation or failure."),
+    rows.length > 0
+      ? table(["Time", "VM", "Event", "Details"], rows)
+      : paragraph("The input records no evacuation or failure."),
     pager,
-    muted("Kubernetes keeps Events for an hour, and KubeVirt keeps five migrations for each VM. The newest 100 are listed."),
+    muted(
+      "Kubernetes keeps Events for an hour, and KubeVirt keeps five migrations for each VM. The newest 100 are listed.",
+    ),
   ];
 }
 
@@ -389,7 +457,11 @@ function verdict() {
     .filter(([, n]) => n > 0);
   if (counts.length === 0) return status("ok", "No problems found");
   const worst = counts[0][0];
-  const lead = { error: "The cluster needs attention", unknown: "The check is incomplete", warning: "Some VMs are at risk" };
+  const lead = {
+    error: "The cluster needs attention",
+    unknown: "The check is incomplete",
+    warning: "Some VMs are at risk",
+  };
   return status(worst, `${lead[worst]}: ${counts.map(([severity, n]) => count(n, severity)).join(", ")}`);
 }
 
@@ -407,15 +479,36 @@ function pressureStatus() {
   const tones = data.pressure.nodes.map((node) => pressureOf(node)[1]);
   const affected = tones.filter((tone) => tone === "error" || tone === "warning").length;
   if (affected > 0) return status(tones.includes("error") ? "error" : "warning", count(affected, "node"));
-  return tones.length === 0 || tones.includes("unknown") ? status("unknown", "Not fully measured") : status("ok", "None");
+  return tones.length === 0 || tones.includes("unknown")
+    ? status("unknown", "Not fully measured")
+    : status("ok", "None");
 }
 
 function tiles() {
-  const tile = (target, label, value) => el("a", { class: "tile", href: `#${target}`, "data-key": label }, label, value);
+  const tile = (target, label, value) =>
+    el("a", { class: "tile", href: `#${target}`, "data-key": label }, label, value);
   return [
     tile("drain", "Rolling drain", drainStatus()),
-    tile("vms", "VMs that can migrate", share(vms, (vm) => vm.can > 0, (vm) => vm.can === 0 && vm.unknown > 0, "error")),
-    tile("vms", "Protected VMs", share(vms, (vm) => vm.protection === "protected", (vm) => vm.protection === "unknown", "warning")),
+    tile(
+      "vms",
+      "VMs that can migrate",
+      share(
+        vms,
+        (vm) => vm.can > 0,
+        (vm) => vm.can === 0 && vm.unknown > 0,
+        "error",
+      ),
+    ),
+    tile(
+      "vms",
+      "Protected VMs",
+      share(
+        vms,
+        (vm) => vm.protection === "protected",
+        (vm) => vm.protection === "unknown",
+        "warning",
+      ),
+    ),
     tile("pressure", "Node pressure", pressureStatus()),
   ];
 }
@@ -430,7 +523,8 @@ function render() {
   const { scrollX, scrollY } = window;
   const parts = {
     verdict,
-    source: () => `${count(data.nodes.length, "node")} and ${count(vms.length, "running VM")}${data.namespace && ` in namespace ${data.namespace}`} as of ${timeText(data.time)} · scoutctl ${data.version}`,
+    source: () =>
+      `${count(data.nodes.length, "node")} and ${count(vms.length, "running VM")}${data.namespace && ` in namespace ${data.namespace}`} as of ${timeText(data.time)} · scoutctl ${data.version}`,
     tiles,
     "findings-body": findingsSection,
     "drain-body": drainSection,
@@ -466,7 +560,10 @@ async function refresh() {
     load(await response.json());
     byId("stale").hidden = true;
   } catch (error) {
-    byId("stale").replaceChildren(status("error", "Stale data. "), `This page shows ${timeText(data.time)}. The refresh failed: ${error.message}`);
+    byId("stale").replaceChildren(
+      status("error", "Stale data. "),
+      `This page shows ${timeText(data.time)}. The refresh failed: ${error.message}`,
+    );
     byId("stale").hidden = false;
   }
   control.ariaDisabled = "false";
