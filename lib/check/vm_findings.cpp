@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -97,28 +98,41 @@ void find_limited_reach(const Input& input, Findings& out) {
     }
 }
 
+Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
+    if (warning.code == "pod-lost") {
+        return {.code = Code::drain_deletes_pod,
+                .text = "A drain would delete the pod, and no controller recreates it.",
+                .fix = "run it under a controller, or delete it before the drain"};
+    }
+    auto fix = "for details, run: " + input.commands.query("drain-plan --all");
+    if (warning.code == "may-fail") {
+        return {.code = Code::migration_may_fail,
+                .text =
+                    "During a rolling drain, KubeVirt may send the VM to a node where the "
+                    "migration fails.",
+                .fix = std::move(fix)};
+    }
+    return {
+        .code = Code::drain_may_block,
+        .text = "A rolling drain may hang if the scheduler chooses other targets than expected.",
+        .fix = std::move(fix)};
+}
+
 void find_drain_risks(const Input& input, Findings& out) {
+    std::set<std::string_view> vms;
+    for (const auto& vm : input.reach.vms) {
+        vms.insert(vm.vmi);
+    }
     for (const auto& warning : input.drain.warnings) {
+        const auto problem = drain_risk(warning, input);
+        if (warning.subjects.empty()) {
+            out.add(problem);
+        }
         for (const auto& name : warning.subjects) {
-            if (warning.code == "pod-lost") {
-                out.add({.code = Code::drain_deletes_pod,
-                         .text = "A drain would delete the pod, and no controller recreates it.",
-                         .fix = "run it under a controller, or delete it before the drain"},
-                        "pod", name);
-            } else if (is_known_to_stay(out, name) || out.has(Code::migration_may_fail, name)) {
-                continue;
-            } else if (warning.code == "may-fail") {
-                out.add_vm({.code = Code::migration_may_fail,
-                            .text = "During a rolling drain, KubeVirt may send the VM to a node "
-                                    "where the migration fails.",
-                            .fix = "for details, run: " + input.commands.query("drain-plan --all")},
-                           name);
-            } else {
-                out.add_vm({.code = Code::drain_may_block,
-                            .text = "A rolling drain may hang if the scheduler chooses other "
-                                    "targets than expected.",
-                            .fix = "for details, run: " + input.commands.query("drain-plan --all")},
-                           name);
+            if (problem.code == Code::drain_deletes_pod || !vms.contains(name)) {
+                out.add(problem, "pod", name);
+            } else if (!is_known_to_stay(out, name) && !out.has(Code::migration_may_fail, name)) {
+                out.add_vm(problem, name);
             }
         }
     }
