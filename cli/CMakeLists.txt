@@ -16,6 +16,7 @@ scout_library(cli
         output/answers.cpp output/json_parts.cpp output/json_text.cpp output/object_stream.cpp output/progress.cpp
         output/prose.cpp output/render_gaps.cpp output/render_json.cpp output/settings.cpp output/style.cpp
         output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp output/yaml_text.cpp
+        placement/drain_rehearsal.cpp placement/drain_tables.cpp
         placement/placement_output.cpp placement/placement_query.cpp placement/where_all.cpp placement/where_table.cpp
         policy/number_text.cpp policy/policy_lint.cpp policy/policy_tune.cpp policy/tune_output.cpp
         preflight/check_query.cpp preflight/preflight_report.cpp
@@ -23,7 +24,7 @@ scout_library(cli
         session/session_objects.cpp session/session_output.cpp
         setup/doctor_input.cpp
         ${commands}
-    PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
+    PUBLIC scout::base scout::migration scout::documents scout::fleet scout::rehearsal Boost::json
     PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES

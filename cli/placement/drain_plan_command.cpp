@@ -18,6 +18,7 @@
 #include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
+#include "cli/placement/drain_rehearsal.h"
 #include "cli/placement/placement_output.h"
 #include "cli/placement/placement_query.h"
 #include "cli/session/command_list.h"
@@ -29,10 +30,6 @@ namespace {
 
 namespace json = boost::json;
 using std::chrono::seconds;
-
-struct DrainPlanOptions {
-    std::string node;
-};
 
 json::value json_seconds(const std::optional<seconds>& time) {
     return time ? json::value(std::int64_t{time->count()}) : json::value(nullptr);
@@ -128,7 +125,13 @@ std::string drain_table(const cluster::DrainPlan& plan, const TableStyle& style)
 }
 
 int drain_plan_command(Session& session, const DrainPlanOptions& options) {
-    const auto node = node_name(options.node);
+    if (const auto checked = check_drain_options(options, session.input()); !checked) {
+        return session.fail_with(checked.error());
+    }
+    if (options.nodes.size() != 1 || options.max_unavailable || options.after) {
+        return rehearse_drains(session, options);
+    }
+    const auto node = node_name(options.nodes.front());
     session.expect(needs::question(needs::placement_kinds(needs::all_nodes), {}, node));
     const auto map = session.map();
     if (!map) {
@@ -154,16 +157,30 @@ void add_drain_plan_command(Commands& commands) {
     auto [drain, options] =
         commands.add({.name = "drain-plan",
                       .group = Group::placement,
-                      .summary = "Show whether live migration can empty a node, and how",
+                      .summary = "Show whether a drain or a rolling upgrade would finish",
                       .examples = "  scoutctl drain-plan n1\n"
-                                  "  scoutctl drain-plan node/n1 -o wide\n"
+                                  "  scoutctl drain-plan node/n1 node/n2 -o wide\n"
+                                  "  scoutctl drain-plan --all -l pool=a --max-unavailable 2\n"
+                                  "  scoutctl drain-plan --all --after upgraded-host.xml\n"
+                                  "  scoutctl drain-plan --fail any\n"
                                   "  scoutctl drain-plan n1 --from must-gather/ -o json\n"},
                      drain_plan_command);
+    drain.add_option("NODE", options.nodes, "NAME or node/NAME; several nodes are drained at once")
+        ->type_name("NODE");
+    drain.add_flag("--all", options.all, "drain all nodes in turn, as an upgrade does");
+    commands.add_node_filter_option(drain);
     drain
-        .add_option("NODE", options.node,
-                    "NAME or node/NAME; the plan covers its VMs in all namespaces")
-        ->type_name("NODE")
-        ->required();
+        .add_option("--max-unavailable", options.max_unavailable,
+                    "nodes that are drained at once (default: 1 with --all, else all named nodes)")
+        ->type_name("N");
+    drain
+        .add_option("--after", options.after,
+                    "the CPU of an upgraded node: a host's libvirt document or a labeller folder")
+        ->type_name("FILE|DIR");
+    drain
+        .add_option("--fail", options.fail,
+                    "check that this node's VMs could restart elsewhere; 'any' checks each node")
+        ->type_name("NODE");
     commands.add_source_options(drain);
 }
 

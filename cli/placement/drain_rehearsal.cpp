@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/placement/drain_rehearsal.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include <boost/json/parse.hpp>
+#include <fmt/format.h>
+
+#include "cli/backend/offline.h"
+#include "cli/output/json_parts.h"
+#include "cli/output/progress.h"
+#include "cli/placement/drain_tables.h"
+#include "rehearsal/rehearsal.h"
+
+namespace scout::cli {
+namespace {
+
+constexpr std::string_view budget_kind = "PodDisruptionBudget";
+
+Status check_drained_nodes(const std::vector<std::string>& nodes) {
+    if (nodes.size() > 1 && nodes[0].find('/') == std::string::npos &&
+        node_name(nodes[0] + "/x") == "x") {
+        return fail(Errc::invalid, fmt::format("unexpected argument '{1}'; did you mean '{0}/{1}'?",
+                                               nodes[0], nodes[1]));
+    }
+    NameSet seen;
+    for (const auto& node : nodes) {
+        if (!seen.insert(node_name(node)).second) {
+            return fail(Errc::invalid, fmt::format("node '{}' is named twice", node_name(node)));
+        }
+    }
+    return {};
+}
+
+/// The session lists the gaps themselves below the answer.
+std::vector<std::string> missing_drain_input(const Session& session) {
+    if (session.style().incomplete) {
+        return {"the input is incomplete"};
+    }
+    return {};
+}
+
+Result<rehearsal::Options> rehearsal_options(Session& session, const DrainPlanOptions& options,
+                                             const migration::CpuMap* map) {
+    rehearsal::Options chosen{.missing = missing_drain_input(session)};
+    chosen.nodes.resize(options.nodes.size());
+    std::ranges::transform(options.nodes, chosen.nodes.begin(), node_name);
+    chosen.max_unavailable = options.max_unavailable
+                                 ? static_cast<std::size_t>(*options.max_unavailable)
+                                 : std::max<std::size_t>(options.nodes.size(), 1);
+    const auto filter = session.node_filter();
+    if (!filter) {
+        return fail(filter.error());
+    }
+    if (const auto& names = filter->names; names) {
+        if (names->empty()) {
+            return fail(Errc::not_found, fmt::format("no node matches --selector '{}'",
+                                                     session.input().selection.selector));
+        }
+        chosen.nodes.assign(names->begin(), names->end());
+    }
+    if (options.after) {
+        auto upgraded = load_host(*options.after, map);
+        if (!upgraded) {
+            return fail(Error{upgraded.error()}.within("--after"));
+        }
+        chosen.after = std::move(upgraded->host.documents.profile);
+    }
+    return chosen;
+}
+
+int rehearsal_exit_code(rehearsal::Verdict verdict) {
+    if (verdict == rehearsal::Verdict::unknown) {
+        return exit_code::unknown;
+    }
+    return verdict == rehearsal::Verdict::blocks ? exit_code::cannot : exit_code::can;
+}
+
+template <class Answer>
+int show_rehearsed(Session& session, Result<Answer> answer, const std::vector<std::string>& notes) {
+    if (!answer) {
+        return session.fail_with(Error{answer.error()}.within("drain-plan"));
+    }
+    // A missing node could also free a blocker.
+    if (session.style().incomplete) {
+        answer->verdict = rehearsal::Verdict::unknown;
+    }
+    const auto as_json = [&notes](const Answer& each) {
+        auto value = boost::json::parse(rehearsal::to_json(each));
+        value.as_object()["notes"] = json_sentences(notes);
+        return value;
+    };
+    const auto as_table = [&notes](const Answer& each, const TableStyle& style) {
+        return rehearsal_table(each, notes, style);
+    };
+    return session.show(*answer, as_json, as_table, rehearsal_exit_code(answer->verdict));
+}
+
+}  // namespace
+
+Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& input) {
+    const bool named = !options.nodes.empty();
+    const bool selects = !input.selection.selector.empty();
+    if (options.fail) {
+        if (named || options.all || selects || options.max_unavailable || options.after) {
+            return fail(Errc::invalid,
+                        "--fail cannot be used with NODE, --all, --selector, --max-unavailable or "
+                        "--after");
+        }
+        if (node_name(*options.fail).empty()) {
+            return fail(Errc::invalid, "--fail needs a node's name, or 'any'");
+        }
+        return {};
+    }
+    if (selects && !options.all) {
+        return fail(Errc::invalid, "--selector needs --all");
+    }
+    if (named == options.all) {
+        return fail(Errc::invalid, named ? "expected NODE or --all, found both"
+                                         : "NODE is required, unless --all or --fail is given");
+    }
+    if (options.max_unavailable && *options.max_unavailable < 1) {
+        return fail(Errc::invalid, fmt::format("--max-unavailable must be at least 1, found {}",
+                                               *options.max_unavailable));
+    }
+    if (options.after == standard_input && std::ranges::count(input.paths, standard_input) > 0) {
+        return fail(Errc::invalid, "--after and --from cannot both read stdin");
+    }
+    return check_drained_nodes(options.nodes);
+}
+
+int rehearse_drains(Session& session, const DrainPlanOptions& options) {
+    auto kinds = needs::placement_kinds(needs::all_nodes);
+    if (!options.fail) {
+        kinds.push_back({.kind = budget_kind});
+    }
+    session.expect(needs::question(std::move(kinds)));
+    const auto map = session.map();
+    if (!map) {
+        return session.fail_with(map.error());
+    }
+    const auto dump = session.objects_of_places();
+    if (!dump) {
+        return session.fail_with(Error{dump.error()}.within("drain-plan"));
+    }
+    if (options.fail) {
+        const auto node = *options.fail == "any" ? std::string{} : node_name(*options.fail);
+        return show_rehearsed(
+            session, rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session)),
+            {});
+    }
+    const auto chosen = rehearsal_options(session, options, *map);
+    if (!chosen) {
+        return session.fail_with(chosen.error());
+    }
+    Progress progress(session.waits_for(), session.progress());
+    auto answer = rehearsal::rehearse(dump->objects, *chosen, *map);
+    progress.end();
+    std::vector<std::string> notes;
+    if (answer && answer->verdict != rehearsal::Verdict::blocks && !session.has_whole_lists() &&
+        !dump->kinds.contains(budget_kind)) {
+        notes.emplace_back(
+            "the dump has no PodDisruptionBudgets; if the cluster has some, they may block a "
+            "drain");
+    }
+    return show_rehearsed(session, std::move(answer), notes);
+}
+
+}  // namespace scout::cli
