@@ -27,6 +27,7 @@ NODES = 200
 VMS_PER_NODE = 20
 RUNS = 7
 PEAK_MIB = 165
+REHEARSAL_SECONDS = 10
 
 
 def yaml_scalar(value: object) -> str:
@@ -136,6 +137,14 @@ def growth_row(binaries: Path, small: Path, large: Path) -> None:
         f"{many / few:.1f} x", "<= 15 x", many <= 15 * few)
 
 
+def rehearsal_row(binaries: Path, dump: Path) -> None:
+    scoutctl = binaries / "scoutctl"
+    (seconds, _), (peer, _) = measure([scoutctl, "drain-plan", "--all", "--from", dump],
+                                      [scoutctl, "where", "--all", "--from", dump])
+    row(f"drain-plan --all, {NODES} nodes, {NODES * VMS_PER_NODE} VMs", f"{seconds:.2f} s", f"where --all: {peer:.2f} s",
+        f"{seconds / peer:.1f} x", f"<= {REHEARSAL_SECONDS} s", seconds <= REHEARSAL_SECONDS)
+
+
 def main() -> None:
     if len(sys.argv) != 3:
         sys.exit(__doc__)
@@ -148,6 +157,7 @@ def main() -> None:
         compact = write_dump(folder / "b.json", COMPACT, hosts, NODES)
         reading_rows(binaries, compact, "compact JSON", "simdjson-parse", 3)
         growth_row(binaries, write_dump(folder / "c.json", COMPACT, hosts, NODES // 10), compact)
+        rehearsal_row(binaries, compact)
 
 
 if __name__ == "__main__":
