@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Compares `scoutctl drain-plan --all` with drains on a real API server and scheduler.
 
@@ -105,10 +104,11 @@ class UpgradeTest(RehearsalTest):
         cls.play_kubevirt()
 
     def start_vm(self, name, node, selector):
+        """The model is named because the stand-in does not freeze the selectors of host-model VMs."""
         self.api.make(vmis(SPACE), {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance", "metadata": {"name": name},
             "spec": {"evictionStrategy": "LiveMigrate", "nodeSelector": selector,
-                     "domain": {"devices": {}, "memory": {"guest": "64Mi"},
+                     "domain": {"devices": {}, "memory": {"guest": "64Mi"}, "cpu": {"model": "Icelake-Server-noTSX"},
                                 "resources": {"requests": {"cpu": "1", "memory": "1Gi"}}}},
             "status": {"phase": "Running", "nodeName": node,
                        "conditions": [{"type": "LiveMigratable", "status": "True"}]}})
