@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/model/node_profile.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/upgrade_answer.h"
