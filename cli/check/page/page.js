@@ -520,7 +520,11 @@ function focusKey(key) {
 
 function render() {
   const focused = document.activeElement?.dataset.key;
-  const { scrollX, scrollY } = window;
+  // The first visible section keeps its place when the content above it changes.
+  const anchor =
+    [...document.querySelectorAll("h1, section")].find((each) => each.getBoundingClientRect().bottom > 0) ??
+    document.body;
+  const top = anchor.getBoundingClientRect().top;
   const parts = {
     verdict,
     source: () =>
@@ -539,7 +543,7 @@ function render() {
     if (left) byId(id).querySelector(".scroll")?.scrollTo(left, 0);
   }
   if (focused) focusKey(focused);
-  window.scrollTo(scrollX, scrollY);
+  window.scrollBy(0, anchor.getBoundingClientRect().top - top);
 }
 
 function load(next) {
