@@ -19,7 +19,7 @@ from selenium.webdriver.support.wait import WebDriverWait
 from upgrade_sample import dump_text, upgrade_cluster
 
 SAMPLE = Path(__file__).resolve().parents[2] / "samples/upgrade"
-DATA = re.compile(r'(?<=<script type="application/json" id="data">).*?(?=</script>)', re.S)
+DATA = re.compile(r'(?<=<script type="application/json" id="data">).*?(?=</script>)', re.DOTALL)
 HOSTILE = "</script><!--<img src=x onerror=alert(1)>{{script}}"
 
 
