@@ -62,6 +62,11 @@ class Manual(AnswerTest):
         for command in commands:
             with self.subTest(command=command):
                 words = shlex.split(command, comments=True)
+                if words[0] == "ui":
+                    continue  # It runs until it is stopped. page_test.py covers it.
+                if words in (["check"], ["drain-plan", "--all"]):
+                    self.assertIn("orders-db", self.scoutctl(*words, "--from", "samples/upgrade", exit_code=1).stdout)
+                    continue
                 # The sample lacks the kinds that show whether virt-scout is installed.
                 exit_code = 3 if words[0] == "doctor" else 0
                 self.assertTrue(self.scoutctl(*words, "--from", "samples/cluster", exit_code=exit_code).stdout)
