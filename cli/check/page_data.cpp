@@ -100,7 +100,7 @@ private:
     [[nodiscard]] std::string name(std::uint32_t node) const {
         constexpr auto prefix = migration::label::host_model;
         std::string model = "no host model";
-        for (const auto& [key, value] : cluster::plain_labels(nodes_->at(node).meta.labels)) {
+        for (const auto& [key, value] : cluster::plain_labels(nodes_->at(node).labels)) {
             model = key.starts_with(prefix) ? key.substr(prefix.size()) : model;
         }
         const auto& closed = stock_.nodes[node].not_counted;
