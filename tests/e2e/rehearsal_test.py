@@ -7,6 +7,7 @@ environment: SCOUT_SEEDS, such as "17 40", replaces the seeds of the random clus
 
 import json
 import os
+import re
 import subprocess
 from collections import Counter
 
@@ -134,9 +135,10 @@ class UpgradeTest(RehearsalTest):
         self.assertEqual([step["verdict"] for step in answer["steps"]], ["completes", "completes", "blocks"])
         (blocker,) = answer["blockers"]
         self.assertEqual((blocker["vmi"], blocker["node"]), (f"{SPACE}/db", "n3"))
-        self.assertIn("disktype", blocker["fix"])
+        fix = re.match(r"label (n[12]) with (disktype=ssd)", blocker["fix"])
+        self.assertTrue(fix, blocker)
         fixes = [each["fix"] for each in self.ask("check")[1]["findings"] if f"{SPACE}/db" in each["subjects"]]
-        self.assertIn("disktype", str(fixes))
+        self.assertIn(fix[0], str(fixes))
 
         self.upgrade("n1")
         self.upgrade("n2")
@@ -145,9 +147,9 @@ class UpgradeTest(RehearsalTest):
         self.until(lambda: self.is_unschedulable("db"))
         self.assertEqual(self.status("db")["nodeName"], "n3")
 
-        self.kubectl("label", "node", "n1", "disktype=ssd")
+        self.kubectl("label", "node", *fix.groups())
         self.upgrade("n3")
-        self.assertEqual((self.status("db")["nodeName"], self.status("db")["phase"]), ("n1", "Running"))
+        self.assertEqual((self.status("db")["nodeName"], self.status("db")["phase"]), (fix[1], "Running"))
         self.assertEqual(self.status("web")["phase"], "Running")
         self.assertEqual(self.rehearse()["verdict"], "completes")
 
