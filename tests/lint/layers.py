@@ -19,6 +19,7 @@ LIBRARIES = {
     "cluster": COMMON | {"kube"},
     "fleet": COMMON | {"cluster"},
     "doctor": COMMON | {"cluster", "fleet", "kube"},
+    "rehearsal": COMMON | {"cluster", "kube"},
     "preflight": COMMON | {"cluster", "kube", "probe"},
     "collect": COMMON | {"cluster", "fleet", "kube", "preflight"},
     "check": COMMON | {"cluster", "fleet", "kube", "rehearsal"},
