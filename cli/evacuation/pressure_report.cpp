@@ -257,7 +257,8 @@ std::vector<std::string> pressure_remarks(const PressureNode& node, bool wide) {
 
 std::string pressure_verdict(const PressureListing& answer, std::string_view scope) {
     const auto count = [&answer](PressureStatus status) {
-        return static_cast<std::size_t>(std::ranges::count(answer.nodes, status, pressure_status));
+        return static_cast<std::size_t>(
+            std::ranges::count(answer.nodes, status, fleet::pressure_status));
     };
     auto line = fmt::format("{} of {} nodes{} are under pressure.", count(PressureStatus::pressure),
                             answer.nodes.size(), scope);

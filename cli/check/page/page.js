@@ -373,6 +373,8 @@ function pressureOf(node) {
   if (node.freshness && node.freshness !== "fresh") return [2, "unknown", `agent is ${node.freshness}`];
   if (lines.some((line) => line.passedSeconds !== null)) return [0, "error", "threshold crossed"];
   if (lines.some((line) => line.warned)) return [1, "warning", "near a threshold"];
+  if (node.conditions.some((condition) => condition.status === "Unknown"))
+    return [2, "unknown", "node is not reporting"];
   if (lines.length === 0 || lines.some((line) => line.available === null)) return [2, "unknown", "not measured"];
   return [3, "ok", "no pressure"];
 }
