@@ -9,15 +9,12 @@
 #include <fmt/format.h>
 
 #include "cli/backend/offline.h"
-#include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
 #include "cli/placement/drain_tables.h"
 #include "rehearsal/rehearsal.h"
 
 namespace scout::cli {
 namespace {
-
-constexpr std::string_view budget_kind = "PodDisruptionBudget";
 
 Status check_drained_nodes(const std::vector<std::string>& nodes) {
     if (nodes.size() > 1 && nodes[0].find('/') == std::string::npos &&
@@ -79,7 +76,7 @@ int rehearsal_exit_code(rehearsal::Verdict verdict) {
 }
 
 template <class Answer>
-int show_rehearsed(Session& session, Result<Answer> answer, const std::vector<std::string>& notes) {
+int show_rehearsed(Session& session, Result<Answer> answer) {
     if (!answer) {
         return session.fail_with(Error{answer.error()}.within("drain-plan"));
     }
@@ -87,13 +84,11 @@ int show_rehearsed(Session& session, Result<Answer> answer, const std::vector<st
     if (session.style().incomplete) {
         answer->verdict = rehearsal::Verdict::unknown;
     }
-    const auto as_json = [&notes](const Answer& each) {
-        auto value = boost::json::parse(rehearsal::to_json(each));
-        value.as_object()["notes"] = json_sentences(notes);
-        return value;
+    const auto as_json = [](const Answer& each) {
+        return boost::json::parse(rehearsal::to_json(each));
     };
-    const auto as_table = [&notes](const Answer& each, const TableStyle& style) {
-        return rehearsal_table(each, notes, style);
+    const auto as_table = [](const Answer& each, const TableStyle& style) {
+        return rehearsal_table(each, style);
     };
     return session.show(*answer, as_json, as_table, rehearsal_exit_code(answer->verdict));
 }
@@ -134,7 +129,7 @@ Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& i
 int rehearse_drains(Session& session, const DrainPlanOptions& options) {
     auto kinds = needs::placement_kinds(needs::all_nodes);
     if (!options.fail) {
-        kinds.push_back({.kind = budget_kind});
+        kinds.push_back({.kind = "PodDisruptionBudget"});
     }
     session.expect(needs::question(std::move(kinds)));
     const auto map = session.map();
@@ -148,8 +143,7 @@ int rehearse_drains(Session& session, const DrainPlanOptions& options) {
     if (options.fail) {
         const auto node = *options.fail == "any" ? std::string{} : node_name(*options.fail);
         return show_rehearsed(
-            session, rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session)),
-            {});
+            session, rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session)));
     }
     const auto chosen = rehearsal_options(session, options, *map);
     if (!chosen) {
@@ -158,14 +152,7 @@ int rehearse_drains(Session& session, const DrainPlanOptions& options) {
     Progress progress(session.waits_for(), session.progress());
     auto answer = rehearsal::rehearse(dump->objects, *chosen, *map);
     progress.end();
-    std::vector<std::string> notes;
-    if (answer && answer->verdict != rehearsal::Verdict::blocks && !session.has_whole_lists() &&
-        !dump->kinds.contains(budget_kind)) {
-        notes.emplace_back(
-            "the dump has no PodDisruptionBudgets; if the cluster has some, they may block a "
-            "drain");
-    }
-    return show_rehearsed(session, std::move(answer), notes);
+    return show_rehearsed(session, std::move(answer));
 }
 
 }  // namespace scout::cli

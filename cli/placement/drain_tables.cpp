@@ -9,9 +9,10 @@
 #include <set>
 #include <string_view>
 #include <tuple>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "base/text/duration.h"
 #include "cli/output/prose.h"
@@ -106,10 +107,7 @@ std::vector<std::string> warning_entries(const rehearsal::Rehearsal& answer,
     std::vector<std::string> sentences;
     sentences.reserve(answer.warnings.size());
     for (const auto& each : answer.warnings) {
-        sentences.push_back(
-            each.subjects.empty()
-                ? each.text
-                : fmt::format("{}: {}", some_names(each.subjects, style), each.text));
+        sentences.push_back(each.text);
     }
     return sentence_entries(std::move(sentences), style);
 }
@@ -219,8 +217,7 @@ std::string failover_headline(const rehearsal::Failover& answer, const TableStyl
 
 }  // namespace
 
-std::string rehearsal_table(const rehearsal::Rehearsal& answer,
-                            const std::vector<std::string>& notes, const TableStyle& style) {
+std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle& style) {
     auto rows = step_rows(Table({"STEP", "NODES", "RESULT", "MIGRATIONS", "DURATION", "TARGETS"}),
                           answer.steps, style);
     if (!style.headers) {
@@ -231,12 +228,10 @@ std::string rehearsal_table(const rehearsal::Rehearsal& answer,
            drain_section("VMs that would be shut down:", shutdown_entries(answer, style), style) +
            drain_section("Warnings:", warning_entries(answer, style), style) +
            drain_section("Not checked:", sentence_entries(answer.unknowns, style), style) +
-           order_section(answer, style) + rows +
-           drain_section("Notes:", sentence_entries(notes, style), style);
+           order_section(answer, style) + rows;
 }
 
-std::string rehearsal_table(const rehearsal::Failover& answer,
-                            const std::vector<std::string>& notes, const TableStyle& style) {
+std::string rehearsal_table(const rehearsal::Failover& answer, const TableStyle& style) {
     auto rows =
         step_rows(Table({"LOST NODE", "RESULT", "RESTARTS", "TARGETS"}), answer.steps, style);
     if (!style.headers) {
@@ -244,8 +239,7 @@ std::string rehearsal_table(const rehearsal::Failover& answer,
     }
     return failover_headline(answer, style) +
            drain_section("Blockers:", blocker_entries(answer.blockers, style), style) +
-           drain_section("Not checked:", sentence_entries(answer.unknowns, style), style) + rows +
-           drain_section("Notes:", sentence_entries(notes, style), style);
+           drain_section("Not checked:", sentence_entries(answer.unknowns, style), style) + rows;
 }
 
 }  // namespace scout::cli

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "cli/output/style.h"
 #include "rehearsal/rehearsal.h"
@@ -11,10 +10,8 @@ namespace scout::cli {
 
 /// The verdict, then what needs attention, then the steps.
 [[nodiscard]] std::string rehearsal_table(const rehearsal::Rehearsal& answer,
-                                          const std::vector<std::string>& notes,
                                           const TableStyle& style);
 [[nodiscard]] std::string rehearsal_table(const rehearsal::Failover& answer,
-                                          const std::vector<std::string>& notes,
                                           const TableStyle& style);
 
 }  // namespace scout::cli
