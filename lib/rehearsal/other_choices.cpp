@@ -296,6 +296,8 @@ private:
             }
             std::vector<double> weights;
             std::vector<std::ptrdiff_t> counts;
+            weights.reserve(domains.size());
+            counts.reserve(domains.size());
             for (const auto& each : domains) {
                 weights.push_back(each.second.first);
                 counts.push_back(each.second.second);

@@ -155,7 +155,7 @@ private:
             if (one.role == Role::vanishes) {
                 lost_.push_back(one.name);
             }
-            if (!model_.objects().scheduling->knows_budgets && budgets_.empty()) {
+            if (!model_.objects().scheduling->knows_budgets) {
                 doubt(one,
                       "PodDisruptionBudgets are missing from the input; allow listing them, or use "
                       "a dump from scoutctl collect");
