@@ -1,12 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 file(GLOB_RECURSE commands CONFIGURE_DEPENDS *_command.cpp)
+
+# Embeds the page's sources. Editing one of them runs CMake again.
+foreach(kind html css js)
+    file(READ check/page/page.${kind} page_${kind})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS check/page/page.${kind})
+endforeach()
+configure_file(check/page/sources.h.in "${CMAKE_BINARY_DIR}/cli/page_sources.h" @ONLY)
+
 scout_library(cli
     SOURCES
         app.cpp command_line.cpp complete_names.cpp completion.cpp help_format.cpp terminal.cpp
         backend/api_server.cpp backend/cluster_access.cpp backend/cluster_fleet.cpp backend/labelled_objects.cpp
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
+        check/check_input.cpp check/check_output.cpp
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
+        check/page.cpp check/page_data.cpp check/page_events.cpp check/page_server.cpp
         diagnosis/cause_text.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
@@ -16,6 +26,7 @@ scout_library(cli
         output/answers.cpp output/json_parts.cpp output/json_text.cpp output/object_stream.cpp output/progress.cpp
         output/prose.cpp output/render_gaps.cpp output/render_json.cpp output/settings.cpp output/style.cpp
         output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp output/yaml_text.cpp
+        placement/drain_rehearsal.cpp placement/drain_tables.cpp
         placement/placement_output.cpp placement/placement_query.cpp placement/where_all.cpp placement/where_table.cpp
         policy/number_text.cpp policy/policy_lint.cpp policy/policy_tune.cpp policy/tune_output.cpp
         preflight/check_query.cpp preflight/preflight_report.cpp
@@ -23,7 +34,7 @@ scout_library(cli
         session/session_objects.cpp session/session_output.cpp
         setup/doctor_input.cpp
         ${commands}
-    PUBLIC scout::base scout::migration scout::documents scout::fleet Boost::json
+    PUBLIC scout::base scout::migration scout::documents scout::fleet scout::check scout::rehearsal Boost::json
     PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES
