@@ -104,9 +104,6 @@ Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& i
                         "--fail cannot be used with NODE, --all, --selector, --max-unavailable or "
                         "--after");
         }
-        if (node_name(*options.fail).empty()) {
-            return fail(Errc::invalid, "--fail needs a node's name, or 'any'");
-        }
         return {};
     }
     if (selects && !options.all) {

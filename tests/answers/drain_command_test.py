@@ -44,7 +44,6 @@ class DrainCommandTest(AnswerTest):
             ("--all -l pool=b", "no node matches"),
             ("--all --max-unavailable 0", "at least 1, found 0"),
             ("--all --fail n1", "--fail cannot be used with"),
-            ("--fail node/", "--fail needs a node's name"),
             ("--fail n9", "n9"),
             ("n1 node/n1", "named twice"),
             ("n1 n9", "n9"),
