@@ -139,6 +139,7 @@ class RehearsalTest(AnswerTest):
 
     def test_a_pending_pod_returns_after_the_uncordon(self):
         self.nodes(8, 8)
+        self.cluster.vm("stopped", "n1", gib=1)["spec"]["evictionStrategy"] = "None"
         self.pod("web1", "n1", gib=6)
         self.pod("web2", "n2", gib=6)
         self.budget(1)
