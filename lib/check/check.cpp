@@ -3,9 +3,13 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
+#include <string>
+#include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "check/findings.h"
 #include "cluster/policy/move_policy.h"
@@ -44,17 +48,26 @@ void find_policy_problems(const cluster::Objects& objects, Findings& out) {
             temporary.insert(policy.meta.name);
         }
     }
+    std::map<std::string, std::vector<std::string>> defects;
     for (const auto& finding : cluster::lint_policies(objects).findings) {
         if (temporary.contains(finding.policy)) {
             continue;
         }
-        const bool unused = finding.code == "chooses-none";
-        out.add({.code = unused ? Code::policy_unused : Code::policy_ineffective,
-                 .text = fmt::format("MigrationPolicy {}: {}.", finding.code, finding.text),
-                 .fix = unused ? "correct its selectors, or delete it"
-                               : "correct the policy, and check the manifest with: scoutctl policy "
-                                 "lint FILE"},
-                "migrationpolicy", finding.policy);
+        if (finding.code == "chooses-none") {
+            out.add({.code = Code::policy_unused,
+                     .text = "The policy matches no VM.",
+                     .fix = "correct its selectors, or delete it"},
+                    "migrationpolicy", finding.policy);
+        } else {
+            defects[finding.policy].push_back(finding.text);
+        }
+    }
+    for (const auto& [policy, texts] : defects) {
+        out.add({.code = Code::policy_ineffective,
+                 .text = fmt::format("The policy does not do what it says: {}.",
+                                     fmt::join(texts, "; ")),
+                 .fix = "correct it, and check the manifest with: scoutctl policy lint FILE"},
+                "migrationpolicy", policy);
     }
 }
 

@@ -37,13 +37,13 @@ void find_stuck_vms(const Input& input, Findings& out) {
         const bool waits = stuck.state == StuckState::queued ||
                            stuck.state == StuckState::external ||
                            stuck.state == StuckState::already_moved;
-        out.add_vm({.code = waits ? Code::migration_waiting : Code::migration_stuck,
-                    .text = fmt::format("A migration or evacuation is {} ({}): {}.",
-                                        waits ? "waiting" : "stuck", to_string(stuck.state),
-                                        stuck.waiting_for),
-                    .fix = stuck.advice,
-                    .command = "why"},
-                   stuck.vmi);
+        out.add_vm(
+            {.code = waits ? Code::migration_waiting : Code::migration_stuck,
+             .text = fmt::format("The migration or evacuation is in state {}, and waits for: {}.",
+                                 to_string(stuck.state), stuck.waiting_for),
+             .fix = stuck.advice,
+             .command = "why"},
+            stuck.vmi);
     }
 }
 
@@ -140,7 +140,8 @@ void find_drain_risks(const Input& input, Findings& out) {
 
 void find_lost_failover(const Input& input, Findings& out) {
     for (const auto& blocker : input.failover.blockers) {
-        if (!is_known_to_stay(out, blocker.vmi)) {
+        if (!out.has(Code::drain_blocked, blocker.vmi) &&
+            !out.has(Code::vm_cannot_migrate, blocker.vmi)) {
             out.add_vm({.code = Code::no_failover,
                         .text = "If its node failed, the VM could not restart on another node.",
                         .fix = fmt::format("{}; for details, run: {}", blocker.fix,

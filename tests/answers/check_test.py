@@ -4,7 +4,7 @@
 import unittest
 from xml.etree import ElementTree
 
-from cluster_builder import CASCADE_LAKE, Cluster, ago, set_condition, set_phase, uid_of
+from cluster_builder import Cluster, ago, set_condition, set_phase, uid_of
 from harness import AnswerTest, without
 from sources_test import SourceTest
 
@@ -89,11 +89,8 @@ class DumpTest(Findings, AnswerTest):
         self.check(1, expected, "--fail-on", "warning")
 
     def test_a_node_where_the_migration_fails(self):
-        self.cluster.node("n4", CASCADE_LAKE)
-        labels = self.cluster.get("Node", "n4")["metadata"]["labels"]
-        labels |= {key: "true" for key in self.cluster.host_model_selector("n1")}
-        del labels["machine-type.node.kubevirt.io/pc-q35-rhel9.6.0"]
-        labels["machine-type.node.kubevirt.io/pc-q35-rhel9.4.0"] = "true"
+        reason = "operation failed: guest CPU doesn't match specification: missing features: hle,rtm"
+        self.cluster.fail_in_libvirt(self.cluster.migration(self.cluster.web, "refused", 3000), "n2", reason, 3000)
         self.check(1, [("migration-may-fail", "vmi/prod/web")])
 
     def test_protection_that_is_off_is_one_finding(self):
@@ -132,13 +129,15 @@ class DumpTest(Findings, AnswerTest):
         self.check(1, expected, "-n", "other")
 
     def test_no_capacity_for_the_loss_of_a_node(self):
-        self.cluster.vm("big", "n1", gib=150)
-        self.cluster.vm("large", "n2", gib=150)
-        self.cluster.vm("huge", "n3", gib=150)
+        vmis = [self.cluster.vm(name, node, gib=150) for name, node in (("a", "n1"), ("b", "n2"), ("c", "n3"))]
         findings = self.answer("check", "--from", self.dump(self.cluster.objects), exit_code=1)["findings"]
-        # The lack of capacity is one problem.
         named = [name for each in findings if each["code"] != "vm-unprotected" for name in each["subjects"]]
-        self.assertEqual(sorted(named), ["vmi/prod/big", "vmi/prod/huge", "vmi/prod/large"], findings)
+        self.assertEqual(sorted(named), ["vmi/prod/a", "vmi/prod/b", "vmi/prod/c"], "one problem, one code")
+        for vmi in vmis:
+            vmi["spec"]["evictionStrategy"] = "None"
+        findings = self.answer("check", "--from", self.dump(self.cluster.objects), exit_code=0)["findings"]
+        named = [name for each in findings if each["code"] == "no-failover" for name in each["subjects"]]
+        self.assertEqual(sorted(named), ["vmi/prod/a", "vmi/prod/b", "vmi/prod/c"])
 
     def test_missing_input_is_never_clean(self):
         for kind in ("Pod", "KubeVirt", "VirtualMachineInstance", "Node", "PersistentVolumeClaim"):
@@ -174,7 +173,7 @@ class ClusterTest(Findings, SourceTest):
         self.expect(1, [("drain-blocked", "vmi/prod/db"), ("protection-off",)])
 
     def test_a_forbidden_kind_is_missing_input(self):
-        for plural in ("events", "poddisruptionbudgets"):
+        for plural in ("events", "virtualmachineinstancemigrations"):
             with self.subTest(plural):
                 self.server.failing = {plural: 403}
                 self.expect(3, [("missing-input",), ("protection-off",)])
