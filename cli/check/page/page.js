@@ -59,6 +59,11 @@ function duration(seconds) {
 }
 
 function table(headings, rows, kind = "") {
+  // A narrow window stacks the cells of a row, and shows these labels in place of the headings.
+  for (const line of rows.flat(Infinity)) {
+    if (line?.cells?.length !== headings.length) continue;
+    for (const cell of line.cells) cell.dataset.label = headings[cell.cellIndex];
+  }
   const head = el(
     "tr",
     {},
@@ -122,8 +127,8 @@ function findingsSection() {
   const items = shown.map(({ code, severity, subjects, text, fix }) => {
     const key = `finding:${code}:${subjects[0]}`;
     const body = [
-      paragraph(text, " ", el("code", { class: "muted" }, code)),
       nameList(key, subjects, (subject) => subjectLink(key, subject)),
+      paragraph(text, " ", el("code", { class: "muted" }, code)),
       labelled("Fix", fix),
     ];
     return el("div", { class: "finding" }, status(severity, severity), el("div", {}, body));
@@ -167,7 +172,8 @@ function stepRows(step, index, total) {
   const details = blockers.map(({ vmi, pod, node, reasons, fix }) =>
     notice(
       "error",
-      paragraph(el("strong", {}, vmi || `Pod ${pod}`), ` cannot leave ${node}: ${reasons.join("; ")}`),
+      paragraph(el("strong", {}, vmi || `Pod ${pod}`), ` cannot leave ${node}.`),
+      reasons.map((reason) => paragraph(reason)),
       labelled("Fix", fix),
     ),
   );
@@ -201,6 +207,7 @@ function drainSection() {
     paragraph(
       drainStatus(),
       ` · ${count(migrations, "migration")} in about ${duration(drain.seconds)}, without the time to upgrade the nodes.`,
+      drain.verdict === "blocks" && " Later steps are simulated with the blockers left in place.",
     ),
     table(
       ["Node", "Result", "Migrations", "Time", `Timeline, 0 to ${duration(total)}`],
@@ -255,10 +262,8 @@ function cellReason(from, to) {
     paragraph(el("strong", {}, `${data.classes[from].name} → ${data.classes[to].name}`)),
     paragraph(status(tone, label)),
     reason.split("\n").map((line) => paragraph(line)),
-    muted("From"),
-    nameList("from-nodes", data.classes[from].nodes),
-    muted("To"),
-    nameList("to-nodes", data.classes[to].nodes),
+    el("div", { class: "controls muted" }, "From:", nameList("from-nodes", data.classes[from].nodes)),
+    el("div", { class: "controls muted" }, "To:", nameList("to-nodes", data.classes[to].nodes)),
   );
 }
 
@@ -313,8 +318,10 @@ function reachOf({ can, unknown }) {
 function decodeVm([name, node, can, unknown, gaps, ...texts]) {
   const [refusals, targets, protection, why, advice] = texts.map((index) => data.strings[index]);
   const vm = { name, node: data.strings[node], can, unknown, gaps, refusals, targets, protection, why, advice };
+  // Protection only checks that there is time to migrate. That does not help a VM without a target.
+  if (protection === "protected" && can === 0) vm.protection = unknown > 0 ? "unknown" : "no target";
   vm.problem = can === 0 || gaps > 0 || protection !== "protected";
-  vm.words = `${name} ${vm.node} ${reachOf(vm)[1]} ${protection} ${refusals}`.toLowerCase();
+  vm.words = `${name} ${vm.node} ${reachOf(vm)[1]} ${vm.protection} ${refusals}`.toLowerCase();
   return vm;
 }
 
@@ -332,7 +339,7 @@ function vmRows(vm) {
     toggle(key, vm.name),
     vm.node,
     [status(...reachOf(vm)), vm.gaps > 0 && [" ", status("warning", `fails on ${vm.gaps}`)]],
-    el("span", { class: "muted" }, targets.slice(0, 3).join(", "), targets.length > 3 && ", …"),
+    targets.length > 0 && el("span", { class: "muted" }, targets.slice(0, 3).join(", "), targets.length > 3 && ", …"),
     status(tone, vm.protection),
   );
   if (!view.open.has(key)) return line;
@@ -360,7 +367,7 @@ function vmsSection() {
       { class: "muted", role: "status" },
       `${found.length.toLocaleString("en")} of ${count(vms.length, "VM")}. Each VM is evaluated separately.`,
     ),
-    found.length > 0 && table(["VM", "Node", "Can migrate to", "Targets", "Protection"], shown.map(vmRows)),
+    found.length > 0 && table(["VM", "Node", "Can migrate to", "Targets", "Protection"], shown.map(vmRows), "labelled"),
     pager,
     data.notes.map((note) => muted(`Note: ${note}`)),
   ];
