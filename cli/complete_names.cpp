@@ -132,8 +132,8 @@ Result<LabelledObjects> completion_objects(const TypedLine& line, const kube::Re
     if (!access) {
         return fail(std::move(access.error()));
     }
-    if (access->exec) {
-        access->exec->attended = false;
+    if (auto& plugin = access->exec) {
+        plugin->attended = false;
     }
     ns = ns.empty() && use_context_ns ? access->space : ns;
     ApiServer server(*access, clock);

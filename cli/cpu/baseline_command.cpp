@@ -153,8 +153,8 @@ Result<migration::Baseline> baseline_of_nodes(Session& session,
     if (!filter) {
         return fail(filter.error());
     }
-    if (filter->names) {
-        nodes.assign(filter->names->begin(), filter->names->end());
+    if (const auto& names = filter->names) {
+        nodes.assign(names->begin(), names->end());
         if (nodes.empty()) {
             return fail(Errc::not_found, "no nodes found" + scope_text(session, *filter));
         }
