@@ -36,6 +36,14 @@ DumpReader::DumpReader(const DumpLimits& limits, Onlooker onlooker)
                 return decode(object, group, kind);
             }) {}
 
+static std::vector<LeftOut> lost_objects(const Collection& collection) {
+    return collection.losses({"Node", "KubeVirt", "VirtualMachineInstance",
+                              "VirtualMachineInstanceMigration", "Pod", "CPUProfile", "ScoutConfig",
+                              "MigrationPolicy", "Namespace", "Plugin", "PersistentVolumeClaim",
+                              "PersistentVolume", "CSINode", "StorageClass", "VolumeAttachment",
+                              "ResourceQuota", "PodDisruptionBudget"});
+}
+
 Dump DumpReader::take() {
     auto kubevirts = kubevirts_.take();
     tell_all_but_one(kubevirts);
@@ -58,11 +66,7 @@ Dump DumpReader::take() {
                     .policies = policies_.take(),
                     .namespaces = namespaces_.take(),
                     .plugins = plugins_.take()};
-    auto left_out = collection().losses(
-        {"Node", "KubeVirt", "VirtualMachineInstance", "VirtualMachineInstanceMigration", "Pod",
-         "CPUProfile", "ScoutConfig", "MigrationPolicy", "Namespace", "Plugin",
-         "PersistentVolumeClaim", "PersistentVolume", "CSINode", "StorageClass", "VolumeAttachment",
-         "ResourceQuota", "PodDisruptionBudget"});
+    auto left_out = lost_objects(collection());
     TakeApart apart(objects, *scheduling, left_out);
     apart.take(nodes_.take());
     apart.take(vmis_.take());
