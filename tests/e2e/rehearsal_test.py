@@ -137,7 +137,7 @@ class UpgradeTest(RehearsalTest):
         self.assertEqual((blocker["vmi"], blocker["node"]), (f"{SPACE}/db", "n3"))
         fix = re.match(r"label (n[12]) with (disktype=ssd)", blocker["fix"])
         self.assertTrue(fix, blocker)
-        fixes = [each["fix"] for each in self.ask("check")[1]["findings"] if f"{SPACE}/db" in each["subjects"]]
+        fixes = [each["fix"] for each in self.ask("check")[1]["findings"] if f"vmi/{SPACE}/db" in each["subjects"]]
         self.assertIn(fix[0], str(fixes))
 
         self.upgrade("n1")
