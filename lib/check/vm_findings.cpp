@@ -105,6 +105,11 @@ Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
                 .fix = "run it under a controller, or delete it before the drain"};
     }
     auto fix = "for details, run: " + input.commands.query("drain-plan --all");
+    if (warning.code == "may-hang") {
+        return {.code = Code::drain_may_block,
+                .text = fmt::format("A rolling drain may hang: {}.", warning.text),
+                .fix = std::move(fix)};
+    }
     if (warning.code == "may-fail") {
         return {.code = Code::migration_may_fail,
                 .text =

@@ -118,6 +118,9 @@ Blocker explain_no_node(const State& state, std::size_t workload, std::size_t so
                 .reasons = grouped_reasons(placement),
                 .fix = capacity_fix(state, *one.next, placement)};
     if (!drained_too.empty()) {
+        if (placement.nodes.empty()) {
+            out.reasons.clear();
+        }
         out.reasons.push_back(drained_too + ": the node is drained at the same time");
         out.fix = fmt::format("drain {} and {} in separate steps", out.node, drained_too);
     }

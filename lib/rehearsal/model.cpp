@@ -52,6 +52,15 @@ void take_protection(const cluster::VmProtection& protection, bool kubevirt_know
     }
 }
 
+/// The VMI's status shows a migration only after the target pod is ready.
+bool is_migrating(const cluster::Objects& objects, const kube::Vmi& vmi) {
+    return (vmi.migration && !vmi.migration->completed) ||
+           std::ranges::any_of(objects.migrations, [&vmi](const kube::Migration& each) {
+               return each.vmi_name == vmi.meta.name && each.meta.space == vmi.meta.space &&
+                      !each.is_final();
+           });
+}
+
 void doubt_volumes(const cluster::SchedulingView& view, Workload& vm) {
     const auto& all = view.cluster();
     if (!vm.next->claims.empty() && (!all.claims || !all.volumes)) {
@@ -241,7 +250,7 @@ void Model::add_obstacles(Workload& vm) const {
     } else if (cluster::may_exceed_quota(view_.index(), *vm.vmi, vm.launcher)) {
         vm.doubts.emplace_back("its target pod may exceed a ResourceQuota");
     }
-    if (vm.vmi->migration && !vm.vmi->migration->completed) {
+    if (is_migrating(objects(), *vm.vmi)) {
         vm.doubts.emplace_back("it is migrating now");
         vm.may_need_less = true;
     }
@@ -266,6 +275,12 @@ std::vector<std::string> Model::missing_input() const {
     }
     if (objects().vmis.empty() && !objects().launchers.empty()) {
         out.emplace_back("the input has launcher pods but no VMIs");
+    }
+    for (const auto& vmi : objects().vmis) {
+        if (vmi.phase == "Running" && vmi.node.empty()) {
+            out.push_back(
+                fmt::format("the running VMI {} names no node", cluster::full_name(vmi.meta)));
+        }
     }
     return out;
 }

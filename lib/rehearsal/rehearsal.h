@@ -76,6 +76,7 @@ BOOST_DESCRIBE_STRUCT(Shutdown, (), (vmi, node, reason))
 struct Warning {
     /// "other-choice": another legal target, or another order of the evictions, may block.
     /// "may-fail": KubeVirt may choose a node where the migration fails. It may block too.
+    /// "may-hang": the drain waits for a terminating pod, or needs a node that is cordoned now.
     /// "pod-lost": the drain deletes a pod that has no controller.
     std::string code;
     std::vector<std::string> subjects;  ///< VMs or pods

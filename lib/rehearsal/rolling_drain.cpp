@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
 #include "cluster/policy/migration_numbers.h"
+#include "migration/labels/labels.h"
 #include "rehearsal/blockers.h"
 #include "rehearsal/state.h"
 
@@ -62,6 +64,9 @@ public:
             step_.nodes.push_back(model_.node_name(node));
         }
         auto left = leaving(nodes);
+        for (const auto each : left) {
+            check_departure(each);
+        }
         // An eviction that is refused is retried, and one pod's departure can free another.
         while (std::erase_if(left, [this](std::size_t each) { return evict(each); }) +
                    retry_pending() >
@@ -97,6 +102,10 @@ public:
             out_.warnings.push_back(
                 {.code = "pod-lost", .subjects = std::move(lost_), .text = std::move(text)});
         }
+        warn_may_hang(terminating_, "the drain waits for pods that are already terminating");
+        warn_may_hang(to_cordoned_,
+                      "these VMs migrate to nodes that are cordoned now, so the upgrade must "
+                      "uncordon those nodes");
         return std::move(out_);
     }
 
@@ -134,6 +143,40 @@ private:
             reason = "a target cannot be checked, for example " + explain_node(state_, index, node);
         }
         doubt(workload(index), reason);
+    }
+
+    void warn_may_hang(const std::set<std::string>& names, std::string_view text) {
+        if (!names.empty()) {
+            std::vector<std::string> subjects(names.begin(), names.end());
+            auto sentence = fmt::format("{}: {}", text, cluster::first_names(subjects, 3));
+            out_.warnings.push_back(
+                {.code = "may-hang", .subjects = std::move(subjects), .text = std::move(sentence)});
+        }
+    }
+
+    /// Finds what may keep a pod on its present node even if it has somewhere to go.
+    void check_departure(std::size_t index) {
+        const auto& one = workload(index);
+        if (state_.node_of(index) != one.home) {
+            return;
+        }
+        const auto& node = model_.objects().nodes[one.home];
+        const auto* ready = kube::find_condition(node.conditions, "Ready");
+        if (one.migrates()) {
+            if (node.labels.find(migration::label::schedulable) == "false") {
+                doubt(one, fmt::format("virt-handler on {} may be down: the node has "
+                                       "kubevirt.io/schedulable=false",
+                                       node.meta.name));
+            }
+        } else if (ready != nullptr && ready->status != "True") {
+            doubt(one, fmt::format("node {} is not ready, so the pod may never finish terminating",
+                                   node.meta.name));
+        } else if (one.pod->deleting) {
+            terminating_.insert(one.name);
+        } else if (one.role == Role::vanishes && one.object != nullptr && one.object->launcher) {
+            doubt(one,
+                  "the launcher pod has no running VMI: its VM is starting, stopping or migrating");
+        }
     }
 
     bool evict(std::size_t index) {
@@ -219,6 +262,9 @@ private:
         }
         for (const auto& reason : vm.doubts) {
             doubt(vm, reason);
+        }
+        if (model_.objects().nodes[target.node].unschedulable) {
+            to_cordoned_.insert(vm.name);
         }
         step_.migrations.push_back({.vmi = vm.name,
                                     .source = model_.node_name(state_.node_of(index)),
@@ -308,6 +354,8 @@ private:
     std::vector<std::int64_t> allowed_;  ///< evictions, by budget
     std::vector<std::size_t> pending_;
     std::vector<std::string> lost_;
+    std::set<std::string> terminating_;
+    std::set<std::string> to_cordoned_;
     std::map<const Fits*, std::string> node_doubts_;
     Unknowns unknowns_;
     Step step_;

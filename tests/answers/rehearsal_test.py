@@ -211,6 +211,41 @@ class RehearsalTest(AnswerTest):
         self.cluster.vm("b", "n1", gib=8)
         self.assertIn("GiB of memory on n2", self.blocker("--fail any")["fix"])
 
+    def test_a_migration_before_its_hand_over_is_unknown(self):
+        self.nodes(64, 64, 64)
+        self.cluster.migration(self.cluster.vm("app", "n1"), "waiting", 4000)
+        self.assertIn("it is migrating now", self.expect("unknown")["unknowns"][0])
+
+    def test_a_pod_on_a_node_that_is_not_ready_is_unknown(self):
+        _, _, down = self.nodes(64, 64, 64)
+        self.cluster.vm("app", "n1")
+        self.pod("web", "n3")
+        self.budget(1)
+        self.expect("completes")
+        set_condition(down, "Ready", "Unknown", 200)
+        self.assertIn("may never finish terminating", self.expect("unknown")["unknowns"][0])
+
+    def test_a_terminating_pod_and_a_cordoned_target_may_hang(self):
+        self.nodes(64, 64)
+        self.cluster.vm("app", "n2")
+        self.cluster.cordon("n1", DAY)
+        self.assertEqual(warnings(self.expect("completes"))["may-hang"], ["prod/app"])
+        self.pod("web", "n2")
+        self.cluster.get("Pod", "web")["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
+        self.assertIn(["prod/web"], [each["subjects"] for each in self.expect("completes")["warnings"]])
+
+    def test_a_source_without_virt_handler_is_unknown(self):
+        source, _, _ = self.nodes(64, 64, 64)
+        self.cluster.vm("app", "n1")
+        source["metadata"]["labels"]["kubevirt.io/schedulable"] = "false"
+        self.assertIn("virt-handler on n1", self.expect("unknown")["unknowns"][0])
+
+    def test_a_vm_that_is_not_running_yet_is_unknown(self):
+        self.nodes(64, 64)
+        self.cluster.vm("other", "n2")
+        self.cluster.vm("app", "n1")["status"]["phase"] = "Scheduled"
+        self.assertIn("no running VMI", self.expect("unknown")["unknowns"][0])
+
     def test_a_restart_needs_no_compatible_cpu(self):
         self.cluster.node("n1", CASCADE_LAKE)
         self.cluster.node("n2")
