@@ -67,7 +67,7 @@ std::string node_group_lines(const NodeReasons& nodes, const TableStyle& style) 
         const auto group =
             std::ranges::find_if(groups, [&text](const auto& each) { return each.first == text; });
         if (group == groups.end()) {
-            groups.push_back({std::move(text), {node.node}});
+            groups.emplace_back(std::move(text), std::vector{node.node});
         } else {
             group->second.push_back(node.node);
         }

@@ -209,35 +209,39 @@ bool is_guessed(const PressureReport& report) {
     });
 }
 
+std::vector<std::string> agent_remarks(const fleet::ToldPressure& told, bool wide) {
+    const auto& report = *told.report;
+    std::vector<std::string> remarks{kubelet_line(report, wide), report.trouble};
+    std::vector<std::string> unread;
+    for (const auto& line : report.lines) {
+        if (!line.room) {
+            unread.emplace_back(to_string(line.signal));
+        }
+        if (!wide && is_approached(line)) {
+            remarks.push_back(forecast_remark(report, line));
+        }
+    }
+    if (!unread.empty()) {
+        remarks.push_back("the agent could not read " +
+                          migration::join(migration::make_feature_set(std::move(unread))));
+    }
+    if (is_guessed(report)) {
+        remarks.emplace_back(
+            "the eviction order is a guess, because the agent does not know the priority and "
+            "requests of some launcher pods");
+    }
+    if (told.freshness != "fresh") {
+        remarks.push_back(fmt::format("the agent is {}; its last report is {} old", told.freshness,
+                                      age_text(milliseconds(told.age_ms))));
+    }
+    return remarks;
+}
+
 /// What the table has no column for. Entries may be empty.
 std::vector<std::string> pressure_remarks(const PressureNode& node, bool wide) {
     std::vector<std::string> remarks;
     if (node.told) {
-        const auto& report = *node.told->report;
-        remarks = {kubelet_line(report, wide), report.trouble};
-        std::vector<std::string> unread;
-        for (const auto& line : report.lines) {
-            if (!line.room) {
-                unread.emplace_back(to_string(line.signal));
-            }
-            if (!wide && is_approached(line)) {
-                remarks.push_back(forecast_remark(report, line));
-            }
-        }
-        if (!unread.empty()) {
-            remarks.push_back("the agent could not read " +
-                              migration::join(migration::make_feature_set(std::move(unread))));
-        }
-        if (is_guessed(report)) {
-            remarks.emplace_back(
-                "the eviction order is a guess, because the agent does not know the priority and "
-                "requests of some launcher pods");
-        }
-        if (node.told->freshness != "fresh") {
-            remarks.push_back(fmt::format("the agent is {}; its last report is {} old",
-                                          node.told->freshness,
-                                          age_text(milliseconds(node.told->age_ms))));
-        }
+        remarks = agent_remarks(*node.told, wide);
     }
     for (const auto& condition : node.conditions) {
         if (condition.status != "False") {

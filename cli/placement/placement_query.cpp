@@ -35,7 +35,7 @@ Result<Subject> placement_subject(const Session& session, const std::string& tex
         text.starts_with("guest/") || text.starts_with("host-model@")) {
         return parse_subject(text);
     }
-    const Subject vm{.kind = SubjectKind::guest, .name = text, .node = {}};
+    Subject vm{.kind = SubjectKind::guest, .name = text, .node = {}};
     if (flags_name_cluster(session) && std::ranges::count(text, '/') == 1) {
         return vm;
     }

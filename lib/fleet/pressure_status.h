@@ -51,8 +51,9 @@ enum class PressureStatus : std::uint8_t { normal, warning, pressure, unknown };
     if (has_line([](const auto& line) { return !line.room; })) {
         return PressureStatus::unknown;
     }
-    const bool measured = has_line([](const auto& line) { return line.room.has_value(); }) &&
-                          node.told->freshness == "fresh";
+    const auto& told = node.told;
+    const bool measured = told && told->freshness == "fresh" &&
+                          has_line([](const auto& line) { return line.room.has_value(); });
     return !has_condition("Unknown") && (measured || has_condition("False"))
                ? PressureStatus::normal
                : PressureStatus::unknown;
