@@ -59,7 +59,7 @@ class MigrateTest(MoveStories):
     def test_04_ctrl_c_leaves_it_running(self):
         self.vm(**{TAKES: LONGER_THAN_ANY})
         told = self.follow_until("progress is not available")
-        self.assertIn("query API is not installed", told)
+        self.assertIn("the query API of virt-scout is not installed", told)
         self.assertEqual(len(self.moves()), 1)
         self.assertEqual(self.scoutctl(f"{self.space}/vm", "--cancel").returncode, 0, self.said)
 
@@ -90,6 +90,12 @@ class MigrateTest(MoveStories):
 
     def test_06_how_far_it_is_is_shown_while_it_runs(self):
         self.answer_users()
+        # With the query API, scoutctl checks the guest's real CPU: a Skylake with TSX.
+        keys = [key for key in self.labels_of("intel-skylake.xml") if key.startswith("cpu-feature.")]
+        keys += ["cpu-feature.node.kubevirt.io/hle", "cpu-feature.node.kubevirt.io/rtm",
+                 "cpu-model.node.kubevirt.io/Skylake-Server-IBRS"]
+        for node in self.nodes:
+            self.api.merge(f"/api/v1/nodes/{node}", {"metadata": {"labels": dict.fromkeys(keys, "true")}})
         self.vm(memory="8Gi", **{TAKES: LONGER_THAN_ANY, WRITES: "1"})
         self.assertRegex(self.follow_until("dirty rate"),
                          r"Running, PreCopy, to n[23]; .* of 8\.0 GiB left, copied 2\.3 MiB/s, "
