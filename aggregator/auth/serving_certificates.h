@@ -44,7 +44,8 @@ struct ServingSettings {
     /// Somebody else makes our certificate: it is served, and nothing is made or written.
     std::optional<CertificateFiles> files;
     CertificateRules rules;
-    std::chrono::milliseconds look_every = std::chrono::minutes{1};
+    /// Also how long a new or replaced webhook or APIService waits for its CA bundle.
+    std::chrono::milliseconds look_every = std::chrono::seconds{10};
     std::uint64_t seed = 0;  ///< of jitter and names; one that differs in each process
 };
 
