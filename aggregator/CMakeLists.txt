@@ -17,7 +17,7 @@ scout_library(aggregator GRPC
         levels/cpu_profiles.cpp levels/level_labels.cpp levels/placement_admission.cpp
         migrate/move_landings.cpp migrate/target_admission.cpp
         policy/policy_admission.cpp policy/policy_drift.cpp policy/tuned_policies.cpp
-        preflight/crossings.cpp preflight/preflight_checker.cpp preflight/preflight_client.cpp
+        preflight/crossings.cpp preflight/peer_trust.cpp preflight/preflight_checker.cpp preflight/preflight_client.cpp
         preflight/preflight_objects.cpp preflight/preflight_service.cpp preflight/preflight_side.cpp
         pressure/launcher_standings.cpp pressure/pressure_events.cpp pressure/pressure_relief.cpp
         pressure/relief_view.cpp

@@ -62,6 +62,7 @@ PreflightSide::PreflightSide(const asio::any_io_executor& loop, Sources sources,
           "VMs that may be running both here and in another cluster. Reported by the leader.")),
       stuck_(gauge(sources.metrics, "virt_scout_cross_cluster_migrations_stuck",
                    "Cross-cluster migrations that are stuck waiting. Reported by the leader.")),
+      peer_trust_(sources.metrics),
       client_(sources.transport, sources.clock, {.seed = std::random_device{}()}),
       certificate_({daemon::aggregator_name}, {}, CertificatePurpose::both),
       settings_changed_(loop),
@@ -116,6 +117,7 @@ Task<> PreflightSide::follow_settings() {
         if (auto settings = preflight::settings_of(reader.so_far()); text && settings) {
             settings_ = *std::move(settings);
         }
+        peer_trust_.update(settings_.peers, sources_.clock.wall());
         // One that is damaged shuts nobody else out.
         std::string authorities;
         for (const auto& peer : settings_.peers) {

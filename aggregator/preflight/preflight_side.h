@@ -12,6 +12,7 @@
 
 #include "aggregator/auth/serving_authority.h"
 #include "aggregator/preflight/crossings.h"
+#include "aggregator/preflight/peer_trust.h"
 #include "aggregator/preflight/preflight_checker.h"
 #include "aggregator/preflight/preflight_objects.h"
 #include "aggregator/query/questions.h"
@@ -62,6 +63,7 @@ private:
     prometheus::Family<prometheus::Counter>& checks_;
     prometheus::Gauge& may_run_twice_;
     prometheus::Gauge& stuck_;
+    PeerTrust peer_trust_;
     kube::Client client_;
     ServingCertificate certificate_;
     preflight::Settings settings_;

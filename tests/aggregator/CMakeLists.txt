@@ -7,6 +7,7 @@ scout_test(aggregator GRPC
         agents/profile_bodies_test.cpp agents/reporting_test.cpp
         auth/agent_certificates_test.cpp auth/serving_authority_test.cpp auth/serving_certificates_test.cpp
         levels/level_labels_test.cpp
+        preflight/peer_trust_test.cpp
         pressure/pressure_test.cpp
         query/event_stream_test.cpp query/fleet_service_test.cpp query/placement_test.cpp query/queries_test.cpp
         registry/document_nodes_test.cpp registry/fleet_matrix_test.cpp registry/registry_test.cpp
