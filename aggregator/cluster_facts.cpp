@@ -34,6 +34,15 @@ void add_causes(const auto& causes, const CauseHistory& history, ClusterFacts& f
     facts.history_bytes = history.bytes();
 }
 
+void add_webhook_counters(const auto& parts, ClusterFacts& facts) {
+    facts.placement = parts.placement.counters();
+    facts.grace = parts.grace.counters();
+    facts.stop_hooks = parts.stop_hooks.counters();
+    facts.target_moves = parts.targets.moves();
+    facts.target_pods = parts.targets.pods();
+    facts.policy_lint = parts.policies.counters();
+}
+
 }  // namespace
 
 ClusterFacts ClusterSide::facts() const {
@@ -56,12 +65,10 @@ ClusterFacts ClusterSide::facts() const {
         facts.protection = parts_->protection->counts();
         facts.findings = parts_->protection->findings();
     }
-    facts.placement = parts_->placement.counters();
-    facts.grace = parts_->grace.counters();
-    facts.stop_hooks = parts_->stop_hooks.counters();
-    facts.target_moves = parts_->targets.moves();
-    facts.target_pods = parts_->targets.pods();
-    facts.policy_lint = parts_->policies.counters();
+    if (parts_->live.synced()) {
+        facts.evacuation_mode = parts_->live.current().evacuation.mode;
+    }
+    add_webhook_counters(*parts_, facts);
     if (parts_->queries != nullptr) {
         facts.queries = parts_->queries->counters();
     }

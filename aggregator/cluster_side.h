@@ -90,6 +90,7 @@ struct ClusterFacts {
     AdmissionCounters target_pods;
     AdmissionCounters policy_lint;  ///< migration policies that are made or changed
     QueryCounters queries;
+    std::optional<cluster::EvacuationMode> evacuation_mode;  ///< unset until the settings are read
     EvacuationCounters evacuations;
     HookCounters hook;
     ReliefCounters relief;

@@ -150,6 +150,42 @@ void add_evacuations(const ClusterFacts& facts, std::vector<MetricFamily>& out) 
                           facts.hook.released));
 }
 
+void add_evacuation_status(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
+    using cluster::EvacuationMode;
+    out.push_back(counter("virt_scout_evacuations_given_up_total",
+                          "Evacuations that were given up while this process was leader.",
+                          facts.evacuations.given_up));
+    if (!facts.evacuation_mode) {
+        return;
+    }
+    std::vector<Sample> modes;
+    for (const auto mode : {EvacuationMode::off, EvacuationMode::observe, EvacuationMode::act}) {
+        const bool current = mode == facts.evacuation_mode;
+        modes.push_back({"mode", std::string{cluster::to_string(mode)}, current ? 1U : 0U});
+    }
+    out.push_back(family("virt_scout_evacuation_mode", "1 for the current evacuation mode.",
+                         MetricType::Gauge, modes));
+}
+
+void add_missing_agents(const std::optional<cluster::NodeNames>& nodes,
+                        std::vector<MetricFamily>& out) {
+    if (!nodes) {
+        return;
+    }
+    out.push_back(gauge("virt_scout_nodes_without_agent",
+                        "KubeVirt nodes without a working agent. Reported by the leader.",
+                        nodes->size()));
+    std::vector<Sample> samples;
+    samples.reserve(nodes->size());
+    for (const auto& node : *nodes) {
+        samples.push_back({"node", node, 1});
+    }
+    out.push_back(
+        family("virt_scout_node_agent_missing",
+               "1 for each KubeVirt node without a working agent. Reported by the leader.",
+               MetricType::Gauge, samples));
+}
+
 MetricFamily launcher_ends(const EndCounters& counters) {
     std::vector<Sample> samples;
     samples.reserve(counters.size());
@@ -349,6 +385,8 @@ void add_cluster(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
     add_events(facts.events, out);
     add_https(facts, out);
     add_evacuations(facts, out);
+    add_evacuation_status(facts, out);
+    add_missing_agents(facts.hook.without_agent, out);
     add_relief(facts.relief, out);
     add_cause_metrics(facts, out);
     add_protection(facts.protection, out);

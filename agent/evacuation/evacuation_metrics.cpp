@@ -13,6 +13,22 @@ using migration::EvacuationState;
 
 constexpr std::array<const char*, 3> outcomes{"allowed", "vetoed", "not-understood"};
 
+prometheus::Counter& end_counter(prometheus::Family<prometheus::Counter>& ends,
+                                 EvacuationState outcome, migration::EvacuationWhy why) {
+    return ends.Add({{"outcome", std::string{migration::to_string(outcome)}},
+                     {"reason", std::string{migration::to_string(why)}}});
+}
+
+/// Prometheus sees the first increase only if the counter was 0 before.
+void start_at_zero(prometheus::Family<prometheus::Counter>& ends) {
+    using Why = migration::EvacuationWhy;
+    end_counter(ends, EvacuationState::moved, Why::moved);
+    for (const auto why : {Why::deleted, Why::stopped, Why::unwanted, Why::too_late, Why::too_many,
+                           Why::leaderless, Why::failed, Why::slow_abort}) {
+        end_counter(ends, EvacuationState::released, why);
+    }
+}
+
 }  // namespace
 
 EvacuationMetrics::EvacuationMetrics(prometheus::Registry& registry)
@@ -32,6 +48,7 @@ EvacuationMetrics::EvacuationMetrics(prometheus::Registry& registry)
                         "guest shut down.")
                   .Register(registry)
                   .Add({}, prometheus::Histogram::BucketBoundaries{1, 2, 3, 5, 8, 12, 20, 30})) {
+    start_at_zero(ends_);
     auto& states = prometheus::BuildGauge()
                        .Name("virt_scout_agent_evacuations")
                        .Help("Launcher pods on this node that were asked to stop, by state.")
@@ -56,10 +73,7 @@ void EvacuationMetrics::set(const ByState& count) {
 }
 
 void EvacuationMetrics::ended(EvacuationState outcome, migration::EvacuationWhy why) {
-    ends_
-        .Add({{"outcome", std::string{migration::to_string(outcome)}},
-              {"reason", std::string{migration::to_string(why)}}})
-        .Increment();
+    end_counter(ends_, outcome, why).Increment();
 }
 
 void EvacuationMetrics::aborted(std::chrono::duration<double> took) {

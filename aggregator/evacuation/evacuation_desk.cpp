@@ -252,6 +252,7 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
     if (named.state == EvacuationState::released && before &&
         (!earlier.empty() || (is_held(before->state) && is_wanted(named)))) {
         const auto first = earlier.empty() || earlier == named.reason ? "" : earlier + "; ";
+        ++given_up_;
         sources_.events.record(note_of(
             named, true, stopped + "and the VM is not being migrated: " + first + named.reason));
     }
@@ -400,6 +401,7 @@ EvacuationCounters EvacuationDesk::counters() const {
     counters.orders = orders_.counters();
     counters.facts = facts_;
     counters.foreign = foreign_;
+    counters.given_up = given_up_;
     return counters;
 }
 

@@ -38,6 +38,7 @@ struct EvacuationCounters {
     OrderCounters orders{};               ///< that were carried out or refused
     std::uint64_t facts = 0;              ///< messages
     std::uint64_t foreign = 0;            ///< orders about what is not the agent's
+    std::uint64_t given_up = 0;           ///< EvacuationGivenUp Events
 };
 
 /// The leader's side of moving VMs whose launchers were told to stop (decisions 0013, 0014): tells
@@ -199,6 +200,7 @@ private:
     std::string version_;      ///< of KubeVirt, with which it did not
     std::uint64_t facts_ = 0;
     std::uint64_t foreign_ = 0;
+    std::uint64_t given_up_ = 0;
     std::optional<SteadyTime> warned_at_;
 };
 

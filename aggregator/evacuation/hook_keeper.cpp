@@ -317,6 +317,9 @@ HookCounters HookKeeper::counters() const {
     auto counters = counters_;
     counters.in_place = plugin() != nullptr;
     counters.left_out = cover_.left_out().size();
+    if (led_ && cover_.has_listened(clock_.steady())) {
+        counters.without_agent = cover_.silent();
+    }
     return counters;
 }
 

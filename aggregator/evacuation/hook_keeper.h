@@ -37,6 +37,8 @@ struct HookCounters {
     std::uint64_t written = 0;   ///< applied or removed
     std::uint64_t failed = 0;    ///< tried in vain
     std::uint64_t released = 0;  ///< VMs that were touched, once or twice, for their agent was gone
+    /// Unset on a follower, and until a new leader has waited for the agents to connect.
+    std::optional<cluster::NodeNames> without_agent;
 };
 
 /// Keeps the Plugin object by which virt-handler asks agents before it stops a VM: in mode act,
