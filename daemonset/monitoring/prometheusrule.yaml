@@ -53,9 +53,9 @@ spec:
                   unless max_over_time(virt_scout_agent_evacuations_ended_total[1h] offset 30m)
                 )
               )
-              unless on (namespace) min by (namespace) (
-                min_over_time(virt_scout_evacuation_mode{mode="observe"}[30m])
-              ) == 1
+              unless on (namespace) max by (namespace) (
+                max_over_time(virt_scout_evacuation_mode{mode="act"}[30m])
+              ) == 0
             )
             or on (namespace) sum by (namespace) (
               increase(virt_scout_evacuations_given_up_total[30m]) > 0

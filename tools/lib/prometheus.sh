@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Prometheus and promtool for the tests of daemonset/monitoring. Needs common.sh and packages.sh.
+: "${root:?}"
+
+# Unpacks Debian's package into build/prometheus, because installing it would start a server.
+need_prometheus() {
+    local folder=$root/build/prometheus
+    [[ -x $folder/usr/bin/promtool ]] && return
+    note "unpacking: prometheus"
+    rm -rf "$folder" "$folder.new"
+    mkdir -p "$folder.new"
+    (
+        cd "$folder.new" || exit
+        apt-get -q download prometheus || { apt update && apt-get -q download prometheus; }
+    ) >"$root/build/packages.log" 2>&1 || explain_apt "$root/build/packages.log"
+    dpkg-deb -x "$folder.new"/prometheus_*.deb "$folder.new"
+    rm "$folder.new"/prometheus_*.deb
+    mv "$folder.new" "$folder"
+}
