@@ -21,3 +21,10 @@ if(BUILD_TESTING)  # certificates and launchers as the tests have them
     scout_program(policy_bench GRPC SOURCES policy_bench.cpp
         LINK scout::aggregator scout::test_support scout_bench_report)
 endif()
+
+# What tools/bench runs, without the tests.
+add_custom_target(benchmarks DEPENDS matrix_bench levels_bench where_bench documents_bench dump_peer node_informer
+    scoutctl virt-scout-agent virt-scout-aggregator)
+if(BUILD_TESTING)
+    add_dependencies(benchmarks agent_streams_bench returning_agents_bench hook_bench policy_bench)
+endif()
