@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <sstream>
 #include <utility>
 
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include "base/text/edit_distance.h"
@@ -89,15 +91,40 @@ private:
     Faults faults_;
 };
 
+struct IgnoreEvents final : YAML::EventHandler {
+    using Mark = const YAML::Mark&;
+    using Text = const std::string&;
+    using Anchor = YAML::anchor_t;
+    using Style = YAML::EmitterStyle::value;
+
+    void OnDocumentStart(Mark) override {}
+    void OnDocumentEnd() override {}
+    void OnNull(Mark, Anchor) override {}
+    void OnAlias(Mark, Anchor) override {}
+    void OnScalar(Mark, Text, Anchor, Text) override {}
+    void OnSequenceStart(Mark, Text, Anchor, Style) override {}
+    void OnSequenceEnd() override {}
+    void OnMapStart(Mark, Text, Anchor, Style) override {}
+    void OnMapEnd() override {}
+};
+
+/// Whether anything follows the first document. YAML::LoadAll() cannot tell: it never gets past a
+/// stray comma, and allocates until memory runs out.
+bool has_more_than_one_document(std::string_view text) {
+    std::istringstream input{std::string{text}};
+    YAML::Parser parser{input};
+    IgnoreEvents handler;
+    return parser.HandleNextDocument(handler) && parser.HandleNextDocument(handler);
+}
+
 /// The one document of the text. yaml-cpp bounds the nesting itself and throws.
 Result<YAML::Node> load_mapping(std::string_view text, std::string_view file) {
     try {
-        const auto documents = YAML::LoadAll(std::string{text});
-        if (documents.size() > 1) {
-            return fail(Errc::invalid, std::string{file} + ": expected one YAML document, found " +
-                                           std::to_string(documents.size()));
+        if (has_more_than_one_document(text)) {
+            return fail(Errc::invalid,
+                        std::string{file} + ": expected one YAML document, found more after it");
         }
-        YAML::Node root = documents.empty() ? YAML::Node{} : documents.front();
+        YAML::Node root = YAML::Load(std::string{text});
         if (!root.IsMap() && !root.IsNull()) {
             return fail(Errc::invalid, place(file, root.Mark()) + ": expected lines 'key: value'");
         }

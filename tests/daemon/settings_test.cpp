@@ -91,6 +91,12 @@ TEST_F(SettingsTest, TellsWhatIsWrongWithTextThatIsNoMapping) {
     EXPECT_THAT(read("# nothing\n"), IsEmpty());
 }
 
+TEST_F(SettingsTest, RejectsAStrayComma) {
+    for (const auto* text : {",", ",\ncount: 1\n", "{count: 1},"}) {
+        EXPECT_THAT(read(text).at(0).text, HasSubstr("one YAML document")) << text;
+    }
+}
+
 TEST_F(SettingsTest, SurvivesHostileText) {
     EXPECT_THAT(read(std::string(config_limit + 1, ' ')).at(0).text, HasSubstr("at most"));
     EXPECT_THAT(read(std::string(100'000, '[')).at(0).text, HasSubstr("invalid YAML"));
