@@ -16,6 +16,7 @@ endfunction()
 add_custom_target(fuzz_targets)
 scout_fuzz(admission_fuzz LINK scout::cluster Boost::json)
 scout_fuzz(answer_fuzz LINK scout::kube)
+scout_fuzz(archive_fuzz LINK scout::cluster)
 scout_fuzz(document_fuzz LINK scout::documents)
 scout_fuzz(dump_fuzz LINK scout::cluster)
 scout_fuzz(hook_fuzz LINK scout::agent)
@@ -28,17 +29,43 @@ scout_fuzz(pressure_fuzz LINK scout::pressure)
 scout_fuzz(query_fuzz LINK scout::aggregator)
 scout_fuzz(snapshot_fuzz LINK scout::aggregator)
 scout_fuzz(subject_fuzz LINK scout::cli_fleet)
+scout_fuzz(text_fuzz LINK scout::agent scout::aggregator scout::libvirt_glue)
 scout_fuzz(token_fuzz LINK scout::kube)
+scout_fuzz(wire_fuzz LINK scout::agent scout::aggregator)
+scout_fuzz(yaml_fuzz LINK scout::cluster PkgConfig::LIBYAML)
 
-foreach(name one-node profile)
-    set(seed "${CMAKE_BINARY_DIR}/seeds/snapshot_fuzz/${name}")
-    set(source "${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot_fuzz/${name}.txtpb")
+file(GLOB text_seeds RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS seeds/*/*.txtpb)
+file(GLOB protos "${CMAKE_SOURCE_DIR}/proto/virt_scout/v1/*.proto")
+foreach(name IN LISTS text_seeds)
+    set(source "${CMAKE_CURRENT_SOURCE_DIR}/${name}")
+    string(REPLACE ".txtpb" "" seed "${name}")
+    set(seed "${CMAKE_BINARY_DIR}/${seed}")
+    cmake_path(GET seed PARENT_PATH folder)
+    file(STRINGS "${source}" type REGEX "^# proto-message: ")
+    string(REPLACE "# proto-message: " "" type "${type}")
     add_custom_command(OUTPUT "${seed}"
-        COMMAND "${CMAKE_COMMAND}" -E make_directory "${CMAKE_BINARY_DIR}/seeds/snapshot_fuzz"
+        COMMAND "${CMAKE_COMMAND}" -E make_directory "${folder}"
         COMMAND sh -c "\"$<TARGET_FILE:protobuf::protoc>\" -I '${CMAKE_SOURCE_DIR}/proto' \
---encode=virt_scout.v1.Snapshot virt_scout/v1/snapshot.proto <'${source}' >'${seed}'"
-        DEPENDS "${source}" "${CMAKE_SOURCE_DIR}/proto/virt_scout/v1/snapshot.proto" VERBATIM)
-    list(APPEND snapshot_seeds "${seed}")
+--encode=virt_scout.v1.${type} virt_scout/v1/snapshot.proto virt_scout/v1/report.proto <'${source}' >'${seed}'"
+        DEPENDS "${source}" ${protos} VERBATIM)
+    list(APPEND built_seeds "${seed}")
 endforeach()
-add_custom_target(snapshot_seeds DEPENDS ${snapshot_seeds})
-add_dependencies(fuzz_targets snapshot_seeds)
+
+# Each archive format, of the dump reader's seeds; and an archive of these archives.
+set(archives "${CMAKE_BINARY_DIR}/seeds/archive_fuzz")
+set(tar "${CMAKE_COMMAND}" -E tar)
+add_custom_command(OUTPUT "${archives}/nested.zip"
+    COMMAND "${CMAKE_COMMAND}" -E make_directory "${archives}-files"
+    COMMAND "${CMAKE_COMMAND}" -E copy "${CMAKE_CURRENT_SOURCE_DIR}/seeds/dump_fuzz/list" "${archives}-files/list.json"
+    COMMAND ${tar} cf "${archives}/dump.tar" archive_fuzz-files
+    COMMAND ${tar} czf "${archives}/dump.tar.gz" archive_fuzz-files
+    COMMAND ${tar} cjf "${archives}/dump.tar.bz2" archive_fuzz-files
+    COMMAND ${tar} cJf "${archives}/dump.tar.xz" archive_fuzz-files
+    COMMAND ${tar} cf "${archives}/dump.tar.zst" --zstd archive_fuzz-files
+    COMMAND ${tar} cf "${archives}/dump.zip" --format=zip archive_fuzz-files
+    COMMAND ${tar} cf "${archives}/nested.zip" --format=zip archive_fuzz/dump.zip archive_fuzz/dump.tar.gz
+    WORKING_DIRECTORY "${CMAKE_BINARY_DIR}/seeds" VERBATIM)
+file(MAKE_DIRECTORY "${archives}")
+
+add_custom_target(fuzz_seeds ALL DEPENDS ${built_seeds} "${archives}/nested.zip")
+add_dependencies(fuzz_targets fuzz_seeds)

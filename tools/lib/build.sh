@@ -87,7 +87,7 @@ fuzz_one() {
     seeds=$root/tests/fuzz/seeds/$name
     [[ ! -d $folder/seeds/$name ]] || seeds=$folder/seeds/$name
     "$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=65536 \
-        -print_final_stats=0 -verbosity=0 -artifact_prefix="$folder/found/$name-" \
+        -print_final_stats=0 -print_funcs=0 -verbosity=0 -artifact_prefix="$folder/found/$name-" \
         "$folder/corpus/$name" "$seeds" >"$folder/$name.log" 2>&1 || {
         tail -n 40 "$folder/$name.log" >&2
         return 1
