@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is slow to make and is shared by all clusters of a user: Kubernetes, base images and a node's disk."""
+"""What is slow to make and is shared by all clusters of a user: Kubernetes, a base image and a node's disk."""
 
 import contextlib
 import fcntl
@@ -76,44 +76,26 @@ def root_file_system(name, packages=""):
         "mmdebstrap", "--variant=minbase", "--mode=root", "--dpkgopt=force-unsafe-io", *include, "bookworm", path, *sources))
 
 
-def product_recipe():
-    """daemonset/Containerfile with a first stage that compiles nothing. images.py adds the programs as a layer."""
-    text = (ROOT / "daemonset/Containerfile").read_text()
-    return ("FROM debian:12 AS build\nCOPY tools/lib /virt-scout/tools/lib\n"
-            "RUN mkdir -p /virt-scout/installed/bin && touch /virt-scout/installed/bin/scoutctl\n" +
-            text[text.rindex("\nFROM "):])
-
-
-def build_base_images(folder):
+def build_base_image(folder):
     store = folder.parent
-    buildah = ("buildah", "--root", store / "store", "--runroot", store / "run", "--storage-driver", "overlay")
-    (store / "Containerfile").write_text(product_recipe())
-    folder.mkdir()
-    try:
-        container = run(*buildah, "from", "scratch").strip()
-        run(*buildah, "add", container, root_file_system("debian"), "/")
-        run(*buildah, "config", "--env", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", container)
-        run(*buildah, "commit", "--rm", container, "debian:12")
-        run(*buildah, "build", "--isolation", "chroot", "--pull-never", "-t", "product", "-f", store / "Containerfile", ROOT)
-        for image, name in (("debian:12", "debian"), ("product", "product")):
-            run(*buildah, "push", "--disable-compression", image, f"oci:{folder / name}:base-{name}")
-    finally:
-        subprocess.run(["umount", store / "store/overlay"], capture_output=True, check=False)
+    buildah = ("buildah", "--root", store / "store", "--runroot", store / "run", "--storage-driver", "vfs")
+    container = run(*buildah, "from", "scratch").strip()
+    run(*buildah, "add", container, root_file_system("debian"), "/")
+    run(*buildah, "config", "--env", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", container)
+    run(*buildah, "commit", "--rm", "--disable-compression", container, f"oci:{folder}:base-debian")
 
 
-def base_images():
-    """A folder with two OCI layouts: `debian`, and `product` without the programs."""
-    packages = run("bash", "-c", ". tools/lib/common.sh && . tools/lib/packages.sh && declare -p runtime_packages && "
-                   "declare -f run_packages need_driver_user", cwd=ROOT)
-    return cached(f"images-{digest(product_recipe(), packages)}", build_base_images)
+def base_image():
+    """Debian 12 as an OCI layout. Launcher pods need its shell for their preStop hooks."""
+    return cached("debian-image", build_base_image)
 
 
 def node_disk():
-    """A sparse ext4 file with a node's programs, whose containerd has the base images unpacked."""
-    images, script = base_images(), HERE / "make_disk.sh"
-    return cached(f"disk-{digest(images.name, NODE_PACKAGES, script.read_text())}", lambda path: run(
+    """A sparse ext4 file with a node's programs, whose containerd has the base image unpacked."""
+    image, script = base_image(), HERE / "make_disk.sh"
+    return cached(f"disk-{digest(image.name, NODE_PACKAGES, script.read_text())}", lambda path: run(
         "unshare", "--mount", "--pid", "--net", "--kill-child", "bash", script, path,
-        root_file_system("node", NODE_PACKAGES), images))
+        root_file_system("node", NODE_PACKAGES), image))
 
 
 def prepare():

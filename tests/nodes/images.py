@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Images that are one small layer on a base image. Every node has the base, so an archive holds only that layer."""
+"""The product's image, and test images that are one small layer on the base image that every node has."""
 
 import hashlib
 import io
 import json
 import re
-import shutil
 import tarfile
-import tempfile
 from pathlib import Path
 
 import cache
@@ -15,7 +13,6 @@ import cache
 OCI = "application/vnd.oci.image"
 PAUSE = "localhost/pause:nodes"
 LAUNCHER = "virt-launcher:standin"  # tests/launcher/standin/launcher_pod.go
-PRODUCT_PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator")
 
 
 def add_file(archive, name, data, mode=0o644):
@@ -42,9 +39,9 @@ def layer_of(programs, links):
     return layer.getvalue()
 
 
-def write_image(file, name, base, programs, links=None, entrypoint=None):
-    """Writes an OCI archive. `base` is "debian" or "product"; `programs` maps paths in the image to files."""
-    layout = cache.base_images() / base
+def write_image(file, name, programs, links=None, entrypoint=None):
+    """Writes an OCI archive. `programs` maps paths in the image to files."""
+    layout = cache.base_image()
 
     def read(descriptor):
         return json.loads((layout / "blobs" / descriptor["digest"].replace(":", "/")).read_text())
@@ -78,17 +75,18 @@ def product_name(manifests):
     return re.search(r"image: (\S+)", cache.run("kubectl", "kustomize", manifests)).group(1)
 
 
-def write_product(file, name, bin_folder):
-    with tempfile.TemporaryDirectory() as scratch:
-        programs = {f"usr/bin/{each}": shutil.copy(Path(bin_folder) / each, scratch) for each in PRODUCT_PROGRAMS}
-        cache.run("strip", *programs.values())
-        return write_image(file, name, "product", programs)
+def write_product(folder, bin_folder):
+    """Builds the default image. Returns its archive and its name."""
+    name = product_name(cache.ROOT / "daemonset/base")
+    version = name.split(":")[1]
+    cache.run(cache.ROOT / "packaging/images/build", bin_folder, folder, version, "default")
+    return folder / f"virt-scout-{version}.oci.tar", name
 
 
 def write_launcher(file, name, standin):
     links = dict.fromkeys(("usr/bin/virt-launcher-monitor", "usr/bin/virt-tail", "usr/libexec/virtiofsd"), "/usr/bin/launchers")
-    return write_image(file, name, "debian", {"usr/bin/launchers": standin}, links)
+    return write_image(file, name, {"usr/bin/launchers": standin}, links)
 
 
 def write_pause(file):
-    return write_image(file, PAUSE, "debian", {}, {"pause": "/usr/bin/sleep"}, ["/pause", "infinity"])
+    return write_image(file, PAUSE, {}, {"pause": "/usr/bin/sleep"}, ["/pause", "infinity"])

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Makes the disk that every node starts from. Runs in mount, network and pid namespaces of its own.
-# usage: make_disk.sh DISK ROOT-TAR IMAGES
+# usage: make_disk.sh DISK ROOT-TAR OCI-LAYOUT
 set -euo pipefail
 disk=$1 root=$1.root
 
@@ -19,9 +19,7 @@ until [[ -S $root/run/containerd/containerd.sock ]]; do
     kill -0 $containerd
     sleep 0.2
 done
-for image in "$3"/*; do
-    tar -c -C "$image" . | chroot "$root" ctr -n k8s.io images import --base-name base -
-done
+tar -c -C "$3" . | chroot "$root" ctr -n k8s.io images import --base-name base -
 kill $containerd
 wait $containerd || true
 umount --recursive "$root"

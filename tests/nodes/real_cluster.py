@@ -2,6 +2,7 @@
 """A cluster of two real nodes, with KubeVirt as tests/launcher/standin plays it, and virt-scout from its manifests."""
 
 import json
+import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -15,6 +16,7 @@ from sandbox import spawn, until, write_script
 SPACE = "virt-scout"
 KUBEVIRT = "/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts"
 SCOUT_CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
+LABELLER_DIR = "var/lib/kubevirt-node-labeller"
 SCHEDULABLE = "kubevirt.io/schedulable"
 
 
@@ -53,7 +55,10 @@ class RealCluster:
         """An OCI archive must carry the name under which containerd looks the image up."""
         node = self.nodes[0]
         node.import_image(images.write_placeholder(self.state / "placeholder.tar", name), "--no-unpack", "--all-platforms")
-        listed = node.run("ctr", "-n", "k8s.io", "images", "list", "--quiet").split()
+        return self.stored_name(name)
+
+    def stored_name(self, name):
+        listed = self.nodes[0].run("ctr", "-n", "k8s.io", "images", "list", "--quiet").split()
         return next(each for each in listed if each == name or each.endswith(f"/{name}"))
 
     def label(self, node, schedulable):
@@ -76,6 +81,7 @@ class RealCluster:
         self.api.make(KUBEVIRT, {"apiVersion": "kubevirt.io/v1", "kind": "KubeVirt", "metadata": {"name": "kubevirt"}, "spec": {
             "configuration": {"developerConfiguration": {"featureGates": list(gates)}}}})
         for node in self.nodes:
+            self.write_labeller_files(node)
             folder = self.state / "disks" / node.name
             folder.mkdir(parents=True)
             (folder / "pods").symlink_to(node.root / "var/lib/kubelet/pods")
@@ -85,6 +91,10 @@ class RealCluster:
                              *options, stdin=subprocess.PIPE)
         until("the stand-in is ready", lambda: any(one["event"] == "ready" for one in self.happenings()))
 
+    def write_labeller_files(self, node):
+        """virt-handler's init container writes these before the node gets KubeVirt's labels."""
+        shutil.copytree(ROOT / "tests/data/mixed/labeller", node.root / LABELLER_DIR, dirs_exist_ok=True)
+
     def happenings(self):
         """What the stand-in has told so far."""
         lines = (self.state / "standin.log").read_text().split("\n")[:-1]
@@ -93,8 +103,12 @@ class RealCluster:
 
     def load_product(self, bin_folder, manifests):
         self.bin, self.manifests = Path(bin_folder), Path(manifests)
-        name = self.full_name(images.product_name(manifests))
-        self.import_image(images.write_product(self.state / "product.tar", name, bin_folder))
+        archive, name = images.write_product(self.state, bin_folder)
+        self.import_image(archive)
+        if (wanted := images.product_name(manifests)) != name:
+            names = self.stored_name(name), self.full_name(wanted)
+            for node in self.nodes:
+                node.run("ctr", "-n", "k8s.io", "images", "tag", "--force", *names)
 
     def install(self):
         say(f"kubectl apply -k {self.manifests}")
