@@ -12,6 +12,12 @@ from debian_files import ImageError, package_files
 
 LICENSE = Path(__file__).resolve().parents[2] / "LICENSE"
 PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator")
+DATA_FILES = {
+    "base-files": "^/etc/(os-release|debian_version)$|/common-licenses/",
+    "libc6": "/gconv/gconv-modules$",
+    "libc-bin": r"/C\.utf8/LC_CTYPE$",
+    "libvirt0": "/cpu_map/",
+}
 # The agent runs as nobody, and the aggregator as nonroot.
 USERS = {"root": 0, "nonroot": 65532, "nobody": 65534}
 # libvirt's driver does not start as root without these.
@@ -77,11 +83,12 @@ def add_programs(root: Root, bin_dir: Path) -> None:
 
 
 def add_runtime_files(root: Root) -> None:
-    """What the programs open while they run: libarchive for dumps, iconv's module for UTF-16, and the cpu_map."""
+    """What the programs open while they run: libarchive and iconv's UTF-16 module for dumps, and data files."""
     for library in package_files("libarchive13", r"\.so\.13$") + package_files("libc6", r"/gconv/UTF-16\.so$"):
         root.copy_with_libraries(library)
-    for file in package_files("libc6", "/gconv/gconv-modules$") + package_files("libvirt0", "/cpu_map/"):
-        root.copy(file)
+    for package, pattern in DATA_FILES.items():
+        for file in package_files(package, pattern):
+            root.copy(file)
 
 
 def add_embedded_driver(root: Root) -> None:
@@ -108,11 +115,9 @@ def add_system_files(root: Root, users: dict[str, int], groups: dict[str, int]) 
     root.write("/etc/nsswitch.conf", b"passwd: files\ngroup: files\nhosts: files dns\n")
     root.make_folder("/root", 0o700)
     root.make_folder("/run")
-    root.make_folder("/tmp", 0o1777)  # noqa: S108
+    root.make_folder("/tmp", 0o1777)
     root.link("/var/run", "../run")
     root.link("/bin", "usr/bin")
-    for file in package_files("base-files", "^/etc/(os-release|debian_version)$|/common-licenses/"):
-        root.copy(file)
 
 
 def add_package_records(root: Root, others: list[str]) -> None:
