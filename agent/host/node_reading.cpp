@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "agent/host/host_history.h"
 #include "documents/node_documents.h"
 #include "libvirt_glue/adapter/host_fingerprint.h"
 #include "libvirt_glue/api/embed_uri.h"
@@ -67,14 +66,8 @@ Result<NodeReading> read_probe(const hypervisor::HostDocuments& documents,
     auto recorded = record_probe(state_dir, host);
     reading.changes = std::move(recorded.changes);
     reading.warnings = documents.notes;
-    if (!recorded.stored) {
-        reading.warnings.push_back("changes to this host will not be detected after a restart: " +
-                                   recorded.stored.error().message);
-    }
-    if (!recorded.set_aside.empty()) {
-        reading.warnings.push_back("the record of the last probe was corrupt: " +
-                                   recorded.set_aside);
-    }
+    const auto warnings = warnings_of(recorded);
+    reading.warnings.insert(reading.warnings.end(), warnings.begin(), warnings.end());
     return reading;
 }
 
@@ -91,6 +84,30 @@ Result<std::optional<NodeReading>> read_labeller(const std::filesystem::path& la
     reading.source = "labeller";
     reading.yardstick = "KubeVirt's labeller files in " + labeller_dir.string();
     return reading;
+}
+
+bool is_libvirt_missing(const Error& probe_error) {
+    // The dynamic loader's words. A library that is present but broken gives other ones.
+    return probe_error.message.find("libvirt.so.0: cannot open shared object file: No such file") !=
+           std::string::npos;
+}
+
+Recorded record_host(const std::filesystem::path& root, const std::filesystem::path& state_dir) {
+    auto host = hypervisor::read_host_fingerprint(root);
+    host.source = "labeller";
+    return record_probe(state_dir, host);
+}
+
+std::vector<std::string> warnings_of(const Recorded& recorded) {
+    std::vector<std::string> warnings;
+    if (!recorded.stored) {
+        warnings.push_back("changes to this host will not be detected after a restart: " +
+                           recorded.stored.error().message);
+    }
+    if (!recorded.set_aside.empty()) {
+        warnings.push_back("the record of the last probe was corrupt: " + recorded.set_aside);
+    }
+    return warnings;
 }
 
 }  // namespace scout::agent

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/host/host_history.h"
 #include "base/result.h"
 #include "libvirt_glue/hypervisor.h"
 #include "migration/cpu/profile.h"
@@ -42,5 +43,15 @@ struct NodeReading {
 /// yardstick). Blocking. Errors: invalid, unavailable, naming the file.
 [[nodiscard]] Result<std::optional<NodeReading>> read_labeller(
     const std::filesystem::path& labeller_dir, const std::filesystem::path& root);
+
+/// True if a probe failed because libvirt is not installed, as in the default image.
+[[nodiscard]] bool is_libvirt_missing(const Error& probe_error);
+
+/// Without a probe: how microcode, kernel and BIOS changed since the last call. Blocking.
+[[nodiscard]] Recorded record_host(const std::filesystem::path& root,
+                                   const std::filesystem::path& state_dir);
+
+/// What the log should say about the state file.
+[[nodiscard]] std::vector<std::string> warnings_of(const Recorded& recorded);
 
 }  // namespace scout::agent

@@ -6,6 +6,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <fmt/format.h>
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 #include <spdlog/spdlog.h>
@@ -37,6 +38,14 @@ void tell_profile(const HostPart& now, const HostPart& before) {
         log_value(profile.host_model ? profile.host_model->name : "none"), now.profile_digest);
 }
 
+std::string no_source_error(const std::filesystem::path& labeller_dir) {
+    return fmt::format(
+        "KubeVirt's node-labeller files are missing from {}, and libvirt is not installed. "
+        "virt-handler writes the files when it starts. Without KubeVirt, use the -libvirt image "
+        "or install libvirt (Debian: libvirt0)",
+        labeller_dir.string());
+}
+
 }  // namespace
 
 Prober::Prober(ProberConfig config, Parts parts, std::function<void()> changed, std::uint64_t seed)
@@ -64,15 +73,40 @@ Task<bool> Prober::probe_once() {
     const auto begun = parts_.clock.steady();
     auto reading = co_await ask_hypervisor();
     const std::chrono::duration<double> took = parts_.clock.steady() - begun;
-    const bool good = reading.has_value();
-    parts_.metrics.probes.Increment();
-    parts_.metrics.probe_failures.Increment(good ? 0 : 1);
-    parts_.metrics.last_probe_seconds.Set(took.count());
-    take_own(std::move(reading));
     co_await look_at_labeller();
+    const bool no_libvirt =
+        !reading && is_libvirt_missing(reading.error()) && !config_.labeller_dir.empty();
+    if (no_libvirt) {
+        reading.error().message = no_source_error(config_.labeller_dir);
+    }
+    // KubeVirt's files make libvirt unnecessary, so its absence is not a failure.
+    const bool skipped = no_libvirt && has_labeller_files();
+    const bool good = skipped || reading.has_value();
+    if (skipped) {
+        own_error_ = reading.error().message;  // reported if the files disappear
+        co_await check_host();
+    } else {
+        parts_.metrics.probes.Increment();
+        parts_.metrics.probe_failures.Increment(good ? 0 : 1);
+        parts_.metrics.last_probe_seconds.Set(took.count());
+        take_own(std::move(reading));
+    }
     probed_ = true;
     publish();
     co_return good;
+}
+
+Task<> Prober::check_host() {
+    auto work = [root = config_.host_root, state = config_.state_dir]() -> Result<Recorded> {
+        return record_host(root, state);
+    };
+    const auto recorded = co_await offload(parts_.pool, file_limit, std::move(work));
+    if (!recorded) {
+        take_warnings({"failed to check this host for changes: " + recorded.error().message});
+        co_return;
+    }
+    add_notices(recorded->changes);
+    take_warnings(warnings_of(*recorded));
 }
 
 Task<Result<NodeReading>> Prober::ask_hypervisor() {
@@ -130,13 +164,17 @@ void Prober::take_own(Result<NodeReading> reading) {
     }
     own_error_.clear();
     add_notices(reading->changes);
-    for (const auto& warning : reading->warnings) {
+    take_warnings(reading->warnings);
+    own_ = std::move(*reading);
+}
+
+void Prober::take_warnings(std::vector<std::string> warnings) {
+    for (const auto& warning : warnings) {
         const bool told = std::find(warnings_.begin(), warnings_.end(), warning) != warnings_.end();
         spdlog::log(told ? spdlog::level::debug : spdlog::level::info, "probe note={}",
                     log_value(warning));
     }
-    warnings_ = reading->warnings;
-    own_ = std::move(*reading);
+    warnings_ = std::move(warnings);
 }
 
 void Prober::take_labeller(Result<std::optional<NodeReading>> reading) {
@@ -165,8 +203,7 @@ void Prober::add_notices(const std::vector<std::string>& changes) {
 /// beside the last good answer.
 void Prober::publish() {
     HostPart now;
-    const bool labelled = labeller_ || !labeller_error_.empty();
-    now.probe_error = labelled ? labeller_error_ : own_error_;
+    now.probe_error = has_labeller_files() ? labeller_error_ : own_error_;
     if (const auto* reading = labeller_ ? &*labeller_ : own_ ? &*own_ : nullptr) {
         now.profile = reading->profile;
         now.profile_digest = reading->digest;

@@ -64,7 +64,12 @@ private:
     [[nodiscard]] Task<bool> probe_once();
     [[nodiscard]] Task<Result<NodeReading>> ask_hypervisor();
     [[nodiscard]] Task<> look_at_labeller();
+    [[nodiscard]] Task<> check_host();
+    [[nodiscard]] bool has_labeller_files() const noexcept {
+        return labeller_ || !labeller_error_.empty();
+    }
     void take_own(Result<NodeReading> reading);
+    void take_warnings(std::vector<std::string> warnings);
     void take_labeller(Result<std::optional<NodeReading>> reading);
     void add_notices(const std::vector<std::string>& changes);
     void publish();
