@@ -211,13 +211,14 @@ class FaultTest(NodesTest):
         found = until("the Event EvacuationObserved", lambda: self.scene.api.get(events)["items"], 45)
         self.assertIn("would have migrated this VM", found[0]["message"])
 
-    def test_the_embedded_driver_gives_a_profile(self):
-        self.assertEqual(list(self.scene.node.root.glob("var/lib/kubevirt-node-labeller/*")), [])
-        # In a cluster, only a profile from the labeller's files is published, so the log is the evidence.
+    def test_the_labellers_files_give_a_profile(self):
+        profiles = "/apis/virt-scout.io/v1alpha1/cpuprofiles"
+        until("the leader stores the profile", lambda: self.scene.api.get(profiles)["items"])
         for node in self.cluster.nodes:
-            agent = self.cluster.agent_on(node)
-            until(f"the agent on {node.name} has a profile", lambda agent=agent: re.search(
-                r"node capabilities detected source=embedded .* digest=[0-9a-f]{64}", self.cluster.log_of(agent)), 45)
+            log = self.cluster.log_of(self.cluster.agent_on(node))
+            self.assertRegex(log, r"node capabilities detected source=labeller .* digest=[0-9a-f]{64}")
+            self.assertNotIn("failed to probe", log)
+        self.assertNotIn("agent-cpu-unread", self.cluster.scoutctl("doctor").stdout)
 
     def test_a_vm_with_virtiofs_moves(self):
         self.scene.add_vm("vm", share="data", move_seconds=5)
