@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <prometheus/family.h>
 #include <prometheus/gauge.h>
 #include <spdlog/spdlog.h>
@@ -17,6 +18,7 @@
 #include "base/version.h"
 #include "daemon/loop_lag.h"
 #include "daemon/process_metrics.h"
+#include "wire/grpc/unix_socket.h"
 
 namespace scout::agent {
 namespace {
@@ -25,6 +27,7 @@ namespace {
 constexpr std::chrono::milliseconds gather{100};
 constexpr std::chrono::seconds pool_look{1};
 constexpr unsigned looks_until_exhausted = 10;
+constexpr std::chrono::milliseconds previous_agent_poll{100};
 
 }  // namespace
 
@@ -183,11 +186,49 @@ void Agent::spawn_all(std::string host_identity) {
     scope_.spawn("loop lag", [this] {
         return daemon::watch_loop_lag(&parts_.clock, &metrics_.loop_lag_seconds);
     });
-    protect();
     if (options_.probes) {
         probes_ = std::make_unique<ProbeService>(parts_.loop, parts_.pool, parts_.clock,
                                                  parts_.launchers, *options_.probes);
         probes_->spawn(scope_);
+    }
+    if (parts_.launchers != nullptr && wire::is_listening(options_.hook_socket)) {
+        scope_.spawn("takeover", [this, host_identity] { return take_over(host_identity); });
+        return;
+    }
+    protect();
+    begin_work(std::move(host_identity));
+}
+
+/// A DaemonSet starts the new agent beside the old one, and stops the old one once the new one is
+/// ready. Until then only the old one may answer hooks and report.
+Task<> Agent::take_over(std::string host_identity) {
+    spdlog::info("another agent serves the node hook; waiting for it to stop socket={}",
+                 log_value(options_.hook_socket));
+    health_.note("evacuation", "waiting for the node's previous agent to stop");
+    asio::steady_timer timer(parts_.loop);
+    while (wire::is_listening(options_.hook_socket)) {
+        timer.expires_after(previous_agent_poll);
+        const auto [error] = co_await timer.async_wait(as_result);
+        if (error) {
+            co_return;
+        }
+    }
+    spdlog::info("taking over from the previous agent");
+    protect();
+    co_await protection_->take_over();
+    const auto state = co_await asio::this_coro::cancellation_state;
+    if (state.cancelled() != asio::cancellation_type::none) {
+        co_return;
+    }
+    begin_work(std::move(host_identity));
+    if (shutdown_) {
+        shutdown_->tell_again();
+    }
+}
+
+void Agent::begin_work(std::string host_identity) {
+    if (protection_) {
+        protection_->spawn(scope_);
     }
     if (parts_.link == nullptr) {
         spdlog::warn("aggregator-address is not set; this agent sends no reports");
@@ -262,7 +303,6 @@ void Agent::protect() {
                                               .has_leader = parts_.link != nullptr,
                                               .tell = [this] { report_pacer_.wake(); }});
     protection_->tell(health_);
-    protection_->spawn(scope_);
 }
 
 Task<> Agent::stop() {

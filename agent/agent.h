@@ -87,7 +87,9 @@ private:
                                                                     daemon::HttpSecurity security);
     [[nodiscard]] Status use(const CertifiedKey& certificate, WallTime until);
     void spawn_all(std::string host_identity);
+    [[nodiscard]] Task<> take_over(std::string host_identity);
     void protect();
+    void begin_work(std::string host_identity);
     void report(std::string host_identity);
     void look_at_kubelet(const PressureConfig& config);
     void turned(bool shuts_down, std::optional<std::chrono::seconds> pods_get);

@@ -15,6 +15,7 @@
 #include "agent/evacuation/evacuation_metrics.h"
 #include "agent/evacuation/evacuation_orders.h"
 #include "agent/evacuation/followed_launcher.h"
+#include "agent/evacuation/handover.h"
 #include "agent/evacuation/mark_times.h"
 #include "agent/evacuation/stop_hook_times.h"
 #include "agent/state/messages.h"
@@ -107,6 +108,10 @@ public:
     void heard_leader();
     /// The stream to it ended.
     void lost_leader();
+    /// What the next agent needs to hold stops. None unless the mode is act.
+    [[nodiscard]] std::optional<Handover> handover() const;
+    /// Continues with the previous agent's rules, as if this agent had lost the leader.
+    void take(const Handover& handover);
     /// Whether virt-handler is answered on this node; the leader is told.
     void set_hook_served(bool served);
     void take(const EvacuationRules& rules);

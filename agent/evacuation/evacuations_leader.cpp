@@ -40,6 +40,8 @@ void Evacuations::lost_leader() {
         return;
     }
     const auto now = clock_.steady();
+    // The leader sends nothing to an idle node, so its last message may be hours old.
+    heard_ = now;
     for (auto& [pod, each] : followed_) {
         each.machine().lost_leader();
     }
@@ -47,6 +49,18 @@ void Evacuations::lost_leader() {
         unanswered(open, now);
     }
     changed_();
+}
+
+std::optional<Handover> Evacuations::handover() const {
+    if (!rules_ || !heard_ || !is_mode(EvacuationMode::act)) {
+        return std::nullopt;
+    }
+    return Handover{.rules = *rules_, .leader_heard = there_ ? clock_.steady() : *heard_};
+}
+
+void Evacuations::take(const Handover& handover) {
+    heard_ = handover.leader_heard;
+    take(handover.rules);
 }
 
 void Evacuations::take(const EvacuationRules& rules) {

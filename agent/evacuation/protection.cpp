@@ -4,6 +4,10 @@
 #include <utility>
 
 #include <boost/asio/steady_timer.hpp>
+#include <spdlog/spdlog.h>
+
+#include "agent/evacuation/handover.h"
+#include "base/logging.h"
 
 namespace scout::agent {
 namespace {
@@ -13,6 +17,9 @@ namespace {
 constexpr std::chrono::seconds rules_limit{3};
 constexpr std::chrono::seconds launchers_limit{10};
 constexpr std::chrono::milliseconds poll_interval{20};
+/// No agent answers preStop hooks during a handover, and they wait only 3 s.
+constexpr std::chrono::milliseconds handover_timeout{500};
+constexpr const char* handover_file = "handover";
 
 }  // namespace
 
@@ -66,7 +73,40 @@ Task<> Protection::serve_hook() {
     }
 }
 
+Task<> Protection::take_over() {
+    if (options_.state_dir.empty()) {
+        co_return;
+    }
+    auto work = [file = options_.state_dir / handover_file, now = parts_.clock.steady()] {
+        return take_handover(file, now);
+    };
+    const auto handover = co_await offload(parts_.pool, handover_timeout, std::move(work));
+    if (handover) {
+        evacuations().take(*handover);
+    } else if (handover.error().code != Errc::not_found) {
+        spdlog::warn("failed to read the previous agent's evacuation rules reason={}",
+                     log_value(handover.error().message));
+    }
+}
+
+Task<> Protection::hand_over() {
+    const auto handover = evacuations().handover();
+    if (!handover || options_.state_dir.empty()) {
+        co_return;
+    }
+    auto work = [file = options_.state_dir / handover_file, kept = *handover] {
+        return write_handover(file, kept);
+    };
+    const auto written = co_await offload(parts_.pool, handover_timeout, std::move(work));
+    if (!written) {
+        spdlog::warn("failed to save the evacuation rules for the next agent reason={}",
+                     log_value(written.error().message));
+    }
+}
+
 Task<> Protection::stop() {
+    // The next agent starts as soon as the hook's socket is gone.
+    co_await hand_over();
     co_await service_.stop();
     if (server_) {
         co_await server_->stop(&parts_.pool);

@@ -44,6 +44,8 @@ public:
     };
     Protection(Options options, Parts parts);
 
+    /// Continues with the rules that the previous agent has just left, if any. Call it first.
+    [[nodiscard]] Task<> take_over();
     void spawn(TaskScope& scope);
     /// After the scope is closed.
     [[nodiscard]] Task<> stop();
@@ -54,6 +56,7 @@ public:
 
 private:
     [[nodiscard]] Task<> serve_hook();
+    [[nodiscard]] Task<> hand_over();
 
     Options options_;
     Parts parts_;

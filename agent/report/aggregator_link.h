@@ -41,6 +41,9 @@ public:
     /// Begins a stream; whether anybody answers shows in its first send() or receive(). Errors:
     /// invalid (TLS files that cannot be used), those of reading a token file. Reads small files.
     [[nodiscard]] virtual Result<std::unique_ptr<ReportStream>> open() = 0;
+
+    /// Tries to connect now, instead of after the transport's own back-off.
+    virtual void reconnect() {}
 };
 
 }  // namespace scout::agent

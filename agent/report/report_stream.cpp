@@ -273,6 +273,12 @@ public:
         return std::make_unique<GrpcStream>(loop_, channel_, calls_, token);
     }
 
+    void reconnect() override {
+        if (channel_) {
+            grpc::experimental::ChannelResetConnectionBackoff(channel_.get());
+        }
+    }
+
 private:
     asio::any_io_executor loop_;
     wire::Endpoint endpoint_;

@@ -30,6 +30,8 @@ constexpr std::chrono::seconds settled{30};
 constexpr BackoffRange again_range{.least = std::chrono::seconds{1},
                                    .most = std::chrono::seconds{10}};
 
+constexpr std::chrono::milliseconds quick_retry{250};
+
 /// Trouble of one kind whose reason is worded anew each time is told no more often.
 constexpr std::chrono::minutes tell_again{1};
 
@@ -90,12 +92,34 @@ Task<> Reporter::run() {
         if (parts_.pacer.now() - begun >= settled) {
             backoff_.reset();
         }
-        const auto again = parts_.pacer.now() + backoff_.next();
+        auto again = parts_.pacer.now();
+        if (retries_quickly(ended)) {
+            parts_.link.reconnect();
+            again += quick_retry;
+        } else {
+            again += backoff_.next();
+        }
         while (parts_.pacer.now() < again) {
             co_await parts_.pacer.wait_until(again);
         }
         parts_.metrics.reconnects.Increment();
     }
+}
+
+/// The Service sends every second connection to the standby, whose port is closed. With back-off,
+/// finding the leader can then take longer than a stopping VM has. A refused connection costs the
+/// aggregators nothing, so an agent that has just started or has a stopping VM does not back off.
+bool Reporter::retries_quickly(const Ended& ended) {
+    // gRPC reports the cause only as text.
+    if (parts_.evacuations == nullptr ||
+        ended.error.message.find("Connection refused") == std::string::npos) {
+        return false;
+    }
+    if (quick_retries_ > 0) {
+        --quick_retries_;
+        return true;
+    }
+    return !parts_.evacuations->followed().empty();
 }
 
 /// One half of a session that throws must end the other half too, which `||` would wait for.
@@ -221,6 +245,7 @@ void Reporter::take(Request request) {
 void Reporter::set_connected(bool connected) {
     if (connected && !connected_) {
         spdlog::info("the aggregator is accepting reports");
+        quick_retries_ = 0;
         if (told_) {
             told_->reason.clear();
         }

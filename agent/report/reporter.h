@@ -69,6 +69,7 @@ private:
     [[nodiscard]] std::optional<Message> next();
     [[nodiscard]] Task<Error> send_all(ReportStream* stream);
     [[nodiscard]] Task<Error> receive_all(ReportStream* stream);
+    [[nodiscard]] bool retries_quickly(const Ended& ended);
     void take(Request request);
     void set_connected(bool connected);
     void tell(const Ended& ended);
@@ -77,6 +78,7 @@ private:
     ReportState state_;
     Backoff backoff_;
     bool connected_ = false;
+    unsigned quick_retries_ = 40;  ///< left for the first connection
     std::optional<Told> told_;
 };
 

@@ -8,10 +8,11 @@ metadata:
   labels:
     app.kubernetes.io/name: virt-scout-agent
 spec:
-  # Nodes of other versions than the aggregators' are stale meanwhile, and nothing else waits for an agent.
+  # The new agent starts beside the old one and takes over when that stops, so the node always has an agent.
   updateStrategy:
     rollingUpdate:
-      maxUnavailable: 10%
+      maxSurge: 10%
+      maxUnavailable: 0
   selector:
     matchLabels:
       app.kubernetes.io/name: virt-scout-agent
@@ -93,7 +94,7 @@ spec:
             httpGet:
               path: /readyz
               port: http
-            periodSeconds: 10
+            periodSeconds: 5
           # The kubelet first evicts pods that exceed their requests, so these cover the agent's memory and its logs.
           # QEMU is probed in a child that takes most of the memory.
           resources:
@@ -197,11 +198,10 @@ spec:
             type: DirectoryOrCreate
         - name: scratch
           emptyDir: {}
+        # The leader creates it. It is not optional, because the kubelet would take over a minute to fill the volume later.
         - name: ca
           configMap:
             name: virt-scout-ca
-            # The leader makes it; until then the agent says that it waits for it.
-            optional: true
         - name: token
           projected:
             sources:

@@ -22,7 +22,7 @@ spec:
     spec:
       serviceAccountName: virt-scout-aggregator
       priorityClassName: virt-scout
-      terminationGracePeriodSeconds: 10
+      terminationGracePeriodSeconds: 13
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -63,6 +63,11 @@ spec:
               containerPort: 8443
             - name: agents
               containerPort: 9286
+          # Serve webhooks until the Service has dropped this pod. Otherwise a new launcher pod could miss its preStop hook.
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 3
           livenessProbe:
             httpGet:
               path: /healthz

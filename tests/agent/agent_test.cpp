@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <gmock/gmock.h>
@@ -15,6 +16,7 @@
 #include "agent/report/report_stream.h"
 #include "base/crypto/certificates.h"
 #include "base/crypto/digest.h"
+#include "tests/agent/fake_launchers.h"
 #include "tests/agent/report_server.h"
 #include "tests/daemon/http_client.h"
 #include "tests/daemon/https_client.h"
@@ -22,6 +24,7 @@
 #include "tests/support/run_to_end.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/support/wait_until.h"
+#include "wire/grpc/unix_socket.h"
 #include "wire/messages/convert.h"
 
 namespace scout::agent::agent_test {
@@ -161,6 +164,75 @@ TEST_F(AgentTest, IsReadyOnceTheFirstProbeEndedAndShowsItsMetrics) {
         co_await agent->stop();
     };
     test::run_to_end(loop, story());
+}
+
+class TakeoverTest : public AgentTest {
+protected:
+    /// Counts the attempts to report.
+    struct CountingLink final : AggregatorLink {
+        Result<std::unique_ptr<ReportStream>> open() override {
+            ++opened;
+            return fail(Errc::unavailable, "no aggregator");
+        }
+        unsigned opened = 0;
+    };
+
+    TakeoverTest() {
+        AgentOptions options;
+        options.node_name = "node-1";
+        options.prober.host_root = root.path();
+        options.prober.state_dir = state.path();
+        options.prober.labeller_dir = labeller.path();
+        options.hook_socket = socket;
+        agent = std::make_unique<Agent>(std::move(options), AgentParts{.loop = loop.get_executor(),
+                                                                       .clock = clock,
+                                                                       .pool = pool,
+                                                                       .probed = hypervisor,
+                                                                       .watched = hypervisor,
+                                                                       .link = &counting,
+                                                                       .launchers = &launchers});
+    }
+    ~TakeoverTest() override { agent.reset(); }
+
+    Task<> wait_and_stop() {
+        co_await start_and_be_ready();
+        co_await agent->stop();
+    }
+    Task<> wait_and_take_over() {
+        co_await start_and_be_ready();
+        EXPECT_THAT(agent->health().text(), HasSubstr("previous agent"));
+        EXPECT_EQ(counting.opened, 0U);
+        const Handover handover{.rules = {.mode = EvacuationMode::act},
+                                .leader_heard = clock.steady()};
+        EXPECT_TRUE(write_handover(state.path() / "handover", handover));
+        previous.close();
+        auto protects = [this] {
+            return counting.opened > 0 && wire::is_listening(socket) &&
+                   agent->health().text().find("VMs are migrated") != std::string::npos;
+        };
+        const bool took_over = co_await eventually(protects);
+        EXPECT_TRUE(took_over) << agent->health().text();
+        co_await agent->stop();
+    }
+
+    std::string socket = state.path() / "hook.sock";
+    asio::local::stream_protocol::acceptor previous{loop,
+                                                    asio::local::stream_protocol::endpoint{socket}};
+    CountingLink counting;
+    test::FakeLaunchers launchers;
+};
+
+TEST_F(TakeoverTest, IsReadyBesideThePreviousAgentAndContinuesWithItsRules) {
+    test::run_to_end(loop, wait_and_take_over());
+
+    EXPECT_TRUE(take_handover(state.path() / "handover", clock.steady()));
+}
+
+TEST_F(TakeoverTest, LeavesThePreviousAgentAloneIfItStopsFirst) {
+    test::run_to_end(loop, wait_and_stop());
+
+    EXPECT_EQ(counting.opened, 0U);
+    EXPECT_TRUE(wire::is_listening(socket));
 }
 
 TEST_F(AgentTest, ServesWithTheCertificateThatWasSignedForItsNode) {

@@ -141,6 +141,11 @@ Status UnixSocketPlace::check_path(const std::string& path) {
     return {};
 }
 
+bool is_listening(const std::string& path) {
+    const int error = check_unix_path(path) ? try_connect(path) : EINVAL;
+    return error == 0 || error == EAGAIN;
+}
+
 Result<UnixSocketPlace> UnixSocketPlace::claim(std::string path) {
     if (auto fits = check_path(path); !fits) {
         return fail(std::move(fits.error()));

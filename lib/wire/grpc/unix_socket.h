@@ -13,6 +13,9 @@ namespace scout::wire {
 /// for sun_path).
 [[nodiscard]] Status check_unix_path(std::string_view path);
 
+/// Whether a process listens on this socket. Does not block.
+[[nodiscard]] bool is_listening(const std::string& path);
+
 /// The place of a server's unix socket (case 30): taken in claim(), given back at the end.
 ///
 /// The socket is bound to a private name beside the place and moved there once it listens: so of

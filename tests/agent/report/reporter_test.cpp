@@ -206,6 +206,22 @@ TEST_F(ReporterTest, RetriesSlowlyAtAnAggregatorThatAcceptsAndThenBreaksOff) {
                 testing::ElementsAre(0, 1, 0, 1));
 }
 
+TEST_F(ReporterTest, RetriesAClosedPortQuicklyOnlyAtFirst) {
+    test::FakeClock clock;
+    EvacuationMetrics counted(registry);
+    Evacuations all({.node = "n"}, clock, counted, [] {});
+    evacuations = &all;
+    link.end.message = "Failed to connect to remote host: Connection refused";
+    FakePacer pacer(loop, 1h);
+    std::vector<SteadyTime> attempts;
+    link.on_open = [&attempts, &pacer] { attempts.push_back(pacer.now()); };
+
+    run_until_the_time_is_up(pacer);
+
+    EXPECT_LE(attempts.at(40) - attempts.at(0), 11s);
+    EXPECT_LE(link.opened, 3600U / 5 + 40);
+}
+
 TEST_F(ReporterTest, EvacuationsAreToldAfterTheHelloAndBeforeReports) {
     test::FakeLaunchers launchers;
     launchers.say("p1", test::domain_of("a", true));

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "agent/evacuation/handover.h"
+
+#include <chrono>
+#include <cstdint>
+#include <fstream>
+#include <iomanip>
+#include <sstream>
+#include <string>
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include "base/os/files.h"
+#include "migration/policy/escalation.h"
+
+namespace scout::agent {
+namespace {
+
+/// Later versions may append fields.
+Result<Handover> parse_handover(const std::string& text) {
+    constexpr std::int64_t max_milliseconds = std::int64_t{1} << 42U;
+    constexpr std::uint32_t max_seconds = 24 * 3600;
+    std::istringstream in(text);
+    std::int64_t heard = 0;
+    std::uint32_t reserve = 0;
+    std::uint32_t patience = 0;
+    std::string escalation;
+    EvacuationRules rules;
+    in >> heard >> reserve >> patience >> rules.stamp >> rules.cancellable >> escalation >>
+        std::quoted(rules.eviction_strategy);
+    if (!in || heard < 0 || heard > max_milliseconds || reserve > max_seconds ||
+        patience > max_seconds) {
+        return fail(Errc::invalid, "expected a time and evacuation rules, found other text");
+    }
+    rules.mode = EvacuationMode::act;
+    rules.reserve = std::chrono::seconds{reserve};
+    rules.patience = std::chrono::seconds{patience};
+    rules.escalation =
+        migration::escalation_named(escalation).value_or(migration::Escalation::none);
+    return Handover{.rules = rules, .leader_heard = SteadyTime{std::chrono::milliseconds{heard}}};
+}
+
+}  // namespace
+
+Status write_handover(const std::filesystem::path& file, const Handover& handover) {
+    const auto& rules = handover.rules;
+    const auto heard = handover.leader_heard.time_since_epoch();
+    std::ofstream out(file);
+    out << fmt::format("{} {} {} {:d} {:d} {} ",
+                       std::chrono::floor<std::chrono::milliseconds>(heard).count(),
+                       rules.reserve.count(), rules.patience.count(), rules.stamp,
+                       rules.cancellable, migration::to_string(rules.escalation))
+        << std::quoted(rules.eviction_strategy) << '\n';
+    out.close();
+    if (!out) {
+        return fail(Errc::unavailable, fmt::format("failed to write {}", file.string()));
+    }
+    return {};
+}
+
+Result<Handover> take_handover(const std::filesystem::path& file, SteadyTime now) {
+    constexpr std::size_t max_bytes = 4096;
+    auto handover = read_file(file, max_bytes).and_then(&parse_handover);
+    std::error_code ignored;
+    std::filesystem::remove(file, ignored);
+    if (handover && (handover->leader_heard > now ||
+                     now - handover->leader_heard >= handover->rules.patience)) {
+        return fail(Errc::not_found, fmt::format("{} is out of date", file.string()));
+    }
+    return handover;
+}
+
+}  // namespace scout::agent

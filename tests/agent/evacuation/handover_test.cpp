@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// Stops stay held while the leader or the agent is replaced.
+#include "agent/evacuation/handover.h"
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "agent/evacuation/evacuations.h"
+#include "tests/agent/evacuation/evacuations_fixture.h"
+#include "tests/support/temporary_folder.h"
+
+namespace scout::agent::handover_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+class HandoverTest : public EvacuationsFixture {
+protected:
+    void save() {
+        const auto handover = evacuations->handover();
+        ASSERT_TRUE(handover);
+        ASSERT_TRUE(write_handover(file, handover.value_or(Handover{})));
+    }
+    /// Whether a stop that begins now is still held after ten seconds without a leader.
+    [[nodiscard]] bool holds_new_stop() {
+        vm("a");
+        say("p1", marked("a"));
+        live(10s);
+        return allowed("a") == false;
+    }
+
+    scout::test::TemporaryFolder folder;
+    std::filesystem::path file = folder.path() / "handover";
+};
+
+TEST_F(HandoverTest, AnIdleAgentHoldsStopsDuringALeaderChange) {
+    hear_rules();
+    pass(3600s);
+    evacuations->lost_leader();
+
+    EXPECT_TRUE(holds_new_stop());
+}
+
+TEST_F(HandoverTest, TheNextAgentHoldsStopsBeforeItReachesALeader) {
+    hear_rules(EvacuationMode::act, migration::Escalation::post_copy);
+    pass(3600s);
+    save();
+    start_agent();
+
+    const auto handover = take_handover(file, clock.steady());
+    ASSERT_TRUE(handover);
+    evacuations->take(*handover);
+
+    EXPECT_EQ(handover->rules.eviction_strategy, "LiveMigrate");
+    EXPECT_EQ(handover->rules.escalation, migration::Escalation::post_copy);
+    EXPECT_FALSE(std::filesystem::exists(file));
+    EXPECT_TRUE(holds_new_stop());
+}
+
+TEST_F(HandoverTest, OnlyModeActIsHandedOver) {
+    EXPECT_FALSE(evacuations->handover());
+    hear_rules(EvacuationMode::observe);
+    EXPECT_FALSE(evacuations->handover());
+}
+
+TEST_F(HandoverTest, RulesOfAnotherTimeAreIgnored) {
+    hear_rules();
+    for (const auto offset : {-1s, 60s}) {
+        save();
+        const auto handover = take_handover(file, clock.steady() + offset);
+        ASSERT_FALSE(handover);
+        EXPECT_EQ(handover.error().code, Errc::not_found);
+    }
+}
+
+TEST_F(HandoverTest, ADamagedFileIsAnError) {
+    for (const auto* text :
+         {"", "1 10 60", "9000000000000000000 10 60 0 1 none \"\"", "1 10 -60 0 1 none \"\""}) {
+        std::ofstream{file} << text;
+        const auto handover = take_handover(file, clock.steady());
+        ASSERT_FALSE(handover) << text;
+        EXPECT_EQ(handover.error().code, Errc::invalid) << text;
+    }
+}
+
+}  // namespace
+}  // namespace scout::agent::handover_test
