@@ -32,7 +32,7 @@ scout_library(cli
         preflight/check_query.cpp preflight/preflight_report.cpp
         session/commands.cpp session/selection.cpp session/session.cpp session/session_names.cpp
         session/session_objects.cpp session/session_output.cpp
-        setup/doctor_input.cpp
+        setup/doctor_input.cpp setup/leftovers.cpp
         ${commands}
     PUBLIC scout::base scout::migration scout::documents scout::fleet scout::check scout::rehearsal Boost::json
     PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)

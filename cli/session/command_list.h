@@ -33,6 +33,7 @@ void add_compare_command(Commands& commands);
 void add_profile_command(Commands& commands);
 void add_labels_command(Commands& commands);
 void add_collect_command(Commands& commands);
+void add_cleanup_command(Commands& commands);
 void add_debug_command(Commands& commands);
 void add_completion_command(Commands& commands);
 void add_version_command(Commands& commands);
@@ -48,8 +49,8 @@ inline constexpr std::array command_list{
     &add_probe_command,      &add_trust_command,      &add_node_command,
     &add_matrix_command,     &add_baseline_command,   &add_upgrade_impact_command,
     &add_compare_command,    &add_profile_command,    &add_labels_command,
-    &add_collect_command,    &add_debug_command,      &add_completion_command,
-    &add_version_command,    &add_help_command,
+    &add_collect_command,    &add_cleanup_command,    &add_debug_command,
+    &add_completion_command, &add_version_command,    &add_help_command,
 };
 
 }  // namespace scout::cli

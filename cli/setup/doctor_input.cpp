@@ -11,6 +11,7 @@
 #include "cli/backend/api_server.h"
 #include "cli/backend/run_task.h"
 #include "cli/output/progress.h"
+#include "cli/session/printed_commands.h"
 #include "kube/client/query.h"
 #include "kube/json/list_document.h"
 
@@ -158,6 +159,21 @@ Result<doctor::Input> read_doctor_dump(const Session& session) {
     return input;
 }
 
+/// The access flags of this command line, under Helm's names.
+std::string helm_access_flags(const AccessRequest& access) {
+    std::string flags;
+    const auto add = [&flags](std::string_view flag, const std::string& value) {
+        flags += value.empty() ? "" : fmt::format(" {} {}", flag, quoted_argument(value));
+    };
+    add("--kubeconfig", access.kubeconfig);
+    add("--kube-context", access.context);
+    add("--kube-as-user", access.as_user);
+    for (const auto& group : access.as_groups) {
+        add("--kube-as-group", group);
+    }
+    return flags;
+}
+
 }  // namespace
 
 Result<doctor::Input> read_doctor_input(const Session& session) {
@@ -172,6 +188,7 @@ Result<doctor::Input> read_doctor_input(const Session& session) {
     auto input = session.asks_live() ? read_doctor_cluster(session) : read_doctor_dump(session);
     if (input) {
         input->ns = request.selection.ns;
+        input->helm_access = helm_access_flags(request.access);
     }
     return input;
 }

@@ -53,6 +53,8 @@ bool keep_annotation(std::string_view key, json::value& value) {
         "kubevirt.io/domain",
         "kubevirt.io/eviction-source",
         "kubevirt.io/heartbeat",
+        "meta.helm.sh/release-name",
+        "meta.helm.sh/release-namespace",
         "pv.kubernetes.io/bind-completed",
         "starved_resource",
         "storageclass.kubernetes.io/is-default-class",

@@ -9,6 +9,7 @@
 #include "base/crypto/base64.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
+#include "doctor/helm_release.h"
 
 namespace scout::doctor {
 namespace {
@@ -107,7 +108,19 @@ Finding webhook_missing(const Installation& installation, const ExpectedWebhook&
     return {.code = vital ? "prestop-webhook-missing" : "webhook-missing",
             .status = vital ? Severity::error : Severity::warning,
             .message = fmt::format("A webhook is missing, so {}.", expected.loss),
-            .fix = apply_manifests(installation)};
+            .fix = apply_webhooks(installation)};
+}
+
+Fix remove_query_api(const Installation& installation) {
+    constexpr const char* advice =
+        "The API server must reach a ready aggregator on port 8443. If it cannot, remove the query "
+        "API.";
+    if (const auto release = helm_release(installation)) {
+        return release->upgrade(advice, "queryApi.enabled=false");
+    }
+    return {.text = advice,
+            .commands = {installation.commands.kubectl(
+                fmt::format("delete apiservice {}", api_service_name))}};
 }
 
 bool is_enforced(const Input& input, std::string_view policy) {
@@ -184,10 +197,7 @@ void check_api_service(const Installation& installation, Check& check) {
              .message = "The query API is unavailable, which blocks the deletion of namespaces.",
              .objects = {object},
              .details = {text(available, "/reason") + ": " + text(available, "/message")},
-             .fix = Fix{.text = "The API server must reach a ready aggregator on port 8443. If it "
-                                "cannot, remove the query API.",
-                        .commands = {installation.commands.kubectl(
-                            fmt::format("delete apiservice {}", api_service_name))}}});
+             .fix = remove_query_api(installation)});
     }
     check.pass("The query API is available.");
 }

@@ -82,7 +82,7 @@ void check_crds(const Installation& installation, Check& check) {
             check.missing(kind, name,
                           {.code = "crd-missing",
                            .message = "A CRD of virt-scout is missing.",
-                           .fix = apply_manifests(installation)});
+                           .fix = apply_crds(installation)});
         } else if (text(condition(*crd, "Established"), "/status") != "True") {
             check.add({.code = "crd-not-established",
                        .message = "The API server does not serve a CRD of virt-scout.",

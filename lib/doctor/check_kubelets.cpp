@@ -10,6 +10,7 @@
 
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
+#include "doctor/helm_release.h"
 #include "migration/evacuation/vm_protection.h"
 
 namespace scout::doctor {
@@ -139,11 +140,12 @@ void report_no_status(const Installation& installation, Check& check) {
 
 Finding kubelet_unread(const Installation& installation, const fleet::AgentStatus& agent) {
     auto fix = apply_manifests(installation);
-    fix.text =
+    fix.text = fmt::format(
         "The agent must reach its kubelet on port 10250. Before Kubernetes 1.33 it needs the "
-        "kubelet's files instead, which an overlay mounts (see "
-        "daemonset/overlays/kubelet-config). " +
-        fix.text;
+        "kubelet's files instead, which {}. {}",
+        helm_release(installation) ? "the values distribution and kubelet.configFile select"
+                                   : "an overlay mounts (see daemonset/overlays/kubelet-config)",
+        fix.text);
     Finding finding{.code = "kubelet-config-unread",
                     .status = Severity::unknown,
                     .message = "The agent has not read the kubelet's configuration.",

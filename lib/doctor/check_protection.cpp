@@ -11,6 +11,7 @@
 #include "cluster/model/kubevirt_version.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
+#include "doctor/helm_release.h"
 #include "migration/evacuation/eviction.h"
 
 namespace scout::doctor {
@@ -25,19 +26,30 @@ bool knows_mode(const Installation& installation, Check& check) {
            installation.kubevirt != nullptr || check.has_read("KubeVirt");
 }
 
-Finding evacuation_off(const Installation& installation) {
+Fix turn_evacuation_on(const Installation& installation) {
     Fix fix{.text = "To protect VMs, set the mode to act. Fix the kubelets' findings first."};
+    const auto release = helm_release(installation);
+    if (release && installation.config == nullptr) {
+        return release->upgrade(fix.text, "scoutConfig.create=true,evacuation.mode=act");
+    }
+    if (release && is_managed_by_helm(installation.input.find("ScoutConfig", "default"))) {
+        return release->upgrade(fix.text, "evacuation.mode=act");
+    }
     if (installation.config == nullptr) {
         fix.commands.push_back(
             installation.commands.kubectl("create -f daemonset/scoutconfig.yaml"));
     }
     fix.commands.push_back(installation.commands.kubectl(
         R"(patch scoutconfig default --type merge -p '{"spec":{"evacuation":{"mode":"act"}}}')"));
+    return fix;
+}
+
+Finding evacuation_off(const Installation& installation) {
     return {.code = "evacuation-off",
             .status = Severity::warning,
             .message = fmt::format("VMs are not protected, because evacuation.mode is {}.",
                                    cluster::to_string(installation.settings.evacuation.mode)),
-            .fix = std::move(fix)};
+            .fix = turn_evacuation_on(installation)};
 }
 
 /// Checks the leader's own report, in the condition Protecting.

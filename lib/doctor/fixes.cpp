@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "doctor/helm_release.h"
 
 namespace scout::doctor {
 namespace {
@@ -52,7 +53,15 @@ std::string customization_remark(const Installation& installation) {
 }  // namespace
 
 Fix apply_manifests(const Installation& installation) {
-    const auto folder = info_of(installation.input.distribution).manifests;
+    const auto distribution = installation.input.distribution;
+    if (const auto release = helm_release(installation)) {
+        return release->upgrade(
+            "Apply the Helm release again. Helm 4 needs --force-conflicts to undo manual changes.",
+            distribution == Distribution::other
+                ? ""
+                : fmt::format("distribution={}", info_of(distribution).name));
+    }
+    const auto folder = info_of(distribution).manifests;
     if (installation.ns != default_namespace) {
         return {
             .text = fmt::format("Apply daemonset/overlays/namespace, with its namespace set to "
@@ -66,7 +75,29 @@ Fix apply_manifests(const Installation& installation) {
         .commands = {installation.commands.kubectl(fmt::format("apply -k daemonset/{}", folder))}};
 }
 
+Fix apply_webhooks(const Installation& installation) {
+    const auto release = helm_release(installation);
+    return release ? release->upgrade("Enable the webhooks.", "webhooks.enabled=true")
+                   : apply_manifests(installation);
+}
+
+Fix apply_crds(const Installation& installation) {
+    const auto release = helm_release(installation);
+    if (!release) {
+        return apply_manifests(installation);
+    }
+    auto fix = release->upgrade("Apply the chart's CRDs, and then the Helm release.", "");
+    fix.commands.insert(
+        fix.commands.begin(),
+        fmt::format("helm show crds {} | {}", shell_word(release->chart),
+                    installation.commands.kubectl("apply --server-side --force-conflicts -f -")));
+    return fix;
+}
+
 Fix apply_query_api(const Installation& installation) {
+    if (const auto release = helm_release(installation)) {
+        return release->upgrade("Enable the query API.", "queryApi.enabled=true");
+    }
     if (installation.ns != default_namespace) {
         return {.text = fmt::format("Once an aggregator is ready, apply the query API with its "
                                     "namespace set to {}.",
@@ -80,7 +111,10 @@ Fix apply_query_api(const Installation& installation) {
 
 Fix install(const Installation& installation) {
     auto fix = apply_manifests(installation);
-    fix.text = "Build the image and make it available to the nodes. " + fix.text;
+    fix.text =
+        "Make the image available to the nodes. Then install the Helm chart (see "
+        "docs/install.md), or use kustomize. " +
+        fix.text;
     fix.commands.push_back(installation.kubectl(
         fmt::format("rollout status deployment/{} daemonset/{}", aggregator_name, agent_name)));
     fix.commands.push_back(apply_query_api(installation).commands.front());

@@ -10,8 +10,10 @@
 /// Fixes that depend on the distribution, or that several checks share.
 namespace scout::doctor {
 
-/// Applies the distribution's manifests.
+/// Applies the distribution's manifests, with Helm if a Helm release manages them.
 [[nodiscard]] Fix apply_manifests(const Installation& installation);
+[[nodiscard]] Fix apply_webhooks(const Installation& installation);
+[[nodiscard]] Fix apply_crds(const Installation& installation);
 [[nodiscard]] Fix apply_query_api(const Installation& installation);
 [[nodiscard]] Fix install(const Installation& installation);
 /// Shows the aggregator's log. `what` completes "The aggregator's log says why …".

@@ -18,7 +18,7 @@ namespace {
 /// Kinds that the checks read as JSON. The others come from cluster::Objects.
 constexpr auto own_kinds = std::to_array<std::string_view>(
     {"APIService", "AggregatorStatus", "ConfigMap", "CustomResourceDefinition", "DaemonSet",
-     "Deployment", "Lease", "MutatingWebhookConfiguration", "Node", "Pod", "Service",
+     "Deployment", "Lease", "MutatingWebhookConfiguration", "Node", "Pod", "ScoutConfig", "Service",
      "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
      "ValidatingWebhookConfiguration"});
 

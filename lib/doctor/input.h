@@ -39,7 +39,8 @@ struct Input {
     Result<fleet::AggregatorStatus> status =
         fail(Errc::not_found, "the dump has no response to the aggregator's status query");
     bool live = false;
-    std::string ns;  ///< from -n; only this namespace is searched for the installation
+    std::string ns;           ///< from -n; only this namespace is searched for the installation
+    std::string helm_access;  ///< " --kube-context NAME" and the like, quoted for a shell
 
     /// Why an object of this kind may exist although it is not here. Nothing: all were read.
     [[nodiscard]] std::optional<std::string> why_unread(std::string_view kind) const;

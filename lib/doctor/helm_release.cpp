@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "doctor/helm_release.h"
+
+#include <fmt/format.h>
+
+#include "base/text/shell_word.h"
+
+namespace scout::doctor {
+namespace {
+
+std::string helm_annotation(const Object& object, std::string_view key) {
+    return text(object, fmt::format("/metadata/annotations/meta.helm.sh~1{}", key));
+}
+
+}  // namespace
+
+Fix HelmRelease::upgrade(std::string_view advice, std::string_view settings) const {
+    return {.text = fmt::format("{} Run Helm in the folder that has the chart.", advice),
+            .commands = {fmt::format("helm{} upgrade {} {} -n {} --reuse-values{}{}", access,
+                                     shell_word(name), shell_word(chart), shell_word(ns),
+                                     settings.empty() ? "" : " --set ", settings)}};
+}
+
+bool is_managed_by_helm(const Object* object) {
+    return object != nullptr && !helm_annotation(*object, "release-name").empty();
+}
+
+std::optional<HelmRelease> helm_release(const Installation& installation) {
+    for (const auto* object : {installation.deployment, installation.daemon_set,
+                               installation.find("Service", aggregator_name)}) {
+        if (is_managed_by_helm(object)) {
+            const auto chart = text(*object, "/metadata/labels/helm.sh~1chart");
+            return HelmRelease{.name = helm_annotation(*object, "release-name"),
+                               .ns = helm_annotation(*object, "release-namespace"),
+                               .chart = chart.empty() ? "CHART" : chart + ".tgz",
+                               .access = installation.input.helm_access};
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace scout::doctor

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "doctor/checkup.h"
+#include "doctor/object.h"
+#include "doctor/report.h"
+
+namespace scout::doctor {
+
+/// The Helm release that manages the installation.
+struct HelmRelease {
+    std::string name;
+    std::string ns;
+    std::string chart;   ///< the file name of the installed chart
+    std::string access;  ///< as Input::helm_access
+
+    /// Changes some values and keeps the others. `settings` is "KEY=VALUE,…", and may be empty.
+    [[nodiscard]] Fix upgrade(std::string_view advice, std::string_view settings) const;
+};
+
+[[nodiscard]] bool is_managed_by_helm(const Object* object);
+[[nodiscard]] std::optional<HelmRelease> helm_release(const Installation& installation);
+
+}  // namespace scout::doctor
