@@ -1,0 +1,55 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+
+{{/* The objects of a file below daemonset/, in the chosen namespace, as a JSON list. Takes (list $ PATH). */}}
+{{- define "virt-scout.read" -}}
+  {{- $root := index . 0 -}}
+  {{- $path := print "manifests/" (index . 1) -}}
+  {{- $text := $root.Files.Get $path | required (print "the chart lacks " $path) -}}
+  {{- $text = replace " namespace: virt-scout\n" (printf " namespace: %q\n" $root.Values.namespace.name) $text -}}
+  {{- $objects := list -}}
+  {{- range splitList "\n---\n" $text -}}
+    {{- $object := fromYaml (print . "\n") -}}
+    {{- if not $object.kind -}}{{- fail (printf "failed to read %s: %v" $path $object.Error) -}}{{- end -}}
+    {{- $objects = append $objects $object -}}
+  {{- end -}}
+  {{- toJson $objects -}}
+{{- end -}}
+
+{{/* Prints an object as a YAML document. Takes (list $ OBJECT). `scoutctl doctor` reads the label. */}}
+{{- define "virt-scout.print" -}}
+  {{- $chart := (index . 0).Chart -}}
+  {{- $label := printf "%s-%s" $chart.Name $chart.Version | replace "+" "_" -}}
+  {{- $object := merge (index . 1) (dict "metadata" (dict "labels" (dict "helm.sh/chart" $label))) -}}
+  {{- printf "\n---\n%s\n" (toYaml $object) -}}
+{{- end -}}
+
+{{/* Appends to a list in a map. Takes (list MAP KEY ITEM…). */}}
+{{- define "virt-scout.append" -}}
+  {{- $_ := set (index . 0) (index . 1) (concat (get (index . 0) (index . 1)) (slice . 2)) -}}
+{{- end -}}
+
+{{/* "true" if the namespace belongs to the release. Helm needs its own namespace before and after the release. */}}
+{{- define "virt-scout.ownsNamespace" -}}
+  {{- if and .Values.namespace.create (ne .Values.namespace.name .Release.Namespace) -}}true{{- end -}}
+{{- end -}}
+
+{{/* Sets the image of a pod spec. Takes (list $ POD). */}}
+{{- define "virt-scout.setImage" -}}
+  {{- $root := index . 0 -}}
+  {{- $pod := index . 1 -}}
+  {{- with $root.Values.image -}}
+    {{- $version := ternary (print ":" (.tag | default $root.Chart.AppVersion)) (print "@" .digest) (empty .digest) -}}
+    {{- $_ := mergeOverwrite (first $pod.containers) (dict "image" (print .repository $version) "imagePullPolicy" .pullPolicy) -}}
+    {{- range .pullSecrets -}}
+      {{- $_ := set $pod "imagePullSecrets" (append ($pod.imagePullSecrets | default list) (dict "name" .)) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* Applies the aggregator's node selector and tolerations to a pod spec. Takes (list $ POD). */}}
+{{- define "virt-scout.place" -}}
+  {{- $pod := index . 1 -}}
+  {{- range $key, $value := pick (index . 0).Values.aggregator "nodeSelector" "tolerations" -}}
+    {{- if $value -}}{{- $_ := set $pod $key $value -}}{{- end -}}
+  {{- end -}}
+{{- end -}}

@@ -1,0 +1,128 @@
+{{- /* SPDX-License-Identifier: Apache-2.0
+Runs `scoutctl cleanup` after Helm has deleted the release, when the aggregators have lost their rights.
+It runs in the release's namespace, because virt-scout's own may be gone by then. */ -}}
+{{- define "virt-scout.cleanupHook" -}}
+helm.sh/hook: post-delete
+helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end -}}
+
+{{- define "virt-scout.cleanupPod" -}}
+serviceAccountName: virt-scout-cleanup
+restartPolicy: Never
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  seccompProfile:
+    type: RuntimeDefault
+containers:
+  - name: cleanup
+    command: [scoutctl, cleanup, {{ print "--namespace=" .Values.namespace.name | quote }}]
+    resources:
+      requests: {cpu: 10m, memory: 32Mi}
+    securityContext:
+      allowPrivilegeEscalation: false
+      readOnlyRootFilesystem: true
+      capabilities:
+        drop: [ALL]
+{{- end -}}
+
+{{- /* The Job's account gets the aggregator's limits on nodes and MigrationPolicies. */ -}}
+{{- range include "virt-scout.read" (list . "base/fences.yaml") | replace "virt-scout-aggregator" "virt-scout-cleanup" | fromJsonArray -}}
+  {{- if has .metadata.name (list "virt-scout-cleanup-nodes" "virt-scout-cleanup-policies") -}}
+    {{- $_ := set .metadata "annotations" (include "virt-scout.cleanupHook" $ | fromYaml) -}}
+    {{- include "virt-scout.print" (list $ .) -}}
+  {{- end -}}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: virt-scout-cleanup
+  namespace: {{ .Release.Namespace | quote }}
+  annotations: {{- include "virt-scout.cleanupHook" . | nindent 4 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: virt-scout-cleanup
+  annotations: {{- include "virt-scout.cleanupHook" . | nindent 4 }}
+rules:
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [virt-scout-aggregator]
+    verbs: [list]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    resourceNames: [virt-scout-aggregator]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list, patch]
+  - apiGroups: [migrations.kubevirt.io]
+    resources: [migrationpolicies]
+    verbs: [list, delete]
+  - apiGroups: [plugin.kubevirt.io]
+    resources: [plugins]
+    resourceNames: [virt-scout]
+    verbs: [list, delete]
+  - apiGroups: [apiregistration.k8s.io]
+    resources: [apiservices]
+    resourceNames: [v1alpha1.query.virt-scout.io]
+    verbs: [list, delete]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+    resourceNames: [virt-scout-first, virt-scout-grace, virt-scout-target, virt-scout-policies]
+    verbs: [list, delete]
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames: [cpuprofiles.virt-scout.io, migrationpreflights.virt-scout.io, scoutconfigs.virt-scout.io]
+    verbs: [list, delete]
+  # A Role cannot be created in a namespace that is being deleted.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [virt-scout-aggregator]
+    verbs: [list, delete]
+  - apiGroups: [""]
+    resources: [configmaps, secrets]
+    resourceNames: [virt-scout-ca]
+    verbs: [list, delete]
+  {{- if eq .Values.distribution "openshift" }}
+  - apiGroups: [security.openshift.io]
+    resources: [securitycontextconstraints]
+    resourceNames: [nonroot-v2]
+    verbs: [use]
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: virt-scout-cleanup
+  annotations: {{- include "virt-scout.cleanupHook" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: virt-scout-cleanup
+subjects:
+  - kind: ServiceAccount
+    name: virt-scout-cleanup
+    namespace: {{ .Release.Namespace | quote }}
+---
+{{- $pod := include "virt-scout.cleanupPod" . | fromYaml }}
+{{- include "virt-scout.setImage" (list . $pod) }}
+{{- include "virt-scout.place" (list . $pod) }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: virt-scout-cleanup
+  namespace: {{ .Release.Namespace | quote }}
+  annotations: {{- include "virt-scout.cleanupHook" . | nindent 4 }}
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 3
+  # A Job that cannot start must not run at some later time. This is below Helm's default timeout.
+  activeDeadlineSeconds: 280
+  ttlSecondsAfterFinished: 3600
+  template:
+    spec: {{- toYaml $pod | nindent 6 }}

@@ -1,0 +1,15 @@
+{{- /* SPDX-License-Identifier: Apache-2.0
+It has only the fields that the values set, so that kubectl and `scoutctl trust import` can own the others. */ -}}
+{{- $mode := .Values.evacuation.mode -}}
+{{- if kindIs "bool" $mode -}}{{- $mode = "off" -}}{{- end -}}
+{{- $spec := deepCopy (.Values.scoutConfig.spec | default dict) -}}
+{{- if hasKey ($spec.evacuation | default dict) "mode" -}}
+  {{- fail "set evacuation.mode instead of scoutConfig.spec.evacuation.mode" -}}
+{{- end -}}
+{{- if $mode -}}{{- $spec = merge $spec (dict "evacuation" (dict "mode" $mode)) -}}{{- end -}}
+{{- if .Values.scoutConfig.create -}}
+  {{- $config := include "virt-scout.read" (list . "scoutconfig.yaml") | fromJsonArray | first -}}
+  {{- include "virt-scout.print" (list . (set $config "spec" $spec)) -}}
+{{- else if $spec -}}
+  {{- fail "evacuation.mode and scoutConfig.spec need scoutConfig.create=true; set them in your own ScoutConfig instead" -}}
+{{- end -}}
