@@ -22,7 +22,12 @@ CPU_PROFILE = "cpuprofile*.json"  # stored_files_test.py, stored_objects_test.py
 SCOUT_CONFIG = "scoutconfig*.json"  # stored_objects_test.py, readers_test.cpp
 PREFLIGHT = "migrationpreflight*.json"  # stored_objects_test.py
 TRUST = "trust*.json"  # stored_objects_test.py
-STORED = (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST)
+WIRE_SCHEMA = "wire-schema.pb"  # wire_test.py, like the next three
+WIRE_ACCEPTS = "wire-accepts.json"
+WIRE_MIGRATED = "wire-migrated.jsonl"
+WIRE_CANCELLED = "wire-cancelled.jsonl"
+WIRE = (WIRE_SCHEMA, WIRE_ACCEPTS, WIRE_MIGRATED, WIRE_CANCELLED)
+STORED = (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST, *WIRE)
 
 
 def release_folders(which):
