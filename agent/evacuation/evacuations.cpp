@@ -62,6 +62,7 @@ FollowedLauncher::Made Evacuations::made(SteadyTime now) const {
     made.settings.act = rules.mode != EvacuationMode::off;
     made.settings.stamp = rules.stamp;
     made.settings.cancellable = rules.cancellable;
+    made.cancel_unknown = rules.cancel_unknown;
     made.settings.reserve = rules.reserve;
     made.settings.patience = rules.patience;
     made.observed = rules.mode == EvacuationMode::observe;

@@ -37,9 +37,11 @@ std::uint64_t bytes(std::uint64_t count, std::uint64_t unit) {
 }
 
 migration::EvacuationSettings settings_for(const FollowedLauncher::Made& made,
-                                           const std::string& vmi_uid) {
+                                           const std::string& vmi_uid, bool prestop) {
     auto settings = made.settings;
     settings.vmi_uid = vmi_uid;
+    // Every KubeVirt with Plugins can cancel a mark, but the preStop hook also runs on 1.6.
+    settings.may_mark = !(made.cancel_unknown && prestop);
     return settings;
 }
 
@@ -84,7 +86,7 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
       observed_(made.observed),
       assumed_(made.assumed),
       escalation_(made.escalation),
-      machine_(settings_for(made, domain.vmi_uid), made.leader_heard),
+      machine_(settings_for(made, domain.vmi_uid, made.prestop), made.leader_heard),
       prestop_(made.prestop),
       node_ends_(made.node_ends),
       handler_stops_(made.handler_stops) {
@@ -417,7 +419,7 @@ migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
 void FollowedLauncher::use(const Made& made, SteadyTime now) {
     assumed_ = made.assumed;
     escalation_ = made.escalation;
-    machine_.use(settings_for(made, vmi_uid_), now);
+    machine_.use(settings_for(made, vmi_uid_, prestop_), now);
 }
 
 migration::HookAnswer FollowedLauncher::answer(SteadyTime now) {

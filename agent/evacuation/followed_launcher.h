@@ -42,8 +42,9 @@ public:
         migration::Escalation escalation = migration::Escalation::none;
         std::optional<SteadyTime> node_ends = {};  ///< as node_ends()
         bool handler_stops = false;                ///< likewise
-        bool asked_before = false;  ///< of it, perhaps, when this agent was not there yet
-        bool prestop = false;       ///< its preStop hook runs, and it has not got SIGTERM
+        bool asked_before = false;    ///< of it, perhaps, when this agent was not there yet
+        bool prestop = false;         ///< its preStop hook runs, and it has not got SIGTERM
+        bool cancel_unknown = false;  ///< as EvacuationRules::cancel_unknown
     };
 
     /// `domain` is told to stop.

@@ -178,7 +178,8 @@ EvacuationRules from_wire(const v1::EvacuationRules& rules) {
         .patience = seconds{std::min(rules.patience_seconds(), most_rule_seconds)},
         .escalation =
             migration::escalation_named(rules.escalation()).value_or(migration::Escalation::none),
-        .cancellable = !rules.no_cancel()};
+        .cancellable = !rules.no_cancel(),
+        .cancel_unknown = !rules.has_no_cancel()};
 }
 
 EvacuationFacts from_wire(const v1::EvacuationFacts& facts) {

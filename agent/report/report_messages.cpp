@@ -96,6 +96,7 @@ struct ToWire {
         wire_hello.set_instance(hello.instance);
         wire_hello.set_follows_launchers(hello.follows_launchers);
         wire_hello.set_ranks_launchers(hello.ranks_launchers);
+        wire_hello.set_answers_prestop(hello.follows_launchers);
     }
     void operator()(const FullMessage& full) const {
         auto& report = *out.mutable_full();
@@ -179,9 +180,7 @@ Result<Request> from_wire(const v1::AggregatorMessage& message) {
         case v1::AggregatorMessage::KIND_NOT_SET:
             break;
     }
-    return fail(Errc::invalid,
-                "the aggregator is a newer version and sent a request that this agent does not "
-                "support: update the agent");
+    return UnknownRequest{};
 }
 
 }  // namespace scout::agent

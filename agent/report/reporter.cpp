@@ -58,8 +58,8 @@ Trouble trouble_of(Errc code) {
         case Errc::invalid:
         case Errc::not_found:
             return {err, refused,
-                    "check aggregator-address, and run the same version of the agent and the "
-                    "aggregator"};
+                    "check aggregator-address, and that the agent and the aggregator are at most "
+                    "one minor version apart"};
         case Errc::internal:
             break;
     }

@@ -118,7 +118,8 @@ struct EvacuationRules {
     std::chrono::seconds reserve{10};
     std::chrono::seconds patience{60};
     migration::Escalation escalation = migration::Escalation::none;
-    bool cancellable = true;  ///< KubeVirt serves evacuate/cancel
+    bool cancellable = true;      ///< KubeVirt serves evacuate/cancel
+    bool cancel_unknown = false;  ///< the leader did not say, so `cancellable` is a guess
 };
 
 struct ToldVmi {
@@ -159,7 +160,11 @@ struct EvacuationResult {
     migration::KubeletStop kubelet_stop = migration::KubeletStop::unknown;  ///< likewise
 };
 
-using Request = std::variant<Welcome, WantProfile, WantFull, SignedCertificate, EvacuationRules,
-                             EvacuationFacts, EvacuationResult, migration::PodStandings>;
+/// A message kind of a newer aggregator. It is skipped.
+struct UnknownRequest {};
+
+using Request =
+    std::variant<Welcome, WantProfile, WantFull, SignedCertificate, EvacuationRules,
+                 EvacuationFacts, EvacuationResult, migration::PodStandings, UnknownRequest>;
 
 }  // namespace scout::agent

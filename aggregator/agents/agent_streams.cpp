@@ -193,7 +193,7 @@ Status AgentStreams::hello(SessionId id, Session& session, const v1::Hello& hell
     welcome.mutable_welcome()->set_aggregator_version(std::string{version});
     sink_.send(id, welcome);
     if (desk_ != nullptr && hello.follows_launchers()) {
-        desk_->open(id, session.node, sink_);
+        desk_->open(id, session.node, sink_, hello.answers_prestop());
     }
     if (standings_ != nullptr && hello.ranks_launchers()) {
         standings_->open(id, session.node, sink_);

@@ -73,10 +73,12 @@ EvacuationDesk::EvacuationDesk(const asio::any_io_executor& loop, Sources source
     sources_.objects.kubevirts.on_change([this](const auto& /*change*/) { take_rules(); });
 }
 
-void EvacuationDesk::open(SessionId session, const std::string& node, SessionSink& sink) {
+void EvacuationDesk::open(SessionId session, const std::string& node, SessionSink& sink,
+                          bool answers_prestop) {
     auto& opened = sessions_[session];
     opened.node = node;
     opened.sink = &sink;
+    opened.answers_prestop = answers_prestop;
     left_.erase(node);
     flush(session, opened);
 }
@@ -84,7 +86,7 @@ void EvacuationDesk::open(SessionId session, const std::string& node, SessionSin
 void EvacuationDesk::heard(SessionId session) {
     const auto found = sessions_.find(session);
     if (found != sessions_.end() && found->second.hook_served && on_agent_) {
-        on_agent_(found->second.node);
+        on_agent_(found->second.node, found->second.answers_prestop);
     }
 }
 
@@ -373,7 +375,8 @@ void EvacuationDesk::send_rules(SessionId id, Session& session) {
 
 void EvacuationDesk::send_facts(SessionId id, Session& session, Entry& entry) {
     const auto now = clock_.steady();
-    const auto facts = view_.facts(entry.named, session.node, entry.proven);
+    const auto facts =
+        view_.facts(entry.named, session.node, entry.proven, session.answers_prestop);
     auto text = facts.SerializeAsString();
     entry.due = false;
     if (text == entry.told && now - entry.told_at < tell_every) {

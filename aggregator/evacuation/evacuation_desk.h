@@ -60,7 +60,8 @@ public:
                    const Clock& clock, EvacuationOrders::Limits limits = {});
 
     /// An agent that follows launchers has said hello. The sink must live until close().
-    void open(SessionId session, const std::string& node, SessionSink& sink);
+    void open(SessionId session, const std::string& node, SessionSink& sink,
+              bool answers_prestop = true);
     /// It is there.
     void heard(SessionId session);
     /// Replaces what it named before; of too many in a short time the last one counts, a moment
@@ -73,7 +74,7 @@ public:
     void close(SessionId session);
 
     /// Called whenever an agent is heard of that answers virt-handler.
-    void on_agent(std::function<void(const std::string& node)> handler) {
+    void on_agent(std::function<void(const std::string& node, bool answers_prestop)> handler) {
         on_agent_ = std::move(handler);
     }
     /// Whether some agent names that VMI and the cluster says that it is on its node.
@@ -129,6 +130,7 @@ private:
         std::map<std::string, Entry, std::less<>> entries;  ///< by uid of the VMI
         std::deque<v1::EvacuationResult> results;
         bool hook_served = false;  ///< virt-handler is answered on its node
+        bool answers_prestop = true;
         bool rules_due = true;
         std::string rules_told;
         /// 200 VMs of a node may be told to stop at once, and each needs some ten orders.
@@ -191,7 +193,7 @@ private:
     std::set<SessionId> naming_;  ///< sessions that name any
     /// Of nodes whose agents went away meanwhile.
     std::map<std::string, std::vector<cluster::EvacuationSubject>, std::less<>> left_;
-    std::function<void(const std::string&)> on_agent_;
+    std::function<void(const std::string&, bool)> on_agent_;
     /// Policies of moves that are to go, by the uids of their VMIs.
     std::map<std::string, PolicyCare, std::less<>> policies_;
     TaskScope scope_;

@@ -163,15 +163,16 @@ OrderLeave EvacuationDesk::check(const OrderTicket& ticket) {
     if (leave.outcome == StepOutcome::refused) {
         return refuse(ticket, std::move(leave.why));
     }
-    leave.subject = {.space = named.space,
-                     .vmi = named.vmi,
-                     .vmi_uid = named.vmi_uid,
-                     .pod = pod ? pod->meta.name : std::string{},
-                     .pod_uid = named.pod_uid,
-                     .node = ticket.node,
-                     .strategy = view_.strategy(),
-                     .pod_deleting = pod && pod->deletion.has_value(),
-                     .holds_shares = pod && pod->holds_shares};
+    leave.subject = {
+        .space = named.space,
+        .vmi = named.vmi,
+        .vmi_uid = named.vmi_uid,
+        .pod = pod ? pod->meta.name : std::string{},
+        .pod_uid = named.pod_uid,
+        .node = ticket.node,
+        .strategy = view_.strategy(),
+        .pod_deleting = pod && pod->deletion.has_value(),
+        .holds_shares = pod && pod->holds_shares && sessions_.at(ticket.session).answers_prestop};
     const auto now = clock_.steady();
     leave.dry_run_first = ticket.order.step == EvacuationStep::evict &&
                           !(entry->would_mark && now - *entry->would_mark < dry_run_holds);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/evacuation/evacuation_facts.h"
+#include "cluster/evacuation/stop_hook_patch.h"
 #include "wire/messages/checks.h"
 
 namespace scout::aggregator {
@@ -143,6 +144,19 @@ v1::PodFacts to_wire(const kube::LauncherPod& pod) {
         out.set_launcher_grace_seconds(pod.launcher_grace->count());
     }
     return out;
+}
+
+void deduct_unanswered_hook(v1::PodFacts& pod) {
+    const auto left = [](std::int64_t grace) {
+        return grace > 1 ? std::max<std::int64_t>(1, grace - cluster::unanswered_hook_time.count())
+                         : grace;
+    };
+    if (pod.has_grace_seconds()) {
+        pod.set_grace_seconds(left(pod.grace_seconds()));
+    }
+    if (pod.has_deletion_grace_seconds()) {
+        pod.set_deletion_grace_seconds(left(pod.deletion_grace_seconds()));
+    }
 }
 
 v1::MigrationNumbers to_wire(const cluster::MigrationNumbers& numbers) {

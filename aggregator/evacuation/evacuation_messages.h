@@ -53,6 +53,9 @@ struct NamedEvacuation {
 [[nodiscard]] v1::VmiFacts to_wire(const migration::VmiFacts& facts, std::chrono::seconds grace);
 [[nodiscard]] v1::MoveFacts to_wire(const migration::MoveFacts& facts);
 [[nodiscard]] v1::PodFacts to_wire(const kube::LauncherPod& pod);
+/// For an agent that does not answer the pod's preStop hook. It counts the pod's grace periods from
+/// SIGTERM, when the hook has already used a part of them.
+void deduct_unanswered_hook(v1::PodFacts& pod);
 [[nodiscard]] v1::MigrationNumbers to_wire(const cluster::MigrationNumbers& numbers);
 [[nodiscard]] v1::EvacuationResult::Outcome to_wire(migration::StepOutcome outcome);
 [[nodiscard]] v1::EvacuationResult::KubeletStop to_wire(migration::KubeletStop stop);

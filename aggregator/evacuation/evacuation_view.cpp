@@ -210,7 +210,7 @@ void EvacuationView::add_moves(v1::EvacuationFacts& facts, const NamedEvacuation
 }
 
 v1::EvacuationFacts EvacuationView::facts(const NamedEvacuation& named, std::string_view node,
-                                          bool is_proven) const {
+                                          bool is_proven, bool answers_prestop) const {
     const auto* const kubevirt = cluster::kubevirt_in_force(kubevirts_);
     v1::EvacuationFacts facts;
     facts.set_vmi_uid(named.vmi_uid);
@@ -222,7 +222,8 @@ v1::EvacuationFacts EvacuationView::facts(const NamedEvacuation& named, std::str
     const auto seen = vmi(named);
     const auto launcher = pod(named.pod_uid);
     if (seen) {
-        auto of_vmi = cluster::vmi_facts(*seen, strategy(), launcher && launcher->holds_shares);
+        auto of_vmi = cluster::vmi_facts(*seen, strategy(),
+                                         launcher && launcher->holds_shares && answers_prestop);
         of_vmi.node_gone = is_gone(of_vmi.node);
         *facts.mutable_vmi() = to_wire(of_vmi, cluster::grace_of(*seen));
         const auto space = sources_.namespaces.find({}, named.space);
@@ -231,6 +232,9 @@ v1::EvacuationFacts EvacuationView::facts(const NamedEvacuation& named, std::str
     }
     if (launcher) {
         *facts.mutable_pod() = to_wire(*launcher);
+        if (launcher->stop_hook == kube::StopHook::ours && !answers_prestop) {
+            deduct_unanswered_hook(*facts.mutable_pod());
+        }
     }
     add_moves(facts, named, seen.get());
     return facts;

@@ -57,7 +57,7 @@ public:
     [[nodiscard]] bool is_on(const NamedEvacuation& named, std::string_view node) const;
     /// Nothing but how many may move of one that is not on the node.
     [[nodiscard]] v1::EvacuationFacts facts(const NamedEvacuation& named, std::string_view node,
-                                            bool is_proven) const;
+                                            bool is_proven, bool answers_prestop) const;
     /// The VMI itself; null if it is not seen.
     [[nodiscard]] kube::Informer<kube::Vmi>::Pointer vmi(const NamedEvacuation& named) const;
     [[nodiscard]] kube::Informer<kube::LauncherPod>::Pointer pod(std::string_view uid) const {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -47,6 +48,13 @@ cluster::Protection no(std::string reason, std::string message) {
             .message = std::move(message)};
 }
 
+void list_nodes(const cluster::HookCover& cover, cluster::Protection& protection) {
+    protection.nodes_without_agent.assign(cover.silent().begin(), cover.silent().end());
+    protection.old_agents = static_cast<std::int64_t>(cover.old().size());
+    std::copy_n(cover.old().begin(), std::min(cover.old().size(), cluster::most_left_out),
+                std::back_inserter(protection.nodes_with_old_agent));
+}
+
 Result<cluster::HookOwner> read_owner(kube::ApiResult<std::string> answer) {
     if (!answer) {
         return fail(std::move(answer.error().error).within("owner of the node hook's Plugin"));
@@ -85,8 +93,9 @@ HookKeeper::HookKeeper(const asio::any_io_executor& loop, Sources sources, kube:
         alarm_.ring();
     });
     sources_.elector.on_change([this](bool /*leads*/) { alarm_.ring(); });
-    sources_.desk.on_agent(
-        [this](const std::string& node) { cover_.heard(node, clock_.steady()); });
+    sources_.desk.on_agent([this](const std::string& node, bool answers_prestop) {
+        cover_.heard(node, clock_.steady(), answers_prestop);
+    });
 }
 
 kube::Informer<kube::Plugin>::Pointer HookKeeper::plugin() const {
@@ -189,19 +198,26 @@ HookKeeper::Wish HookKeeper::wish() const {
     }
     auto message = "new launchers get a preStop hook; " + std::to_string(silent.size()) +
                    " nodes have no agent; ";
+    const auto& old = cover_.old();
+    if (!old.empty()) {
+        message +=
+            std::to_string(old.size()) + " nodes have an agent that is too old for the hook; ";
+    }
     if (wish.there && listed && !trouble_.empty()) {
         wish.protection = no("NotWritten", message + "failed to write the Plugin: " + trouble_);
     } else if (listed && plugin()) {
         wish.protection = {.state = State::yes,
                            .reason = "NodeHook",
                            .message = message + "the Plugin protects older launchers"};
+    } else if (!old.empty() && old.size() == cover_.agents(clock_.steady())) {
+        wish.protection = no("OldAgents", message + "upgrade the agents");
     } else {
         wish.protection = {
             .state = State::yes,
             .reason = "PreStopHook",
             .message = message + "'scoutctl protection --live' lists the VMs without the hook"};
     }
-    wish.protection.nodes_without_agent.assign(silent.begin(), silent.end());
+    list_nodes(cover_, wish.protection);
     return wish;
 }
 

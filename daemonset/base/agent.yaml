@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: virt-scout-agent
 spec:
-  # Nodes of other versions than the aggregators' are stale meanwhile, and nothing else waits for an agent.
+  # Agents of the previous version keep working until they are replaced.
   updateStrategy:
     rollingUpdate:
       maxUnavailable: 10%

@@ -211,7 +211,9 @@ std::string status_body(const kube::ScoutConfig& config, const SettingsInForce& 
                           .reason = protection.reason,
                           .message = protection.message};
     if (config.observed_generation == config.generation && tells(config, in_force) &&
-        tells(config, protecting) && config.nodes_without_agent == protection.nodes_without_agent) {
+        tells(config, protecting) && config.nodes_without_agent == protection.nodes_without_agent &&
+        config.old_agents == protection.old_agents &&
+        config.nodes_with_old_agent == protection.nodes_with_old_agent) {
         return {};
     }
     const auto& resource = kube::resources::scout_configs();
@@ -222,6 +224,10 @@ std::string status_body(const kube::ScoutConfig& config, const SettingsInForce& 
                         {"inForce", values(settings)}};
     if (const auto& nodes = protection.nodes_without_agent; !nodes.empty()) {
         status["nodesWithoutAgent"] = json::array(nodes.begin(), nodes.end());
+    }
+    if (const auto& nodes = protection.nodes_with_old_agent; !nodes.empty()) {
+        status["oldAgents"] = protection.old_agents;
+        status["nodesWithOldAgent"] = json::array(nodes.begin(), nodes.end());
     }
     return json::serialize(
         json::object{{"apiVersion", resource.group + "/" + resource.version},

@@ -60,6 +60,8 @@ struct Protection {
     std::string reason = "Starting";  ///< in CamelCase
     std::string message = "the cluster is being read";
     std::vector<std::string> nodes_without_agent = {};
+    std::int64_t old_agents = 0;                         ///< that do not answer preStop hooks
+    std::vector<std::string> nodes_with_old_agent = {};  ///< of the first 200
 
     bool operator==(const Protection&) const = default;
 };

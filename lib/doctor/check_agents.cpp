@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "cluster/model/kubevirt_version.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
 
@@ -141,10 +142,31 @@ Fix align_versions(const Installation& installation) {
     if (image.empty() || image == image_of(installation.daemon_set)) {
         return {.text = "Wait until the agents' rollout has finished.", .commands = {command}};
     }
-    return {.text = "Give the agents the aggregator's image.",
-            .commands = {installation.kubectl(fmt::format("set image daemonset/{} agent={}",
-                                                          agent_name, shell_word(image))),
-                         command}};
+    // Changing only the image is not enough: another version may reject the DaemonSet's flags.
+    auto fix = apply_manifests(installation);
+    fix.commands.push_back(std::move(command));
+    return fix;
+}
+
+/// Whether an agent and an aggregator of these versions work together.
+bool are_neighbours(const std::string& left, const std::string& right) {
+    const auto one = cluster::parse_kubevirt_version(left);
+    const auto other = cluster::parse_kubevirt_version(right);
+    return one && other && one->major == other->major &&
+           std::max(one->minor, other->minor) - std::min(one->minor, other->minor) <= 1;
+}
+
+Finding other_version(const Installation& installation, const std::string& node,
+                      const std::string& agent, const std::string& aggregator) {
+    const bool rollout = are_neighbours(agent, aggregator);
+    return {.code = rollout ? "agent-rollout" : "agent-version",
+            .status = rollout ? Severity::warning : Severity::error,
+            .message = fmt::format("The agent's version is {} and the aggregator's is {}{}", agent,
+                                   aggregator,
+                                   rollout ? ". They work together until the rollout has finished."
+                                           : ", but they must be at most one minor version apart."),
+            .nodes = {node},
+            .fix = align_versions(installation)};
 }
 
 void compare_agent_images(const Installation& installation, Check& check) {
@@ -153,8 +175,8 @@ void compare_agent_images(const Installation& installation, Check& check) {
         if (const auto image = text(*pod, "/spec/containers/0/image"); image != wanted) {
             check.add({.code = "agent-image",
                        .status = Severity::warning,
-                       .message = fmt::format("The agent's image is {} and the aggregator's is {}, "
-                                              "but both must have the same version.",
+                       .message = fmt::format("The agent's image is {} and the aggregator's is {}. "
+                                              "They must be at most one minor version apart.",
                                               image, wanted),
                        .nodes = {node},
                        .fix = align_versions(installation)});
@@ -230,12 +252,7 @@ void check_versions(const Installation& installation, Check& check) {
             continue;
         }
         if (agent->version && *agent->version != wanted) {
-            check.add({.code = "agent-version",
-                       .message = fmt::format("The agent's version is {} and the aggregator's is "
-                                              "{}, but they must be the same.",
-                                              agent->version.value_or(""), wanted),
-                       .nodes = {name},
-                       .fix = align_versions(installation)});
+            check.add(other_version(installation, name, agent->version.value_or(""), wanted));
         } else if (!agent->version) {
             check.unknown("the agent has not reported its version", align_versions(installation),
                           {name});

@@ -317,7 +317,13 @@ class DoctorTest(AnswerTest):
         healthy = dict(report)
         for change, exit_code, codes in (
             ({"fresh": False}, 1, ["agent-silent", "kubelets-unknown"]),
-            ({"version": "0.6.0"}, 1, ["agent-version"]),
+            ({"version": "0.6.0"}, 0, ["agent-rollout"]),
+            ({"version": "0.7.1"}, 0, ["agent-rollout"]),
+            ({"version": "0.8.0"}, 0, ["agent-rollout"]),
+            ({"version": "0.5.0"}, 1, ["agent-version"]),
+            ({"version": "0.9.0"}, 1, ["agent-version"]),
+            ({"version": "1.7.0"}, 1, ["agent-version"]),
+            ({"version": "devel"}, 1, ["agent-version"]),
             ({"probeError": "no QEMU"}, 0, ["agent-cpu-unread"]),
             ({"guestsError": "no folder"}, 0, ["agent-vms-unread"]),
             ({"kubelet": None, "kubeletConfigRead": False, "kubeletError": "403"}, 3, ["kubelet-config-unread"]),

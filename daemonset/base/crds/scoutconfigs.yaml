@@ -275,6 +275,14 @@ spec:
                   type: array
                   items:
                     type: string
+                oldAgents:
+                  description: In evacuation mode act, the number of agents that are too old to answer the preStop hook.
+                  type: integer
+                nodesWithOldAgent:
+                  description: The nodes of those agents. At most 200.
+                  type: array
+                  items:
+                    type: string
                 inForce:
                   description: The settings that the aggregator uses, from all sources.
                   type: object

@@ -33,7 +33,7 @@ MovePhase move_phase(std::string_view phase) noexcept {
 std::string lost_at_stop(const kube::Vmi& vmi, bool holds_shares) {
     return vmi.shares_files && !holds_shares
                ? "its virtiofs shares end when its launcher's pod is told to stop, because "
-                 "their containers lack virt-scout's preStop hook"
+                 "virt-scout's preStop hook does not hold their containers"
                : std::string{};
 }
 

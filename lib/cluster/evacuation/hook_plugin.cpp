@@ -113,23 +113,27 @@ void HookCover::begin(NodeNames left_out, SteadyTime now) {
     began_ = now;
 }
 
-void HookCover::heard(const std::string& node, SteadyTime now) {
+void HookCover::heard(const std::string& node, SteadyTime now, bool answers_prestop) {
     auto [at, is_new] = agents_.try_emplace(node, Agent{.since = now, .heard = now});
     auto& agent = at->second;
     if (!is_new && now - agent.heard >= agent_silence_limit) {
         agent.since = now;
     }
     agent.heard = now;
+    agent.answers_prestop = answers_prestop;
 }
 
 void HookCover::look(const std::vector<std::string_view>& nodes, SteadyTime now) {
     NodeNames there;
     silent_.clear();
+    old_.clear();
     for (const auto node : nodes) {
         there.emplace(node);
         const auto agent = agents_.find(node);
         if (agent == agents_.end() || now - agent->second.heard >= agent_silence_limit) {
             silent_.emplace(node);
+        } else if (!agent->second.answers_prestop) {
+            old_.emplace(node);
         }
         const auto heard = agent == agents_.end() ? began_ : std::max(began_, agent->second.heard);
         if (now - heard >= agent_silence_limit) {

@@ -60,13 +60,15 @@ class HookCover {
 public:
     /// Leadership begins; `left_out`: by the object that is there.
     void begin(NodeNames left_out, SteadyTime now);
-    void heard(const std::string& node, SteadyTime now);
+    void heard(const std::string& node, SteadyTime now, bool answers_prestop = true);
     /// With the nodes that run VMs; others are forgotten.
     void look(const std::vector<std::string_view>& nodes, SteadyTime now);
 
     [[nodiscard]] const NodeNames& left_out() const noexcept { return left_out_; }
     /// Nodes whose agent was not heard lately, as of the last look().
     [[nodiscard]] const NodeNames& silent() const noexcept { return silent_; }
+    /// Nodes whose agent is there but does not answer preStop hooks, as of the last look().
+    [[nodiscard]] const NodeNames& old() const noexcept { return old_; }
     /// Who leads has done so for long enough to have heard of every agent that is there.
     [[nodiscard]] bool has_listened(SteadyTime now) const noexcept;
     /// Agents that are there.
@@ -76,11 +78,13 @@ private:
     struct Agent {
         SteadyTime since;  ///< it has been there without a gap
         SteadyTime heard;
+        bool answers_prestop = true;
     };
 
     std::map<std::string, Agent, std::less<>> agents_;
     NodeNames left_out_;
     NodeNames silent_;
+    NodeNames old_;
     SteadyTime began_{};
 };
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "cluster/evacuation/hook_plugin.h"
 #include "cluster/model/evacuation_rules.h"
@@ -21,6 +22,8 @@ constexpr const char* mode_advice =
 constexpr const char* install_advice =
     "if virt-scout is installed, kubectl create -f daemonset/scoutconfig.yaml and then: ";
 constexpr const char* agent_advice = "check virt-scout's agent on its node";
+constexpr const char* upgrade_advice =
+    "finish the upgrade of virt-scout; scoutctl doctor lists the old agents";
 constexpr const char* read_settings_advice =
     "use a dump that includes scoutconfigs and plugins: scoutctl collect -o FILE";
 
@@ -72,6 +75,19 @@ std::optional<StopHolder> agent_obstacle(const kube::ScoutConfig& config) {
         return unknown("the aggregator has not applied evacuation.mode act yet");
     }
     return std::nullopt;
+}
+
+/// Whether a 0.6.0 leader wrote the status. It does not list the agents that are too old for the
+/// preStop hook. Of the reasons that both versions use, only the messages differ.
+bool has_old_leader(const kube::ScoutConfig& config) {
+    const auto* const condition = kube::find_condition(config.conditions, "Protecting");
+    if (condition == nullptr) {
+        return false;
+    }
+    const auto message = condition->message.view();
+    return condition->reason == "NoNodeHooks" || condition->reason == "GateNotListed" ||
+           message.starts_with("the node hook is in place") ||
+           (condition->reason == "NotWritten" && !message.starts_with("new launchers get"));
 }
 
 StopHolder without_any_hook(const kube::LauncherPod& launcher) {
@@ -126,7 +142,25 @@ StopHolders::StopHolders(const EvacuationRules& rules, const kube::ScoutConfig* 
         cluster_obstacle_ = agent_obstacle(*config);
         without_agent_.insert(config->nodes_without_agent.begin(),
                               config->nodes_without_agent.end());
+        const auto& old = config->nodes_with_old_agent;
+        old_agents_.insert(old.begin(), old.end());
+        more_old_agents_ =
+            std::cmp_greater(config->old_agents, old.size()) || has_old_leader(*config);
     }
+}
+
+/// For a launcher with the preStop hook whose agent is, or may be, too old to answer it.
+StopHolder StopHolders::with_old_agent(std::string_view node) const {
+    if (plugin_works_) {
+        return {.mechanism = Mechanism::plugin, .hook_unanswered = true};
+    }
+    if (old_agents_.contains(node) && !plugin_unread_) {
+        return {.mechanism = Mechanism::none,
+                .why = "the agent on its node is too old to answer the preStop hook",
+                .advice = upgrade_advice};
+    }
+    return {.why = "the agent on its node may be too old to answer the preStop hook",
+            .advice = upgrade_advice};
 }
 
 StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* launcher) const {
@@ -146,6 +180,9 @@ StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* lau
                 .advice =
                     "kubectl get scoutconfig default || kubectl create -f "
                     "daemonset/scoutconfig.yaml"};
+    }
+    if (hooked && (more_old_agents_ || old_agents_.contains(node))) {
+        return with_old_agent(node);
     }
     if (hooked) {
         return {.mechanism = Mechanism::prestop};

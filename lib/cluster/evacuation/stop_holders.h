@@ -29,6 +29,7 @@ struct StopHolder {
     std::string why = {};     ///< set if the mechanism is none or unknown
     std::string advice = {};  ///< empty: nothing helps
     bool needs_hook = false;  ///< a new launcher would get the preStop hook that this one lacks
+    bool hook_unanswered = false;  ///< it has the preStop hook, but its agent may be too old for it
 };
 
 /// Finds the mechanism that holds the stop of a launcher.
@@ -43,12 +44,16 @@ public:
     [[nodiscard]] StopHolder find(std::string_view node, const kube::LauncherPod* launcher) const;
 
 private:
+    [[nodiscard]] StopHolder with_old_agent(std::string_view node) const;
+
     std::optional<StopHolder> cluster_obstacle_;
     bool plugin_works_ = false;
     bool plugin_unread_ = false;  ///< the gate is on, and the Plugin may exist
     bool agents_known_ = false;   ///< the leader has reported which nodes lack an agent
     NodeNames without_agent_;
-    NodeNames left_out_;  ///< by the Plugin's condition
+    NodeNames old_agents_;          ///< nodes whose agent does not answer preStop hooks
+    bool more_old_agents_ = false;  ///< other nodes may have such an agent too
+    NodeNames left_out_;            ///< by the Plugin's condition
 };
 
 }  // namespace scout::cluster

@@ -34,7 +34,8 @@ std::string hook_script(const kube::GuestContainer& container) {
     return std::string{kube::stop_hook_marker} + "\"$@\" &\nf=" + fifo + R"(
 rm -f $f
 if mkfifo -m 660 $f && exec 3<>$f; then
-  t=3
+  t=)" + std::to_string(unanswered_hook_time.count()) +
+           R"(
   while read -r -t $t -u 3 word && [ "$word" = hold ]; do t=4; )" +
            relay + R"(; done
   rm -f $f

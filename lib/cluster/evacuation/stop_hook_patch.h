@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
 #include "kube/kubevirt/new_pod.h"
 
 namespace scout::cluster {
+
+/// How long the hook delays SIGTERM if no agent answers it.
+inline constexpr std::chrono::seconds unanswered_hook_time{3};
 
 struct StopHookPatch {
     std::string patch;  ///< a JSON Patch of the pod; empty: no change

@@ -170,7 +170,8 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
     if (const auto* said = kube::find_condition(vmi.conditions, "LiveMigratable")) {
         const bool can = said->status == "True";
         facts.not_migratable =
-            can ? lost_at_stop(vmi, around.launcher != nullptr && around.launcher->holds_shares)
+            can ? lost_at_stop(vmi, around.launcher != nullptr && around.launcher->holds_shares &&
+                                        !holder.hook_unanswered)
                 : said_by(*said);
         facts.migratable = can && facts.not_migratable.empty();
     }

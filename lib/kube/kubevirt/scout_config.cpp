@@ -36,7 +36,9 @@ Result<ScoutConfig> decode_scout_config(JsonObject& object) {
                            policies, history},
                     Nested{"status", Field{"observedGeneration", config.observed_generation},
                            Field{"conditions", config.conditions},
-                           Field{"nodesWithoutAgent", config.nodes_without_agent}});
+                           Field{"nodesWithoutAgent", config.nodes_without_agent},
+                           Field{"oldAgents", config.old_agents},
+                           Field{"nodesWithOldAgent", config.nodes_with_old_agent}});
     return decoded(std::move(config), std::move(status));
 }
 

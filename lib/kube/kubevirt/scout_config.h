@@ -42,6 +42,8 @@ struct ScoutConfig {
     std::int64_t observed_generation = 0;
     std::vector<Condition> conditions;
     std::vector<std::string> nodes_without_agent;
+    std::int64_t old_agents = 0;                    ///< that do not answer preStop hooks
+    std::vector<std::string> nodes_with_old_agent;  ///< may list only some of them
 
     bool operator==(const ScoutConfig&) const = default;
 };

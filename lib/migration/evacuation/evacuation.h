@@ -134,6 +134,7 @@ struct EvacuationSettings {
     bool act = true;          ///< else nothing is held (mode observe)
     bool stamp = false;       ///< status.evacuationNodeName may stay when it is patched
     bool cancellable = true;  ///< KubeVirt serves evacuate/cancel (1.7 and later)
+    bool may_mark = true;     ///< false: create a migration instead of an evacuation mark
     std::chrono::milliseconds reserve{10'000};   ///< for the guest's own shutdown
     std::chrono::milliseconds patience{60'000};  ///< with a leader that is not heard
 };

@@ -158,7 +158,8 @@ std::optional<EvacuationOrder> Evacuation::request(SteadyTime now) const {
     }
     const bool is_moved = vmi_ && vmi_->is_to_be_moved();
     // A mark that cannot be cancelled would make KubeVirt replace every migration that we cancel.
-    const bool avoid_mark = is_moved && (begins_too_late(now) || !settings_.cancellable);
+    const bool avoid_mark =
+        is_moved && (begins_too_late(now) || !settings_.cancellable || !settings_.may_mark);
     if (settings_.stamp && !stamp_useless_ && !avoid_mark) {
         return EvacuationOrder{EvacuationStep::stamp, {}};
     }

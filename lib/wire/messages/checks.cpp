@@ -49,10 +49,10 @@ bool Checks::count(std::string_view field, int found, std::size_t limit) {
 }
 
 std::string Checks::found_by(std::string_view field, const std::string& text) {
-    if (text != "event" && text != "resync") {
-        fault(field, "'event' or 'resync'", log_value(cut(text, 32)));
+    if (text.empty()) {
+        fault(field, "'event' or 'resync'", log_value(text));
     }
-    return text;
+    return text == "event" ? text : "resync";
 }
 
 std::int64_t Checks::unix_ms(std::string_view field, std::int64_t time) {

@@ -34,7 +34,8 @@ public:
     [[nodiscard]] migration::FeatureSet set(std::string_view field, const RepeatedText& texts);
     /// False, and a fault of `field`, if there are more entries than the limit.
     [[nodiscard]] bool count(std::string_view field, int found, std::size_t limit = list_limit);
-    /// "event" or "resync"; anything else is noted.
+    /// "event" or "resync". A word of a newer version counts as "resync", which promises less. An
+    /// empty one is an error.
     [[nodiscard]] std::string found_by(std::string_view field, const std::string& text);
     /// Milliseconds of a time from 1970 to 9999, which every reader can print.
     [[nodiscard]] std::int64_t unix_ms(std::string_view field, std::int64_t time);

@@ -83,7 +83,7 @@ std::vector<migration::NamedModel> models_from_wire(const v1::Profile& profile, 
     for (const auto& model : profile.models()) {
         migration::NamedModel to;
         to.name = checks.name("models.name", model.name());
-        to.usable = usable_from_wire("models.usable", model.usable(), checks);
+        to.usable = usable_from_wire(model.usable());
         to.vendor = checks.name("models.vendor", model.vendor());
         to.blockers = checks.set("models.blockers", model.blockers());
         out.push_back(std::move(to));

@@ -260,9 +260,8 @@ migration::UpgradeImpact from_wire(const v1::UpgradeImpactResponse& impact) {
     migration::UpgradeImpact out;
     out.model_before = cut(impact.model_before());
     out.model_after = cut(impact.model_after());
-    Checks ignored;  // as for clipped(): an unknown value is told as none
-    out.named_usable_before = usable_from_wire({}, impact.named_usable_before(), ignored);
-    out.named_usable_after = usable_from_wire({}, impact.named_usable_after(), ignored);
+    out.named_usable_before = usable_from_wire(impact.named_usable_before());
+    out.named_usable_after = usable_from_wire(impact.named_usable_after());
     out.comparable = impact.comparable();
     out.missing_after = clipped(impact.missing_after());
     out.missing_before = clipped(impact.missing_before());

@@ -39,9 +39,9 @@ void assign(RepeatedText* out, const Texts& texts) {
     return Profile::USABLE_UNSTATED;
 }
 
-/// Nothing, and a fault of the field, for a value that this version does not know.
+/// A value of a newer version is unknown.
 [[nodiscard]] inline std::optional<migration::Usable> usable_from_wire(
-    std::string_view field, virt_scout::v1::Profile::Usable usable, Checks& checks) {
+    virt_scout::v1::Profile::Usable usable) {
     using virt_scout::v1::Profile;
     switch (usable) {
         case Profile::USABLE_UNSTATED:
@@ -50,11 +50,8 @@ void assign(RepeatedText* out, const Texts& texts) {
             return migration::Usable::no;
         case Profile::USABLE_YES:
             return migration::Usable::yes;
-        case Profile::USABLE_UNKNOWN:
-            return migration::Usable::unknown;
         default:
-            checks.fault(field, "0 to 3", std::to_string(static_cast<int>(usable)));
-            return std::nullopt;
+            return migration::Usable::unknown;
     }
 }
 

@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "base/logging.h"
 #include "wire/messages/checks.h"
 
 namespace scout::wire {
@@ -98,6 +100,26 @@ std::optional<migration::PressureSignal> signal_of(std::string_view field, const
         checks.fault(field, "a kubelet eviction signal", cut(word));
     }
     return signal;
+}
+
+/// Leaves out the entries for signals of a newer version, and puts one such signal in `skipped`.
+template <class Entry>
+std::vector<const Entry*> of_known_signals(std::string_view field,
+                                           const google::protobuf::RepeatedPtrField<Entry>& entries,
+                                           std::size_t limit, std::string& skipped,
+                                           Checks& checks) {
+    std::vector<const Entry*> known;
+    for (const auto& entry : entries) {
+        if (entry.signal().empty() || migration::signal_named(entry.signal())) {
+            known.push_back(&entry);
+        } else {
+            skipped = cut(entry.signal());
+        }
+    }
+    if (!checks.count(field, static_cast<int>(known.size()), limit)) {
+        known.clear();
+    }
+    return known;
 }
 
 /// What is no number from 0 to 1 says nothing.
@@ -219,18 +241,18 @@ v1::NodePressure to_wire(const PressureReport& report) {
 Result<PressureReport> from_wire(const v1::NodePressure& message) {
     Checks checks;
     PressureReport report;
-    if (checks.count("thresholds", message.thresholds_size(), migration::most_lines) &&
-        checks.count("order", message.order_size(), most_orders) &&
-        checks.count("filesystem_order", message.filesystem_order_size(), most_filesystem_orders)) {
-        for (const auto& line : message.thresholds()) {
-            report.lines.push_back(line_from(line, checks));
-        }
-        for (const auto& order : message.order()) {
-            report.order.push_back(order_from(order, checks));
-        }
-        for (const auto& order : message.filesystem_order()) {
-            report.order.push_back(order_from(order, checks));
-        }
+    std::string skipped;
+    for (const auto* line : of_known_signals("thresholds", message.thresholds(),
+                                             migration::most_lines, skipped, checks)) {
+        report.lines.push_back(line_from(*line, checks));
+    }
+    for (const auto* order :
+         of_known_signals("order", message.order(), most_orders, skipped, checks)) {
+        report.order.push_back(order_from(*order, checks));
+    }
+    for (const auto* order : of_known_signals("filesystem_order", message.filesystem_order(),
+                                              most_filesystem_orders, skipped, checks)) {
+        report.order.push_back(order_from(*order, checks));
     }
     report.graces = graces_from(message);
     if (report.graces) {
@@ -239,6 +261,12 @@ Result<PressureReport> from_wire(const v1::NodePressure& message) {
     report.short_guests = message.short_guests();
     report.longest_wanted = seconds_of(message.longest_wanted_seconds());
     report.trouble = cut(message.trouble(), text_limit);
+    if (!skipped.empty()) {
+        report.trouble = cut("the eviction signal " + log_value(skipped) +
+                                 " is not known to this version and is not shown" +
+                                 (report.trouble.empty() ? "" : "; " + report.trouble),
+                             text_limit);
+    }
     if (auto status = checks.status(); !status) {
         return fail(std::move(status.error()));
     }

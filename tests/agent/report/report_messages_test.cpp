@@ -34,10 +34,10 @@ TEST(ReportMessagesTest, StandingsComeIn) {
     EXPECT_EQ(std::get<migration::PodStandings>(*request), told);
 }
 
-TEST(ReportMessagesTest, WhatIsNotKnownEndsTheStreamInWords) {
+TEST(ReportMessagesTest, AnUnknownKindIsSkipped) {
     const auto request = from_wire(v1::AggregatorMessage{});
-    ASSERT_FALSE(request);
-    EXPECT_THAT(request.error().message, testing::HasSubstr("update the agent"));
+    ASSERT_TRUE(request);
+    EXPECT_TRUE(std::holds_alternative<UnknownRequest>(*request));
 }
 
 }  // namespace

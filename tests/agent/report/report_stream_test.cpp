@@ -222,12 +222,5 @@ TEST(ReportMessagesTest, ReportsNoDigestOfAProfileThatWouldBeRefused) {
     EXPECT_THAT(message.full().probe_error(), HasSubstr("at most 4096 entries"));
 }
 
-TEST(ReportMessagesTest, RefusesARequestItDoesNotKnow) {
-    const auto request = from_wire(test::v1::AggregatorMessage{});
-
-    ASSERT_FALSE(request);
-    EXPECT_THAT(request.error().message, HasSubstr("newer"));
-}
-
 }  // namespace
 }  // namespace scout::agent::report_stream_test

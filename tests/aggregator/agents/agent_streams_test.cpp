@@ -63,8 +63,6 @@ TEST_F(AgentStreamsTest, OddRemovalsAreRefusedInWords) {
         {removed_guest(std::string(254, 'x'), "event"),
          "removed.uuid: expected at most 253 bytes, found 254"},
         {removed_guest("u1", ""), "removed.found_by: expected 'event' or 'resync', found \"\""},
-        {removed_guest("u1", "guess"),
-         "removed.found_by: expected 'event' or 'resync', found guess"},
         {since(-1), "removed.since_unix_ms: expected 0 to 253402300799999 ms since 1970, found -1"},
         {since(last), "removed.since_unix_ms: expected 0 to 253402300799999 ms since 1970, found " +
                           std::to_string(last)}};

@@ -382,6 +382,25 @@ TEST_F(HookKeeperTest, WithoutNodeHooksTheStatusSaysSo) {
     EXPECT_THAT(api.calls().back().body, HasSubstr(R"("nodesWithoutAgent":["n2"])"));
 }
 
+TEST_F(HookKeeperTest, AgentsThatAreTooOldForThePreStopHookAreListed) {
+    api.leave_out("plugins");
+    lead();
+    v1::Evacuations served;
+    served.set_hook_served(true);
+    desk->open(1, "n1", sink, false);
+    ASSERT_TRUE(desk->take(1, served));
+    EXPECT_TRUE(run_until([this] { return told() == "OldAgents"; })) << told();
+
+    open(2, "n2");
+    EXPECT_TRUE(run_until([this] { return told() == "PreStopHook"; })) << told();
+    EXPECT_THAT(api.calls().back().body, HasSubstr(R"("oldAgents":1,"nodesWithOldAgent":["n1"])"));
+
+    desk->close(1);
+    open(3, "n1");
+    EXPECT_TRUE(run_until(
+        [this] { return api.calls().back().body.find("oldAgents") == std::string::npos; }));
+}
+
 /// KubeVirt is upgraded while we lead.
 TEST_F(HookKeeperTest, NodeHooksThatComeLaterAreUsed) {
     api.leave_out("plugins");

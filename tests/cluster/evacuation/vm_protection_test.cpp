@@ -487,5 +487,46 @@ TEST(VmProtectionTest, NamesTheMechanismAndWhoStillNeedsTheHook) {
     EXPECT_FALSE(only(objects).needs_hook);
 }
 
+Objects shop_with_old_agents(std::int64_t count, std::vector<std::string> listed) {
+    auto objects = guarded_shop();
+    use_prestop(objects);
+    objects.configs.front().old_agents = count;
+    objects.configs.front().nodes_with_old_agent = std::move(listed);
+    return objects;
+}
+
+TEST(VmProtectionTest, AnOldAgentDoesNotAnswerThePreStopHook) {
+    const auto vm = only(shop_with_old_agents(1, {"n1"}));
+    EXPECT_EQ(vm.answer.verdict, ProtectionVerdict::no_hook);
+    EXPECT_THAT(vm.answer.why, HasSubstr("too old"));
+    EXPECT_FALSE(vm.needs_hook);
+    EXPECT_EQ(only(shop_with_old_agents(1, {"n2"})).answer.verdict, ProtectionVerdict::guarded);
+    EXPECT_EQ(only(shop_with_old_agents(2, {"n2"})).answer.verdict, ProtectionVerdict::unknown);
+}
+
+TEST(VmProtectionTest, ThePluginProtectsAnOldAgentsVmsButNotTheirShares) {
+    auto objects = shop_with_old_agents(1, {"n1"});
+    objects.kubevirts = guarded_shop().kubevirts;
+    objects.plugins = guarded_shop().plugins;
+    EXPECT_EQ(only(objects).answer.verdict, ProtectionVerdict::guarded);
+    EXPECT_EQ(only(objects).mechanism, Mechanism::plugin);
+    objects.vmis.front().shares_files = true;
+    EXPECT_EQ(only(objects).answer.verdict, ProtectionVerdict::not_migratable);
+}
+
+TEST(VmProtectionTest, AnOldLeaderDoesNotSayWhichAgentsAnswerThePreStopHook) {
+    for (const auto& [reason, message] : std::vector<std::pair<std::string, std::string>>{
+             {"NoNodeHooks", "this KubeVirt has no node hooks"},
+             {"GateNotListed", "the node hook is in place, without 0 nodes"},
+             {"NodeHook", "the node hook is in place, without 0 nodes"},
+             {"NotWritten", "403 Forbidden"}}) {
+        auto objects = shop_with_old_agents(0, {});
+        auto& condition = objects.configs.front().conditions.back();
+        condition.reason = SharedText{reason};
+        condition.message = SharedText{message};
+        EXPECT_EQ(only(objects).answer.verdict, ProtectionVerdict::unknown) << reason;
+    }
+}
+
 }  // namespace
 }  // namespace scout::cluster::vm_protection_test

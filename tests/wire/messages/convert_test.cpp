@@ -116,15 +116,20 @@ TEST(ConvertTest, AGroupOfNodesCannotMakeAnAnswerOfAnySize) {
     EXPECT_THAT(from_wire(answer).error().message, testing::HasSubstr("at most 256 MiB"));
 }
 
-TEST(ConvertTest, UnknownEnumeratorsAreRefused) {
+TEST(ConvertTest, ANewerVersionsUsabilityIsUnknown) {
     v1::Profile profile;
     profile.add_models()->set_usable(static_cast<v1::Profile::Usable>(9));
+    const auto taken = from_wire(profile);
+    ASSERT_TRUE(taken);
+    EXPECT_EQ(taken->models.at(0).usable, migration::Usable::unknown);
+}
+
+TEST(ConvertTest, UnknownEnumeratorsAreRefused) {
     v1::GuestCpu guest;
     guest.set_mode(static_cast<v1::GuestCpu::Mode>(9));
     v1::Comparison comparison;
     comparison.set_gate(static_cast<v1::Verdict>(9));
 
-    EXPECT_EQ(from_wire(profile).error().code, Errc::invalid);
     EXPECT_EQ(from_wire(guest).error().code, Errc::invalid);
     EXPECT_EQ(carried(comparison).error().code, Errc::invalid);
 }

@@ -115,7 +115,7 @@ TEST(PressureMessagesTest, HostileMessagesAreRefusedInWords) {
              }
          },
          "order.first"},
-        {[](auto& message) { message.add_thresholds()->set_signal("luck"); }, "thresholds.signal"},
+        {[](auto& message) { message.add_thresholds()->set_signal(""); }, "thresholds.signal"},
         {[](auto& message) { message.add_order()->set_signal(""); }, "order.signal"}};
     for (const auto& [change, field] : refused) {
         v1::NodePressure message;
@@ -125,6 +125,23 @@ TEST(PressureMessagesTest, HostileMessagesAreRefusedInWords) {
         EXPECT_EQ(taken.error().code, Errc::invalid);
         EXPECT_THAT(taken.error().message, HasSubstr(field));
     }
+}
+
+TEST(PressureMessagesTest, ANewerVersionsSignalsAreSkippedAndNamed) {
+    v1::NodePressure message;
+    for (int i = 0; i < 19; ++i) {
+        message.add_thresholds()->set_signal("swap.available");
+        message.add_order()->set_signal("swap.available");
+    }
+    message.add_thresholds()->set_signal("pid.available");
+    message.set_trouble("no cgroup");
+    const auto taken = from_wire(message);
+    ASSERT_TRUE(taken);
+    ASSERT_THAT(taken->lines, SizeIs(1));
+    EXPECT_EQ(taken->lines.front().signal, migration::PressureSignal::pid_available);
+    EXPECT_THAT(taken->order, SizeIs(0));
+    EXPECT_THAT(taken->trouble, HasSubstr("swap.available"));
+    EXPECT_THAT(taken->trouble, HasSubstr("; no cgroup"));
 }
 
 TEST(PressureMessagesTest, HugeNumbersAndTextsAreBounded) {
