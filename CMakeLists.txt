@@ -43,6 +43,11 @@ add_subdirectory(agent)
 add_subdirectory(aggregator)
 add_subdirectory(cli)
 
+# OPENSSL_free passes __FILE__, which would put the path of the source tree into the released programs.
+foreach(library scout_daemon scout_kube)
+    target_compile_definitions(${library} PRIVATE $<$<CONFIG:Release>:OPENSSL_NO_FILENAMES>)
+endforeach()
+
 if(SCOUT_BENCH)
     add_subdirectory(bench)
 endif()

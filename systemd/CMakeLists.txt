@@ -5,11 +5,11 @@ include(GNUInstallDirs)
 # scoutctl hands questions to an aggregator on to scoutctl-fleet, which it looks for beside itself.
 install(TARGETS virt-scout-agent virt-scout-aggregator scoutctl scoutctl-fleet
     RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
+install(CODE "include([[${CMAKE_CURRENT_SOURCE_DIR}/WriteUnit.cmake]])")
 foreach(daemon agent aggregator)
-    # The prefix is known when it is installed: cmake --install DIR --prefix PREFIX.
     set(unit "${CMAKE_CURRENT_BINARY_DIR}/virt-scout-${daemon}.service")
-    install(CODE "set(bin_folder \"\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_BINDIR}\")
-        configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/virt-scout-${daemon}.service.in\" \"${unit}\" @ONLY)")
+    install(CODE "scout_write_unit([[${CMAKE_CURRENT_SOURCE_DIR}/virt-scout-${daemon}.service.in]] [[${unit}]]
+        [[${CMAKE_INSTALL_BINDIR}/virt-scout-${daemon}]])")
     install(FILES "${unit}"
         DESTINATION lib/systemd/system)
     # Examples, not /etc itself: an installation must not replace what an administrator wrote.
@@ -22,3 +22,11 @@ foreach(daemon agent aggregator)
     endif()
 endforeach()
 install(FILES virt-scout.sysusers.conf DESTINATION lib/sysusers.d RENAME virt-scout.conf)
+
+if(BUILD_TESTING)
+    foreach(script install arguments)
+        add_test(NAME packages_${script}
+            COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_SOURCE_DIR}/tests/packages/${script}_test.py")
+        set_tests_properties(packages_${script} PROPERTIES LABELS unit TIMEOUT 300)
+    endforeach()
+endif()

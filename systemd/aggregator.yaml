@@ -11,3 +11,15 @@ plaintext: true
 # tls-ca: /etc/virt-scout/ca.pem
 # tls-cert: /etc/virt-scout/aggregator.pem
 # tls-key: /etc/virt-scout/aggregator.key
+
+# What is commented out below is the default.
+# query-socket: /run/virt-scout/aggregator.sock  # for scoutctl, as a member of the group virt-scout
+# listen-http: 127.0.0.1:8080                    # health and metrics
+# state-dir: /var/lib/virt-scout
+# snapshot-file: aggregator.snapshot
+# snapshot-every: 30s
+# stale-after: 35s   # without a report for this long, a node is stale
+# gone-after: 1d     # no result relies on the node any more
+# forget-after: 7d   # the node is removed
+# log-level: info
+# log-format: logfmt
