@@ -3,16 +3,18 @@
 // Debian's paths. This library gives them the bundled files and the host's CA certificates.
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <iconv.h>
 #include <libgen.h>
 #include <locale.h>
 #include <nss.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-
-#include <openssl/err.h>
-#include <openssl/ssl.h>
+#include <unistd.h>
 
 static locale_t bundled_utf8;
 
@@ -26,12 +28,9 @@ static void load_locale(void) {
     bundled_utf8 = libc_newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
 }
 
-// scoutctl converts dumps from UTF-16. glibc reads its list of converters on the first use only.
+// scoutctl converts dumps from UTF-16. An open converter keeps the module loaded for later calls.
 static void load_converters(void) {
-    const iconv_t converter = iconv_open("UTF-8", "UTF-16LE");
-    if (converter != (iconv_t)-1) {
-        iconv_close(converter);
-    }
+    iconv_open("UTF-8", "UTF-16LE");
 }
 
 // Sets the variable only during the call, so that child processes do not inherit it.
@@ -52,11 +51,15 @@ __attribute__((constructor)) static void set_up(void) {
     __nss_configure_lookup("hosts", "files dns");
 
     char* const loader = realpath("/proc/self/exe", NULL);
-    if (loader != NULL) {
-        const char* const folder = dirname(loader);
-        with_variable("GCONV_PATH", folder, load_converters);
-        with_variable("LOCPATH", folder, load_locale);
-        free(loader);
+    const int folder = loader == NULL ? -1 : open(dirname(loader), O_PATH | O_CLOEXEC);
+    free(loader);
+    if (folder >= 0) {
+        // glibc splits these variables at colons, which the folder's own path can contain.
+        char path[32];
+        snprintf(path, sizeof path, "/proc/self/fd/%d", folder);
+        with_variable("GCONV_PATH", path, load_converters);
+        with_variable("LOCPATH", path, load_locale);
+        close(folder);
     }
 }
 
