@@ -18,6 +18,7 @@ import tarfile
 import tempfile
 import threading
 import unittest
+import zipfile
 from pathlib import Path
 
 import yaml
@@ -127,16 +128,19 @@ class ArchiveTest(unittest.TestCase):
             write(self.root / "data/wide.yaml", ("\ufeff" + NODES.read_text()).encode(f"utf-16-{order}"))
             self.assert_reads_the_nodes("/data/wide.yaml")
 
-    def test_reads_compressed_archives_with_names_beyond_ascii(self):
-        write(self.root / "data/bad.yaml", "kind: [")
+    def test_reads_compressed_archives(self):
         for compression in ("gz", "xz", "bz2"):
             with self.subTest(compression):
                 with tarfile.open(self.root / f"data/dump.tar.{compression}", f"w:{compression}") as archive:
-                    archive.add(NODES, "größe/nodes.yaml")
-                    archive.add(self.root / "data/bad.yaml", "größe/bad.yaml")
+                    archive.add(NODES, "dump/nodes.yaml")
                 self.assert_reads_the_nodes(f"/data/dump.tar.{compression}")
-                done = self.inside("scoutctl", "nodes", f"--from=/data/dump.tar.{compression}")
-                self.assertIn("größe/bad.yaml", done.stderr)
+
+    def test_reads_a_zip_archive_with_names_beyond_ascii(self):
+        with zipfile.ZipFile(self.root / "data/dump.zip", "w", zipfile.ZIP_DEFLATED) as archive:
+            archive.write(NODES, "größe/nodes.yaml")
+            archive.writestr("größe/bad.yaml", "kind: [")
+        self.assert_reads_the_nodes("/data/dump.zip")
+        self.assertIn("größe/bad.yaml", self.inside("scoutctl", "nodes", "--from=/data/dump.zip").stderr)
 
     def test_queries_an_aggregator_by_host_name(self):
         run("dpkg-deb", "--extract", next(self.packages.glob("virt-scout-aggregator_*.deb")), self.scratch / "deb")

@@ -76,6 +76,7 @@ def booted(debs, others):
     with tempfile.TemporaryDirectory(prefix="virt-scout-deb.") as scratch, own_cgroups() as cgroups:
         root, log = Path(scratch) / "root", Path(scratch) / "boot.log"
         bootstrap(root, [*debs, *others])
+        (root / "etc/hostname").write_text("scout-host\n")
         (root / "debs").mkdir()
         for deb in debs:
             shutil.copy(deb, root / "debs")
