@@ -17,7 +17,7 @@ import debian_host
 from support import PROGRAMS, ROOT, VERSION, need_packages, packages_folder, run, until, write
 
 sys.path.append(str(ROOT / "tests/compat"))
-import snapshot_format  # noqa: E402
+import snapshot_format
 
 AGENT, AGGREGATOR = DAEMONS = ("virt-scout-agent", "virt-scout-aggregator")
 PACKAGES = ("scoutctl", *DAEMONS)
@@ -70,7 +70,7 @@ class HostTest(unittest.TestCase):
             self.fail(f"{error}\n{self.host.run('journalctl', '--lines=40', '--unit=virt-scout-*')}")
 
     def leftovers(self):
-        names = ("-name", "*virt-scout*", "-o", "-name", "*scoutctl*", "-o", "-name", "kubectl*scout*")
+        names = ("-path", "*virt-scout*", "-o", "-name", "*scoutctl*", "-o", "-name", "kubectl*scout*")
         return self.host.run("find", "/etc", "/usr", "/var/lib", "/var/log", *names).split()
 
     def test_1_each_package_runs_with_only_its_dependencies(self):
