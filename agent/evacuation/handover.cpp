@@ -34,6 +34,7 @@ Result<Handover> parse_handover(const std::string& text) {
         return fail(Errc::invalid, "expected a time and evacuation rules, found other text");
     }
     rules.mode = EvacuationMode::act;
+    rules.cancel_unknown = true;  // until a leader has confirmed it
     rules.reserve = std::chrono::seconds{reserve};
     rules.patience = std::chrono::seconds{patience};
     rules.escalation =
