@@ -73,10 +73,12 @@ EvacuationDesk::EvacuationDesk(const asio::any_io_executor& loop, Sources source
     sources_.objects.kubevirts.on_change([this](const auto& /*change*/) { take_rules(); });
 }
 
-void EvacuationDesk::open(SessionId session, const std::string& node, SessionSink& sink) {
+void EvacuationDesk::open(SessionId session, const std::string& node, SessionSink& sink,
+                          bool answers_prestop) {
     auto& opened = sessions_[session];
     opened.node = node;
     opened.sink = &sink;
+    opened.answers_prestop = answers_prestop;
     left_.erase(node);
     flush(session, opened);
 }
@@ -84,7 +86,7 @@ void EvacuationDesk::open(SessionId session, const std::string& node, SessionSin
 void EvacuationDesk::heard(SessionId session) {
     const auto found = sessions_.find(session);
     if (found != sessions_.end() && found->second.hook_served && on_agent_) {
-        on_agent_(found->second.node);
+        on_agent_(found->second.node, found->second.answers_prestop);
     }
 }
 
@@ -252,6 +254,7 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
     if (named.state == EvacuationState::released && before &&
         (!earlier.empty() || (is_held(before->state) && is_wanted(named)))) {
         const auto first = earlier.empty() || earlier == named.reason ? "" : earlier + "; ";
+        ++given_up_;
         sources_.events.record(note_of(
             named, true, stopped + "and the VM is not being migrated: " + first + named.reason));
     }
@@ -373,7 +376,8 @@ void EvacuationDesk::send_rules(SessionId id, Session& session) {
 
 void EvacuationDesk::send_facts(SessionId id, Session& session, Entry& entry) {
     const auto now = clock_.steady();
-    const auto facts = view_.facts(entry.named, session.node, entry.proven);
+    const auto facts =
+        view_.facts(entry.named, session.node, entry.proven, session.answers_prestop);
     auto text = facts.SerializeAsString();
     entry.due = false;
     if (text == entry.told && now - entry.told_at < tell_every) {
@@ -400,6 +404,7 @@ EvacuationCounters EvacuationDesk::counters() const {
     counters.orders = orders_.counters();
     counters.facts = facts_;
     counters.foreign = foreign_;
+    counters.given_up = given_up_;
     return counters;
 }
 
