@@ -114,7 +114,9 @@ func (c *cluster) wait() error {
 	}
 }
 
-// obey does what a line asks, "stop PART" or "start PART", and answers with a line when it is done.
+var pauseSignals = map[string]syscall.Signal{"pause": syscall.SIGSTOP, "resume": syscall.SIGCONT}
+
+// obey does what a line asks, such as "stop PART", and answers with a line when it is done.
 func (c *cluster) obey(answers io.Writer, line string) error {
 	verb, name, _ := strings.Cut(line, " ")
 	for _, p := range c.parts {
@@ -124,6 +126,10 @@ func (c *cluster) obey(answers io.Writer, line string) error {
 		switch {
 		case verb == "stop":
 			p.stopPart()
+		case pauseSignals[verb] != 0 && p.running != nil:
+			if err := p.running.Process.Signal(pauseSignals[verb]); err != nil {
+				return err
+			}
 		case verb == "start" && p.running == nil:
 			if err := c.startPart(p); err != nil {
 				return err
@@ -134,10 +140,10 @@ func (c *cluster) obey(answers io.Writer, line string) error {
 				}
 			}
 		default:
-			return fmt.Errorf("expected stop PART, or start PART of one that is stopped, found %q", line)
+			return fmt.Errorf("expected stop, start of a stopped part, or pause or resume of a running part, found %q", line)
 		}
 		_, err := fmt.Fprintln(answers, "done "+line)
 		return err
 	}
-	return fmt.Errorf("expected stop PART or start PART with a part that runs here, found %q", line)
+	return fmt.Errorf("expected stop, start, pause or resume with a part that runs here, found %q", line)
 }

@@ -20,11 +20,11 @@ import (
 	"time"
 )
 
-const startLimit = 60 * time.Second
-
 type options struct {
 	folder      string
 	etcd        string
+	etcdProxy   string
+	startLimit  time.Duration
 	controllers bool
 	scheduler   bool
 	arguments   string
@@ -57,6 +57,8 @@ func up(arguments []string) error {
 	flags := flag.NewFlagSet("up", flag.ContinueOnError)
 	flags.StringVar(&chosen.folder, "folder", "", "where all state goes; must exist")
 	flags.StringVar(&chosen.etcd, "etcd", "", "an etcd program instead of the one within")
+	flags.StringVar(&chosen.etcdProxy, "etcd-proxy", "", "HOST:PORT of a proxy through which the API server reaches etcd")
+	flags.DurationVar(&chosen.startLimit, "start-limit", time.Minute, "how long the API server may take to become ready")
 	flags.BoolVar(&chosen.controllers, "controllers", true, "run kube-controller-manager")
 	flags.BoolVar(&chosen.scheduler, "scheduler", true, "run kube-scheduler")
 	flags.StringVar(&chosen.arguments, "apiserver-flags", "", "further flags of kube-apiserver, by spaces")
@@ -196,6 +198,10 @@ func (c *cluster) startEtcd(client, peer int) error {
 		"--advertise-client-urls=" + c.etcdURL, "--listen-peer-urls=" + between,
 		"--initial-advertise-peer-urls=" + between, "--initial-cluster=bed=" + between,
 		"--unsafe-no-fsync", "--log-level=warn", "--quota-backend-bytes=8589934592"}
+	// A proxy needs this address before the cluster is ready.
+	if err := os.WriteFile(c.path("etcd.address"), fmt.Appendf(nil, "127.0.0.1:%d", client), 0o600); err != nil {
+		return err
+	}
 	if c.etcd != "" {
 		return c.runProgram("etcd", c.etcd, flags...)
 	}
@@ -203,7 +209,11 @@ func (c *cluster) startEtcd(client, peer int) error {
 }
 
 func (c *cluster) startServer(port int) error {
-	flags := []string{"--etcd-servers=" + c.etcdURL, "--bind-address=127.0.0.1",
+	etcd := c.etcdURL
+	if c.etcdProxy != "" {
+		etcd = "http://" + c.etcdProxy
+	}
+	flags := []string{"--etcd-servers=" + etcd, "--bind-address=127.0.0.1",
 		"--advertise-address=127.0.0.1", fmt.Sprintf("--secure-port=%d", port),
 		"--tls-cert-file=" + c.path("apiserver.crt"), "--tls-private-key-file=" + c.path("apiserver.key"),
 		"--client-ca-file=" + c.path("ca.crt"), "--authorization-mode=Node,RBAC",
@@ -239,7 +249,7 @@ func (c *cluster) awaitReady() error {
 	web := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{RootCAs: trust, Certificates: []tls.Certificate{client}}}}
 	defer web.CloseIdleConnections()
-	for until := time.Now().Add(startLimit); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
+	for until := time.Now().Add(c.startLimit); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
 		select {
 		case ended := <-c.ended:
 			if err := c.faultOf(ended); err != nil {
@@ -261,7 +271,7 @@ func (c *cluster) awaitReady() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the API server is not ready within %s: see %s", startLimit, c.path("apiserver.log"))
+	return fmt.Errorf("the API server is not ready within %s: see %s", c.startLimit, c.path("apiserver.log"))
 }
 
 // freePorts are free now; held until all are known, so that no two are the same.
