@@ -120,11 +120,9 @@ func (h *handler) begin(ctx context.Context, vmi object) error {
 		kubevirtOf(domain)["Migration"] = object{"UID": uid, "StartTimestamp": now(), "EndTimestamp": nil,
 			"Failed": false, "FailureReason": "", "AbortStatus": "", "Mode": ""}
 	})
-	if err == nil {
-		err = h.changeMove(ctx, vmi, func(_, state object) {
-			state["startTimestamp"] = now()
-			state["mode"] = "PreCopy"
-		})
+	// A write that timed out may have been stored, and then nothing would start the transfer again.
+	for err == nil && h.reportStart(vmi) != nil {
+		time.Sleep(200 * time.Millisecond)
 	}
 	if err != nil {
 		h.forget(objectOf(vmi, "status", "migrationState"))
@@ -136,6 +134,15 @@ func (h *handler) begin(ctx context.Context, vmi object) error {
 	launcher.one.guest.moves(takes)
 	go h.transfer(moving, copied(vmi), launcher, takes)
 	return nil
+}
+
+func (h *handler) reportStart(vmi object) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	return h.changeMove(ctx, vmi, func(_, state object) {
+		state["startTimestamp"] = now()
+		state["mode"] = "PreCopy"
+	})
 }
 
 // transfer runs until the guest is on the other side, or not.

@@ -109,6 +109,8 @@ func (k *kubelets) work(ctx context.Context, key string) (time.Duration, error) 
 	case isDeleting(pod):
 		grace := numberOf(pod, 30, "metadata", "deletionGracePeriodSeconds")
 		k.stop(mine, max(time.Duration(grace)*time.Second, forcedGrace))
+	case textOf(pod, "status", "phase") == "Pending":
+		return 0, k.reportRunning(ctx, pod) // the first report may have failed
 	}
 	return 0, nil
 }
@@ -173,12 +175,19 @@ func (k *kubelets) start(ctx context.Context, pod object) error {
 	if err != nil || mine == nil {
 		return err
 	}
+	return k.reportRunning(ctx, pod)
+}
+
+func (k *kubelets) reportRunning(ctx context.Context, pod object) error {
 	statuses := []any{}
 	for _, each := range listOf(pod, "spec", "containers") {
 		statuses = append(statuses, object{"name": textOf(each.(object), "name"), "image": launcherImage, "imageID": "",
 			"ready": true, "restartCount": int64(0), "state": object{"running": object{"startedAt": now()}}})
 	}
-	return k.cluster.change(ctx, k.cluster.admin, pods, mine.key, "status", func(pod object) bool {
+	return k.cluster.change(ctx, k.cluster.admin, pods, keyOf(pod), "status", func(pod object) bool {
+		if textOf(pod, "status", "phase") != "Pending" {
+			return false
+		}
 		set(pod, "Running", "status", "phase")
 		set(pod, statuses, "status", "containerStatuses")
 		setCondition(pod, "Ready", "True", "", "")
