@@ -10,6 +10,7 @@ scout_library(aggregator GRPC
         diagnosis/cause_history.cpp diagnosis/launcher_ends.cpp diagnosis/migration_causes.cpp
         diagnosis/move_notes.cpp diagnosis/watched_cause.cpp
         evacuation/abandoned_migrations.cpp evacuation/observed_stop.cpp evacuation/stop_hook_admission.cpp
+        evacuation/inherited_deadlines.cpp
         evacuation/evacuation_desk.cpp evacuation/evacuation_desk_orders.cpp evacuation/evacuation_desk_policies.cpp
         evacuation/evacuation_messages.cpp evacuation/evacuation_orders.cpp evacuation/evacuation_view.cpp
         evacuation/evacuation_view_policies.cpp evacuation/grace_admission.cpp evacuation/hook_keeper.cpp

@@ -36,6 +36,10 @@ public:
 
     void add(const NamedEvacuation& named, const std::string& node, SteadyTime cancel_at);
     void clear() { entries_.clear(); }
+    /// Whether an agent or an entry here already watches the VMI's deadline.
+    [[nodiscard]] bool is_covered(std::string_view vmi_uid) const {
+        return entries_.contains(vmi_uid) || parts_.has_agent(vmi_uid);
+    }
     /// Starts the cancellations that are due. Call it about once a second.
     void poll();
     [[nodiscard]] Task<> stop() { return scope_.close(); }

@@ -61,13 +61,16 @@ EvacuationDesk::EvacuationDesk(const asio::any_io_executor& loop, Sources source
                         .events = sources_.events,
                         .clock = clock_,
                         .has_agent = [this](std::string_view vmi_uid) { return names(vmi_uid); }}),
+      inherited_(loop, {.objects = sources.objects, .abandoned = abandoned_, .clock = clock},
+                 client),
       alarm_(loop),
       scope_(loop) {
     view_.on_change([this](std::string_view vmi_uid) { take_change(vmi_uid); });
     // What was held before is the business of whoever leads meanwhile.
-    sources_.elector.on_change([this](bool /*leads*/) {
+    sources_.elector.on_change([this](bool leads) {
         left_.clear();
         abandoned_.clear();
+        inherited_.set_leading(leads);
     });
     sources_.settings.on_change([this] { take_rules(); });
     sources_.objects.kubevirts.on_change([this](const auto& /*change*/) { take_rules(); });
@@ -244,8 +247,13 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
     }
     const auto stopped = "the launcher pod on " + session.node + " was asked to stop, ";
     if (named.state == EvacuationState::moving) {
-        sources_.events.record(
-            note_of(named, false, stopped + "so the VM is being migrated: " + named.reason));
+        auto text = stopped + "so the VM is being migrated: " + named.reason;
+        if (const auto pod = view_.pod(named.pod_uid); pod && named.cancel_in) {
+            // The next leader cannot know when the agent was lost, so assume that it is lost now.
+            const auto left = std::min(*named.cancel_in, named.cancel_after_loss);
+            text += deadline_note(pod->meta.name, clock_.wall() + left);
+        }
+        sources_.events.record(note_of(named, false, std::move(text)));
         return;
     }
     const auto& earlier = entry.given_up_for;
@@ -310,6 +318,7 @@ Task<> EvacuationDesk::run() {
 
 Task<> EvacuationDesk::stop() {
     co_await orders_.end();
+    co_await inherited_.stop();
     co_await abandoned_.stop();
     co_await scope_.close();
 }
@@ -325,6 +334,7 @@ void EvacuationDesk::look_again() {
         flush(id, session);
     }
     sweep_policies();
+    inherited_.poll();
     abandoned_.poll();
 }
 

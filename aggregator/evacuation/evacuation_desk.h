@@ -18,6 +18,7 @@
 #include "aggregator/evacuation/abandoned_migrations.h"
 #include "aggregator/evacuation/evacuation_orders.h"
 #include "aggregator/evacuation/evacuation_view.h"
+#include "aggregator/evacuation/inherited_deadlines.h"
 #include "aggregator/runtime/live_settings.h"
 #include "aggregator/runtime/stream_sink.h"
 #include "base/async/alarm.h"
@@ -186,6 +187,7 @@ private:
     cluster::EvacuationActs acts_;
     EvacuationOrders orders_;
     AbandonedMigrations abandoned_;
+    InheritedDeadlines inherited_;
     Alarm alarm_;
     Sessions sessions_;
     std::set<SessionId> naming_;  ///< sessions that name any

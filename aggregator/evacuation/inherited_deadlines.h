@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/any_io_executor.hpp>
+
+#include "aggregator/evacuation/abandoned_migrations.h"
+#include "aggregator/evacuation/evacuation_view.h"
+#include "base/async/task.h"
+#include "base/async/task_scope.h"
+#include "base/clock.h"
+#include "cluster/model/told_events.h"
+#include "kube/client/client.h"
+#include "kube/kubevirt/records.h"
+#include "kube/kubevirt/vmi.h"
+
+namespace scout::aggregator {
+
+/// The end of the Event EvacuationBegan, from which the next leader reads the deadline.
+[[nodiscard]] std::string deadline_note(std::string_view pod, WallTime cancel_at);
+
+/// Finds the deadlines of evacuations whose agent a new leader never hears from.
+///
+/// It notes the VMIs that are migrating at the takeover, gives their agents time to reconnect, and
+/// then reads the Events of those that no agent reports. Loop thread; stop() before it goes.
+class InheritedDeadlines {
+public:
+    struct Parts {
+        EvacuationView::Sources objects;
+        AbandonedMigrations& abandoned;
+        const Clock& clock;
+    };
+    InheritedDeadlines(const asio::any_io_executor& loop, Parts parts, kube::Client& client);
+
+    void set_leading(bool leads);
+    /// Call it about once a second.
+    void poll();
+    [[nodiscard]] Task<> stop() { return scope_.close(); }
+
+private:
+    using VmiPointer = kube::Informer<kube::Vmi>::Pointer;
+
+    void note_migrating_vmis();
+    [[nodiscard]] Task<> read_deadlines();
+    void adopt(const kube::Vmi& vmi, const std::vector<kube::SeenEvent>& events) const;
+
+    Parts parts_;
+    cluster::ToldEvents events_;
+    std::optional<SteadyTime> leads_since_;
+    std::vector<VmiPointer> unread_;
+    bool noted_ = false;
+    bool reading_ = false;
+    SteadyTime next_read_;
+    TaskScope scope_;
+};
+
+}  // namespace scout::aggregator

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// A new leader cancels the migration of an evacuation whose agent never reconnects.
+#include "aggregator/evacuation/inherited_deadlines.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <string_view>
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <gmock/gmock.h>
+
+#include "tests/aggregator/mover_fixture.h"
+
+namespace scout::aggregator::inherited_deadlines_test {
+namespace {
+
+namespace json = boost::json;
+using namespace std::chrono_literals;
+
+class InheritedDeadlinesTest : public MoverFixture {
+protected:
+    /// The VM is migrating when this replica takes over.
+    void take_over(std::string_view pod = "virt-launcher-web-a") {
+        note = "the VM is being migrated" + deadline_note(pod, clock.wall() + 30s);
+        put_vmi("web", "n1", {{"activePods", json::object{{"pod of web", "n1"}}}});
+        put_move("m1", "web", "Running");
+        api.answer = [this](const kube::HttpRequest& request) { return respond(request.target); };
+        start();
+        pass(0s);
+    }
+
+    /// Lets the coordinator poll, which a change of the settings triggers.
+    void pass(std::chrono::seconds time) {
+        clock.advance(time);
+        for (int i = 0; i < 3; ++i) {
+            put_config({{"mode", "act"}, {"patienceSeconds", 60 + (++polls % 2)}});
+            settle();
+        }
+    }
+
+    [[nodiscard]] auto count_calls(std::string_view part) const {
+        return std::ranges::count_if(
+            calls(), [part](const auto& call) { return call.find(part) != std::string::npos; });
+    }
+    [[nodiscard]] bool is_cancelled() const { return count_calls("DELETE ") > 0; }
+
+    [[nodiscard]] json::object event() const {
+        return {{"metadata", {{"name", "e1"}, {"namespace", "shop"}, {"uid", "e1"}}},
+                {"regarding",
+                 {{"kind", "VirtualMachineInstance"},
+                  {"namespace", "shop"},
+                  {"name", "web"},
+                  {"uid", "vmi web"}}},
+                {"reason", "EvacuationBegan"},
+                {"reportingController", "virt-scout.io/aggregator"},
+                {"eventTime", "2024-12-18T00:00:00.000000Z"},
+                {"note", note}};
+    }
+
+    [[nodiscard]] kube::HttpResponse respond(std::string_view target) const {
+        const json::object move{
+            {"metadata", {{"name", "m1"}, {"namespace", "shop"}, {"uid", "m1"}}},
+            {"spec", json::object{{"vmiName", "web"}}},
+            {"status", json::object{{"phase", "Running"}}}};
+        json::object body{
+            {"metadata", {{"name", "web"}, {"namespace", "shop"}, {"uid", "vmi web"}}},
+            {"status", {{"phase", "Running"}, {"nodeName", "n1"}}}};
+        kube::HttpResponse response;
+        response.head.status = 200;
+        const bool events = target.find("/events") != std::string_view::npos;
+        if (events || target.find("instancemigrations") != std::string_view::npos) {
+            body = {{"metadata", json::object{{"resourceVersion", "1"}}}};
+            body["items"].emplace_array().push_back(events ? event() : move);
+            response.head.status = events ? events_status : 200;
+        }
+        response.body = json::serialize(body);
+        return response;
+    }
+
+    std::string note;
+    unsigned events_status = 200;
+    int polls = 0;
+};
+
+TEST_F(InheritedDeadlinesTest, TheEventRecordsTheEarlierDeadline) {
+    start();
+    open(1, "n1");
+    v1::Evacuations message;
+    auto& named = *message.add_evacuations();
+    named.set_namespace_("shop");
+    named.set_vmi("web");
+    named.set_vmi_uid("vmi web");
+    named.set_pod_uid("pod of web");
+    named.set_state("moving");
+    named.set_cancel_in_ms(46'000);
+    named.set_cancel_after_loss_ms(32'000);
+    ASSERT_TRUE(desk->take(1, message));
+    ASSERT_TRUE(run_until([this] { return !recorded.records.empty(); }));
+    EXPECT_THAT(recorded.records.back().note.note,
+                testing::EndsWith("; if the agent is lost, the migration from pod "
+                                  "virt-launcher-web-a is cancelled at " +
+                                  rfc3339(clock.wall() + 32s)));
+}
+
+TEST_F(InheritedDeadlinesTest, CancelsAtTheDeadlineAndNotBefore) {
+    take_over();
+    pass(12s);
+    ASSERT_TRUE(run_until([this] { return count_calls("/events") == 1; }));
+    pass(17s);
+    EXPECT_FALSE(is_cancelled());
+    pass(1s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
+    EXPECT_EQ(count_calls("/events"), 1);
+}
+
+TEST_F(InheritedDeadlinesTest, RetriesAFailedRead) {
+    events_status = 403;
+    take_over();
+    pass(12s);
+    ASSERT_TRUE(run_until([this] { return count_calls("/events") > 0; }));
+    settle();
+    events_status = 200;
+    pass(20s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
+}
+
+TEST_F(InheritedDeadlinesTest, LeavesTheDeadlineToAnAgentThatReconnects) {
+    take_over();
+    pass(11s);
+    open(1, "n1");
+    name(1, "moving");
+    pass(30s);
+    EXPECT_THAT(calls(), testing::IsEmpty());
+}
+
+TEST_F(InheritedDeadlinesTest, IgnoresTheEventOfAnEarlierLauncherPod) {
+    take_over("virt-launcher-web-earlier");
+    pass(12s);
+    ASSERT_TRUE(run_until([this] { return count_calls("/events") == 1; }));
+    pass(30s);
+    EXPECT_FALSE(is_cancelled());
+}
+
+}  // namespace
+}  // namespace scout::aggregator::inherited_deadlines_test
