@@ -68,7 +68,7 @@ public:
     void measured(const std::string& pod_uid, const launcher::DomainStats& stats);
     /// Whether to start a dirty-rate measurement now. True once for each.
     [[nodiscard]] bool take_dirty_rate_turn(std::string_view pod_uid);
-    /// Pods whose launchers must abort their migration now, because it blocks an owner's stop.
+    /// Pods whose launchers must abort their migration now, because it blocks a shutdown.
     [[nodiscard]] std::vector<std::string> to_cancel();
 
     /// The preStop hooks that run now. A hook starts an evacuation as SIGTERM does. Call turn()

@@ -26,6 +26,8 @@ constexpr std::chrono::seconds rate_is_good_for{10};
 /// A new dirty rate shows in the launcher's cached statistics after 3.3 s, or twice that.
 constexpr std::chrono::seconds rate_within{7};
 constexpr std::chrono::seconds cancel_interval{3};
+/// The leader's cancellation comes first, because it also clears the evacuation mark.
+constexpr std::chrono::seconds own_abort_delay{1};
 constexpr std::uint64_t kib = 1024;
 constexpr std::uint64_t mib = std::uint64_t{1} << 20U;
 /// No guest has, or writes, more; products of what a launcher says stay in range.
@@ -124,6 +126,7 @@ void FollowedLauncher::saw(const launcher::Domain* domain, SteadyTime now) {
         facts = launcher_facts(*domain);
     }
     facts.marked = true;
+    abortable_ = facts.alive && facts.migrating && !facts.post_copy;
     machine_.saw_launcher(facts, now,
                           std::chrono::floor<std::chrono::milliseconds>(now - marked_at_));
 }
@@ -149,7 +152,9 @@ bool FollowedLauncher::take_dirty_rate_turn(SteadyTime now) {
 }
 
 bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
-    if (observed_ || !machine_.blocks_owner_stop() || now < next_cancel_at_) {
+    const bool overdue = abortable_ && machine_.state() == EvacuationState::given_up &&
+                         now >= machine_.cancel_at() + own_abort_delay;
+    if (observed_ || !(overdue || machine_.blocks_owner_stop()) || now < next_cancel_at_) {
         return false;
     }
     next_cancel_at_ = now + cancel_interval;

@@ -59,7 +59,8 @@ public:
     /// Whether to start a dirty-rate measurement now. libvirt reports the rate by itself while a
     /// migration runs.
     [[nodiscard]] bool take_dirty_rate_turn(SteadyTime now);
-    /// Whether to tell the launcher now to abort its migration: Evacuation::blocks_owner_stop().
+    /// Whether to tell the launcher now to abort its migration, because it blocks an owner's stop
+    /// or has outlasted its deadline. This needs no leader.
     [[nodiscard]] bool take_cancel_turn(SteadyTime now);
     /// What virt-handler or the leader's watches know, which may lag.
     void saw_vmi(migration::VmiFacts facts, SteadyTime now);
@@ -146,6 +147,7 @@ private:
     bool escalated_ = false;
     std::chrono::milliseconds slowest_abort_{0};
     bool abort_taken_ = false;
+    bool abortable_ = false;  ///< its launcher is migrating, and not in post-copy
     std::optional<std::chrono::seconds> domain_grace_;
     std::optional<std::chrono::seconds> likely_grace_;    ///< by the thresholds that are passed
     std::optional<std::chrono::seconds> eviction_grace_;  ///< if an Event proves an eviction

@@ -129,6 +129,28 @@ TEST_F(StopHookTest, AnOwnersStopAbortsTheRunningMigration) {
     EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
 }
 
+TEST_F(StopHookTest, AbortsAnOverdueMigrationWithoutALeader) {
+    begin_migration();
+    auto migrating = domain_of("a");
+    migrating.migration.emplace().start = clock.wall();
+    say("p1", migrating);
+    settle();
+    evacuations->lost_leader();
+    const auto& machine = evacuations->followed().at("p1").machine();
+    while (clock.steady() < machine.cancel_at() + 1s) {
+        EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+        clock.advance(1s);
+        evacuations->turn(table());
+    }
+    EXPECT_LT(clock.steady(), machine.stop_by());
+    EXPECT_THAT(evacuations->to_cancel(), ElementsAre("p1"));
+    migrating.migration->mode = "PostCopy";
+    say("p1", migrating);
+    clock.advance(4s);
+    evacuations->turn(table());
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+}
+
 TEST_F(StopHookTest, ALivenessKillIsReleasedAtOnce) {
     a().kubelet_stop = KubeletStop::failed_probe;
     start_hook();
