@@ -22,6 +22,6 @@ foreach(folder base migration documents wire libvirt_glue kube cluster probe pre
     scout_test_folder(${folder})
 endforeach()
 
-foreach(folder lint compat e2e lab)
+foreach(folder lint compat e2e faults lab)
     scout_test_folder(${folder})
 endforeach()

@@ -259,22 +259,31 @@ class ClusterTest(DaemonsTest):
         cls.audit = state / "audit.log"
         # Without controllers nodes stay as they are made: no kubelet tells that they are alive.
         cls.bed = cls.child([cls.bed_program, "up", "--controllers=false",
-                             f"--scheduler={str(cls.scheduler).lower()}", "--folder", state,
-                             f"--apiserver-flags=--audit-policy-file={policy} --audit-log-path={cls.audit}"])
-        ready = json.loads(cls.bed.wait(lambda line: line.startswith("{")))
+                             f"--scheduler={str(cls.scheduler).lower()}", "--folder", state, *cls.bed_options(),
+                             " ".join([f"--apiserver-flags=--audit-policy-file={policy} --audit-log-path={cls.audit}",
+                                       *cls.apiserver_flags()])])
+        ready = json.loads(cls.bed.wait(lambda line: line.startswith("{"), seconds=300))
         cls.kubeconfig = Path(ready["kubeconfig"])
         cls.api = Api(cls.own_config(), cls.state)
+
+    @classmethod
+    def bed_options(cls):
+        return []
+
+    @classmethod
+    def apiserver_flags(cls):
+        return []
 
     @classmethod
     def own_config(cls):
         return json.loads(cls.kubectl("config", "view", "--raw", "-o", "json"))
 
     @classmethod
-    def tell_bed(cls, line):
-        """`stop PART` or `start PART`, done when this returns."""
+    def tell_bed(cls, line, seconds=90.0):
+        """`stop PART`, `start PART`, `pause PART` or `resume PART`, done when this returns."""
         since = len(cls.bed.all)
         cls.bed.tell(line)
-        cls.bed.wait(lambda said: said == f"done {line}\n", since)
+        cls.bed.wait(lambda said: said == f"done {line}\n", since, seconds)
 
     @classmethod
     def kubectl(cls, *words):

@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""A migration that cannot finish is cancelled in time, although the components that normally do that are dead.
+
+usage: deadlines_test.py BIN LAUNCHERS BED [unittest options]
+"""
+
+import signal
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e"))
+
+import deployment
+from invariants import ENDS
+from stories import LONGER_THAN_ANY, run_stories
+from workload import Plan, Workload
+
+
+class DeadlinesTest(deployment.Deployment):
+    gates = ()  # the Plugin would hold the stop for a dead agent
+
+    def setUp(self):
+        self.until(self.is_protecting, 180)
+        self.workload = Workload(self)
+
+    def begin_migration(self, name):
+        plan = Plan("prestop", name, "n1", LONGER_THAN_ANY)
+        self.workload.create(plan)
+        self.workload.wait(plan, "launcher-polled")
+        self.workload.stop(plan)
+        self.workload.wait(plan, "move-started")
+        return plan
+
+    def kill(self, *names):
+        for name in names:
+            self.stop(name, signal.SIGKILL)
+            self.addCleanup(self.restart, name)
+
+    def has_event(self, plan, reason):
+        return any((each["involvedObject"]["name"], each["reason"]) == (plan.name, reason)
+                   for each in self.api.get(f"/api/v1/namespaces/{plan.space}/events")["items"])
+
+    def test_the_next_leader_cancels_for_a_dead_agent(self):
+        plan = self.begin_migration("no-agent")
+        self.until(lambda: self.has_event(plan, "EvacuationBegan"))
+        self.kill(self.leader(), "n1")
+        self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
+        self.until(lambda: self.has_event(plan, "EvacuationGivenUp"))
+
+    def test_the_agent_aborts_without_a_leader(self):
+        plan = self.begin_migration("no-leader")
+        self.kill(*self.replicas)
+        self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
+
+
+if __name__ == "__main__":
+    run_stories(__doc__)

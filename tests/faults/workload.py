@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Creates VMs and stops their launcher pods, through every outage."""
+
+import contextlib
+import itertools
+import json
+import random
+import threading
+import time
+from dataclasses import dataclass
+
+from cluster import moves, vmis
+from deployment import OUTAGE, SPACES
+from invariants import ENDS, POD_GRACE, USER_PREFIX, VM_GRACE
+from schedule import NODES
+from stories import FAILS, LONGER_THAN_ANY, TAKES
+
+LINGER = 20  # seconds; a late command could still start another migration of the VM
+WAIT_LIMIT = 300
+
+
+@dataclass(frozen=True)
+class Plan:
+    space: str
+    name: str
+    node: str
+    seconds: str  # that its migration takes
+    stop: str = "evict"  # or "delete", or "migrate": an eviction during a user's migration
+    fails_once: bool = False
+
+    @property
+    def vmi(self) -> str:
+        return f"{self.space}/{self.name}"
+
+
+def plans(seed: int, worker: int):
+    rng = random.Random(f"{seed}/{worker}")
+    for number in itertools.count():
+        # A migration of 55 s looks feasible until the deadline. An endless one is cancelled after a few seconds.
+        seconds = rng.choices([str(rng.randint(1, 8)), "55", LONGER_THAN_ANY], [8, 1, 1])[0]
+        yield Plan(rng.choice(SPACES), f"vm-{worker}-{number}", rng.choice(NODES), seconds,
+                   rng.choices(["evict", "delete", "migrate"], [2, 1, 1])[0], rng.random() < 0.15)
+
+
+class Workload:
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.events: dict[str, list[dict]] = {}  # the stand-in's, by VMI
+        self.read = 0
+        self.lock = threading.Lock()
+
+    def run(self, seed: int, worker: int, end: float) -> None:
+        for plan in plans(seed, worker):
+            if time.time() >= end:
+                return
+            self.play(plan)
+            removal = threading.Timer(LINGER, self.remove, [plan])
+            removal.daemon = True
+            removal.start()
+
+    def play(self, plan: Plan) -> str:
+        """Returns the event that ended the stop."""
+        self.create(plan)
+        self.wait(plan, "launcher-started")
+        # An agent that is down cannot poll the launcher, and stops must happen then too.
+        self.wait(plan, "launcher-polled", seconds=5, required=False)
+        self.stop(plan)
+        if plan.fails_once and self.wait(plan, "move-started", *ENDS) == "move-started":
+            self.call("PATCH", vmis(plan.space, plan.name), {"metadata": {"annotations": {FAILS: None}}},
+                      "application/merge-patch+json")
+        return self.wait(plan, *ENDS)
+
+    def create(self, plan: Plan) -> None:
+        notes = {TAKES: plan.seconds} | ({FAILS: "run"} if plan.fails_once else {})
+        self.call("POST", vmis(plan.space), {
+            "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
+            "metadata": {"name": plan.name, "annotations": notes},
+            "spec": {"evictionStrategy": "LiveMigrate", "terminationGracePeriodSeconds": VM_GRACE,
+                     "domain": {"devices": {}, "memory": {"guest": "64Mi"}}},
+            "status": {"phase": "Running", "nodeName": plan.node,
+                       "conditions": [{"type": "LiveMigratable", "status": "True"}]}})
+
+    def stop(self, plan: Plan) -> None:
+        pod = next(each["object"] for each in self.events_of(plan.vmi) if each["event"] == "launcher-started")
+        if plan.stop == "delete":
+            self.call("DELETE", f"/api/v1/namespaces/{plan.space}/pods/{pod}")
+            return
+        if plan.stop == "migrate":
+            self.call("POST", moves(plan.space), {
+                "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceMigration",
+                "metadata": {"name": USER_PREFIX + plan.name}, "spec": {"vmiName": plan.name}})
+        # The stand-in refuses while its cache lacks the VMI. It ignores a second stop of one pod.
+        for _ in range(WAIT_LIMIT // 5):
+            with self.lock:
+                self.cluster.standin.tell(f"evict {plan.vmi} {POD_GRACE}")
+            if self.wait(plan, "prestop-started", "sigterm", *ENDS, seconds=5, required=False):
+                return
+
+    def remove(self, plan: Plan) -> None:
+        """Deletes the VM and then its objects. The bed runs no garbage collector."""
+        self.call("DELETE", vmis(plan.space, plan.name))
+        for _ in range(WAIT_LIMIT):
+            with contextlib.suppress(*OUTAGE):
+                if self.cluster.api.get(vmis(plan.space, plan.name)) is None:
+                    break
+            time.sleep(1)
+        self.call("DELETE", f"{moves(plan.space)}?labelSelector=kubevirt.io/vmi-name={plan.name}")
+        self.call("DELETE", f"/api/v1/namespaces/{plan.space}/pods?labelSelector=vm.kubevirt.io/name={plan.name}")
+
+    def call(self, *request) -> None:
+        """Retries through outages. A retry may find that an earlier attempt succeeded."""
+        limit = time.monotonic() + WAIT_LIMIT
+        response = None
+        while time.monotonic() < limit:
+            with contextlib.suppress(*OUTAGE):
+                code, body = response = self.cluster.api.call(*request)
+                repeated = code == (409 if request[0] == "POST" else 404) and body.get("details", {}).get("name")
+                if code < 300 or repeated or "in-flight migration" in body.get("message", ""):
+                    return
+            time.sleep(1)
+        raise AssertionError(f"failed to {request[0]} {request[1]}: {response}")
+
+    def events_of(self, vmi: str) -> list[dict]:
+        with self.lock:
+            for line in self.cluster.standin.all[self.read:]:
+                event = json.loads(line)
+                self.events.setdefault(event.get("vmi", ""), []).append(event)
+                self.read += 1
+            return list(self.events.get(vmi, []))
+
+    def wait(self, plan: Plan, *kinds: str, seconds: float = WAIT_LIMIT, required: bool = True) -> str:
+        limit = time.monotonic() + seconds
+        while time.monotonic() < limit:
+            for event in self.events_of(plan.vmi):
+                if event["event"] in kinds:
+                    return event["event"]
+            time.sleep(0.2)
+        assert not required, f"{plan.vmi} had none of {kinds} within {seconds} s"
+        return ""
