@@ -272,7 +272,9 @@ class OldAgentTest(ReplayTest):
         self.order(message(evacuation_order={"vmi_uid": "u1", "step": "teleport"}))
         self.assertEqual(self.result.outcome, self.result.REFUSED)
         node = self.node()
-        self.assertEqual((node["digest"], node["guestList"][0]["cpu"]), (digest, None))
+        (listed,) = [each for each in node["guestList"] if each["uuid"] == "u1"]
+        self.assertEqual((node["digest"], listed["foundBy"]), (digest, "resync"))
+        self.assertIn("mode: expected 0 to 3, found 99", listed["cpuError"])
 
 
 class OldAggregatorTest(ReplayTest):
