@@ -10,6 +10,7 @@ scout_library(aggregator GRPC
         diagnosis/cause_history.cpp diagnosis/launcher_ends.cpp diagnosis/migration_causes.cpp
         diagnosis/move_notes.cpp diagnosis/watched_cause.cpp
         evacuation/abandoned_migrations.cpp evacuation/observed_stop.cpp evacuation/stop_hook_admission.cpp
+        evacuation/inherited_deadlines.cpp
         evacuation/evacuation_desk.cpp evacuation/evacuation_desk_orders.cpp evacuation/evacuation_desk_policies.cpp
         evacuation/evacuation_messages.cpp evacuation/evacuation_orders.cpp evacuation/evacuation_view.cpp
         evacuation/evacuation_view_policies.cpp evacuation/grace_admission.cpp evacuation/hook_keeper.cpp
@@ -17,7 +18,7 @@ scout_library(aggregator GRPC
         levels/cpu_profiles.cpp levels/level_labels.cpp levels/placement_admission.cpp
         migrate/move_landings.cpp migrate/target_admission.cpp
         policy/policy_admission.cpp policy/policy_drift.cpp policy/tuned_policies.cpp
-        preflight/crossings.cpp preflight/preflight_checker.cpp preflight/preflight_client.cpp
+        preflight/crossings.cpp preflight/peer_trust.cpp preflight/preflight_checker.cpp preflight/preflight_client.cpp
         preflight/preflight_objects.cpp preflight/preflight_service.cpp preflight/preflight_side.cpp
         pressure/launcher_standings.cpp pressure/pressure_events.cpp pressure/pressure_relief.cpp
         pressure/relief_view.cpp

@@ -18,6 +18,7 @@
 #include "aggregator/evacuation/abandoned_migrations.h"
 #include "aggregator/evacuation/evacuation_orders.h"
 #include "aggregator/evacuation/evacuation_view.h"
+#include "aggregator/evacuation/inherited_deadlines.h"
 #include "aggregator/runtime/live_settings.h"
 #include "aggregator/runtime/stream_sink.h"
 #include "base/async/alarm.h"
@@ -38,6 +39,7 @@ struct EvacuationCounters {
     OrderCounters orders{};               ///< that were carried out or refused
     std::uint64_t facts = 0;              ///< messages
     std::uint64_t foreign = 0;            ///< orders about what is not the agent's
+    std::uint64_t given_up = 0;           ///< EvacuationGivenUp Events
 };
 
 /// The leader's side of moving VMs whose launchers were told to stop (decisions 0013, 0014): tells
@@ -188,6 +190,7 @@ private:
     cluster::EvacuationActs acts_;
     EvacuationOrders orders_;
     AbandonedMigrations abandoned_;
+    InheritedDeadlines inherited_;
     Alarm alarm_;
     Sessions sessions_;
     std::set<SessionId> naming_;  ///< sessions that name any
@@ -201,6 +204,7 @@ private:
     std::string version_;      ///< of KubeVirt, with which it did not
     std::uint64_t facts_ = 0;
     std::uint64_t foreign_ = 0;
+    std::uint64_t given_up_ = 0;
     std::optional<SteadyTime> warned_at_;
 };
 

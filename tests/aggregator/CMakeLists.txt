@@ -7,6 +7,7 @@ scout_test(aggregator GRPC
         agents/profile_bodies_test.cpp agents/reporting_test.cpp
         auth/agent_certificates_test.cpp auth/serving_authority_test.cpp auth/serving_certificates_test.cpp
         levels/level_labels_test.cpp
+        preflight/peer_trust_test.cpp
         pressure/pressure_test.cpp
         query/event_stream_test.cpp query/fleet_service_test.cpp query/placement_test.cpp query/queries_test.cpp
         registry/document_nodes_test.cpp registry/fleet_matrix_test.cpp registry/registry_test.cpp
@@ -36,7 +37,7 @@ scout_test(aggregator_evacuations GRPC
     SOURCES
         fake_api.cpp mover_fixture.cpp
         evacuation/evacuation_desk_test.cpp evacuation/evacuation_orders_test.cpp evacuation/hook_keeper_test.cpp
-        evacuation/move_policies_test.cpp
+        evacuation/inherited_deadlines_test.cpp evacuation/move_policies_test.cpp
         pressure/launcher_standings_test.cpp pressure/pressure_events_test.cpp pressure/pressure_relief_test.cpp
         pressure/relief_recall_test.cpp
     LINK scout::aggregator Boost::json)
