@@ -8,6 +8,7 @@
 #include <boost/json/object.hpp>
 #include <gmock/gmock.h>
 
+#include "kube/kubevirt/stop_hook.h"
 #include "tests/aggregator/mover_fixture.h"
 
 namespace scout::aggregator::evacuation_desk_test {
@@ -337,6 +338,33 @@ TEST_F(EvacuationDeskTest, AgentsAreToldThatKubeVirt16CannotCancelAMark) {
     open(1, "n1");
     ASSERT_TRUE(run_until([this] { return !rules(1).empty(); }));
     EXPECT_TRUE(rules(1).back().no_cancel());
+}
+
+TEST_F(EvacuationDeskTest, AnOldAgentIsToldTheTimeThatTheUnansweredHookLeaves) {
+    json::object container{{"name", "compute"}};
+    container["lifecycle"]
+        .emplace_object()["preStop"]
+        .emplace_object()["exec"]
+        .emplace_object()["command"] =
+        json::array{"/bin/bash", "-c", std::string{kube::stop_hook_marker}};
+    json::object metadata{{"name", "virt-launcher-web-a"},
+                          {"namespace", "shop"},
+                          {"uid", "pod of web"},
+                          {"deletionGracePeriodSeconds", 2}};
+    metadata["labels"] = {{"kubevirt.io", "virt-launcher"},
+                          {"kubevirt.io/created-by", "uid of web"}};
+    json::object spec{{"nodeName", "n1"}, {"terminationGracePeriodSeconds", 60}};
+    spec["containers"].emplace_array().emplace_back(container);
+    api.put("pods", {{"metadata", metadata}, {"spec", spec}});
+    start();
+    open(1, "n1");
+    desk->open(2, "n1", sink, false);
+    name(1);
+    name(2);
+    ASSERT_TRUE(run_until([this] { return !facts(1).empty() && !facts(2).empty(); }));
+    EXPECT_EQ(facts(1).back().pod().grace_seconds(), 60);
+    EXPECT_EQ(facts(2).back().pod().grace_seconds(), 57);
+    EXPECT_EQ(facts(2).back().pod().deletion_grace_seconds(), 1);
 }
 
 TEST_F(EvacuationDeskTest, OfWhatItsOwnerStoppedNobodyIsTold) {
