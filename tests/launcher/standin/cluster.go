@@ -169,8 +169,8 @@ func (c *cluster) live(ctx context.Context, kind schema.GroupVersionResource, ke
 // not there any more, or not changed, is not written.
 func (c *cluster) change(ctx context.Context, as dynamic.Interface, kind schema.GroupVersionResource,
 	key, subresource string, how func(object) bool) error {
-	space, name := split(key)
-	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+	space, _ := split(key)
+	attempt := func() error {
 		one, err := c.live(ctx, kind, key)
 		if err != nil || one == nil || !how(one) {
 			return err
@@ -184,9 +184,15 @@ func (c *cluster) change(ctx context.Context, as dynamic.Interface, kind schema.
 		if apierrors.IsNotFound(err) {
 			err = nil
 		}
-		_ = name
 		return err
+	}
+	// RetryOnConflict returns nil for an attempt that timed out, so keep the attempt's own error.
+	var last error
+	_ = retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		last = attempt()
+		return last
 	})
+	return last
 }
 
 // remove deletes an object of that UID, with this grace if it is not negative.
