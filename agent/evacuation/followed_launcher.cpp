@@ -154,8 +154,12 @@ bool FollowedLauncher::take_dirty_rate_turn(SteadyTime now) {
 }
 
 bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
-    const bool overdue = abortable_ && machine_.state() == EvacuationState::given_up &&
-                         now >= machine_.cancel_at() + own_abort_delay;
+    // A stop that was released for lack of a leader is blocked by a migration all the same.
+    const bool abandoned = machine_.state() == EvacuationState::given_up ||
+                           machine_.why() == migration::EvacuationWhy::leaderless ||
+                           machine_.why() == migration::EvacuationWhy::too_late;
+    const bool overdue = abortable_ && abandoned && now >= machine_.cancel_at() + own_abort_delay &&
+                         now < marked_at_ + outlook_.budget.ends;
     if (observed_ || !(overdue || machine_.blocks_owner_stop()) || now < next_cancel_at_) {
         return false;
     }

@@ -151,6 +151,27 @@ TEST_F(StopHookTest, AbortsAnOverdueMigrationWithoutALeader) {
     EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
 }
 
+TEST_F(StopHookTest, AbortsAnOverdueMigrationAfterALeaderlessRelease) {
+    auto migrating = domain_of("a");
+    migrating.migration.emplace().start = clock.wall();
+    say("p1", migrating);
+    const auto advance = [this](seconds time) {
+        clock.advance(time);
+        evacuations->turn(table());
+    };
+    evacuations->lost_leader();
+    advance(50s);
+    start_hook();
+    advance(0s);
+    advance(15s);
+    ASSERT_EQ(state_of("p1"), "released");
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
+    advance(left() - 1s);
+    EXPECT_THAT(evacuations->to_cancel(), ElementsAre("p1"));
+    advance(60s);
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty()) << "the pod has outlived its stop";
+}
+
 TEST_F(StopHookTest, ALivenessKillIsReleasedAtOnce) {
     a().kubelet_stop = KubeletStop::failed_probe;
     start_hook();
