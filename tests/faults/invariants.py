@@ -138,8 +138,7 @@ def cause_of_delay(stop: Stop, outages) -> str:
 
 def late_shutdowns(stops: list[Stop], outages) -> list[str]:
     """A guest that is not migrated is asked to shut down by the deadline, unless a documented limit applies."""
-    return [f"{stop.vmi} ended as {stop.end or 'nothing'}, and was asked to shut down "
-            f"{stop.shutdown - stop.deadline:.1f} s after its deadline"
+    return [f"{stop.vmi} was not asked to shut down in time, and ended as {stop.end or 'nothing'}"
             for stop in stops if stop.is_late and not (stop.end and cause_of_delay(stop, outages))]
 
 
@@ -169,7 +168,9 @@ def growth(processes: dict[str, list[Sample]]) -> list[str]:
     found = []
     for name, samples in long_lived(processes).items():
         early, late = trend(samples)
-        if late.descriptors > early.descriptors + MAX_NEW_DESCRIPTORS:
+        # A short life may end in a busy spell, so the new minimum must also be above the usual number.
+        usual = statistics.median(each.descriptors for each in samples[:len(samples) // 2])
+        if late.descriptors > max(early.descriptors + MAX_NEW_DESCRIPTORS, usual):
             found.append(f"{name} grew from {early.descriptors} to {late.descriptors} descriptors")
         if late.kib > early.kib + max(MAX_NEW_KIB, MAX_NEW_SHARE * early.kib):
             found.append(f"{name} grew from {early.kib} to {late.kib} KiB")
