@@ -5,15 +5,12 @@ add_test(NAME e2e_manifests
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_manifests PROPERTIES LABELS "e2e" TIMEOUT 180
     SKIP_REGULAR_EXPRESSION "no kubectl: ")
-<<<<<<< HEAD
 add_test(NAME e2e_chart COMMAND Python3::Interpreter -B chart_test.py WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_chart PROPERTIES LABELS "e2e" TIMEOUT 600 SKIP_REGULAR_EXPRESSION "no helm: ")
-=======
 add_test(NAME e2e_alerts
     COMMAND Python3::Interpreter -B alerts_test.py
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_alerts PROPERTIES LABELS "e2e" TIMEOUT 600 SKIP_REGULAR_EXPRESSION "no prometheus: ")
->>>>>>> b6-monitor
 if(NOT (TARGET scoutctl AND TARGET virt-scout-agent AND TARGET virt-scout-aggregator))
     return()
 endif()
@@ -64,12 +61,9 @@ foreach(script fleet kubeconfig_only named_target policies)
 endforeach()
 scout_stories(collect collect)
 scout_stories(doctor doctor)
-<<<<<<< HEAD
 scout_stories(release release)
-=======
 scout_stories(monitoring monitoring)
 set_property(TEST e2e_monitoring APPEND PROPERTY SKIP_REGULAR_EXPRESSION "no prometheus: ")
->>>>>>> b6-monitor
 scout_stories(rehearsal rehearsal OPTIONS RandomClustersTest.test_sample UpgradeTest)
 scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")
 scout_stories(prestop_basics prestop OPTIONS PreStopTest)
