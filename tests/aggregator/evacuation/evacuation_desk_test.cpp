@@ -351,8 +351,7 @@ TEST_F(EvacuationDeskTest, AnOldAgentIsToldTheTimeThatTheUnansweredHookLeaves) {
                           {"namespace", "shop"},
                           {"uid", "pod of web"},
                           {"deletionGracePeriodSeconds", 2}};
-    metadata["labels"] = {{"kubevirt.io", "virt-launcher"},
-                          {"kubevirt.io/created-by", "uid of web"}};
+    metadata["labels"] = {{"kubevirt.io", "virt-launcher"}, {"kubevirt.io/created-by", "vmi web"}};
     json::object spec{{"nodeName", "n1"}, {"terminationGracePeriodSeconds", 60}};
     spec["containers"].emplace_array().emplace_back(container);
     api.put("pods", {{"metadata", metadata}, {"spec", spec}});
