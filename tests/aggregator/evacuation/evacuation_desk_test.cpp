@@ -352,6 +352,7 @@ TEST_F(EvacuationDeskTest, AnOldAgentIsToldTheTimeThatTheUnansweredHookLeaves) {
                           {"uid", "pod of web"},
                           {"deletionGracePeriodSeconds", 2}};
     metadata["labels"] = {{"kubevirt.io", "virt-launcher"}, {"kubevirt.io/created-by", "vmi web"}};
+    metadata["annotations"].emplace_object()["kubevirt.io/domain"] = "web";
     json::object spec{{"nodeName", "n1"}, {"terminationGracePeriodSeconds", 60}};
     spec["containers"].emplace_array().emplace_back(container);
     api.put("pods", {{"metadata", metadata}, {"spec", spec}});
