@@ -10,7 +10,7 @@ readonly build_packages=(
     prometheus-cpp-dev libsystemd-dev libvirt-dev libssl-dev zlib1g-dev libyaml-dev libarchive-dev
 )
 
-# Libraries of the programs where they are not built (daemonset/Containerfile); libvirt and libarchive are loaded on demand.
+# Libraries of the programs where they are not built (packaging/); libvirt and libarchive are loaded on demand.
 # shellcheck disable=SC2034
 readonly runtime_packages=(
     libboost-container1.81.0
@@ -37,7 +37,7 @@ readonly nodes_packages=(mmdebstrap buildah e2fsprogs iproute2 util-linux procps
 readonly test_packages=(
     libgtest-dev libgmock-dev openssl dbus-daemon iperf3 iputils-ping "${lab_packages[@]}"
     libclang-rt-19-dev llvm-19 clang-tidy-19 clang-format-19 shellcheck python3-venv python3-yaml
-    chromium chromium-driver python3-selenium
+    chromium chromium-driver python3-selenium python3-grpcio python3-protobuf
 )
 readonly full_packages=(libclang-19-dev llvm-19-dev)
 
