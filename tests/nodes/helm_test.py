@@ -13,7 +13,7 @@ import unittest
 import node
 import options
 import sandbox
-from cache import run, say
+from cache import ROOT, run, say
 from real_cluster import KUBEVIRT, SPACE, RealCluster, is_ready
 from sandbox import until
 from scene import Scene
@@ -32,6 +32,14 @@ def configure_kubelets():
     node.KUBELET["shutdownGracePeriodByPodPriority"] = [
         {"priority": priority, "shutdownGracePeriodSeconds": seconds}
         for priority, seconds in ((0, 300), (1_000_000_000, 20), (2_000_000_000, 10))]
+
+
+def label_nodes(cluster):
+    """Without the labels of KubeVirt's node labeller, a node gets no level."""
+    labels = json.loads(run(cluster.bin / "scoutctl", "labels", ROOT / "tests/data/mixed/labeller", "-o", "json"))["labels"]
+    for each in cluster.nodes:
+        cluster.api.merge(f"/api/v1/nodes/{each.name}", {"metadata": {"labels": {
+            **labels, "machine-type.node.kubevirt.io/q35": "true"}}})
 
 
 def only(folder, pattern):
@@ -66,6 +74,9 @@ class HelmTest(unittest.TestCase):
         self.expect_eventually(self.findings, [])
         say(f"scoutctl doctor had no finding {time.monotonic() - begun:.0f} s after helm install began")
         say(run(self.cluster.bin / "scoutctl", "doctor"))
+        self.expect_eventually(lambda: [
+            (LEVEL in each["metadata"]["labels"], "virt-scout.io/cpu-profile" in each["metadata"]["annotations"])
+            for each in self.api.get("/api/v1/nodes")["items"]], [(True, True)] * 2)
 
     def upgrade(self):
         """KubeVirt has no gate Plugins here, so a node without an agent would lose its VM after 3 s."""
@@ -124,9 +135,6 @@ class HelmTest(unittest.TestCase):
         self.api.make(POLICIES, self.policy("tuned", labels={"virt-scout.io/tune": "true"},
                                             annotations={"virt-scout.io/expires": "2999-01-01T00:00:00Z"}))
         until("the leader has created its Plugin", lambda: self.api.get(PLUGIN))
-        until("the leader has labelled and annotated the nodes", lambda: all(
-            LEVEL in each["metadata"]["labels"] and "virt-scout.io/cpu-profile" in each["metadata"]["annotations"]
-            for each in self.api.get("/api/v1/nodes")["items"]))
         begun = time.monotonic()
         run("helm", "uninstall", "virt-scout", *RELEASE)
         say(f"helm uninstall returned after {time.monotonic() - begun:.0f} s")
@@ -201,6 +209,7 @@ def main():
     cluster.import_image(image)
     run("tar", "-xzf", cli, "-C", cluster.state)
     cluster.bin = cluster.state / cli.name.removesuffix(".tar.gz") / "bin"
+    label_nodes(cluster)
     say(f"helm {run('helm', 'version', '--short').strip()}")
     HelmTest.maxDiff = None
     unittest.main(argv=sys.argv[:1], verbosity=2)
