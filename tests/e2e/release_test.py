@@ -176,6 +176,18 @@ class ReleaseTest(ClusterTest):
         self.assertEqual(done["nodes"], ["n1"])
         self.assertRegex("".join(done["errors"]), "^failed to list plugins.*forbidden")
 
+    def test_6_a_release_in_kube_system_takes_over_the_namespace_and_upgrades(self):
+        self.until(lambda: "virt-scout" not in self.kubectl("get", "crd", "-o", "name"))
+        self.kubectl("apply", "-k", ROOT / "daemonset/base")
+        self.shell(f"helm show crds {self.chart.name} | kubectl apply --server-side --force-conflicts -f -")
+        release = f"scout {self.chart.name} -n kube-system"
+        if self.shell("helm version --short").startswith("v4"):
+            release += " --force-conflicts"
+        self.shell(f"helm install {release} --take-ownership")
+        self.shell(f"helm upgrade {release} --reset-then-reuse-values --set image.tag=next")
+        self.assertIn("virt-scout:next", self.kubectl("get", "daemonset", "-n", SPACE, "-o", "wide"))
+        self.assertEqual(self.api.get(f"/api/v1/namespaces/{SPACE}")["metadata"]["annotations"]["meta.helm.sh/release-name"], "scout")
+
 
 if __name__ == "__main__":
     run_stories(__doc__, missing="" if HELMS else "Helm is not there (tools/lib/helm.sh)")

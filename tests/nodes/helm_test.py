@@ -89,6 +89,7 @@ class HelmTest(unittest.TestCase):
         image = self.cluster.stored_name(f"virt-scout:{self.version}")
         for each in self.cluster.nodes:
             each.run("ctr", "-n", "k8s.io", "images", "tag", image, f"{image}-next")
+        run("kubectl", "apply", "--server-side", "--force-conflicts", "-f", "-", input=run("helm", "show", "crds", self.chart))
         old = {pod["metadata"]["name"] for pod in self.cluster.pods(SPACE)}
         agent = self.cluster.agent_on(scene.node)["metadata"]["name"]
         lease = self.api.get(f"/apis/coordination.k8s.io/v1/namespaces/{SPACE}/leases/virt-scout-aggregator")
@@ -98,7 +99,7 @@ class HelmTest(unittest.TestCase):
         scene.node.relieve()
         begun = time.monotonic()
         helm = sandbox.spawn(self.cluster.state / "upgrade.log", "helm", "upgrade", "virt-scout", self.chart, *RELEASE,
-                             "--wait", "--reuse-values", "--set", f"image.tag={self.version}-next")
+                             "--wait", "--reset-then-reuse-values", "--set", f"image.tag={self.version}-next")
         self.stop_launchers({"leader-stops": lambda: self.state_of(leader) != "running",
                              "agent-stops": lambda: self.state_of(agent) != "running",
                              "agent-gone": lambda: self.state_of(agent) == "gone"})
