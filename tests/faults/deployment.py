@@ -164,8 +164,11 @@ class Deployment(ClusterTest):
         try:
             plugin = cls.api.get(PLUGIN)
             pages = {name: cls.fetch(name, "/readyz") for name in cls.commands}
+            connected = all("\nvirt_scout_agent_aggregator_connected 1" in cls.fetch(node, "/metrics")
+                            for node in cls.nodes)
         except OUTAGE:
             return False
         covered = "Plugins" not in cls.gates or (plugin is not None and not any(
             f'"{node}"' in plugin["spec"]["nodeHooks"][0]["condition"] for node in cls.nodes))
-        return covered and all("VMs are migrated when" in pages[node] for node in cls.nodes)
+        return (covered and connected and not any(cls.failed_probes.values())
+                and all("VMs are migrated when" in pages[node] for node in cls.nodes))
