@@ -28,6 +28,8 @@ constexpr std::chrono::seconds rate_within{7};
 constexpr std::chrono::seconds cancel_interval{3};
 /// The leader's cancellation comes first, because it also clears the evacuation mark.
 constexpr std::chrono::seconds own_abort_delay{1};
+/// How long the deadline of a previous agent's stop stays open. A new leader takes up to 20 s.
+constexpr std::chrono::seconds grace_periods_timeout{25};
 constexpr std::uint64_t kib = 1024;
 constexpr std::uint64_t mib = std::uint64_t{1} << 20U;
 /// No guest has, or writes, more; products of what a launcher says stay in range.
@@ -97,6 +99,8 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
     }
     if (made.asked_before) {
         machine_.was_asked_before();
+        grace_allowance_ =
+            std::chrono::ceil<std::chrono::seconds>(now - marked_at_) + grace_periods_timeout;
     }
     keep(domain);
     look_ahead(now);
@@ -158,7 +162,9 @@ bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
     const bool abandoned = machine_.state() == EvacuationState::given_up ||
                            machine_.why() == migration::EvacuationWhy::leaderless ||
                            machine_.why() == migration::EvacuationWhy::too_late;
-    const bool overdue = abortable_ && abandoned && now >= machine_.cancel_at() + own_abort_delay &&
+    // Without the pod's grace periods the deadline is a guess, and the migration may have time.
+    const bool overdue = abortable_ && abandoned && has_leader_facts() &&
+                         now >= machine_.cancel_at() + own_abort_delay &&
                          now < marked_at_ + outlook_.budget.ends;
     if (observed_ || !(overdue || machine_.blocks_owner_stop()) || now < next_cancel_at_) {
         return false;
@@ -262,6 +268,9 @@ std::optional<migration::EvacuationOrder> FollowedLauncher::next(SteadyTime now)
 }
 
 void FollowedLauncher::look_ahead(SteadyTime now) {
+    if (has_leader_facts() || now - followed_since_ >= grace_periods_timeout) {
+        grace_allowance_ = {};
+    }
     const bool queued = outlook_.queued_in_time;
     outlook_ = migration::outlook_of(subject(now), assumed_);
     outlook_.queued_in_time = queued;
@@ -316,7 +325,7 @@ std::optional<std::chrono::seconds> FollowedLauncher::kubelet_grace(SteadyTime n
 std::chrono::seconds FollowedLauncher::pod_grace() const noexcept {
     const auto stock =
         domain_grace_.value_or(migration::StopTimes{}.vmi_grace) + migration::pod_patience;
-    return pod_ ? pod_->grace.value_or(stock) : stock;
+    return pod_ ? pod_->grace.value_or(stock) : stock + grace_allowance_;
 }
 
 std::chrono::seconds FollowedLauncher::launcher_grace() const noexcept {
@@ -324,7 +333,7 @@ std::chrono::seconds FollowedLauncher::launcher_grace() const noexcept {
     const auto stock =
         domain_grace_.value_or(vmi_grace_.value_or(migration::StopTimes{}.vmi_grace)) +
         migration::launcher_patience;
-    return pod_ ? pod_->launcher_grace.value_or(stock) : stock;
+    return pod_ ? pod_->launcher_grace.value_or(stock) : stock + grace_allowance_;
 }
 
 std::optional<std::chrono::milliseconds> FollowedLauncher::take_abort() {

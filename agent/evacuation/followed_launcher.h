@@ -119,6 +119,8 @@ public:
     SteadyTime measure_at{};  ///< its launcher is asked for numbers then
 
 private:
+    /// The leader reports the pod's grace periods before it answers any order.
+    [[nodiscard]] bool has_leader_facts() const noexcept { return pod_ || vmi_told_; }
     [[nodiscard]] migration::MoveSubject subject(SteadyTime now) const;
     [[nodiscard]] migration::StopTimes times(SteadyTime now) const;
     [[nodiscard]] std::optional<std::chrono::seconds> kubelet_grace(SteadyTime now) const;
@@ -171,6 +173,9 @@ private:
     bool vmi_told_ = false;
     bool liveness_kill_ = false;  ///< its leader read so
     std::optional<ToldPod> pod_;
+    /// Added to KubeVirt's default grace periods for a stop that began under the previous agent,
+    /// until the leader reports the pod's own. The defaults may have run out long before those do.
+    std::chrono::seconds grace_allowance_{0};
     bool deleted_first_ = false;  ///< its pod by the API, before or as it was told to stop
     migration::MigrationSettings numbers_;
     std::optional<std::chrono::milliseconds> downtime_;

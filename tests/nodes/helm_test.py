@@ -85,6 +85,9 @@ class HelmTest(unittest.TestCase):
         scene.add_vm("evicted", grace=240, move_seconds=45)
         for name in ("leader-stops", "agent-stops", "agent-gone"):
             scene.add_vm(name, grace=240, resources={"requests": {"memory": "256Mi"}})
+        # Its own grace period has run out by the time of the upgrade, but the extended one has not.
+        scene.add_vm("extended", grace=10, move_seconds=90, resources={"requests": {"memory": "256Mi"}},
+                     annotations={"virt-scout.io/launcher-grace-seconds": "300"})
         scene.await_protection(*scene.launchers)
         image = self.cluster.stored_name(f"virt-scout:{self.version}")
         for each in self.cluster.nodes:
@@ -95,6 +98,8 @@ class HelmTest(unittest.TestCase):
         lease = self.api.get(f"/apis/coordination.k8s.io/v1/namespaces/{SPACE}/leases/virt-scout-aggregator")
         leader = lease["spec"]["holderIdentity"].rsplit("_", 1)[0]
 
+        self.api.call("DELETE", f"/api/v1/namespaces/shop/pods/{scene.launchers['extended']['name']}")
+        time.sleep(30)
         until("the kubelet evicts", lambda: scene.pass_soft_memory() or scene.pod_events("evicted", "Evicted"))
         scene.node.relieve()
         begun = time.monotonic()

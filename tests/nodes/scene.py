@@ -34,12 +34,14 @@ class Scene:
         self.launchers = {}  # the first pod of each VM
         cluster.make_namespace(space)
 
-    def add_vm(self, name, strategy="LiveMigrate", migratable=True, grace=90, resources=None, share=None, spec=None, **notes):
+    def add_vm(self, name, strategy="LiveMigrate", migratable=True, grace=90, resources=None, share=None, spec=None,
+               annotations=None, **notes):
         """Keyword arguments beyond these are the stand-in's annotations."""
         condition = {"status": "True"} if migratable else {"status": "False", "reason": "DisksNotLiveMigratable"}
         self.api.make(self.vmis, {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
-            "metadata": {"name": name, "annotations": {NOTE + key.replace("_", "-"): str(value) for key, value in notes.items()}},
+            "metadata": {"name": name, "annotations": {
+                **(annotations or {}), **{NOTE + key.replace("_", "-"): str(value) for key, value in notes.items()}}},
             "spec": {"evictionStrategy": strategy, "terminationGracePeriodSeconds": grace, **(spec or {}), "domain": {
                 "devices": {"filesystems": [{"name": share, "virtiofs": {}}]} if share else {},
                 "memory": {"guest": "64Mi"}, "resources": {"requests": {"memory": "64Mi"}, **(resources or {})}}},

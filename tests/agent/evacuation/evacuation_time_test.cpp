@@ -313,6 +313,7 @@ TEST_F(EvacuationTimeTest, MarkThatNoAgentSawCountsFromWhenOneWasThere) {
         say("p1", marked("a"));
         say("p2", domain_of("b"));
         turn();
+        tell("a");
         EXPECT_EQ(left("p1"), seconds);
         say("p2", marked("b"));
         turn();

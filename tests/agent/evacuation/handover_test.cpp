@@ -32,6 +32,25 @@ protected:
         return allowed("a") == false;
     }
 
+    /// The next agent finds a stop that began 100 s ago. KubeVirt's default grace period is 45 s.
+    void inherit_old_stop() {
+        hear_rules();
+        const auto handover = evacuations->handover().value_or(Handover{});
+        start_agent();
+        evacuations->remember({.marks = {{"p1", clock.steady() - 100s}}});
+        evacuations->take(handover);
+        vm("a");
+        auto domain = marked("a");
+        domain.migration.emplace().start = clock.wall();
+        say("p1", domain);
+        turn();
+    }
+    void report_grace(std::chrono::seconds launcher) {
+        const ToldPod pod{.grace = launcher + 15s, .launcher_grace = launcher};
+        evacuations->take(EvacuationFacts{.vmi_uid = "uid-a", .pod = pod});
+        turn();
+    }
+
     scout::test::TemporaryFolder folder;
     std::filesystem::path file = folder.path() / "handover";
 };
@@ -58,6 +77,32 @@ TEST_F(HandoverTest, TheNextAgentHoldsStopsBeforeItReachesALeader) {
     EXPECT_EQ(handover->rules.escalation, migration::Escalation::post_copy);
     EXPECT_FALSE(std::filesystem::exists(file));
     EXPECT_TRUE(holds_new_stop());
+}
+
+TEST_F(HandoverTest, TheNextAgentKeepsAnExtendedGracePeriod) {
+    inherit_old_stop();
+    pass(20s);
+    EXPECT_EQ(allowed("a"), false);
+    EXPECT_TRUE(evacuations->to_cancel().empty());
+
+    report_grace(300s);
+
+    EXPECT_EQ(allowed("a"), false);
+    EXPECT_EQ(evacuations->followed().at("p1").machine().stop_by(), clock.steady() + 170s);
+}
+
+TEST_F(HandoverTest, AnInheritedStopEndsOnceItIsKnownToBeOverdue) {
+    inherit_old_stop();
+    report_grace(45s);
+    EXPECT_EQ(allowed("a"), true);
+}
+
+TEST_F(HandoverTest, AnInheritedStopDoesNotWaitLongForALeader) {
+    inherit_old_stop();
+    pass(25s);
+    turn();
+    EXPECT_EQ(allowed("a"), true);
+    EXPECT_TRUE(evacuations->to_cancel().empty()) << "the migration may still have time";
 }
 
 TEST_F(HandoverTest, OnlyModeActIsHandedOver) {

@@ -167,6 +167,8 @@ TEST_F(StopHookTest, AbortsAnOverdueMigrationAfterALeaderlessRelease) {
     ASSERT_EQ(state_of("p1"), "released");
     EXPECT_THAT(evacuations->to_cancel(), IsEmpty());
     advance(left() - 1s);
+    EXPECT_THAT(evacuations->to_cancel(), IsEmpty()) << "the pod may have a longer grace period";
+    evacuations->take(EvacuationFacts{.vmi_uid = "uid-a", .pod = ToldPod{.grace = 60s}});
     EXPECT_THAT(evacuations->to_cancel(), ElementsAre("p1"));
     advance(60s);
     EXPECT_THAT(evacuations->to_cancel(), IsEmpty()) << "the pod has outlived its stop";
