@@ -137,6 +137,7 @@ void AbandonedMigrations::report(const cluster::EvacuationSubject& subject) {
     if (found == entries_.end() || std::exchange(found->second.reported, true)) {
         return;
     }
+    ++given_up_;
     spdlog::warn("cancelling a migration whose agent is gone vmi={} node={}",
                  log_value(subject.space + "/" + subject.vmi), log_value(subject.node));
     parts_.events.record(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
@@ -40,6 +41,8 @@ public:
     [[nodiscard]] bool is_covered(std::string_view vmi_uid) const {
         return entries_.contains(vmi_uid) || parts_.has_agent(vmi_uid);
     }
+    /// How many EvacuationGivenUp Events were recorded here.
+    [[nodiscard]] std::uint64_t given_up() const noexcept { return given_up_; }
     /// Starts the cancellations that are due. Call it about once a second.
     void poll();
     [[nodiscard]] Task<> stop() { return scope_.close(); }
@@ -62,6 +65,7 @@ private:
 
     Parts parts_;
     std::map<std::string, Entry, std::less<>> entries_;  ///< by VMI UID
+    std::uint64_t given_up_ = 0;
     TaskScope scope_;
 };
 

@@ -414,7 +414,7 @@ EvacuationCounters EvacuationDesk::counters() const {
     counters.orders = orders_.counters();
     counters.facts = facts_;
     counters.foreign = foreign_;
-    counters.given_up = given_up_;
+    counters.given_up = given_up_ + abandoned_.given_up();
     return counters;
 }
 

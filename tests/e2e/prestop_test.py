@@ -5,8 +5,10 @@
 usage: prestop_test.py BIN LAUNCHERS BED [unittest options]
 """
 
+import re
 import signal
 import socket
+import urllib.request
 from typing import ClassVar
 
 from cluster import vmis
@@ -101,10 +103,16 @@ class PreStopTest(PreStopStory):
         self.delete_pod()
         self.event("vm", "move-started")
         self.wait_for_state("vm", "moving")
+        before = self.given_up()
         self.stop("n1", signal.SIGKILL)
         self.addCleanup(self.start_agent, "n1")
         self.expect_clean_shutdown()
         self.until(lambda: any("is gone" in note for note in self.event_notes("EvacuationGivenUp")))
+        self.until(lambda: self.given_up() == before + 1)
+
+    def given_up(self):
+        with urllib.request.urlopen(f"http://{self.address_of(self.leader(), 'http')}/metrics", timeout=30) as answer:
+            return int(re.search(r"^virt_scout_evacuations_given_up_total (\d+)", answer.read().decode(), re.MULTILINE)[1])
 
     def test_06_observe_mode_adds_no_hook_and_reports(self):
         generation = self.api.merge(CONFIG, {"spec": {"evacuation": {"mode": "observe"}}})["metadata"]["generation"]
