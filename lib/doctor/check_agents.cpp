@@ -78,6 +78,24 @@ Finding agent_not_ready(const Installation& installation, const std::string& nod
             .fix = std::move(fix)};
 }
 
+/// During a rollout, the old agent keeps running while the new one cannot start.
+void check_replacement_pods(const Installation& installation, Check& check) {
+    const auto serving = agent_pods(installation);
+    for (const auto* pod : installation.pods(agent_name)) {
+        const auto node = node_of_agent(*pod);
+        if (is_ready(*pod) || !is_ready(*serving.at(node)) ||
+            !text(*pod, "/metadata/deletionTimestamp").empty()) {
+            continue;
+        }
+        auto finding = agent_not_ready(installation, node, *pod);
+        finding.code = "agent-replacement-not-ready";
+        finding.status = Severity::warning;
+        finding.message =
+            "The agents' rollout waits for new pods that are not ready. The old agents still run.";
+        check.add(std::move(finding));
+    }
+}
+
 Finding agent_missing(const Installation& installation, const std::string& node) {
     Fix fix{.text = "The DaemonSet's Events and node affinity show why it creates no pod.",
             .commands = {installation.kubectl(fmt::format("describe daemonset {}", agent_name))}};
@@ -223,6 +241,7 @@ void check_agents(const Installation& installation, Check& check) {
             check.add(agent_missing(installation, name));
         }
     }
+    check_replacement_pods(installation, check);
     if (has_nodes && installation.vm_nodes.empty()) {
         check.add({.code = "no-vm-nodes",
                    .status = Severity::warning,

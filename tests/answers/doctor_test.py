@@ -312,6 +312,14 @@ class DoctorTest(AnswerTest):
         set_condition(pod, "PodScheduled", False, 60, message="Insufficient memory")
         self.assertEqual(self.expect(1, "agent-pending")["details"], ["n2: not scheduled: Insufficient memory"])
 
+    def test_a_new_agent_that_cannot_start_beside_the_old_one(self):
+        pod = copy.deepcopy(self.cluster.get("Pod", f"{AGENT}-n2"))
+        pod["metadata"].update(name=f"{AGENT}-new", uid="new")
+        set_condition(pod, "Ready", False, 60)
+        pod["status"]["containerStatuses"] = [{"name": "agent", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]
+        self.cluster.objects.append(pod)
+        self.assertEqual(self.expect(0, "agent-replacement-not-ready")["details"], ["n2: CrashLoopBackOff"])
+
     def test_what_agents_report(self):
         report = self.cluster.reports["n2"]
         healthy = dict(report)
