@@ -135,6 +135,8 @@ class ChartTest(unittest.TestCase):
         for settings, error in (("evacuation.mode=true", "mode"), ("evacuation.mode=Act", "mode"),
                                 ("distribution=rancher", "distribution"), ("distrobution=k3s", "distrobution"),
                                 ("kubelet.rootDir=kubelet", "rootDir"), ("image.digest=abc", "digest"),
+                                ("image.repository=localhost:5000/scout:0.7.0", "repository"), ("kubelet=null", "kubelet"),
+                                ("agent.resources.limit.memory=1Gi", "limit"),
                                 ("scoutConfig.create=false,evacuation.mode=act", "your own ScoutConfig"),
                                 ("scoutConfig.spec.evacuation.mode=act", "set evacuation.mode instead")):
             with self.subTest(settings):
