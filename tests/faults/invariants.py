@@ -149,15 +149,15 @@ class Sample:
 
 
 def trend(samples: list[Sample]) -> tuple[Sample, Sample]:
-    """A process's usage in the second and in the last quarter of its life.
+    """A process's usage in the first half and in the last quarter of its life, as medians.
 
-    Descriptors come and go with VMs and connections, so their minimum counts. For memory it is the median.
+    An outage closes connections for a while, so the earlier number of descriptors is the upper quartile instead.
+    The earlier memory leaves out the first quarter, in which caches fill.
     """
     quarter = len(samples) // 4
-    early, late = (Sample(min(each.descriptors for each in part),
-                          statistics.median_low(each.kib for each in part))
-                   for part in (samples[quarter:2 * quarter], samples[-quarter:]))
-    return early, late
+    descriptors, kib = [each.descriptors for each in samples], [each.kib for each in samples]
+    early = Sample(sorted(descriptors[:2 * quarter])[3 * quarter // 2], statistics.median_low(kib[quarter:2 * quarter]))
+    return early, Sample(statistics.median_low(descriptors[-quarter:]), statistics.median_low(kib[-quarter:]))
 
 
 def long_lived(processes: dict[str, list[Sample]]) -> dict[str, list[Sample]]:
@@ -168,9 +168,7 @@ def growth(processes: dict[str, list[Sample]]) -> list[str]:
     found = []
     for name, samples in long_lived(processes).items():
         early, late = trend(samples)
-        # A short life may end in a busy spell, so the new minimum must also be above the usual number.
-        usual = statistics.median(each.descriptors for each in samples[:len(samples) // 2])
-        if late.descriptors > max(early.descriptors + MAX_NEW_DESCRIPTORS, usual):
+        if late.descriptors > early.descriptors + MAX_NEW_DESCRIPTORS:
             found.append(f"{name} grew from {early.descriptors} to {late.descriptors} descriptors")
         if late.kib > early.kib + max(MAX_NEW_KIB, MAX_NEW_SHARE * early.kib):
             found.append(f"{name} grew from {early.kib} to {late.kib} KiB")

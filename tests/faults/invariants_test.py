@@ -118,6 +118,9 @@ class GrowthTest(unittest.TestCase):
     def test_warming_up_and_bursts_are_no_growth(self):
         self.assertEqual(self.check(lambda at: 20 + at % 30, lambda at: 100 * min(at, 100) + 9000 * (at % 9 == 0)), [])
 
+    def test_connections_that_return_after_an_outage_are_no_growth(self):
+        self.assertEqual(self.check(lambda at: 22 if 100 < at < 300 else 34, lambda _: 9000), [])
+
     def test_leaks(self):
         self.assertRegex(*self.check(lambda at: 20 + at // 40, lambda _: 9000), "descriptors")
         self.assertRegex(*self.check(lambda _: 20, lambda at: 9000 + 5 * at), "KiB")
