@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "migration/evacuation/move_queue.h"
 
@@ -129,16 +130,25 @@ std::vector<bool> queued_in_time(const std::vector<MoveCandidate>& candidates, u
     std::vector<QueuedMove> queue;
     std::vector<std::size_t> places;
     MoveSlots free{.at_once = slots};
+    unsigned running = 0;
     for (std::size_t i = 0; i < candidates.size(); ++i) {
         const auto& one = candidates[i];
         if (one.running) {
             free.running += one.duration;
+            ++running;
         } else if (one.wanted) {
             queue.push_back({.duration = one.duration, .left = one.left, .held = one.begun});
             places.push_back(i);
         }
     }
-    const auto fits = moves_that_fit(queue, free);
+    auto fits = moves_that_fit(queue, free);
+    if (running > 0 && running < slots) {
+        // A running migration blocks only its own slot, however long it takes.
+        auto beside = moves_that_fit(queue, {.at_once = slots - running});
+        if (std::ranges::count(beside, true) > std::ranges::count(fits, true)) {
+            fits = std::move(beside);
+        }
+    }
     for (std::size_t i = 0; i < places.size(); ++i) {
         in_time[places[i]] = fits[i];
     }

@@ -255,6 +255,14 @@ TEST(EvacuationOutlookTest, WhatIsNotWantedTakesNoPlaceAndWhatRunsTakesItsRest) 
     EXPECT_THAT(queued_in_time({running, wanted}, 1), ElementsAre(true, true));
 }
 
+TEST(EvacuationOutlookTest, ALongMigrationDoesNotBlockAFreeSlot) {
+    const MoveCandidate slow{.duration = 200s, .left = 280s, .begun = true, .running = true};
+    const MoveCandidate quick{.duration = 20s, .left = 32s};
+    EXPECT_THAT(queued_in_time({slow, quick}, 2), ElementsAre(true, true));
+    EXPECT_THAT(queued_in_time({slow, quick, quick}, 2), ElementsAre(true, true, false));
+    EXPECT_THAT(queued_in_time({slow, slow, quick}, 2), ElementsAre(true, true, false));
+}
+
 TEST(EvacuationOutlookTest, WhatIsBegunStays) {
     const auto begun = MoveCandidate{.duration = 30s, .left = 32s, .begun = true};
     const auto shorter = MoveCandidate{.duration = 10s, .left = 32s};
