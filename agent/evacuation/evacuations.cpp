@@ -26,6 +26,8 @@ constexpr auto longest_unseen = agent_silence_limit + std::chrono::seconds{5};
 constexpr std::chrono::seconds finding{15};
 /// A launcher shows SIGTERM well within this time after its preStop hook ends.
 constexpr std::chrono::seconds sigterm_timeout{5};
+/// An evacuation gets a turn every second, so a longer gap means that the agent was paused.
+constexpr std::chrono::seconds max_turn_gap{5};
 
 /// Null: the launcher is gone, or has none.
 const launcher::Domain* domain_of(const launcher::LauncherTable& launchers,
@@ -240,9 +242,15 @@ void Evacuations::tell_node_ends() {
 
 /// The next migrations of this node are cancelled that much earlier.
 void Evacuations::learn_aborts(SteadyTime now) {
+    if (now - std::exchange(last_turn_, now) > max_turn_gap || !there_) {
+        interrupted_at_ = now;
+    }
     for (auto& [pod, each] : followed_) {
         if (const auto took = each.take_abort()) {
-            aborts_.add(*took, now);
+            // An outage would count as a slow hypervisor, and cost the next VMs their time.
+            if (interrupted_at_ <= now - *took) {
+                aborts_.add(*took, now);
+            }
             metrics_.aborted(*took);
             spdlog::info("migration aborted vmi_uid={} pod={} ms={} slowest_ms={}",
                          log_value(each.vmi_uid()), log_value(pod), took->count(),

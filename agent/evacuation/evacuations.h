@@ -176,6 +176,8 @@ private:
     std::set<std::string, std::less<>> disowned_;  ///< pods that spoke for VMIs of others
     EvacuationOrders orders_;
     migration::AbortTimes aborts_;
+    SteadyTime last_turn_;
+    SteadyTime interrupted_at_;  ///< when the agent last had no leader, or woke from a pause
     RunningStopHooks stop_hooks_;
     MarkTimes hook_seen_at_;  ///< when each pod's preStop hook was last seen running
     MarkTimes marks_;

@@ -135,5 +135,36 @@ TEST_F(EvacuationsAbortTest, TheNextOneOfTheNodeIsCancelledEarlier) {
     EXPECT_EQ(cancelled_after("c"), 32) << "what was slow then need not be now";
 }
 
+TEST_F(EvacuationsAbortTest, AnAbortWhileTheAgentIsPausedDoesNotShortenTheNextMigration) {
+    hear_rules();
+    move("a");
+    EXPECT_EQ(cancelled_after("a"), 32);
+    pass(8s);
+    say("p-a", aborted("a"));
+    settle();
+    say("p-a", std::nullopt);
+
+    move("b");
+    EXPECT_EQ(cancelled_after("b"), 32);
+}
+
+TEST_F(EvacuationsAbortTest, AnAbortWithoutALeaderDoesNotShortenTheNextMigration) {
+    hear_rules();
+    move("a");
+    EXPECT_EQ(cancelled_after("a"), 32);
+    evacuations->lost_leader();
+    turn();
+    pass(1s);
+    turn();
+    hear_rules();
+    live(7s);
+    say("p-a", aborted("a"));
+    settle();
+    say("p-a", std::nullopt);
+
+    move("b");
+    EXPECT_EQ(cancelled_after("b"), 32);
+}
+
 }  // namespace
 }  // namespace scout::agent::evacuations_abort_test
