@@ -23,11 +23,11 @@ SharedText TextPool::get(std::string_view text) {
     if (texts_.size() >= sweep_at_) {
         sweep();
     }
-    return *texts_.emplace(text).first;
+    return *texts_.insert(SharedText{text}).first;
 }
 
 void TextPool::sweep() {
-    std::erase_if(texts_, [](const SharedText& text) { return !text.is_shared(); });
+    boost::unordered::erase_if(texts_, [](const SharedText& text) { return !text.is_shared(); });
     sweep_at_ = std::max(least_sweep, texts_.size() * 2);
 }
 
