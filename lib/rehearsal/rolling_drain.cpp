@@ -12,7 +12,6 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
 #include "cluster/policy/migration_numbers.h"
-#include "migration/labels/labels.h"
 #include "rehearsal/blockers.h"
 #include "rehearsal/state.h"
 
@@ -157,18 +156,12 @@ private:
     /// Finds what may keep a pod on its present node even if it has somewhere to go.
     void check_departure(std::size_t index) {
         const auto& one = workload(index);
-        if (state_.node_of(index) != one.home) {
+        if (one.migrates() || state_.node_of(index) != one.home) {
             return;
         }
         const auto& node = model_.objects().nodes[one.home];
         const auto* ready = kube::find_condition(node.conditions, "Ready");
-        if (one.migrates()) {
-            if (node.labels.find(migration::label::schedulable) == "false") {
-                doubt(one, fmt::format("virt-handler on {} may be down: the node has "
-                                       "kubevirt.io/schedulable=false",
-                                       node.meta.name));
-            }
-        } else if (ready != nullptr && ready->status != "True") {
+        if (ready != nullptr && ready->status != "True") {
             doubt(one, fmt::format("node {} is not ready, so the pod may never finish terminating",
                                    node.meta.name));
         } else if (one.pod->deleting) {

@@ -286,6 +286,15 @@ class UnknownTest(TwoNodes):
         self.assertEqual(self.drain()["verdict"], "unknown")
         self.assertEqual(self.ask("where", "--all")["vms"][0]["unknown"], 1)
 
+    def test_a_source_whose_virt_handler_may_be_down(self):
+        self.source["metadata"]["labels"]["kubevirt.io/schedulable"] = "false"
+        self.expect_no_prediction()
+        node = self.node(exit_code=3)
+        self.assertEqual(node["verdict"], "unknown")
+        self.assertIn("kubevirt.io/schedulable=false", node["reasons"][0]["text"])
+        self.assertEqual(self.drain()["verdict"], "unknown")
+        self.assertEqual(self.ask("where", "--all")["vms"][0]["unknown"], 1)
+
     def test_a_source_that_is_not_in_the_dump(self):
         self.objects.remove(self.source)
         self.expect_no_prediction()

@@ -93,6 +93,11 @@ void check_source(const kube::Vmi& vmi, const kube::LauncherPod* launcher, const
             {Effect::doubt, "source-not-ready",
              "the VM's node " + node.meta.name +
                  " is not ready: it is not known whether the VM and virt-handler still run there"});
+    } else if (node.labels.find(migration::label::schedulable) == "false") {
+        // KubeVirt sets this when virt-handler stops, or when its heartbeat is overdue.
+        out.push_back({Effect::doubt, "source-handler",
+                       "virt-handler on " + node.meta.name +
+                           " may be down: the node has kubevirt.io/schedulable=false"});
     }
 }
 
