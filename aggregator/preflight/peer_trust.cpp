@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/crypto/certificate_facts.h"
+#include "base/crypto/certificates.h"
 #include "base/logging.h"
 
 namespace scout::aggregator {
@@ -19,8 +20,7 @@ constexpr std::chrono::days peer_trust_notice{30};
 WallTime peer_trust_expiry(std::string_view ca_bundle) {
     WallTime latest{};
     for (const auto& authority : certificate_facts(ca_bundle)) {
-        const auto& [from, until] = authority.validity;
-        latest = std::max(latest, until - (until - from) / 3);
+        latest = std::max(latest, renewal_time(authority.validity));
     }
     return latest;
 }

@@ -9,6 +9,7 @@
 #include <boost/json.hpp>
 
 #include "base/crypto/certificate_facts.h"
+#include "base/crypto/certificates.h"
 #include "base/os/files.h"
 #include "cli/backend/api_server.h"
 #include "cli/backend/run_task.h"
@@ -35,9 +36,8 @@ struct TrustOptions {
     bool allow_throughput = false;
 };
 
-/// A CA is renewed after two thirds of its lifetime.
 std::string renewal_of(const Validity& validity) {
-    return rfc3339(validity.until - (validity.until - validity.from) / 3);
+    return rfc3339(renewal_time(validity));
 }
 
 json::value peers_json(const std::vector<Peer>& list) {

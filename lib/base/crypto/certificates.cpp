@@ -319,8 +319,12 @@ Result<std::string> sign_request(const CertifiedKey& authority, std::string_view
     return issue(authority, certificate, key);
 }
 
+WallTime renewal_time(const Validity& validity) noexcept {
+    return validity.until - (validity.until - validity.from) / 3;
+}
+
 bool is_due(const Validity& validity, WallTime now) noexcept {
-    return now < validity.from || now >= validity.from + (validity.until - validity.from) * 2 / 3;
+    return now < validity.from || now >= renewal_time(validity);
 }
 
 Result<Validity> validity_of(std::string_view certificate) {

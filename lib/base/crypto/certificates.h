@@ -68,6 +68,9 @@ struct SigningRequest {
                                                std::string_view request,
                                                const CertificateRequest& certificate);
 
+/// A certificate is renewed after two thirds of its lifetime.
+[[nodiscard]] WallTime renewal_time(const Validity& validity) noexcept;
+
 /// To be renewed: two thirds are over, or it lies in the future, for a clock was wrong when it was
 /// made, or is now.
 [[nodiscard]] bool is_due(const Validity& validity, WallTime now) noexcept;
