@@ -79,8 +79,8 @@ Finding agent_not_ready(const Installation& installation, const std::string& nod
 }
 
 /// During a rollout, the old agent keeps running while the new one cannot start.
-void check_replacement_pods(const Installation& installation, Check& check) {
-    const auto serving = agent_pods(installation);
+void check_replacement_pods(const Installation& installation, const ByName<const Object*>& serving,
+                            Check& check) {
     for (const auto* pod : installation.pods(agent_name)) {
         const auto node = node_of_agent(*pod);
         if (is_ready(*pod) || !is_ready(*serving.at(node)) ||
@@ -241,7 +241,7 @@ void check_agents(const Installation& installation, Check& check) {
             check.add(agent_missing(installation, name));
         }
     }
-    check_replacement_pods(installation, check);
+    check_replacement_pods(installation, pods, check);
     if (has_nodes && installation.vm_nodes.empty()) {
         check.add({.code = "no-vm-nodes",
                    .status = Severity::warning,
