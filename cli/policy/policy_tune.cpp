@@ -147,8 +147,7 @@ Result<cluster::TuneChoice> choice(const Session& session, const TuneOptions& tu
 }
 
 std::string name_of(const TuneOptions& tune, WallTime now) {
-    return tune.name.empty() ? fmt::format("virt-scout-tune-{:%Y%m%d-%H%M%S}",
-                                           std::chrono::floor<std::chrono::seconds>(now))
+    return tune.name.empty() ? fmt::format("virt-scout-tune-{:%Y%m%d-%H%M%S}", fmt::gmtime(now))
                              : tune.name;
 }
 

@@ -15,7 +15,9 @@ WallTime SystemClock::wall() const {
 }
 
 std::string rfc3339(WallTime time) {
-    return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", std::chrono::floor<std::chrono::seconds>(time));
+    // fmt 9 formats a time_point as local time, and overflows after the year 2262.
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch();
+    return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(seconds.count()));
 }
 
 }  // namespace scout

@@ -85,7 +85,7 @@ Outcome scoutctl(const std::vector<std::string>& words, const std::filesystem::p
     std::vector<std::string> argv{program()};
     argv.insert(argv.end(), words.begin(), words.end());
     std::vector<std::string> environment{"HOME=" + scratch.path().string(), "PATH=/usr/bin:/bin"};
-    for (const auto* name : {"ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
+    for (const auto* name : {"TZ", "ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"}) {
         if (const char* value = std::getenv(name)) {
             environment.push_back(std::string(name) + "=" + value);
         }

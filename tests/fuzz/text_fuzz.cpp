@@ -33,7 +33,10 @@ void parse_times(const std::string& text) {
     if (const auto duration = parse_duration(text)) {
         expect(parse_duration(format_duration(*duration)) == *duration);
     }
-    if (const auto time = kube::parse_time(text)) {
+    // An offset can move a time out of the years that parse_time() accepts.
+    constexpr WallTime year_10000{std::chrono::sys_days{std::chrono::year{10000} / 1 / 1}};
+    if (const auto time = kube::parse_time(text);
+        time && *time >= WallTime{} && *time < year_10000) {
         expect(kube::parse_time(kube::micro_time(*time)) == time);
     }
     expect_value_or_message(parse_go_duration(text));

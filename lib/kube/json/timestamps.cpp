@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "kube/json/timestamps.h"
 
-#include <spdlog/fmt/chrono.h>
 #include <spdlog/fmt/fmt.h>
 
 namespace scout::kube {
@@ -69,9 +68,10 @@ private:
 }  // namespace
 
 std::string micro_time(WallTime time) {
-    const auto second = floor<seconds>(time);
-    const auto rest = duration_cast<microseconds>(time - second);
-    return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", second, rest.count());
+    const microseconds fraction = time - floor<seconds>(time);
+    auto text = rfc3339(time);
+    text.insert(text.find('Z'), fmt::format(".{:06}", fraction.count()));
+    return text;
 }
 
 std::optional<WallTime> parse_time(std::string_view text) noexcept {

@@ -9,6 +9,7 @@
 #include "base/crypto/digest.h"
 #include "base/logging.h"
 #include "base/result.h"
+#include "tests/support/time_zone.h"
 
 namespace scout::text_test {
 namespace {
@@ -16,6 +17,15 @@ namespace {
 TEST(ClockTest, WritesWallTimeAsRfc3339InUtc) {
     EXPECT_EQ(rfc3339(WallTime{std::chrono::milliseconds{1'795'820'799'999}}),
               "2026-11-27T23:06:39Z");
+}
+
+TEST(ClockTest, IgnoresTheLocalTimeZone) {
+    const test::ScopedTimeZone zone("JST-9");
+    EXPECT_EQ(rfc3339(WallTime{std::chrono::seconds{1'795'820'799}}), "2026-11-27T23:06:39Z");
+}
+
+TEST(ClockTest, WritesTheExpiryOfACertificateThatNeverExpires) {
+    EXPECT_EQ(rfc3339(WallTime{std::chrono::seconds{253'402'300'799}}), "9999-12-31T23:59:59Z");
 }
 
 TEST(DigestTest, IsSha256InHex) {

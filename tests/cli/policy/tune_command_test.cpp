@@ -7,10 +7,12 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <gmock/gmock.h>
 
 #include "tests/cli/program.h"
+#include "tests/support/time_zone.h"
 
 namespace scout::cli::tune_command_test {
 namespace {
@@ -58,6 +60,15 @@ TEST(TuneCommandTest, ATieIsLostToALowerName) {
                                    HasSubstr("shop/web-1, shop/web-2: policy slow selects as many"),
                                    HasSubstr("use a --name that sorts before it"),
                                    HasSubstr("Nothing was created")));
+}
+
+TEST(TuneCommandTest, NameAndExpiryDoNotDependOnTheTimeZone) {
+    const scout::test::ScopedTimeZone zone("JST-9");
+
+    const auto plan = answer(tried({"--namespace", "shop"}), 1);
+
+    EXPECT_EQ(plan.at("expires"), "2026-11-30T14:00:00Z");
+    EXPECT_THAT(json::serialize(plan), HasSubstr("virt-scout-tune-20261130-120000"));
 }
 
 TEST(TuneCommandTest, MoreLabelsDisplaceFewer) {

@@ -13,6 +13,7 @@
 #include "kube/json/timestamps.h"
 #include "kube/watch/watch_event.h"
 #include "tests/support/scripted_transport.h"
+#include "tests/support/time_zone.h"
 
 namespace scout::test::reading_test {
 namespace {
@@ -50,6 +51,12 @@ TEST(TimestampTest, WritesMicrosecondsAndReadsEveryPrecision) {
           "0001-01-01T00:00:00Z", "2026-11-27T21:39:46+1:30", "yyyy-11-27T21:39:46Z"}) {
         EXPECT_FALSE(kube::parse_time(wrong)) << wrong;
     }
+}
+
+TEST(TimestampTest, WritesUtcInEveryTimeZoneAndCentury) {
+    const test::ScopedTimeZone zone("JST-9");
+    EXPECT_EQ(kube::micro_time(WallTime{1795815586123ms}), "2026-11-27T21:39:46.123000Z");
+    EXPECT_EQ(kube::micro_time(WallTime{33352725999123ms}), "3026-11-27T22:06:39.123000Z");
 }
 
 TEST(SharedTextTest, EqualTextsShareTheirBytesAndUnusedOnesAreForgotten) {
