@@ -9,7 +9,7 @@ readonly bed_program=$root/build/bed/bed
 readonly launchers_program=$root/build/launchers/launchers
 readonly cel_program=$root/build/cel/cel
 
-# Turns inlining off outside the standard library, which saves compile time. Benchmarks do not call this.
+# Turns inlining off outside the standard library, which saves compile time. Not for the peer of a benchmark.
 # shellcheck disable=SC2089,SC2090  # Go reads the quotes
 use_quick_go_builds() {
     printf -v GOFLAGS "%s -trimpath '-gcflags=all=-l -dwarf=false' -gcflags=std=-dwarf=false" "$(go env GOFLAGS)"
