@@ -57,8 +57,17 @@ public:
     bool encoded = false;
     bool is_endless = false;  ///< its body has no limit
 
+    /// Beast 1.81 fails an assertion if it gets the last chunk of an empty body twice while that
+    /// chunk is incomplete. No chunked body is shorter than this one.
+    [[nodiscard]] bool needs_more_than(std::size_t bytes) const {
+        constexpr std::string_view empty_body = "0\r\n\r\n";
+        return is_header_done() && chunked() && !has_chunk_ && bytes < empty_body.size();
+    }
+
 private:
     using string_view = boost::beast::string_view;
+
+    bool has_chunk_ = false;
 
     static std::string_view plain(string_view text) { return {text.data(), text.size()}; }
 
@@ -88,7 +97,9 @@ private:
         body.append(bytes.data(), bytes.size());
         return bytes.size();
     }
-    void on_chunk_header_impl(std::uint64_t, string_view, error_code&) override {}
+    void on_chunk_header_impl(std::uint64_t, string_view, error_code&) override {
+        has_chunk_ = true;
+    }
     std::size_t on_chunk_body_impl(std::uint64_t, string_view bytes, error_code&) override {
         body.append(bytes.data(), bytes.size());
         return bytes.size();
@@ -139,7 +150,8 @@ Status HttpAnswer::take(std::size_t bytes) {
 Status HttpAnswer::parse() {
     std::size_t used = 0;
     error_code error;
-    while (used < filled_ && !parser_->is_done() && !error) {
+    while (used < filled_ && !parser_->is_done() && !error &&
+           !parser_->needs_more_than(filled_ - used)) {
         used +=
             parser_->put(boost::asio::const_buffer{input_.data() + used, filled_ - used}, error);
     }

@@ -39,6 +39,15 @@ TEST(HttpAnswerTest, ReadsTheSameFromBytesInPortionsOfAnySize) {
     }
 }
 
+TEST(HttpAnswerTest, ReadsAnEmptyChunkedBodyByteByByte) {
+    HttpAnswer answer({});
+
+    ASSERT_TRUE(feed(answer, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 1));
+
+    EXPECT_TRUE(answer.leaves_connection());
+    EXPECT_EQ(answer.body(), "");
+}
+
 TEST(HttpAnswerTest, PassesOverAnswersThatOnlyAnnounceOne) {
     HttpAnswer answer({});
 
