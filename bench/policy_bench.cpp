@@ -13,6 +13,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
+#include <spdlog/spdlog.h>
 
 #include "aggregator/policy/policy_admission.h"
 #include "bench/report.h"
@@ -183,6 +184,7 @@ bool measure_lint() {
 }  // namespace
 
 int main() {
+    spdlog::set_level(spdlog::level::off);
     try {
         return measure_admission() && measure_lint() ? 0 : 1;
     } catch (const std::exception& error) {
