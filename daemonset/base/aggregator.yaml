@@ -84,7 +84,7 @@ spec:
               cpu: 50m
               ephemeral-storage: 128Mi
               memory: 256Mi
-            # 5,000 agents that all report at once take 520 MiB (docs/performance.md).
+            # 5,000 agents that all report at once take 540 MiB (docs/performance.md).
             limits:
               memory: 1Gi
           securityContext:
