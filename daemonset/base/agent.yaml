@@ -37,7 +37,7 @@ spec:
                     operator: Exists
       containers:
         - name: agent
-          image: virt-scout:0.7.0
+          image: virt-scout:0.8.0
           imagePullPolicy: IfNotPresent
           # --confine unmounts other pods' volumes and drops root before the agent does anything else.
           command: [virt-scout-agent, --confine]

@@ -40,7 +40,7 @@ spec:
                     app.kubernetes.io/name: virt-scout-aggregator
       containers:
         - name: aggregator
-          image: virt-scout:0.7.0
+          image: virt-scout:0.8.0
           imagePullPolicy: IfNotPresent
           command: [virt-scout-aggregator]
           args:
