@@ -17,6 +17,25 @@ namespace scout::fleet {
 /// Read it with a plain GET. The user must be allowed to list nodes.
 inline constexpr std::string_view status_path = "/apis/query.virt-scout.io/v1alpha1/status";
 
+/// One memory or disk signal of a node, in bytes. The agent reports `available` again when it has
+/// changed by a twentieth of the capacity.
+struct SignalStatus {
+    std::string signal;
+    std::uint64_t available = 0;
+    std::uint64_t capacity = 0;
+    std::optional<std::uint64_t> hard_threshold = {};
+    std::optional<std::uint64_t> minimum_reclaim = {};  ///< null: none, or not reported
+};
+BOOST_DESCRIBE_STRUCT(SignalStatus, (),
+                      (signal, available, capacity, hard_threshold, minimum_reclaim))
+
+struct ShutdownDelayStatus {
+    std::int64_t kubelet_seconds = 0;  ///< what the kubelet's configuration asks for
+    std::int64_t logind_seconds = 0;   ///< InhibitDelayMaxSec
+    bool has_lock = false;             ///< the kubelet holds a delay lock in logind
+};
+BOOST_DESCRIBE_STRUCT(ShutdownDelayStatus, (), (kubelet_seconds, logind_seconds, has_lock))
+
 /// The kubelet settings that VM protection depends on. Signals have the kubelet's names, such as
 /// "memory.available".
 struct KubeletStatus {
@@ -30,10 +49,14 @@ struct KubeletStatus {
     std::optional<std::int64_t> shutdown_grace_seconds;
     /// virt-handler stops together with the VM pods at shutdown, so no VM can migrate then.
     bool handler_stops_with_vms = false;
+    std::vector<SignalStatus> signals = {};  ///< only those that the agent has measured
+    /// Null: the kubelet is not set to delay a shutdown, or the agent has not reported on logind.
+    std::optional<ShutdownDelayStatus> shutdown_delay = {};
 };
 BOOST_DESCRIBE_STRUCT(KubeletStatus, (),
                       (eviction_max_pod_grace_seconds, soft_thresholds, hard_thresholds,
-                       hard_only_thresholds, shutdown_grace_seconds, handler_stops_with_vms))
+                       hard_only_thresholds, shutdown_grace_seconds, handler_stops_with_vms,
+                       signals, shutdown_delay))
 
 struct AgentStatus {
     std::string node;

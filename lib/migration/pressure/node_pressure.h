@@ -78,6 +78,8 @@ public:
     [[nodiscard]] const std::vector<ThresholdOutlook>& outlooks() const noexcept {
         return outlooks_;
     }
+    /// What the last poll found.
+    [[nodiscard]] const NodeRoom& room() const noexcept { return room_; }
     /// Of which a threshold is warned of or passed.
     [[nodiscard]] std::set<PressureSignal> near() const;
     /// The grace period of a pod that the kubelet evicts now; none if no threshold is passed.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -56,6 +57,22 @@ struct LoginManager {
 
     friend bool operator==(const LoginManager&, const LoginManager&) = default;
 };
+
+/// How long the kubelet wants to delay a shutdown, and what logind allows.
+struct ShutdownDelay {
+    std::chrono::seconds kubelet{0};
+    std::chrono::seconds logind{0};  ///< InhibitDelayMaxSec
+    bool has_lock = false;           ///< the kubelet holds a delay lock
+
+    friend bool operator==(const ShutdownDelay&, const ShutdownDelay&) = default;
+};
+
+/// None if the kubelet wants no delay, if logind's state is unknown, or during a shutdown.
+[[nodiscard]] std::optional<ShutdownDelay> shutdown_delay(
+    const NodeShutdown& shutdown, const std::optional<LoginManager>& manager);
+
+/// Why pods get less time than the kubelet is set to give, and what to do. Empty if they do not.
+[[nodiscard]] std::string logind_warning(const std::optional<ShutdownDelay>& delay);
 
 /// The same, as far as the login manager, if it is known, lets the kubelet wait. None also if the
 /// kubelet holds no lock, whatever its configuration says.

@@ -1,21 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "migration/pressure/eviction_thresholds.h"
 #include "migration/pressure/kubelet_graces.h"
 #include "migration/pressure/node_pressure.h"
+#include "migration/pressure/node_shutdown.h"
 #include "migration/pressure/pressure_trend.h"
 
 /// What a node's agent tells others of its pressure, and when it is worth telling. Pure; any
 /// thread; nothing here fails.
 namespace scout::migration {
+
+/// The signals that need a soft threshold, so that VMs have time to migrate.
+inline constexpr std::array memory_and_disk_signals{
+    PressureSignal::memory_available, PressureSignal::allocatable_memory_available,
+    PressureSignal::nodefs_available, PressureSignal::imagefs_available};
 
 /// One threshold of the kubelet. Times are ages, so that they mean something elsewhere.
 struct PressureLine {
@@ -28,12 +36,12 @@ struct PressureLine {
     std::optional<std::chrono::milliseconds> passed_for;
     std::optional<std::chrono::milliseconds> evicts_in;
     bool warned = false;  ///< expected or passed within the last minutes
+    std::optional<std::uint64_t> minimum_reclaim = {};  ///< in the unit of the signal
 
     friend bool operator==(const PressureLine&, const PressureLine&) = default;
 };
 [[nodiscard]] PressureLine line_of(const ThresholdOutlook& outlook, SteadyTime now);
-/// Signals with a hard threshold and no soft one. Of what all pods together may take only where it
-/// is known how much is left.
+/// Signals with a hard threshold and no soft one.
 [[nodiscard]] std::vector<PressureSignal> hard_alone(const std::vector<PressureLine>& lines);
 
 struct PressedLauncher {
@@ -43,6 +51,8 @@ struct PressedLauncher {
     std::optional<std::uint64_t> request = {};     ///< none: not known, and counts as 0
     std::optional<std::int64_t> priority = {};     ///< likewise
     std::optional<std::chrono::seconds> vm_grace;  ///< what its owner lets it take to shut down
+    /// For pid.available, where `usage` counts threads. None: the order is by `usage`.
+    std::optional<std::uint64_t> processes = {};
 
     friend bool operator==(const PressedLauncher&, const PressedLauncher&) = default;
 };
@@ -57,6 +67,9 @@ struct EvictionLine {
     friend bool operator==(const EvictionLine&, const EvictionLine&) = default;
 };
 
+/// Why the order may differ from the kubelet's; empty if it should not.
+[[nodiscard]] std::string_view order_caveat(const EvictionLine& order);
+
 struct PressureReport {
     std::vector<PressureLine> lines;
     std::vector<EvictionLine> order;
@@ -64,6 +77,8 @@ struct PressureReport {
     std::size_t short_guests = 0;         ///< VMs that want more time at a shutdown than it gives
     std::chrono::seconds longest_wanted{0};  ///< of them
     std::string trouble;                     ///< what is not known in full, and why; empty: all is
+    NodeRoom without_threshold = {};         ///< those of memory_and_disk_signals that have no line
+    std::optional<ShutdownDelay> shutdown_delay = {};
 
     friend bool operator==(const PressureReport&, const PressureReport&) = default;
 };

@@ -58,7 +58,7 @@ TEST_F(StatusQueryTest, ReportsTheKubeletSettingsOfEachAgent) {
         "kubelet": {"evictionMaxPodGraceSeconds": 120, "softThresholds": ["memory.available"],
                     "hardThresholds": ["memory.available", "nodefs.available"],
                     "hardOnlyThresholds": ["nodefs.available"], "shutdownGraceSeconds": 45,
-                    "handlerStopsWithVms": true},
+                    "handlerStopsWithVms": true, "signals": [], "shutdownDelay": null},
         "kubeletError": null, "probeError": null, "guestsError": null})"));
     const auto parsed = status();
     EXPECT_EQ(parsed.version, version);
