@@ -161,23 +161,37 @@ public:
     }
 
     Task<Status> cancel_migration(Domain domain) override {
-        auto start = [stub = cmd_](auto* context, auto* request, auto* response, auto done) {
-            stub->async()->CancelVirtualMachineMigration(context, request, response,
-                                                         std::move(done));
+        return command(&cmd::Cmd::Stub::async_interface::CancelVirtualMachineMigration,
+                       "CancelVirtualMachineMigration", std::move(domain));
+    }
+
+    Task<Status> shut_down(Domain domain) override {
+        return command(&cmd::Cmd::Stub::async_interface::ShutdownVirtualMachine,
+                       "ShutdownVirtualMachine", std::move(domain));
+    }
+
+private:
+    using VmiMethod = void (cmd::Cmd::Stub::async_interface::*)(grpc::ClientContext*,
+                                                                const cmd::VMIRequest*,
+                                                                cmd::Response*,
+                                                                std::function<void(grpc::Status)>);
+
+    Task<Status> command(VmiMethod method, const char* name, Domain domain) {
+        auto start = [stub = cmd_, method](auto* context, auto* request, auto* response,
+                                           auto done) {
+            (stub->async()->*method)(context, request, response, std::move(done));
         };
         cmd::VMIRequest request;
         request.mutable_vmi()->set_vmijson(vmi_reference(domain));
         const auto guard = expect_answer();
         const auto answer = co_await channel_.call<cmd::Response>(std::move(start),
                                                                   std::move(request), limits_.call);
-        constexpr const char* name = "CancelVirtualMachineMigration";
         if (!answer.status.ok()) {
             co_return fail(failure(answer.status, guard->exceeded(), name));
         }
         co_return outcome(answer.response, name);
     }
 
-private:
     template <class Response>
     using Method = void (cmd::Cmd::Stub::async_interface::*)(grpc::ClientContext*,
                                                              const cmd::EmptyRequest*, Response*,

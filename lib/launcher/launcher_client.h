@@ -25,8 +25,8 @@ struct CallLimits {
     std::chrono::milliseconds dirty_rate{20'000};  ///< it measures for a second, and may queue
 };
 
-/// Asks one launcher over its cmd socket, and only cancel_migration() changes anything. Loop
-/// thread. Calls may be under way side by side; what is under way when it goes is given up.
+/// Asks one launcher over its cmd socket. Only cancel_migration() and shut_down() change anything.
+/// Loop thread. Calls may be under way side by side; what is under way when it goes is given up.
 ///
 /// Errors of all calls: unavailable (the connection broke, or the launcher says that it cannot
 /// tell), timed_out, cancelled, invalid (an answer that is too large or cannot be read), not_found
@@ -59,6 +59,8 @@ public:
     [[nodiscard]] virtual Task<Status> ping() = 0;
     /// Starts to abort the outgoing migration of `domain`. Repeating it is harmless.
     [[nodiscard]] virtual Task<Status> cancel_migration(Domain domain) = 0;
+    /// Presses the guest's power button. It blocks while a migration runs, and may be repeated.
+    [[nodiscard]] virtual Task<Status> shut_down(Domain domain) = 0;
 };
 
 }  // namespace scout::launcher

@@ -333,6 +333,15 @@ Task<Result<std::uint64_t>> LauncherGuests::dirty_rate(std::string pod_uid) {
 }
 
 Task<Status> LauncherGuests::cancel_migration(std::string pod_uid) {
+    return command(&LauncherClient::cancel_migration, std::move(pod_uid));
+}
+
+Task<Status> LauncherGuests::shut_down(std::string pod_uid) {
+    return command(&LauncherClient::shut_down, std::move(pod_uid));
+}
+
+Task<Status> LauncherGuests::command(Task<Status> (LauncherClient::*call)(Domain),
+                                     std::string pod_uid) {
     const auto known = table_.launchers().find(pod_uid);
     auto domain = known == table_.launchers().end() ? std::nullopt : known->second.domain;
     if (!domain) {
@@ -343,8 +352,8 @@ Task<Status> LauncherGuests::cancel_migration(std::string pod_uid) {
         co_return fail(std::move(linked.error()));
     }
     const auto link = *std::move(linked);
-    auto cancelled = co_await link->client->cancel_migration(*std::move(domain));
-    co_return cancelled;
+    auto done = co_await (*link->client.*call)(*std::move(domain));
+    co_return done;
 }
 
 /// At the start everybody is waited for, so that no guest seems to be missing; later nobody.

@@ -77,6 +77,7 @@ public:
     [[nodiscard]] Task<Result<std::optional<DomainStats>>> stats(std::string pod_uid) override;
     [[nodiscard]] Task<Result<std::uint64_t>> dirty_rate(std::string pod_uid) override;
     [[nodiscard]] Task<Status> cancel_migration(std::string pod_uid) override;
+    [[nodiscard]] Task<Status> shut_down(std::string pod_uid) override;
 
 private:
     /// The connection to one launcher.
@@ -106,6 +107,7 @@ private:
     Task<Result<std::optional<Domain>>> domain_of(LauncherSocket socket);
     Task<Result<std::shared_ptr<Link>>> link_to(LauncherSocket socket);
     Task<Result<std::shared_ptr<Link>>> link_to_pod(std::string pod_uid);
+    Task<Status> command(Task<Status> (LauncherClient::*call)(Domain), std::string pod_uid);
     void drop(const std::shared_ptr<Link>& link);
     void looked(const std::vector<LauncherSocket>& found);
     void lost(const Error& error);

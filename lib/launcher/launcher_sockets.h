@@ -55,6 +55,8 @@ inline constexpr std::size_t launchers_limit = 1'000;
 struct StopHookPipe {
     UniqueFd writer;   ///< non-blocking
     WallTime changed;  ///< when it was created or last written to
+    /// 2 if the hook accepts "hold SECONDS". It shows that by the FIFO's owner-execute bit.
+    unsigned version = 1;
 };
 
 /// Opens the FIFO for writing. Blocking. Errors: not_found (no hook runs), unavailable (the FIFO

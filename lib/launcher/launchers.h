@@ -47,6 +47,8 @@ public:
     [[nodiscard]] virtual Task<Result<std::uint64_t>> dirty_rate(std::string pod_uid) = 0;
     /// Aborts the migration out of this launcher. Errors as above.
     [[nodiscard]] virtual Task<Status> cancel_migration(std::string pod_uid) = 0;
+    /// Presses the power button of this launcher's guest. Errors as above.
+    [[nodiscard]] virtual Task<Status> shut_down(std::string pod_uid) = 0;
 };
 
 }  // namespace scout::launcher

@@ -90,6 +90,10 @@ public:
         cancelled.push_back(std::move(pod_uid));
         co_return Status{};
     }
+    [[nodiscard]] Task<Status> shut_down(std::string pod_uid) override {
+        pressed.push_back(std::move(pod_uid));
+        co_return Status{};
+    }
 
     std::optional<launcher::DomainStats> numbers;  ///< of all; none: they tell none
     unsigned stats_asked = 0;                      ///< how often for them
@@ -97,6 +101,7 @@ public:
     unsigned rated = 0;                            ///< how often one was measured
     std::optional<std::uint64_t> measured_rate;    ///< what the next dirty_rate() returns
     std::vector<std::string> cancelled;            ///< pods whose migration was cancelled
+    std::vector<std::string> pressed;              ///< pods whose power button was pressed
 
 private:
     void publish() {

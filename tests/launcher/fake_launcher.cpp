@@ -22,6 +22,7 @@ struct FakeLauncher::Words {
     std::string refusal;
     std::string authority;
     std::string cancelled;
+    std::string shut_down;
     grpc::Status status;
     std::vector<std::uint32_t> versions{1};
     std::int64_t dirty_rate = 0;
@@ -90,6 +91,12 @@ public:
                                                const cmd::VMIRequest* request,
                                                cmd::Response* response) override {
         words_.set(words_.cancelled, request->vmi().vmijson());
+        return begin(*context, *response);
+    }
+    grpc::Status ShutdownVirtualMachine(grpc::ServerContext* context,
+                                        const cmd::VMIRequest* request,
+                                        cmd::Response* response) override {
+        words_.set(words_.shut_down, request->vmi().vmijson());
         return begin(*context, *response);
     }
 
@@ -169,6 +176,10 @@ void FakeLauncher::hang(bool hangs) {
 void FakeLauncher::set_dirty_rate(std::int64_t rate) {
     words_->set(words_->dirty_rate, rate);
 }
+std::string FakeLauncher::shut_down() const {
+    return words_->get(words_->shut_down);
+}
+
 std::string FakeLauncher::cancelled() const {
     return words_->get(words_->cancelled);
 }

@@ -42,6 +42,7 @@ public:
     [[nodiscard]] unsigned asked() const noexcept { return asked_; }  ///< Cmd calls
     [[nodiscard]] std::string authority() const;                      ///< of the last call
     [[nodiscard]] std::string cancelled() const;  ///< the VMI JSON of the last cancellation
+    [[nodiscard]] std::string shut_down() const;  ///< the same of the last shutdown
     [[nodiscard]] const std::filesystem::path& folder() const noexcept { return folder_; }
 
 private:

@@ -216,5 +216,18 @@ TEST_F(LauncherClientTest, CancelsTheMigrationOfTheDomainsVmi) {
     EXPECT_THAT(run(client->cancel_migration(domain)).error().message, HasSubstr("not migrating"));
 }
 
+TEST_F(LauncherClientTest, ShutsTheDomainsVmiDown) {
+    test::FakeLauncher launcher(pods.path(), "p1");
+    const auto client = open();
+    const Domain domain{.name = "web", .space = "shop", .vmi_uid = "u"};
+
+    EXPECT_TRUE(run(client->shut_down(domain)));
+    EXPECT_EQ(launcher.shut_down(), R"({"metadata":{"namespace":"shop","name":"web","uid":"u"}})");
+    EXPECT_EQ(launcher.cancelled(), "");
+
+    launcher.refuse("domain is not running");
+    EXPECT_EQ(run(client->shut_down(domain)).error().code, Errc::unavailable);
+}
+
 }  // namespace
 }  // namespace scout::launcher::launcher_client_test

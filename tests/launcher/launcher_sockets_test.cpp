@@ -156,6 +156,9 @@ TEST_F(LauncherSocketsTest, AStopHookIsAFifoWithAReader) {
     char got = 0;
     ASSERT_EQ(::read(reader.get(), &got, 1), 1);
     EXPECT_EQ(got, 'x');
+    EXPECT_EQ(pipe->version, 1U);
+    ASSERT_EQ(::chmod(path.c_str(), 0760), 0);
+    EXPECT_EQ(open_stop_hook(pods.path(), "p1")->version, 2U);
 }
 
 TEST_F(LauncherSocketsTest, APodCannotRedirectItsStopHook) {
