@@ -28,6 +28,24 @@ std::optional<seconds> in_range(bool there, std::int64_t value) {
     return there ? std::optional{in_range(value)} : std::nullopt;
 }
 
+migration::SourceNode source_from(const v1::VmiFacts& vmi) {
+    if (vmi.node_gone()) {
+        return migration::SourceNode::gone;
+    }
+    return vmi.no_handler() ? migration::SourceNode::no_handler : migration::SourceNode::usable;
+}
+
+migration::MoveObstacle obstacle_from(std::string_view word) {
+    using migration::MoveObstacle;
+    for (const auto each :
+         {MoveObstacle::unschedulable, MoveObstacle::quota, MoveObstacle::zero_limit}) {
+        if (migration::to_string(each) == word) {
+            return each;
+        }
+    }
+    return MoveObstacle::none;
+}
+
 ToldVmi vmi_from(const v1::VmiFacts& vmi) {
     const auto strategy = migration::strategy_named(vmi.eviction_strategy());
     return {.facts = {.uid = wire::cut(vmi.uid()),
@@ -38,7 +56,7 @@ ToldVmi vmi_from(const v1::VmiFacts& vmi) {
                       .strategy = strategy.value_or(migration::EvictionStrategy::none),
                       .migratable = vmi.migratable(),
                       .not_migratable = wire::cut(vmi.not_migratable()),
-                      .node_gone = vmi.node_gone(),
+                      .source = source_from(vmi),
                       .handed_off = vmi.handed_off()},
             .grace = in_range(vmi.grace_seconds())};
 }
@@ -65,7 +83,9 @@ std::optional<std::vector<migration::MoveFacts>> moves_from(const Moves& moves) 
                        .phase = cluster::move_phase(move.phase()),
                        .target_pod = wire::cut(move.target_pod()),
                        .deleting = move.deleting(),
-                       .backs_off = move.backs_off()});
+                       .backs_off = move.backs_off(),
+                       .obstacle = obstacle_from(move.obstacle()),
+                       .obstacle_detail = wire::cut(move.obstacle_detail())});
     }
     return out;
 }

@@ -250,7 +250,7 @@ OrderLeave EvacuationDesk::check_object(const OrderTicket& ticket, const Entry& 
 void EvacuationDesk::finished(const OrderTicket& ticket, StepOutcome outcome,
                               v1::EvacuationResult result) {
     if (result.has_vmi()) {
-        result.mutable_vmi()->set_node_gone(view_.is_gone(result.vmi().node()));
+        set_source(*result.mutable_vmi(), view_.source(result.vmi().node()));
     }
     learn(ticket, outcome, result);
     if (ticket.order.step == EvacuationStep::escalate && outcome == StepOutcome::done) {

@@ -104,6 +104,11 @@ v1::EvacuationRules to_wire(const cluster::EvacuationRules& rules, bool stamp,
     return out;
 }
 
+void set_source(v1::VmiFacts& vmi, migration::SourceNode source) {
+    vmi.set_node_gone(source == migration::SourceNode::gone);
+    vmi.set_no_handler(source == migration::SourceNode::no_handler);
+}
+
 v1::VmiFacts to_wire(const migration::VmiFacts& facts, std::chrono::seconds grace) {
     v1::VmiFacts out;
     out.set_uid(facts.uid);
@@ -115,7 +120,7 @@ v1::VmiFacts to_wire(const migration::VmiFacts& facts, std::chrono::seconds grac
     out.set_migratable(facts.migratable);
     out.set_not_migratable(wire::cut(facts.not_migratable, reason_limit));
     out.set_grace_seconds(grace.count());
-    out.set_node_gone(facts.node_gone);
+    set_source(out, facts.source);
     out.set_handed_off(facts.handed_off);
     return out;
 }
@@ -127,6 +132,8 @@ v1::MoveFacts to_wire(const migration::MoveFacts& facts) {
     out.set_target_pod(facts.target_pod);
     out.set_deleting(facts.deleting);
     out.set_backs_off(facts.backs_off);
+    out.set_obstacle(std::string{migration::to_string(facts.obstacle)});
+    out.set_obstacle_detail(wire::cut(facts.obstacle_detail));
     return out;
 }
 

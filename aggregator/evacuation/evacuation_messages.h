@@ -51,6 +51,7 @@ struct NamedEvacuation {
 [[nodiscard]] v1::EvacuationRules to_wire(const cluster::EvacuationRules& rules, bool stamp,
                                           std::string_view strategy);
 [[nodiscard]] v1::VmiFacts to_wire(const migration::VmiFacts& facts, std::chrono::seconds grace);
+void set_source(v1::VmiFacts& vmi, migration::SourceNode source);
 [[nodiscard]] v1::MoveFacts to_wire(const migration::MoveFacts& facts);
 [[nodiscard]] v1::PodFacts to_wire(const kube::LauncherPod& pod);
 /// For an agent that does not answer the pod's preStop hook. It counts the pod's grace periods from

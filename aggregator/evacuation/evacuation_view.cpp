@@ -130,6 +130,13 @@ bool EvacuationView::is_gone(std::string_view node) const {
     return !node.empty() && sources_.nodes.readable() && !sources_.nodes.find({}, node);
 }
 
+migration::SourceNode EvacuationView::source(std::string_view node) const {
+    if (is_gone(node)) {
+        return migration::SourceNode::gone;
+    }
+    return migration::SourceNode::usable;
+}
+
 std::string EvacuationView::strategy() const {
     const auto* const kubevirt = cluster::kubevirt_in_force(kubevirts_);
     return kubevirt == nullptr ? std::string{} : kubevirt->eviction_strategy.str();
@@ -165,14 +172,15 @@ std::vector<EvacuationView::Move> EvacuationView::moves_of(const NamedEvacuation
 }
 
 /// The VMI names it once it is handed off; before that its pod says so (dossier §6.3).
-std::string EvacuationView::target_of(const kube::Migration& move, const kube::Vmi& vmi) const {
+kube::Informer<kube::LauncherPod>::Pointer EvacuationView::target_of(const kube::Migration& move,
+                                                                     const kube::Vmi& vmi) const {
     for (const auto& active : vmi.active_pods) {
-        const auto found = pod(active.uid);
+        auto found = pod(active.uid);
         if (found && found->migration_uid == move.meta.uid) {
-            return found->meta.name;
+            return found;
         }
     }
-    return {};
+    return nullptr;
 }
 
 EvacuationView::Move EvacuationView::move_to(const NamedEvacuation& named,
@@ -186,7 +194,8 @@ EvacuationView::Move EvacuationView::move_to(const NamedEvacuation& named,
             continue;
         }
         const auto told = cluster::move_facts(*move, seen.get()).target_pod;
-        if (told == name || target_of(*move, *seen) == name) {
+        const auto target = target_of(*move, *seen);
+        if (told == name || (target && target->meta.name == name)) {
             return move;
         }
     }
@@ -202,9 +211,13 @@ void EvacuationView::add_moves(v1::EvacuationFacts& facts, const NamedEvacuation
     }
     for (const auto& move : moves) {
         auto told = cluster::move_facts(*move, vmi);
-        if (told.target_pod.empty() && vmi != nullptr && !told.is_final()) {
-            told.target_pod = target_of(*move, *vmi);
+        const auto target = vmi != nullptr && !told.is_final() ? target_of(*move, *vmi) : nullptr;
+        if (target && told.target_pod.empty()) {
+            told.target_pod = target->meta.name;
         }
+        told.obstacle =
+            cluster::move_obstacle(*move, target.get(), cluster::kubevirt_in_force(kubevirts_));
+        told.obstacle_detail = target ? target->unschedulable.str() : std::string{};
         *facts.add_moves() = to_wire(told);
     }
 }
@@ -224,7 +237,7 @@ v1::EvacuationFacts EvacuationView::facts(const NamedEvacuation& named, std::str
     if (seen) {
         auto of_vmi = cluster::vmi_facts(*seen, strategy(),
                                          launcher && launcher->holds_shares && answers_prestop);
-        of_vmi.node_gone = is_gone(of_vmi.node);
+        of_vmi.source = source(of_vmi.node);
         *facts.mutable_vmi() = to_wire(of_vmi, cluster::grace_of(*seen));
         const auto space = sources_.namespaces.find({}, named.space);
         *facts.mutable_numbers() = to_wire(cluster::migration_numbers(

@@ -85,6 +85,7 @@ public:
     [[nodiscard]] bool has_left(const NamedEvacuation& named, std::string_view node) const;
     /// There is no Node object of that name.
     [[nodiscard]] bool is_gone(std::string_view node) const;
+    [[nodiscard]] migration::SourceNode source(std::string_view node) const;
     /// spec.configuration.evictionStrategy of the KubeVirt object that is in force.
     [[nodiscard]] std::string strategy() const;
     [[nodiscard]] std::string kubevirt_version() const;
@@ -103,7 +104,8 @@ private:
     [[nodiscard]] std::vector<Move> moves_of(const NamedEvacuation& named) const;
     void add_moves(v1::EvacuationFacts& facts, const NamedEvacuation& named,
                    const kube::Vmi* vmi) const;
-    [[nodiscard]] std::string target_of(const kube::Migration& move, const kube::Vmi& vmi) const;
+    [[nodiscard]] kube::Informer<kube::LauncherPod>::Pointer target_of(const kube::Migration& move,
+                                                                       const kube::Vmi& vmi) const;
 
     Sources sources_;
     Handler on_change_;

@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "cluster/policy/migration_numbers.h"
 #include "migration/diagnosis/stuck.h"
 
 namespace scout::cluster {
@@ -74,6 +75,24 @@ migration::MoveFacts move_facts(const kube::Migration& migration, const kube::Vm
             .target_pod = told ? vmi->migration->target_pod.str() : std::string{},
             .deleting = migration.deletion.has_value(),
             .backs_off = migration.backs_off};
+}
+
+migration::MoveObstacle move_obstacle(const kube::Migration& migration,
+                                      const kube::LauncherPod* target,
+                                      const kube::KubeVirt* kubevirt) {
+    using migration::MoveObstacle;
+    if (target != nullptr) {
+        return target->unschedulable.empty() ? MoveObstacle::none : MoveObstacle::unschedulable;
+    }
+    if (move_phase(migration.phase.view()) != MovePhase::pending) {
+        return MoveObstacle::none;
+    }
+    if (const auto limits = move_limits(kubevirt); limits.in_cluster == 0 || limits.outbound == 0) {
+        return MoveObstacle::zero_limit;
+    }
+    const auto* const quota =
+        kube::find_condition(migration.conditions, "migrationRejectedByResourceQuota");
+    return quota != nullptr && quota->status == "True" ? MoveObstacle::quota : MoveObstacle::none;
 }
 
 std::optional<WallTime> next_evacuation(

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "kube/kubevirt/kubevirt.h"
+#include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/migration.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/evacuation/evacuation.h"
@@ -46,5 +48,10 @@ namespace scout::cluster {
 
 /// One of KubeVirt's words that is read as this phase.
 [[nodiscard]] std::string_view phase_word(migration::MovePhase phase) noexcept;
+
+/// `target` is the migration's target pod. It and `kubevirt` may be null.
+[[nodiscard]] migration::MoveObstacle move_obstacle(const kube::Migration& migration,
+                                                    const kube::LauncherPod* target,
+                                                    const kube::KubeVirt* kubevirt);
 
 }  // namespace scout::cluster

@@ -29,6 +29,14 @@ SharedText disk_without_digest(const std::vector<ContainerStatus>& states) {
     return {};
 }
 
+SharedText unschedulable_message(const std::vector<Condition>& conditions) {
+    const auto* const scheduled = find_condition(conditions, "PodScheduled");
+    if (scheduled == nullptr || scheduled->reason != "Unschedulable") {
+        return {};
+    }
+    return scheduled->message.empty() ? scheduled->reason : scheduled->message;
+}
+
 /// Takes over what tells of its end, if there is something.
 void take_ending(LauncherPod& pod, PodRecord record) {
     pod.ended = end_of_launcher(record);
@@ -60,6 +68,7 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
     LauncherContainers containers{grace};
     InitRequests init_containers{pod.requests.init_containers};
     std::vector<ContainerStatus> states;
+    SharedText nominated_node;
     auto status = object.read(
         metadata(pod.meta,
                  Nested{"labels", Field{"kubevirt.io/created-by", pod.vmi_uid},
@@ -74,7 +83,10 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
                Field{"overhead", pod.requests.overhead}, Field{"tolerations", record.tolerations}},
         Nested{"status", Field{"phase", pod.phase}, Field{"reason", record.reason},
                Field{"message", record.message}, Field{"conditions", record.conditions},
-               Field{"containerStatuses", states}});
+               Field{"containerStatuses", states}, Field{"nominatedNodeName", nominated_node}});
+    if (pod.node.empty() && nominated_node.empty()) {
+        pod.unschedulable = unschedulable_message(record.conditions);
+    }
     pod.requests.containers = std::move(containers.requests);
     pod.storage_limit = containers.storage_limit;
     pod.image = containers.image;

@@ -50,6 +50,8 @@ struct LauncherPod {
     /// The migration whose target it was made for. It stays after the migration.
     std::string migration_uid;
     Labels node_selector;
+    /// The scheduler's message while no node fits the pod and no preemption is under way for it.
+    SharedText unschedulable;
     SharedText without_digest;      ///< a containerDisk container whose imageID has no digest
     SharedText image;               ///< of the container compute
     bool allows_emulation = false;  ///< it was rendered while useEmulation was set

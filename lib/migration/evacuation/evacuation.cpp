@@ -235,7 +235,9 @@ bool Evacuation::is_over(SteadyTime now) {
     } else if (awaits_migration_result(now)) {
         return true;
     } else if (!launcher_.alive && why_ != Why::slow_abort) {
-        reason = {Why::stopped, "its guest is no longer running"};
+        reason = state_ == EvacuationState::given_up
+                     ? closing(now)
+                     : Reason{Why::stopped, "its guest is no longer running"};
     } else if (launcher_.post_copy_failed) {
         reason = {Why::failed, "its guest was lost in a failed post-copy migration"};
     } else if (vmi_ && vmi_->phase != "Running") {
@@ -247,14 +249,11 @@ bool Evacuation::is_over(SteadyTime now) {
         if (state_ == EvacuationState::given_up) {
             return false;
         }
-        give_up({Why::too_late, "time ran out before its migration finished"});
+        give_up(out_of_time(now));
         return true;
     } else {
         cut_short_ = state_ != EvacuationState::suspected;
-        reason = state_ == EvacuationState::given_up
-                     ? closing(now)
-                     : Reason{Why::too_late,
-                              "time ran out: its guest needs the remaining time to shut down"};
+        reason = state_ == EvacuationState::given_up ? closing(now) : out_of_time(now);
     }
     enter(EvacuationState::released, std::move(reason));
     return true;
@@ -277,12 +276,13 @@ void Evacuation::follow(SteadyTime now) {
     }
     plan_escalation(now);
     note_stall(now);
+    note_obstacle(now);
     if (waits_too_long(now) && may_replace(now)) {
         replace(now);
     }
     if (auto reason = why_too_late(now); !reason.text.empty()) {
         give_up(std::move(reason));
-    } else if (auto vain = why_in_vain(); !vain.text.empty()) {
+    } else if (auto vain = why_in_vain(now); !vain.text.empty()) {
         give_up(std::move(vain));
     } else if (state_ == EvacuationState::moving) {
         return;
@@ -365,8 +365,8 @@ HookAnswer Evacuation::answer(SteadyTime now) {
 
 bool Evacuation::holds_sigterm(SteadyTime now) const noexcept {
     if (state_ == EvacuationState::given_up) {
-        // The guest cannot shut down before the migration is aborted anyway.
-        return launcher_.alive && now < stop_by() && !leader_lost_;
+        // A guest cannot shut down while it is copied. Nothing else is worth its time.
+        return launcher_.alive && launcher_.migrating && now < stop_by() && !leader_lost_;
     }
     return launcher_.alive && state_ != EvacuationState::idle && !is_over();
 }

@@ -55,6 +55,13 @@ struct LauncherFacts {
     bool migrating = false;
 };
 
+/// Whether KubeVirt can start a migration from a VMI's node.
+enum class SourceNode : std::uint8_t {
+    usable,
+    gone,        ///< it has no Node object, so KubeVirt cannot cancel an evacuation there either
+    no_handler,  ///< it has no virt-handler, or only one that is terminating
+};
+
 /// What a VMI says of itself.
 struct VmiFacts {
     std::string uid;
@@ -65,8 +72,7 @@ struct VmiFacts {
     EvictionStrategy strategy = EvictionStrategy::none;
     bool migratable = false;
     std::string not_migratable;  ///< why; empty: it is, or no reason is given
-    /// `node` has no Node object: KubeVirt begins and cancels nothing there (dossier §16).
-    bool node_gone = false;
+    SourceNode source = SourceNode::usable;
     /// A migration of it is with the virt-handlers, and has not ended: what it may use is settled.
     bool handed_off = false;
 
@@ -86,12 +92,23 @@ enum class MovePhase : std::uint8_t {
     failed,
 };
 
+/// What keeps a migration from getting a target pod on a node.
+enum class MoveObstacle : std::uint8_t {
+    none,
+    unschedulable,  ///< no node fits its target pod, and the scheduler preempts nothing for it
+    quota,          ///< a ResourceQuota rejects its target pod
+    zero_limit,     ///< KubeVirt is configured to run no migration at all
+};
+[[nodiscard]] std::string_view to_string(MoveObstacle obstacle) noexcept;  // "zero-limit", …
+
 struct MoveFacts {
     std::string name;
     MovePhase phase = MovePhase::pending;
     std::string target_pod;  ///< empty: not known
     bool deleting = false;   ///< somebody deleted it, and it is not gone yet
     bool backs_off = false;  ///< an evacuation: begins no earlier than Outlook::next_evacuation
+    MoveObstacle obstacle = MoveObstacle::none;
+    std::string obstacle_detail = {};  ///< the scheduler's message
 
     [[nodiscard]] bool is_final() const noexcept { return phase >= MovePhase::succeeded; }
 };
@@ -99,6 +116,8 @@ struct MoveFacts {
 /// What is thought of moving it now. Changes as it goes.
 struct Outlook {
     StopBudget budget;  ///< from the mark on
+    /// The part of the budget that stock KubeVirt would not grant. A blocked migration may use it.
+    std::chrono::seconds extra_grace{0};
     /// How long the move takes, or the rest of one that runs, by judged_course(). None: by that it
     /// does not end.
     std::optional<std::chrono::milliseconds> duration{std::chrono::milliseconds{0}};
@@ -257,6 +276,7 @@ private:
     void follow_abort(SteadyTime now);
     void note_abort(bool was_migrating, SteadyTime now);
     void note_stall(SteadyTime now);
+    void note_obstacle(SteadyTime now);
     [[nodiscard]] bool has_succeeded() const;
     [[nodiscard]] bool awaits_migration_result(SteadyTime now) const;
     [[nodiscard]] bool is_of_here(const VmiFacts& facts) const noexcept;
@@ -282,7 +302,9 @@ private:
         std::string text;
     };
     [[nodiscard]] Reason why_no_move() const;
-    [[nodiscard]] Reason why_in_vain() const;
+    [[nodiscard]] Reason why_in_vain(SteadyTime now) const;
+    [[nodiscard]] Reason out_of_time(SteadyTime now) const;
+    [[nodiscard]] std::string waited_for() const;
     [[nodiscard]] Reason why_too_late(SteadyTime now) const;
     [[nodiscard]] Reason closing(SteadyTime now) const;
     [[nodiscard]] std::optional<std::chrono::milliseconds> planned(SteadyTime now) const;
@@ -347,6 +369,7 @@ private:
     unsigned failures_ = 0;
     std::optional<SteadyTime> retry_at_;    ///< when to stop waiting for KubeVirt's own retry
     std::optional<SteadyTime> result_due_;  ///< of a migration during which the guest disappeared
+    std::optional<SteadyTime> blocked_since_;  ///< the unfinished migration has had an obstacle
 
     bool replaced_ = false;  ///< a migration that would wait too long, by one of ours
     std::optional<SteadyTime> replaced_by_;  ///< that must be there then; none: nothing is replaced

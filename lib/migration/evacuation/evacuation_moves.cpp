@@ -61,7 +61,7 @@ bool Evacuation::may_replace(SteadyTime now) const {
     const auto duration = planned(now);
     const bool mark_can_go = settings_.cancellable || !is_marked_by_kubevirt();
     return !replaced_ && !ours_ && !cancel_refused_ && mark_can_go && !outlook_.handler_stops &&
-           vmi_ && !vmi_->node_gone && vmi_->is_to_be_moved() && duration &&
+           vmi_ && vmi_->source == SourceNode::usable && vmi_->is_to_be_moved() && duration &&
            now + *duration <= cancel_at();
 }
 
@@ -127,6 +127,12 @@ void Evacuation::note_stall(SteadyTime now) {
                          unfinished() == nullptr;
     retry_at_ =
         stalled ? std::optional{retry_at_.value_or(now + kubevirt_retry_timeout)} : std::nullopt;
+}
+
+void Evacuation::note_obstacle(SteadyTime now) {
+    const auto* const move = unfinished();
+    const bool blocked = move != nullptr && move->obstacle != MoveObstacle::none;
+    blocked_since_ = blocked ? std::optional{blocked_since_.value_or(now)} : std::nullopt;
 }
 
 void Evacuation::follow_move(SteadyTime now) {

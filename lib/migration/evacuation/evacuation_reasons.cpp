@@ -14,11 +14,51 @@ using Why = EvacuationWhy;
 
 constexpr const char* no_node =
     "its Node object no longer exists, so KubeVirt migrates no VMs from that node";
+constexpr const char* handler_missing =
+    "no virt-handler runs on its node, so no migration can start";
 constexpr const char* no_handler =
     "its node is shutting down, and virt-handler is presumably stopping too, so no migration can "
     "start; to keep virt-handler running, give it its own step in the kubelet's "
     "shutdownGracePeriodByPodPriority (the kubelet must delay the shutdown, and the agent must be "
     "able to read the kubelet's configuration)";
+
+/// The inputs of the first decision arrive within this time. A later one is due to waiting.
+constexpr std::chrono::seconds first_decision_time{5};
+
+/// How long an obstacle may take to clear by itself.
+std::chrono::seconds obstacle_timeout(MoveObstacle obstacle) {
+    switch (obstacle) {
+        case MoveObstacle::unschedulable:
+            return std::chrono::seconds{5};  // the source pod of another migration may be ending
+        case MoveObstacle::quota:
+            return std::chrono::seconds{15};  // Harvester raises the quota for each migration
+        case MoveObstacle::zero_limit:
+        case MoveObstacle::none:
+            break;
+    }
+    return {};
+}
+
+std::string describe_wait(const MoveFacts& move) {
+    const auto target = "the target pod of migration " + move.name;
+    switch (move.obstacle) {
+        case MoveObstacle::unschedulable:
+            return target + " was unschedulable" +
+                   (move.obstacle_detail.empty() ? "" : " (" + move.obstacle_detail + ")");
+        case MoveObstacle::quota:
+            return "a ResourceQuota rejected " + target;
+        case MoveObstacle::zero_limit:
+            return "KubeVirt's limit on parallel migrations is 0";
+        case MoveObstacle::none:
+            break;
+    }
+    if (move.phase == MovePhase::pending) {
+        return "migration " + move.name + " was still pending";
+    }
+    return move.phase == MovePhase::scheduling
+               ? target + " was not ready"
+               : "virt-handler had not started the copy of migration " + move.name;
+}
 
 }  // namespace
 
@@ -49,11 +89,13 @@ Evacuation::Reason Evacuation::why_no_move() const {
     if (!vmi_) {
         return {};
     }
-    if (vmi_->node_gone) {
+    if (vmi_->source == SourceNode::gone) {
         return {Why::unwanted, no_node};
     }
     if (wanted_move(vmi_->strategy, vmi_->migratable) != WantedMove::none) {
-        return {};
+        // A terminating virt-handler finishes the migrations that are running.
+        const bool stuck = vmi_->source == SourceNode::no_handler && !launcher_.migrating;
+        return stuck ? Reason{Why::failed, handler_missing} : Reason{};
     }
     if (vmi_->strategy == EvictionStrategy::none) {
         return {Why::unwanted, "its eviction strategy is None"};
@@ -64,18 +106,62 @@ Evacuation::Reason Evacuation::why_no_move() const {
 }
 
 /// Why the one that is under way does not begin.
-Evacuation::Reason Evacuation::why_in_vain() const {
+Evacuation::Reason Evacuation::why_in_vain(SteadyTime now) const {
     const auto* const move = unfinished();
     if (move == nullptr) {
         return {};
     }
-    if (vmi_ && vmi_->node_gone && move->phase == MovePhase::pending) {
+    if (vmi_ && vmi_->source == SourceNode::gone && move->phase == MovePhase::pending) {
         return {Why::unwanted, no_node};
     }
-    if (outlook_.handler_stops && move->phase < MovePhase::running && !launcher_.migrating) {
+    if (move->phase == MovePhase::running || launcher_.migrating) {
+        return {};
+    }
+    if (outlook_.handler_stops) {
         return {Why::unwanted, no_handler};
     }
+    if (vmi_ && vmi_->source == SourceNode::no_handler) {
+        return {Why::failed, handler_missing};
+    }
+    if (blocked_since_ && now >= *blocked_since_ + obstacle_timeout(move->obstacle) &&
+        now >= marked_at_ + outlook_.extra_grace) {
+        return {Why::failed, describe_wait(*move)};
+    }
     return {};
+}
+
+/// The step at which the evacuation stands.
+std::string Evacuation::waited_for() const {
+    const auto* const move = unfinished();
+    if (launcher_.migrating || is_running()) {
+        return "its migration was still copying";
+    }
+    if (leader_lost_) {
+        return "no aggregator leader was reachable";
+    }
+    if (move != nullptr) {
+        return describe_wait(*move);
+    }
+    if (!read_live_ || !moves_known_) {
+        return "the leader could not read the VMI or its migrations";
+    }
+    if (failures_ > 0) {
+        return "its migration had failed and no other one had started";
+    }
+    if (!requested_ && !is_marked_by_kubevirt()) {
+        return "the API server or virt-api had not accepted the request to migrate it";
+    }
+    return vmi_ && !vmi_->is_to_be_moved() ? "no external controller had migrated it"
+                                           : "virt-controller had created no migration";
+}
+
+Evacuation::Reason Evacuation::out_of_time(SteadyTime now) const {
+    const auto waited = left_until(now, marked_at_);
+    if (waited < first_decision_time && cancel_at() <= marked_at_ + first_decision_time) {
+        return {Why::too_late, "there is no time left to migrate it in a grace period of " +
+                                   in_seconds(outlook_.budget.ends)};
+    }
+    return {Why::too_late, "time ran out after " + in_seconds(waited) + " because " + waited_for()};
 }
 
 /// Why it cannot be moved in time; empty if it can, or if somebody else decides that.
@@ -84,8 +170,7 @@ Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
         return {};
     }
     if (now >= cancel_at()) {
-        return {Why::too_late, "there is no time left to migrate it: its guest will be killed in " +
-                                   in_seconds(left_until(ends_at(), now))};
+        return out_of_time(now);
     }
     if (vmi_ && wanted_move(vmi_->strategy, vmi_->migratable) == WantedMove::announce) {
         return {};
@@ -95,6 +180,11 @@ Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
         return {Why::too_late, "its migration would not converge"};
     }
     if (now + *duration > cancel_at()) {
+        const bool waited = now - marked_at_ >= first_decision_time && !launcher_.migrating &&
+                            !is_running() && marked_at_ + *duration <= cancel_at();
+        if (waited) {
+            return out_of_time(now);
+        }
         return {Why::too_late, "its migration needs " + in_seconds(*duration) +
                                    " at best, but the time left is " +
                                    in_seconds(left_until(cancel_at(), now))};

@@ -106,7 +106,7 @@ std::optional<EvacuationOrder> Evacuation::taking_back() const {
     const bool anothers = vmi_ && !vmi_->marked_node.empty() && !is_marked_by_kubevirt();
     const bool marked =
         is_marked_by_kubevirt() || (requested_ && !ours_) || (perhaps_requested_ && !anothers);
-    const bool in_vain = !settings_.cancellable || (vmi_ && vmi_->node_gone);
+    const bool in_vain = !settings_.cancellable || (vmi_ && vmi_->source == SourceNode::gone);
     if (marked && !mark_cancelled_ && !announced && !in_vain) {
         return EvacuationOrder{EvacuationStep::cancel_mark, {}};
     }

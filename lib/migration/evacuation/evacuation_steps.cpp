@@ -62,6 +62,20 @@ std::string_view to_string(EvacuationWhy why) noexcept {
     return "going-on";
 }
 
+std::string_view to_string(MoveObstacle obstacle) noexcept {
+    switch (obstacle) {
+        case MoveObstacle::unschedulable:
+            return "unschedulable";
+        case MoveObstacle::quota:
+            return "quota";
+        case MoveObstacle::zero_limit:
+            return "zero-limit";
+        case MoveObstacle::none:
+            break;
+    }
+    return "";
+}
+
 std::string_view to_string(EvacuationStep step) noexcept {
     switch (step) {
         case EvacuationStep::read_vmi:

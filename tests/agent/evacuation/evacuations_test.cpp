@@ -75,7 +75,8 @@ TEST_F(EvacuationsTest, LetsGoWhatNobodyShallMove) {
          },
          "DisksNotLiveMigratable"},
         {"ill", [](auto& one, auto&) { one.ill = true; }, "its liveness probe failed"},
-        {"without Node", [](auto& one, auto&) { one.vmi.facts.node_gone = true; },
+        {"without Node",
+         [](auto& one, auto&) { one.vmi.facts.source = migration::SourceNode::gone; },
          "Node object no longer exists"},
     };
     for (const auto& row : rows) {

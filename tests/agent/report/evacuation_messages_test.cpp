@@ -121,7 +121,7 @@ TEST(EvacuationMessagesTest, FactsComeIn) {
     EXPECT_EQ(taken.vmi->facts.strategy, migration::EvictionStrategy::external);
     EXPECT_EQ(taken.vmi->facts.marked_node, "n1");
     EXPECT_EQ(taken.vmi->grace, 30s);
-    EXPECT_TRUE(taken.vmi->facts.node_gone);
+    EXPECT_EQ(taken.vmi->facts.source, migration::SourceNode::gone);
     EXPECT_TRUE(taken.vmi->facts.handed_off);
     ASSERT_TRUE(taken.moves);
     ASSERT_EQ(taken.moves->size(), 1U);

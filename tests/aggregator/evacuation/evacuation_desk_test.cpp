@@ -6,6 +6,7 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
 #include <gmock/gmock.h>
 
 #include "kube/kubevirt/stop_hook.h"
@@ -117,6 +118,43 @@ TEST_F(EvacuationDeskTest, OfTooManyMessagesTheLastCountsALittleLater) {
     EXPECT_EQ(facts(1).back().vmi_uid(), "vmi db");
     name(1, "held", {"web"});
     EXPECT_TRUE(desk->names("vmi web")) << "at once";
+}
+
+TEST_F(EvacuationDeskTest, FactsNameWhatBlocksAMigration) {
+    namespace json = boost::json;
+    put_vmi("web", "n1", {{"activePods", json::object{{"pod of web", "n1"}, {"target", ""}}}});
+    put_move("m1", "web", "Pending");
+    start();
+    open(1, "n1");
+    name(1);
+    const auto becomes = [this](std::string_view obstacle) {
+        return run_until(
+            [this, obstacle] { return facts(1).back().moves(0).obstacle() == obstacle; });
+    };
+    EXPECT_TRUE(becomes(""));
+
+    api.put("virtualmachineinstancemigrations", json::parse(R"({
+        "metadata": {"name": "m1", "namespace": "shop", "uid": "move m1"}, "spec": {"vmiName": "web"},
+        "status": {"phase": "Pending",
+                   "conditions": [{"type": "migrationRejectedByResourceQuota", "status": "True"}]}})")
+                                                    .as_object());
+    EXPECT_TRUE(becomes("quota"));
+    put_kubevirt({{"migrations", json::object{{"parallelMigrationsPerCluster", 0}}}});
+    EXPECT_TRUE(becomes("zero-limit"));
+
+    auto target = json::parse(R"({
+        "metadata": {"name": "t", "namespace": "shop", "uid": "target",
+                     "labels": {"kubevirt.io": "virt-launcher", "kubevirt.io/created-by": "vmi web",
+                                "kubevirt.io/migrationJobUID": "move m1"}},
+        "status": {"phase": "Pending", "conditions": [{"type": "PodScheduled", "status": "False",
+                   "reason": "Unschedulable", "message": "0/2 nodes are available"}]}})")
+                      .as_object();
+    api.put("pods", target);
+    EXPECT_TRUE(becomes("unschedulable"));
+    EXPECT_EQ(facts(1).back().moves(0).obstacle_detail(), "0/2 nodes are available");
+    target["status"].as_object()["nominatedNodeName"] = "n2";
+    api.put("pods", target);
+    EXPECT_TRUE(becomes("")) << "the scheduler is making room";
 }
 
 TEST_F(EvacuationDeskTest, FactsTellOfANodeWithoutNodeObject) {

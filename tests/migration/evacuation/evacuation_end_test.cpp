@@ -51,7 +51,7 @@ TEST_F(EvacuationEndTest, WithoutItsNodeObjectNoMarkIsTakenBack) {
     expect(Step::evict, StepOutcome::done);
     auto forsaken = movable();
     forsaken.marked_node = "n1";
-    forsaken.node_gone = true;
+    forsaken.source = SourceNode::gone;
     machine.saw_vmi(forsaken, now);
     EXPECT_EQ(machine.state(), State::given_up);
     EXPECT_THAT(machine.reason(), HasSubstr("Node object no longer exists"));
@@ -67,7 +67,7 @@ TEST_F(EvacuationEndTest, WhatKubeVirtBeganBeforeItsNodeObjectWentGoesOnAndWhatW
         on_its_way(phase);
         auto forsaken = movable();
         forsaken.marked_node = "n1";
-        forsaken.node_gone = true;
+        forsaken.source = SourceNode::gone;
         machine.saw_vmi(forsaken, now);
         if (phase == MovePhase::running) {
             EXPECT_EQ(machine.state(), State::moving);

@@ -171,7 +171,7 @@ TEST_F(EvacuationTest, AnIllGuestIsNotMoved) {
 
 TEST_F(EvacuationTest, NothingIsTriedOnANodeWithoutNodeObject) {
     auto forsaken = movable();
-    forsaken.node_gone = true;
+    forsaken.source = SourceNode::gone;
     mark();
     EXPECT_TRUE(vetoes());
     expect_read(forsaken);
