@@ -77,6 +77,9 @@ void AbandonedMigrations::poll() {
         if (entry.busy || now < entry.next_try) {
             continue;
         }
+        if (parts_.on_overdue) {
+            parts_.on_overdue(entry.node);
+        }
         entry.busy = true;
         entry.next_try = now + cancel_retry_interval;
         const cluster::EvacuationSubject subject{.space = entry.named.space,

@@ -32,6 +32,8 @@ public:
         kube::EventRecorder& events;
         const Clock& clock;
         std::function<bool(std::string_view vmi_uid)> has_agent;
+        /// Called while a stop on that node is past its deadline and has no agent.
+        std::function<void(const std::string& node)> on_overdue = {};
     };
     AbandonedMigrations(const asio::any_io_executor& loop, Parts parts);
 

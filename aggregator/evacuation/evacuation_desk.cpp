@@ -18,6 +18,8 @@ using namespace std::chrono_literals;
 /// An agent counts on one of these being lost.
 constexpr auto tell_every = 10s;
 constexpr auto look_every = 1s;
+/// A live agent reports within half a second that it has given up.
+constexpr auto deadline_report_timeout = 2s;
 /// Of all nodes; more names are left out until others are gone.
 constexpr std::size_t most_entries = 20'000;
 
@@ -56,11 +58,19 @@ EvacuationDesk::EvacuationDesk(const asio::any_io_executor& loop, Sources source
               finished(ticket, outcome, std::move(result));
           },
           limits),
-      abandoned_(loop, {.view = view_,
-                        .acts = acts_,
-                        .events = sources_.events,
-                        .clock = clock_,
-                        .has_agent = [this](std::string_view vmi_uid) { return names(vmi_uid); }}),
+      abandoned_(
+          loop,
+          {.view = view_,
+           .acts = acts_,
+           .events = sources_.events,
+           .clock = clock_,
+           .has_agent = [this](std::string_view vmi_uid) { return is_watched_by_agent(vmi_uid); },
+           .on_overdue =
+               [this](const std::string& node) {
+                   if (on_overdue_) {
+                       on_overdue_(node);
+                   }
+               }}),
       inherited_(loop, {.objects = sources.objects, .abandoned = abandoned_, .clock = clock},
                  client),
       alarm_(loop),
@@ -88,7 +98,14 @@ void EvacuationDesk::open(SessionId session, const std::string& node, SessionSin
 
 void EvacuationDesk::heard(SessionId session) {
     const auto found = sessions_.find(session);
-    if (found != sessions_.end() && found->second.hook_served && on_agent_) {
+    if (found == sessions_.end()) {
+        return;
+    }
+    found->second.heard_at = clock_.steady();
+    for (auto& [uid, entry] : found->second.entries) {
+        entry.missed.reset();
+    }
+    if (found->second.hook_served && on_agent_) {
         on_agent_(found->second.node, found->second.answers_prestop);
     }
 }
@@ -124,6 +141,36 @@ bool EvacuationDesk::names(std::string_view vmi_uid) const {
         const auto found = entries.find(vmi_uid);
         return found != entries.end() && found->second.proven;
     });
+}
+
+bool EvacuationDesk::is_watched_by_agent(std::string_view vmi_uid) const {
+    return std::any_of(naming_.begin(), naming_.end(), [this, vmi_uid](SessionId id) {
+        const auto& entries = sessions_.at(id).entries;
+        const auto found = entries.find(vmi_uid);
+        return found != entries.end() && found->second.proven && !found->second.missed;
+    });
+}
+
+/// An agent that hangs keeps its stream open for longer than a guest's reserve lasts.
+void EvacuationDesk::take_over_missed_deadlines() {
+    if (!sources_.elector.leads()) {
+        return;
+    }
+    const auto now = clock_.steady();
+    for (const auto id : naming_) {
+        auto& session = sessions_.at(id);
+        for (auto& [uid, entry] : session.entries) {
+            const auto& named = entry.named;
+            if (!entry.proven || entry.missed || !named.cancel_in || !is_held(named.state)) {
+                continue;
+            }
+            const auto deadline = entry.named_at + *named.cancel_in;
+            if (now >= std::max(deadline, session.heard_at) + deadline_report_timeout) {
+                entry.missed = deadline;
+                abandoned_.add(named, session.node, deadline);
+            }
+        }
+    }
 }
 
 std::vector<cluster::EvacuationSubject> EvacuationDesk::held_on(std::string_view node) const {
@@ -337,6 +384,7 @@ void EvacuationDesk::look_again() {
         flush(id, session);
     }
     sweep_policies();
+    take_over_missed_deadlines();
     inherited_.poll();
     abandoned_.poll();
 }

@@ -79,6 +79,10 @@ public:
     void on_agent(std::function<void(const std::string& node, bool answers_prestop)> handler) {
         on_agent_ = std::move(handler);
     }
+    /// Called when a held stop reaches its deadline while the node's agent is gone or silent.
+    void on_overdue(std::function<void(const std::string& node)> handler) {
+        on_overdue_ = std::move(handler);
+    }
     /// Whether some agent names that VMI and the cluster says that it is on its node.
     [[nodiscard]] bool names(std::string_view vmi_uid) const;
     /// VMs whose stop was held there when its agent was heard last.
@@ -120,6 +124,8 @@ private:
         std::string told;     ///< the last facts
         SteadyTime told_at{};
         SteadyTime named_at{};
+        /// The deadline that the agent missed. Its next message clears this.
+        std::optional<SteadyTime> missed;
         std::string given_up_for;  ///< the agent's last reason in the state given-up
         bool open_order = false;
         std::optional<SteadyTime> would_mark;  ///< a dry run said so
@@ -129,6 +135,7 @@ private:
     struct Session {
         std::string node;
         SessionSink* sink = nullptr;
+        SteadyTime heard_at{};
         std::map<std::string, Entry, std::less<>> entries;  ///< by uid of the VMI
         std::deque<v1::EvacuationResult> results;
         bool hook_served = false;  ///< virt-handler is answered on its node
@@ -162,6 +169,8 @@ private:
     void tell_people(const Session& session, Entry& entry,
                      const std::optional<NamedEvacuation>& before);
     [[nodiscard]] bool is_wanted(const NamedEvacuation& named) const;
+    [[nodiscard]] bool is_watched_by_agent(std::string_view vmi_uid) const;
+    void take_over_missed_deadlines();
     void look_again();
     void sweep_policies();
     [[nodiscard]] PolicyUse use_of_policy(std::string_view vmi_uid) const;
@@ -197,6 +206,7 @@ private:
     /// Of nodes whose agents went away meanwhile.
     std::map<std::string, std::vector<cluster::EvacuationSubject>, std::less<>> left_;
     std::function<void(const std::string&, bool)> on_agent_;
+    std::function<void(const std::string&)> on_overdue_;
     /// Policies of moves that are to go, by the uids of their VMIs.
     std::map<std::string, PolicyCare, std::less<>> policies_;
     TaskScope scope_;

@@ -96,6 +96,13 @@ HookKeeper::HookKeeper(const asio::any_io_executor& loop, Sources sources, kube:
     sources_.desk.on_agent([this](const std::string& node, bool answers_prestop) {
         cover_.heard(node, clock_.steady(), answers_prestop);
     });
+    sources_.desk.on_overdue([this](const std::string& node) {
+        if (!cover_.left_out().contains(node)) {
+            cover_.leave_out(node);
+            not_before_.reset();
+            alarm_.ring();
+        }
+    });
 }
 
 kube::Informer<kube::Plugin>::Pointer HookKeeper::plugin() const {

@@ -123,6 +123,11 @@ void HookCover::heard(const std::string& node, SteadyTime now, bool answers_pres
     agent.answers_prestop = answers_prestop;
 }
 
+void HookCover::leave_out(const std::string& node) {
+    agents_.erase(node);
+    left_out_.insert(node);
+}
+
 void HookCover::look(const std::vector<std::string_view>& nodes, SteadyTime now) {
     NodeNames there;
     silent_.clear();

@@ -61,6 +61,8 @@ public:
     /// Leadership begins; `left_out`: by the object that is there.
     void begin(NodeNames left_out, SteadyTime now);
     void heard(const std::string& node, SteadyTime now, bool answers_prestop = true);
+    /// Leaves a node out at once, because a guest there cannot wait for its agent any longer.
+    void leave_out(const std::string& node);
     /// With the nodes that run VMs; others are forgotten.
     void look(const std::vector<std::string_view>& nodes, SteadyTime now);
 

@@ -136,6 +136,29 @@ TEST_F(InheritedDeadlinesTest, LeavesTheDeadlineToAnAgentThatReconnects) {
     EXPECT_THAT(calls(), testing::IsEmpty());
 }
 
+TEST_F(InheritedDeadlinesTest, TakesOverFromAnAgentThatIsSilentAtItsDeadline) {
+    take_over();
+    std::string overdue;
+    desk->on_overdue([&overdue](const std::string& node) { overdue = node; });
+    open(1, "n1");
+    v1::Evacuations message;
+    auto& named = *message.add_evacuations();
+    named.set_namespace_("shop");
+    named.set_vmi("web");
+    named.set_vmi_uid("vmi web");
+    named.set_pod_uid("pod of web");
+    named.set_state("moving");
+    named.set_cancel_in_ms(5'000);
+    ASSERT_TRUE(desk->take(1, message));
+    pass(6s);
+    EXPECT_FALSE(is_cancelled());
+    EXPECT_EQ(overdue, "");
+    pass(1s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
+    EXPECT_EQ(overdue, "n1");
+    desk->on_overdue({});
+}
+
 TEST_F(InheritedDeadlinesTest, IgnoresTheEventOfAnEarlierLauncherPod) {
     take_over("virt-launcher-web-earlier");
     pass(12s);
