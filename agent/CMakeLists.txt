@@ -4,7 +4,8 @@ scout_library(agent GRPC
     SOURCES
         agent.cpp config.cpp options.cpp
         evacuation/evacuation_metrics.cpp evacuation/evacuation_orders.cpp evacuation/evacuations.cpp
-        evacuation/evacuations_hook.cpp evacuation/evacuations_leader.cpp evacuation/evacuator.cpp
+        evacuation/evacuations_hook.cpp evacuation/evacuations_leader.cpp evacuation/evacuations_shutdown.cpp
+        evacuation/evacuator.cpp evacuation/power_buttons.cpp
         evacuation/followed_launcher.cpp evacuation/handover.cpp evacuation/hook_payload.cpp evacuation/hook_server.cpp
         evacuation/hook_service.cpp evacuation/mark_times.cpp evacuation/protection.cpp evacuation/stop_hooks.cpp
         host/confinement.cpp host/host_history.cpp host/host_identity.cpp host/node_reading.cpp host/prober.cpp

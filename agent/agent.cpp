@@ -261,6 +261,9 @@ void Agent::report(std::string host_identity) {
                               .moves = moves_.get()};
     if (hello.ranks_launchers) {
         reporting.take_standings = [this](migration::PodStandings standings) {
+            if (protection_) {
+                protection_->evacuations().take(standings);
+            }
             pressure_->take(std::move(standings));
         };
     }

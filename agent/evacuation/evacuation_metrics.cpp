@@ -47,7 +47,13 @@ EvacuationMetrics::EvacuationMetrics(prometheus::Registry& registry)
                   .Help("How long migrations kept running after they were cancelled to let the "
                         "guest shut down.")
                   .Register(registry)
-                  .Add({}, prometheus::Histogram::BucketBoundaries{1, 2, 3, 5, 8, 12, 20, 30})) {
+                  .Add({}, prometheus::Histogram::BucketBoundaries{1, 2, 3, 5, 8, 12, 20, 30})),
+      power_buttons_(
+          prometheus::BuildCounter()
+              .Name("virt_scout_agent_power_button_presses_total")
+              .Help("Times that the agent asked a guest to shut down in place of virt-handler.")
+              .Register(registry)
+              .Add({})) {
     start_at_zero(ends_);
     auto& states = prometheus::BuildGauge()
                        .Name("virt_scout_agent_evacuations")
@@ -78,6 +84,10 @@ void EvacuationMetrics::ended(EvacuationState outcome, migration::EvacuationWhy 
 
 void EvacuationMetrics::aborted(std::chrono::duration<double> took) {
     aborts_.Observe(took.count());
+}
+
+void EvacuationMetrics::pressed_power_button() {
+    power_buttons_.Increment();
 }
 
 void EvacuationMetrics::called(HookOutcome outcome, std::chrono::duration<double> took) {

@@ -38,6 +38,7 @@ public:
     void set(const ByState& count);
     void ended(migration::EvacuationState outcome, migration::EvacuationWhy why);
     void aborted(std::chrono::duration<double> took);
+    void pressed_power_button();
     void called(HookOutcome outcome, std::chrono::duration<double> took);
 
 private:
@@ -46,6 +47,7 @@ private:
     std::array<prometheus::Counter*, 3> calls_{};
     prometheus::Histogram& seconds_;
     prometheus::Histogram& aborts_;
+    prometheus::Counter& power_buttons_;
 };
 
 }  // namespace scout::agent

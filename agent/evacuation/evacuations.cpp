@@ -114,10 +114,27 @@ FollowedLauncher* Evacuations::adopt(const std::string& pod_uid, const launcher:
     how.asked_before = how.marked_at < begun_;
     how.node_ends = node_ends_;
     how.handler_stops = handler_stops_;
+    how.listed_pod = listed_pod(pod_uid);
     const auto [at, added] = followed_.try_emplace(pod_uid, pod_uid, *domain, how, now);
     members_changed_ = members_changed_ || added;
     think(at->second, now);
     return &at->second;
+}
+
+/// A pod that is newer than the list is taken to have KubeVirt's own grace periods. A leader before
+/// 0.8.0 lists none.
+std::optional<ToldPod> Evacuations::listed_pod(const std::string& pod_uid) const {
+    if (!listed_pods_) {
+        return std::nullopt;
+    }
+    const auto found = listed_pods_->find(pod_uid);
+    if (found == listed_pods_->end()) {
+        return ToldPod{};
+    }
+    const auto& pod = found->second;
+    return pod.grace
+               ? std::optional{ToldPod{.grace = pod.grace, .launcher_grace = pod.launcher_grace}}
+               : std::nullopt;
 }
 
 void Evacuations::remember(KeptMarks kept) {
@@ -148,9 +165,11 @@ void Evacuations::note_marks(const launcher::LauncherTable& launchers, SteadyTim
         hook_seen_at_[pod] = now;
     }
     std::erase_if(hook_seen_at_, [&all](const auto& each) { return !all.contains(each.first); });
+    stopping_guests_ = 0;
     for (const auto& [pod, launcher] : all) {
         if (launcher.domain && launcher.domain->marked) {
             static_cast<void>(marked_at(pod, launcher, now));
+            stopping_guests_ += is_stopping(*launcher.domain) ? 1 : 0;
         }
     }
     // Before they are found nobody knows which are gone.
@@ -278,6 +297,9 @@ void Evacuations::look_ahead(SteadyTime now) {
             think(each, now);
             open.push_back(&each);
             candidates.push_back(each.candidate(now));
+        } else if (!each.is_gone()) {
+            // SIGTERM starts the launcher's own timer, which can advance the deadline.
+            each.look_ahead(now);
         }
     }
     const auto in_time = migration::queued_in_time(candidates, slots_);
@@ -341,12 +363,12 @@ void Evacuations::note_all() {
 
 SteadyTime Evacuations::wake() const {
     const auto now = clock_.steady();
-    auto next = orders_.next_expiry();
+    auto next = std::min(orders_.next_expiry(), power_buttons_.next_due());
     if (lines_changed_ && there_ && tell_lines_at_ > now) {
         next = std::min(next, tell_lines_at_);
     }
     // A running hook needs its heartbeat, and one that ended may have been abandoned.
-    if (!stop_hooks_.empty() || !hook_seen_at_.empty()) {
+    if (!stop_hooks_.empty() || !hook_seen_at_.empty() || stopping_guests_ > 0) {
         next = std::min(next, now + think_again);
     }
     for (const auto& [pod, each] : followed_) {
@@ -387,10 +409,13 @@ bool Evacuations::take_dirty_rate_turn(std::string_view pod_uid) {
     return found != followed_.end() && found->second.take_dirty_rate_turn(clock_.steady());
 }
 
-std::vector<std::string> Evacuations::to_cancel() {
+std::vector<std::string> Evacuations::to_poll() const {
     std::vector<std::string> pods;
-    for (auto& [pod, each] : followed_) {
-        if (each.take_cancel_turn(clock_.steady())) {
+    for (const auto& [pod, hook] : stop_hooks_) {
+        pods.push_back(pod);
+    }
+    for (const auto& [pod, seen] : hook_seen_at_) {
+        if (!stop_hooks_.contains(pod) && clock_.steady() - seen < sigterm_timeout) {
             pods.push_back(pod);
         }
     }

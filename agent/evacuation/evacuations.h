@@ -17,6 +17,7 @@
 #include "agent/evacuation/followed_launcher.h"
 #include "agent/evacuation/handover.h"
 #include "agent/evacuation/mark_times.h"
+#include "agent/evacuation/power_buttons.h"
 #include "agent/evacuation/stop_hook_times.h"
 #include "agent/state/messages.h"
 #include "base/clock.h"
@@ -24,6 +25,7 @@
 #include "migration/evacuation/abort_time.h"
 #include "migration/evacuation/evacuation.h"
 #include "migration/evacuation/evacuation_outlook.h"
+#include "migration/pressure/eviction_order.h"
 
 namespace scout::agent {
 
@@ -71,6 +73,10 @@ public:
     [[nodiscard]] bool take_dirty_rate_turn(std::string_view pod_uid);
     /// Pods whose launchers must abort their migration now, because it blocks a shutdown.
     [[nodiscard]] std::vector<std::string> to_cancel();
+    /// Pods whose guest's power button must be pressed now. Call it after turn().
+    [[nodiscard]] std::vector<std::string> to_shut_down(const launcher::LauncherTable& launchers);
+    /// Pods whose preStop hook runs or has just ended. They must be polled to see SIGTERM early.
+    [[nodiscard]] std::vector<std::string> to_poll() const;
 
     /// The preStop hooks that run now. A hook starts an evacuation as SIGTERM does. Call turn()
     /// next.
@@ -78,6 +84,8 @@ public:
     /// Whether this pod's preStop hook keeps waiting. Call it after turn().
     [[nodiscard]] bool holds_stop_hook(const std::string& pod_uid,
                                        const launcher::LauncherTable& launchers) const;
+    /// How long a hook that is held may wait for the agent's next line.
+    [[nodiscard]] std::chrono::seconds stop_hook_lease(const std::string& pod_uid) const;
 
     /// What the agent before kept of marks(). Launchers that are found to be marked in the first
     /// seconds from now on, and are not in it, were marked while no agent was there: no earlier
@@ -117,6 +125,8 @@ public:
     void take(const EvacuationRules& rules);
     void take(const EvacuationFacts& facts);
     void take(EvacuationResult result);
+    /// The node's launcher pods, which the leader lists before any of them is stopped.
+    void take(migration::PodStandings pods) { listed_pods_ = std::move(pods); }
     /// What to tell it next.
     [[nodiscard]] std::optional<Message> next();
     [[nodiscard]] bool has_next() const;
@@ -150,6 +160,9 @@ private:
                             SteadyTime now);
     [[nodiscard]] SteadyTime marked_at(const std::string& pod_uid,
                                        const launcher::Launcher& launcher, SteadyTime now);
+    [[nodiscard]] std::optional<ToldPod> listed_pod(const std::string& pod_uid) const;
+    [[nodiscard]] std::optional<SteadyTime> shutdown_deadline(const std::string& pod_uid,
+                                                              const launcher::Domain& domain) const;
     void tell_node_ends();
     void note_marks(const launcher::LauncherTable& launchers, SteadyTime now);
     void forget_abandoned_stops(const launcher::LauncherTable& launchers);
@@ -178,6 +191,9 @@ private:
     migration::AbortTimes aborts_;
     SteadyTime last_turn_;
     SteadyTime interrupted_at_;  ///< when the agent last had no leader, or woke from a pause
+    std::optional<migration::PodStandings> listed_pods_;  ///< none: no leader has listed them
+    PowerButtons power_buttons_;
+    std::size_t stopping_guests_ = 0;  ///< as of the last turn
     RunningStopHooks stop_hooks_;
     MarkTimes hook_seen_at_;  ///< when each pod's preStop hook was last seen running
     MarkTimes marks_;

@@ -13,6 +13,8 @@ namespace {
 
 /// Of launchers that were asked about in vain.
 constexpr std::chrono::minutes silent_kept{1};
+/// Outlasts the stalls of a saturated node. If the agent is dead, the guest loses this much time.
+constexpr std::chrono::seconds max_hook_lease{15};
 
 }  // namespace
 
@@ -143,6 +145,17 @@ bool Evacuations::holds_stop_hook(const std::string& pod_uid,
     const bool undecided = !rules_ || !launchers.asked_since(pod_uid, hook->second.found) ||
                            (domain != nullptr && can_be_evacuated(*domain));
     return undecided && waited < silent_limit;
+}
+
+std::chrono::seconds Evacuations::stop_hook_lease(const std::string& pod_uid) const {
+    const auto found = followed_.find(pod_uid);
+    // Without the leader's facts, the deadline may be much earlier than it seems.
+    if (found == followed_.end() || !found->second.is_told()) {
+        return default_hook_lease;
+    }
+    const auto left = found->second.machine().stop_by() - clock_.steady();
+    return std::clamp(std::chrono::floor<std::chrono::seconds>(left), default_hook_lease,
+                      max_hook_lease);
 }
 
 }  // namespace scout::agent

@@ -58,14 +58,16 @@ Task<> Evacuator::run() {
 void Evacuator::turn() {
     const auto& launchers = parts_.launchers.launchers();
     if (stop_hooks_) {
-        auto hooks = stop_hooks_->running();
+        const auto hooks = stop_hooks_->running();
+        evacuations_.saw_stop_hooks(hooks);
         poll_hooked(hooks);
-        evacuations_.saw_stop_hooks(std::move(hooks));
     }
     evacuations_.turn(launchers);
     if (stop_hooks_) {
         stop_hooks_->answer([this, &launchers](const std::string& pod) {
-            return evacuations_.holds_stop_hook(pod, launchers);
+            return evacuations_.holds_stop_hook(pod, launchers)
+                       ? std::optional{evacuations_.stop_hook_lease(pod)}
+                       : std::nullopt;
         });
     }
     marks_pacer_.wake();
@@ -75,6 +77,9 @@ void Evacuator::turn() {
     for (auto& pod : evacuations_.to_cancel()) {
         scope_.spawn("cancel migration", [this, pod] { return cancel_migration(pod); });
     }
+    for (auto& pod : evacuations_.to_shut_down(launchers)) {
+        scope_.spawn("power button", [this, pod] { return shut_down(pod); });
+    }
     if (evacuations_.has_next()) {
         parts_.tell();
     }
@@ -82,10 +87,9 @@ void Evacuator::turn() {
 
 void Evacuator::poll_hooked(const RunningStopHooks& hooks) {
     const auto now = parts_.clock.steady();
-    std::vector<std::string> pods;
+    const auto pods = evacuations_.to_poll();
     bool due = now - polled_at_ >= hooked_poll_interval;
     for (const auto& [pod, hook] : hooks) {
-        pods.push_back(pod);
         due = due || hook.found > polled_at_;
     }
     if (due && !pods.empty()) {
@@ -108,6 +112,18 @@ Task<> Evacuator::cancel_migration(std::string pod_uid) {
     } else {
         spdlog::warn("failed to abort the migration of a stopped VM pod={} error={}",
                      log_value(pod_uid), log_value(cancelled.error().message));
+    }
+}
+
+Task<> Evacuator::shut_down(std::string pod_uid) {
+    const auto pressed = co_await parts_.launchers.shut_down(pod_uid);
+    if (pressed) {
+        parts_.metrics.pressed_power_button();
+        spdlog::info("pressed the power button of a stopped VM in place of virt-handler pod={}",
+                     log_value(pod_uid));
+    } else {
+        spdlog::warn("failed to press the power button of a stopped VM pod={} error={}",
+                     log_value(pod_uid), log_value(pressed.error().message));
     }
 }
 

@@ -63,6 +63,7 @@ private:
     void poll_hooked(const RunningStopHooks& hooks);
     [[nodiscard]] Task<> poll(std::vector<std::string> pods);
     [[nodiscard]] Task<> cancel_migration(std::string pod_uid);
+    [[nodiscard]] Task<> shut_down(std::string pod_uid);
     [[nodiscard]] Task<> measure(std::string pod_uid);
     [[nodiscard]] Task<std::optional<launcher::DomainStats>> numbers_of(std::string pod_uid);
     [[nodiscard]] Task<> remember();

@@ -93,7 +93,8 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
       machine_(settings_for(made, domain.vmi_uid, made.prestop), made.leader_heard),
       prestop_(made.prestop),
       node_ends_(made.node_ends),
-      handler_stops_(made.handler_stops) {
+      handler_stops_(made.handler_stops),
+      listed_pod_(made.listed_pod) {
     if (made.leader_lost) {
         machine_.lost_leader();
     }
@@ -158,12 +159,13 @@ bool FollowedLauncher::take_dirty_rate_turn(SteadyTime now) {
 }
 
 bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
-    // A stop that was released for lack of a leader is blocked by a migration all the same.
+    // A released stop is blocked by a migration all the same. One that virt-scout never meant to
+    // hold is left to KubeVirt.
     const bool abandoned = machine_.state() == EvacuationState::given_up ||
-                           machine_.why() == migration::EvacuationWhy::leaderless ||
-                           machine_.why() == migration::EvacuationWhy::too_late;
+                           (machine_.state() == EvacuationState::released &&
+                            machine_.why() != migration::EvacuationWhy::unwanted);
     // Without the pod's grace periods the deadline is a guess, and the migration may have time.
-    const bool overdue = abortable_ && abandoned && has_leader_facts() &&
+    const bool overdue = abortable_ && abandoned && (has_leader_facts() || listed_pod_) &&
                          now >= machine_.cancel_at() + own_abort_delay &&
                          now < marked_at_ + outlook_.budget.ends;
     if (observed_ || !(overdue || machine_.blocks_owner_stop()) || now < next_cancel_at_) {
@@ -276,6 +278,8 @@ void FollowedLauncher::look_ahead(SteadyTime now) {
     outlook_.queued_in_time = queued;
     outlook_.next_evacuation = next_evacuation_;
     outlook_.numbers_due = numbers_due();
+    outlook_.extra_grace =
+        std::max(outlook_.budget.ends - stock_pod_grace(), std::chrono::seconds{0});
     machine_.saw_outlook(outlook_, now);
 }
 
@@ -322,10 +326,14 @@ std::optional<std::chrono::seconds> FollowedLauncher::kubelet_grace(SteadyTime n
     return settled && !deleted_first_ ? likely_grace_ : std::nullopt;
 }
 
+std::chrono::seconds FollowedLauncher::stock_pod_grace() const noexcept {
+    return domain_grace_.value_or(migration::StopTimes{}.vmi_grace) + migration::pod_patience;
+}
+
 std::chrono::seconds FollowedLauncher::pod_grace() const noexcept {
-    const auto stock =
-        domain_grace_.value_or(migration::StopTimes{}.vmi_grace) + migration::pod_patience;
-    return pod_ ? pod_->grace.value_or(stock) : stock + grace_allowance_;
+    const auto stock = stock_pod_grace();
+    const auto& pod = known_pod();
+    return pod ? pod->grace.value_or(stock) : stock + grace_allowance_;
 }
 
 std::chrono::seconds FollowedLauncher::launcher_grace() const noexcept {
@@ -333,7 +341,8 @@ std::chrono::seconds FollowedLauncher::launcher_grace() const noexcept {
     const auto stock =
         domain_grace_.value_or(vmi_grace_.value_or(migration::StopTimes{}.vmi_grace)) +
         migration::launcher_patience;
-    return pod_ ? pod_->launcher_grace.value_or(stock) : stock + grace_allowance_;
+    const auto& pod = known_pod();
+    return pod ? pod->launcher_grace.value_or(stock) : stock + grace_allowance_;
 }
 
 std::optional<std::chrono::milliseconds> FollowedLauncher::take_abort() {

@@ -45,6 +45,8 @@ public:
         bool asked_before = false;    ///< of it, perhaps, when this agent was not there yet
         bool prestop = false;         ///< its preStop hook runs, and it has not got SIGTERM
         bool cancel_unknown = false;  ///< as EvacuationRules::cancel_unknown
+        /// The pod's grace periods as the leader listed them before the stop.
+        std::optional<ToldPod> listed_pod = {};
     };
 
     /// `domain` is told to stop.
@@ -121,9 +123,13 @@ public:
 private:
     /// The leader reports the pod's grace periods before it answers any order.
     [[nodiscard]] bool has_leader_facts() const noexcept { return pod_ || vmi_told_; }
+    [[nodiscard]] const std::optional<ToldPod>& known_pod() const noexcept {
+        return pod_ ? pod_ : listed_pod_;
+    }
     [[nodiscard]] migration::MoveSubject subject(SteadyTime now) const;
     [[nodiscard]] migration::StopTimes times(SteadyTime now) const;
     [[nodiscard]] std::optional<std::chrono::seconds> kubelet_grace(SteadyTime now) const;
+    [[nodiscard]] std::chrono::seconds stock_pod_grace() const noexcept;
     [[nodiscard]] std::chrono::seconds launcher_grace() const noexcept;
     [[nodiscard]] std::optional<SteadyTime> numbers_due() const;
     [[nodiscard]] migration::CopiedDisks disks() const;
@@ -173,6 +179,7 @@ private:
     bool vmi_told_ = false;
     bool liveness_kill_ = false;  ///< its leader read so
     std::optional<ToldPod> pod_;
+    std::optional<ToldPod> listed_pod_;
     /// Added to KubeVirt's default grace periods for a stop that began under the previous agent,
     /// until the leader reports the pod's own. The defaults may have run out long before those do.
     std::chrono::seconds grace_allowance_{0};

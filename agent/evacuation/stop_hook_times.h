@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <string>
@@ -8,6 +9,9 @@
 #include "base/clock.h"
 
 namespace scout::agent {
+
+/// A hook waits this long after a plain "hold" (cluster/evacuation/stop_hook_patch.cpp).
+inline constexpr std::chrono::seconds default_hook_lease{4};
 
 struct RunningStopHook {
     SteadyTime started;  ///< the pod's grace period counts from here

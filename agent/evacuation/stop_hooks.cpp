@@ -8,8 +8,8 @@
 #include <functional>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,8 +26,7 @@
 namespace scout::agent {
 namespace {
 
-/// A hook waits this long for a line (cluster/evacuation/stop_hook_patch.cpp).
-constexpr std::chrono::milliseconds hook_timeout{4'000};
+constexpr std::chrono::milliseconds hook_timeout = default_hook_lease;
 /// inotify is only a hint, and a node can run out of watches.
 constexpr std::chrono::milliseconds scan_interval{1'500};
 /// A hook opens its FIFO a moment after it creates it.
@@ -102,7 +101,8 @@ Task<bool> StopHooks::scan() {
             const auto age = std::clamp(parts_.clock.wall() - pipe.changed,
                                         std::chrono::milliseconds{0}, hook_timeout);
             pipes_[pod] = {.writer = std::move(pipe.writer),
-                           .times = {.started = now - age, .found = now}};
+                           .times = {.started = now - age, .found = now},
+                           .version = pipe.version};
         }
         parts_.on_new_hook();
     }
@@ -117,18 +117,36 @@ RunningStopHooks StopHooks::running() const {
     return hooks;
 }
 
-void StopHooks::answer(const std::function<bool(const std::string& pod_uid)>& holds) {
+bool StopHooks::write_line(const std::string& pod_uid, Pipe& pipe,
+                           std::optional<std::chrono::seconds> lease, SteadyTime now) {
+    std::string line = "release\n";
+    if (lease && pipe.version == 1) {
+        lease = default_hook_lease;
+        line = "hold\n";
+    } else if (lease) {
+        line = "hold " + std::to_string(lease->count()) + "\n";
+    }
+    const bool ended = ::write(pipe.writer.get(), line.data(), line.size()) < 0 && errno != EAGAIN;
+    if (ended && pipe.lease && now - pipe.held_at >= *pipe.lease) {
+        spdlog::warn(
+            "a preStop hook lapsed because the agent did not run in time, so the launcher got "
+            "SIGTERM; check the agent's CPU request pod={} silent_ms={}",
+            log_value(pod_uid),
+            std::chrono::floor<std::chrono::milliseconds>(now - pipe.held_at).count());
+    }
+    pipe.held_at = now;
+    pipe.lease = lease;
+    return !ended;
+}
+
+void StopHooks::answer(const Lease& lease_of) {
     const auto now = parts_.clock.steady();
     for (auto entry = pipes_.begin(); entry != pipes_.end();) {
-        auto& pipe = entry->second;
-        const bool hold = holds(entry->first);
-        bool ended = false;
-        if (!hold || now - pipe.held_at >= min_hold_interval) {
-            pipe.held_at = now;
-            const std::string_view line = hold ? "hold\n" : "release\n";
-            ended = ::write(pipe.writer.get(), line.data(), line.size()) < 0 && errno != EAGAIN;
-        }
-        entry = ended ? pipes_.erase(entry) : std::next(entry);
+        auto& [pod, pipe] = *entry;
+        const auto lease = lease_of(pod);
+        const bool due = !lease || now - pipe.held_at >= min_hold_interval;
+        const bool runs = !due || write_line(pod, pipe, lease, now);
+        entry = runs ? std::next(entry) : pipes_.erase(entry);
     }
 }
 

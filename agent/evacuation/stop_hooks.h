@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,16 +39,26 @@ public:
 
     [[nodiscard]] RunningStopHooks running() const;
 
-    /// Writes "hold" or "release" to each hook, and forgets the hooks that have ended. A hook ends
-    /// by itself unless this is called about once a second.
-    void answer(const std::function<bool(const std::string& pod_uid)>& holds);
+    /// How long a pod's hook may wait for the next line. None releases the hook.
+    using Lease = std::function<std::optional<std::chrono::seconds>(const std::string& pod_uid)>;
+
+    /// Writes "hold" or "release" to each hook, and forgets the hooks that have ended. Call it
+    /// about once a second.
+    void answer(const Lease& lease_of);
 
 private:
     struct Pipe {
         UniqueFd writer;
         RunningStopHook times;
+        unsigned version = 1;
         SteadyTime held_at{};  ///< the last "hold"
+        /// Of the last line; none if that was no "hold".
+        std::optional<std::chrono::seconds> lease = {};
     };
+
+    /// Returns false if the hook has ended.
+    [[nodiscard]] static bool write_line(const std::string& pod_uid, Pipe& pipe,
+                                         std::optional<std::chrono::seconds> lease, SteadyTime now);
 
     /// Returns whether a FIFO could not be opened.
     [[nodiscard]] Task<bool> scan();

@@ -5,7 +5,7 @@ scout_test(agent GRPC
         ../support/fake_hypervisor.cpp
         evacuation/evacuation_time_test.cpp evacuation/evacuations_abort_test.cpp evacuation/evacuations_test.cpp
         evacuation/evacuations_twins_test.cpp evacuation/hook_test.cpp evacuation/mark_times_test.cpp
-        evacuation/handover_test.cpp evacuation/stop_hook_test.cpp
+        evacuation/handover_test.cpp evacuation/power_buttons_test.cpp evacuation/stop_hook_test.cpp
         host/confinement_test.cpp host/host_test.cpp
         preflight/probe_service_test.cpp
         pressure/fake_login_manager.cpp pressure/kubelet_times_test.cpp pressure/launcher_ranks_test.cpp

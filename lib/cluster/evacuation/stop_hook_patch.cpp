@@ -23,20 +23,22 @@ constexpr std::string_view share_fifo_prefix =
 
 /// "$@" is the hook that the container had before, if any. The first rm removes the FIFO of a hook
 /// that a kubelet restart killed. Opening a FIFO for reading and writing never blocks. The first
-/// timeout is shorter because the runtime takes up to a second to start the hook.
+/// timeout is shorter because the runtime takes up to a second to start the hook. The execute bit
+/// shows the agent that the hook accepts "hold SECONDS".
 std::string hook_script(const kube::GuestContainer& container) {
     const std::string prefix{share_fifo_prefix};
     const auto fifo =
         container.is_compute ? std::string{compute_fifo} : prefix + std::to_string(container.index);
-    const auto relay = container.is_compute ? "for s in " + prefix +
-                                                  R"(*; do [ -p "$s" ] && echo hold 1<>"$s"; done)"
-                                            : ":";
+    const auto relay =
+        container.is_compute
+            ? "for s in " + prefix + R"(*; do [ -p "$s" ] && echo hold $t 1<>"$s"; done)"
+            : ":";
     return std::string{kube::stop_hook_marker} + "\"$@\" &\nf=" + fifo + R"(
 rm -f $f
-if mkfifo -m 660 $f && exec 3<>$f; then
+if mkfifo -m 760 $f && exec 3<>$f; then
   t=)" + std::to_string(unanswered_hook_time.count()) +
            R"(
-  while read -r -t $t -u 3 word && [ "$word" = hold ]; do t=4; )" +
+  while read -r -t $t -u 3 word t && [ "$word" = hold ]; do [ "$t" ] || t=4; )" +
            relay + R"(; done
   rm -f $f
 fi

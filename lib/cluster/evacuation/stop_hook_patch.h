@@ -19,10 +19,10 @@ struct StopHookPatch {
 
 /// Adds virt-scout's preStop hook to a launcher's `compute` and virtiofs containers.
 ///
-/// The hook creates a FIFO and waits while the agent writes "hold" to it. Any other line, or four
-/// seconds of silence, ends it. The hook of `compute` relays each "hold" to the virtiofs
-/// containers. An existing exec hook runs beside ours and keeps its exit code. A container with
-/// another kind of hook is left unchanged.
+/// The hook creates a FIFO and waits while the agent writes "hold SECONDS" to it. Any other line,
+/// or that many seconds of silence, ends it; the default is four. The hook of `compute` relays each
+/// line to the virtiofs containers. An existing exec hook runs beside ours and keeps its exit code.
+/// A container with another kind of hook is left unchanged.
 [[nodiscard]] StopHookPatch add_stop_hooks(const kube::NewPod& pod);
 
 }  // namespace scout::cluster

@@ -63,7 +63,9 @@ std::optional<migration::PodStanding> standing_of(const kube::LauncherPod& pod) 
     const auto requests = scheduling::requests_when_new(std::move(asked));
     return migration::PodStanding{.priority = pod.priority,
                                   .memory_request = with_overhead(memory, requests, overhead),
-                                  .storage_request = with_overhead(storage, requests, overhead)};
+                                  .storage_request = with_overhead(storage, requests, overhead),
+                                  .grace = pod.grace,
+                                  .launcher_grace = pod.launcher_grace};
 }
 
 }  // namespace scout::cluster

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -21,6 +22,9 @@ struct PodStanding {
     std::int64_t priority = 0;          ///< spec.priority
     std::uint64_t memory_request = 0;   ///< bytes
     std::uint64_t storage_request = 0;  ///< bytes of ephemeral-storage
+    /// Not used for ranking: the pod's and the launcher's grace periods.
+    std::optional<std::chrono::seconds> grace = {};
+    std::optional<std::chrono::seconds> launcher_grace = {};
 
     friend bool operator==(const PodStanding&, const PodStanding&) = default;
 };

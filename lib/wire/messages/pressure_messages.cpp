@@ -284,19 +284,34 @@ v1::LauncherStandings to_wire(const migration::PodStandings& standings) {
         told.set_priority(standing.priority);
         told.set_memory_request(standing.memory_request);
         told.set_storage_request(standing.storage_request);
+        if (standing.grace) {
+            told.set_grace_seconds(standing.grace->count());
+        }
+        if (standing.launcher_grace) {
+            told.set_launcher_grace_seconds(standing.launcher_grace->count());
+        }
     }
     return out;
 }
 
 migration::PodStandings from_wire(const v1::LauncherStandings& message) {
+    const auto period = [](bool present, std::int64_t value) {
+        using std::chrono::seconds;
+        const auto bounded = std::clamp<seconds>(seconds{value}, {}, std::chrono::years{31});
+        return present ? std::optional{bounded} : std::nullopt;
+    };
     migration::PodStandings standings;
     for (const auto& told : message.launchers()) {
         if (standings.size() == most_standings) {
             break;
         }
-        standings[cut(told.pod_uid())] = {.priority = told.priority(),
-                                          .memory_request = told.memory_request(),
-                                          .storage_request = told.storage_request()};
+        standings[cut(told.pod_uid())] = {
+            .priority = told.priority(),
+            .memory_request = told.memory_request(),
+            .storage_request = told.storage_request(),
+            .grace = period(told.has_grace_seconds(), told.grace_seconds()),
+            .launcher_grace =
+                period(told.has_launcher_grace_seconds(), told.launcher_grace_seconds())};
     }
     return standings;
 }

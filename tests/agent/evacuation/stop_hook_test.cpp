@@ -72,6 +72,26 @@ TEST_F(StopHookTest, HoldsPastTheLaunchersOwnLimitAndKeepsTheReserve) {
     EXPECT_THAT(steps, Not(Contains("touch"))) << "virt-handler was never refused";
 }
 
+TEST_F(StopHookTest, TheLeaseOutlastsAStallButNotTheDeadline) {
+    start_hook();
+    turn();
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 4s) << "the deadline is not known yet";
+    begin_migration();
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 15s);
+    live(42s);
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 8s);
+}
+
+TEST_F(StopHookTest, ALauncherIsPolledUntilSigtermFollowsItsHook) {
+    EXPECT_THAT(evacuations->to_poll(), IsEmpty());
+    begin_migration();
+    evacuations->saw_stop_hooks({});
+    live(2s);
+    EXPECT_THAT(evacuations->to_poll(), ElementsAre("p1"));
+    live(3s);
+    EXPECT_THAT(evacuations->to_poll(), IsEmpty());
+}
+
 TEST_F(StopHookTest, ReleasesWhenTheVmHasMoved) {
     begin_migration();
     a().vmi.facts.node = "n2";

@@ -188,7 +188,9 @@ TEST(PressureMessagesTest, OtherVersionsAreUnderstood) {
 TEST(LauncherStandingsTest, ComeAcross) {
     constexpr auto most = std::numeric_limits<std::uint64_t>::max();
     const migration::PodStandings standings{
-        {"u1", {.priority = -5, .memory_request = most, .storage_request = 1}}, {"u2", {}}};
+        {"u1", {.priority = -5, .memory_request = most, .storage_request = 1}},
+        {"u2", {}},
+        {"u3", {.grace = std::chrono::seconds{315}, .launcher_grace = std::chrono::seconds{300}}}};
     EXPECT_EQ(from_wire(to_wire(standings)), standings);
     EXPECT_EQ(from_wire(to_wire(migration::PodStandings{})), migration::PodStandings{});
 }
