@@ -30,7 +30,7 @@ rules:
 """
 # Shorter than KubeVirt's own times, and with scraped dirty rates. A test's standin_options override these.
 QUICK_KUBEVIRT = ("--ready-time=300ms", "--prepare-time=100ms", "--failed-target-time=0s", "--source-exit-time=0s",
-                  "--dirty-rate-time=10ms", "--scrape-time=1s")
+                  "--dirty-rate-time=10ms", "--scrape-time=1s", "--report-time=0s", "--delete-retry-time=500ms")
 
 
 class Lines:

@@ -135,8 +135,8 @@ func withCluster(bed, data string, run func() int) (int, error) {
 	defer end()
 	shared.standin, err = startStandin(ctx, settings{kubeconfig: shared.kubeconfig, disks: shared.disks,
 		backOff: time.Second, ready: 50 * time.Millisecond, stopsIn: 200 * time.Millisecond,
-		rateTime: 50 * time.Millisecond,
-		times:    moveTimes{failedTarget: 3 * time.Second, sourceExit: time.Second, prepare: 50 * time.Millisecond, run: 500 * time.Millisecond}}, shared.told)
+		rateTime: 50 * time.Millisecond, deleteRetry: 300 * time.Millisecond,
+		times: moveTimes{failedTarget: 3 * time.Second, sourceExit: time.Second, prepare: 50 * time.Millisecond, run: 500 * time.Millisecond}}, shared.told)
 	if err != nil {
 		return 1, err
 	}
@@ -152,7 +152,7 @@ func applyDefinitions(folder string) error {
 	}
 	kind := schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 	for _, plural := range []string{"kubevirts.kubevirt.io", "virtualmachineinstances.kubevirt.io",
-		"virtualmachineinstancemigrations.kubevirt.io", "plugins.plugin.kubevirt.io"} {
+		"virtualmachineinstancemigrations.kubevirt.io", "plugins.plugin.kubevirt.io", "virtualmachines.kubevirt.io"} {
 		text, err := os.ReadFile(filepath.Join(folder, plural+".json"))
 		if err != nil {
 			return err
@@ -166,7 +166,7 @@ func applyDefinitions(folder string) error {
 			return err
 		}
 	}
-	for _, each := range []schema.GroupVersionResource{kubevirts, vmis, moves, plugins} {
+	for _, each := range []schema.GroupVersionResource{kubevirts, vms, vmis, moves, plugins} {
 		for until := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
 			if _, err = c.admin.Resource(each).List(context.Background(), metav1.ListOptions{}); err == nil {
 				break

@@ -50,17 +50,17 @@ func (c *caller) close() {
 	_ = c.folder.Close()
 }
 
-func (c *caller) invoke(ctx context.Context, method string, limit time.Duration) ([]byte, error) {
+func (c *caller) invoke(ctx context.Context, method string, request []byte, limit time.Duration) ([]byte, error) {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	var request, answer []byte
+	var answer []byte
 	err := c.link.Invoke(limited, "/kubevirt.cmd.v1.Cmd/"+method, &request, &answer)
 	return answer, err
 }
 
 // domain is what the launcher says; nil without an error: it has none.
 func (c *caller) domain(ctx context.Context) (object, error) {
-	answer, err := c.invoke(ctx, "GetDomain", 5*time.Second)
+	answer, err := c.invoke(ctx, "GetDomain", nil, 5*time.Second)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,10 @@ func (c *caller) domain(ctx context.Context) (object, error) {
 }
 
 // textIn is what most answers hold beside whether it was a success; nothing if there is none.
-func textIn(answer []byte) ([]byte, error) {
+func textIn(answer []byte) ([]byte, error) { return bytesIn(answer, 2) }
+
+// bytesIn is a field of a message; nil if it is absent.
+func bytesIn(answer []byte, wanted protowire.Number) ([]byte, error) {
 	for len(answer) > 0 {
 		number, kind, size := protowire.ConsumeTag(answer)
 		if size < 0 {
@@ -84,7 +87,7 @@ func textIn(answer []byte) ([]byte, error) {
 		if size < 0 {
 			return nil, errors.New("expected an answer of a launcher, found one that is cut off")
 		}
-		if number == 2 && kind == protowire.BytesType {
+		if number == wanted && kind == protowire.BytesType {
 			text, _ := protowire.ConsumeBytes(answer)
 			return text, nil
 		}
@@ -93,8 +96,18 @@ func textIn(answer []byte) ([]byte, error) {
 	return nil, nil
 }
 
-// order is one of the methods that only virt-handler may call.
-func (c *caller) order(ctx context.Context, method string) error {
-	_, err := c.invoke(ctx, method, 20*time.Second)
+// order is one of the methods that change the domain of a VMI.
+func (c *caller) order(ctx context.Context, method string, vmi object) error {
+	answer, err := c.invoke(ctx, method, vmiRequest(keyOf(vmi)), 20*time.Second)
+	if failure, _ := textIn(answer); err == nil && len(failure) > 0 {
+		return errors.New(string(failure))
+	}
 	return err
+}
+
+// vmiRequest is a VMIRequest for the VMI NAMESPACE/NAME.
+func vmiRequest(key string) []byte {
+	space, name := split(key)
+	text, _ := json.Marshal(object{"metadata": object{"namespace": space, "name": name}})
+	return field(nil, 1, field(nil, 1, text))
 }

@@ -33,6 +33,8 @@ const (
 
 var (
 	vmis       = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachineinstances"}
+	vms        = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachines"}
+	daemonSets = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "daemonsets"}
 	moves      = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachineinstancemigrations"}
 	kubevirts  = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "kubevirts"}
 	policies   = schema.GroupVersionResource{Group: "migrations.kubevirt.io", Version: "v1alpha1", Resource: "migrationpolicies"}
@@ -41,17 +43,21 @@ var (
 	nodes      = schema.GroupVersionResource{Version: "v1", Resource: "nodes"}
 	events     = schema.GroupVersionResource{Version: "v1", Resource: "events"}
 	namespaces = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
+
+	// Not a resource: the name of the cache of the pods of virt-handler, virt-api and virt-controller.
+	componentPods = schema.GroupVersionResource{Resource: "component pods"}
 )
 
 // cluster is the API server, asked in the name of each of KubeVirt's accounts, and caches of it.
 type cluster struct {
-	config     *rest.Config
-	admin      dynamic.Interface
-	api        dynamic.Interface
-	controller dynamic.Interface
-	handler    dynamic.Interface
-	minor      atomic.Int64 // of the played release; 0: the latest
-	informers  map[schema.GroupVersionResource]cache.SharedIndexInformer
+	config       *rest.Config
+	admin        dynamic.Interface
+	api          dynamic.Interface
+	controller   dynamic.Interface
+	handler      dynamic.Interface
+	minor        atomic.Int64 // of the played release; 0: the latest
+	realKubelets bool
+	informers    map[schema.GroupVersionResource]cache.SharedIndexInformer
 }
 
 func openCluster(kubeconfig string) (*cluster, error) {
@@ -64,16 +70,21 @@ func openCluster(kubeconfig string) (*cluster, error) {
 	c := &cluster{config: config, informers: map[schema.GroupVersionResource]cache.SharedIndexInformer{}}
 	for account, client := range map[string]*dynamic.Interface{"": &c.admin, apiAccount: &c.api,
 		controllerAccount: &c.controller, handlerAccount: &c.handler} {
-		own := rest.CopyConfig(config)
-		if account != "" {
-			// Its name is what admission goes by; rights are not what is played here.
-			own.Impersonate = rest.ImpersonationConfig{UserName: account, Groups: []string{"system:masters"}}
-		}
-		if *client, err = dynamic.NewForConfig(own); err != nil {
+		if *client, err = c.as(account); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
+}
+
+// as is a client in the name of a user; of the stand-in's own if that is empty.
+func (c *cluster) as(user string, groups ...string) (dynamic.Interface, error) {
+	own := rest.CopyConfig(c.config)
+	if user != "" {
+		// Its name is what admission goes by; rights are not what is played here.
+		own.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: append(groups, "system:masters")}
+	}
+	return dynamic.NewForConfig(own)
 }
 
 // follow starts the caches and returns once they hold what there is.
@@ -85,10 +96,17 @@ func (c *cluster) follow(ctx context.Context) error {
 	for _, kind := range []schema.GroupVersionResource{vmis, moves, nodes, kubevirts} {
 		c.informers[kind] = all.ForResource(kind).Informer()
 	}
-	// A KubeVirt before 1.9 has no plugins.
-	_, err := c.admin.Resource(plugins).List(ctx, metav1.ListOptions{Limit: 1})
-	if !apierrors.IsNotFound(err) {
-		c.informers[plugins] = all.ForResource(plugins).Informer()
+	components := dynamicinformer.NewFilteredDynamicSharedInformerFactory(c.admin, 0, kubevirtSpace,
+		func(options *metav1.ListOptions) {
+			options.LabelSelector = "kubevirt.io in (virt-handler,virt-api,virt-controller)"
+		})
+	c.informers[componentPods] = components.ForResource(pods).Informer()
+	c.informers[daemonSets] = components.ForResource(daemonSets).Informer()
+	// A KubeVirt before 1.9 has no plugins, and a test may leave out VirtualMachines.
+	for _, kind := range []schema.GroupVersionResource{plugins, vms} {
+		if _, err := c.admin.Resource(kind).List(ctx, metav1.ListOptions{Limit: 1}); !apierrors.IsNotFound(err) {
+			c.informers[kind] = all.ForResource(kind).Informer()
+		}
 	}
 	for _, informer := range c.informers {
 		go informer.Run(ctx.Done())
@@ -224,10 +242,13 @@ func (c *cluster) tellEvent(ctx context.Context, one object, kind, component, so
 		&unstructured.Unstructured{Object: event}, metav1.CreateOptions{})
 }
 
-// configuration is that of the KubeVirt object, empty if there is none.
-func (c *cluster) configuration() object {
+// kubevirt is the KubeVirt object; nil if there is none.
+func (c *cluster) kubevirt() object {
 	for _, one := range c.all(kubevirts) {
-		return objectOf(one, "spec", "configuration")
+		return one
 	}
 	return nil
 }
+
+// configuration is that of the KubeVirt object, empty if there is none.
+func (c *cluster) configuration() object { return objectOf(c.kubevirt(), "spec", "configuration") }

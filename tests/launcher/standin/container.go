@@ -32,6 +32,9 @@ func runContainer(arguments []string) (bool, error) {
 	case virtiofsProgram:
 		signal.Notify(terminated, syscall.SIGTERM)
 		return true, relaySignals(strings.TrimPrefix(arguments[1], "--socket-path="), terminated, true)
+	case "/usr/bin/" + virtHandlerName, "/usr/bin/" + virtAPIName, "/usr/bin/" + virtControllerName:
+		signal.Notify(terminated, syscall.SIGTERM)
+		return true, runComponent(filepath.Base(arguments[0]), terminated)
 	case tailProgram:
 		signal.Notify(terminated, syscall.SIGTERM)
 		<-terminated

@@ -30,6 +30,14 @@ type journal struct {
 	out  io.Writer
 }
 
+// tellChange starts or stops a component, and tells of it if that is a change.
+func (j *journal) tellChange(one *service, runs bool, name, node string) {
+	if one.set(runs) {
+		j.tell(happening{Event: map[bool]string{true: "component-started", false: "component-stopped"}[runs],
+			Object: name, Node: node})
+	}
+}
+
 func (j *journal) tell(one happening) {
 	one.Time = time.Now().UTC().Format(time.RFC3339Nano)
 	line, err := json.Marshal(one)

@@ -3,9 +3,7 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
-	"strings"
 	"sync"
 	"time"
 )
@@ -25,6 +23,8 @@ type guest struct {
 	ended     func()        // the launcher has ended
 	tell      func(event, by, text string)
 
+	refusesIdleCancel bool // as before KubeVirt 1.9
+
 	meter dirtyMeter
 
 	lock  sync.Mutex
@@ -37,37 +37,6 @@ type guest struct {
 	begun time.Time // of the migration that runs
 	takes time.Duration
 	abort func() // of the last migration; may be nil
-}
-
-// obey does what only virt-handler may ask for. False: a launcher knows no such method, or this one none
-// of them.
-func (g *guest) obey(one *launcher, method string) bool {
-	if g.tell == nil {
-		return false
-	}
-	switch strings.TrimPrefix(method, "/kubevirt.cmd.v1.Cmd/") {
-	case "ShutdownVirtualMachine":
-		g.shutDown(one)
-	case "CancelVirtualMachineMigration": // succeeds when nothing migrates, as in KubeVirt 1.9
-		g.lock.Lock()
-		abort := g.abort
-		g.lock.Unlock()
-		if abort != nil {
-			abort()
-		}
-	case "KillVirtualMachine":
-		g.kill(one, "virt-handler")
-	case "DeleteVirtualMachine":
-		if g.real != nil {
-			g.real.undefine()
-		}
-		one.say("")
-		g.changed()
-		g.exitAfter(one, 10*time.Millisecond) // once the answer has left
-	default:
-		return false
-	}
-	return true
 }
 
 func (g *guest) onAbort(abort func()) {
@@ -102,26 +71,6 @@ func (g *guest) isExiting() bool {
 // isAbandoned reports a launcher that only waits for its own exit.
 func (g *guest) isAbandoned(one *launcher) bool { return g.isExiting() && one.text() == "" }
 
-// awaitMigration blocks a shutdown call while a migration runs: libvirt gives it no job until then.
-func (g *guest) awaitMigration(ctx context.Context) error {
-	migrates := func() bool {
-		g.lock.Lock()
-		defer g.lock.Unlock()
-		return g.takes > 0 && !g.off
-	}
-	if migrates() {
-		g.tell("shutdown-blocked", "virt-handler", "")
-	}
-	for migrates() {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
-	return nil
-}
-
 // sigterm is what reaches the launcher's process, and with it the grace clock's begin.
 func (g *guest) sigterm(one *launcher) {
 	if g.isExiting() {
@@ -147,7 +96,7 @@ func (g *guest) sigterm(one *launcher) {
 }
 
 // shutDown presses the power button.
-func (g *guest) shutDown(one *launcher) {
+func (g *guest) shutDown(one *launcher, by string) {
 	g.lock.Lock()
 	first, off := !g.acpi, g.off
 	g.acpi = true
@@ -155,7 +104,7 @@ func (g *guest) shutDown(one *launcher) {
 	if off {
 		return
 	}
-	g.tell("acpi", "virt-handler", "")
+	g.tell("acpi", by, "")
 	if !first {
 		return
 	}
@@ -257,7 +206,15 @@ func (g *guest) left(one *launcher) {
 	g.lock.Lock()
 	g.off = true
 	g.lock.Unlock()
-	_ = one.setStatus("Shutoff", "Migrated")
+	_ = one.change(func(domain object) {
+		domain["Status"] = object{"Status": "Shutoff", "Reason": "Migrated"}
+		if move := objectOf(kubevirtOf(domain), "Migration"); move != nil {
+			move["EndTimestamp"] = now()
+			if move["AbortStatus"] == "Aborting" {
+				move["AbortStatus"] = "Failed"
+			}
+		}
+	})
 }
 
 // stats is the answer of GetDomainStats as far as forecasts of a migration read it.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,19 +25,48 @@ type handler struct {
 	kubelets *kubelets
 	hooks    *hooks
 	times    *moveTimes
-	vms      *loop // ten workers
-	moves    *loop // five, for both ends of migrations
+	peers    map[string]*handler // by node, this one too
+	service  *service
+	draining atomic.Bool // it has had SIGTERM, and takes no new migration
+	vms      *loop       // ten workers
+	moves    *loop       // five, for both ends of migrations
 
 	lock    sync.Mutex
 	seen    map[string]bool      // UIDs of VMIs whose domain was there
 	pressed map[string]time.Time // when ACPI was last sent, by UID
-	going   map[string]*going    // migrations that run away from here, by UID
+	going   map[string]bool      // migrations that began here, by UID
 }
 
-func newHandler(node string, c *cluster, j *journal, k *kubelets, h *hooks, times *moveTimes) *handler {
-	return &handler{node: node, cluster: c, journal: j, kubelets: k, hooks: h, times: times,
-		vms: newLoop(), moves: newLoop(), seen: map[string]bool{},
-		pressed: map[string]time.Time{}, going: map[string]*going{}}
+func newHandler(node string, s *standin, h *hooks, times *moveTimes) *handler {
+	own := newService(!s.kubelets.real)
+	return &handler{node: node, cluster: s.cluster, journal: s.journal, kubelets: s.kubelets, hooks: h, times: times,
+		peers: s.handlers, service: own, vms: newLoopOf(own), moves: newLoopOf(own), seen: map[string]bool{},
+		pressed: map[string]time.Time{}, going: map[string]bool{}}
+}
+
+func (h *handler) setRunning(runs bool) {
+	h.draining.Store(false)
+	h.journal.tellChange(h.service, runs, virtHandlerName, h.node)
+}
+
+// drain returns when virt-handler would exit after SIGTERM: once no migration goes through its proxy.
+func (h *handler) drain() {
+	h.draining.Store(true)
+	for life := h.service.current(); life.Err() == nil && h.hasListeners(); {
+		time.Sleep(listenerRecheck)
+	}
+}
+
+func (h *handler) hasListeners() bool {
+	for _, vmi := range h.cluster.all(vmis) {
+		state := objectOf(vmi, "status", "migrationState")
+		if textOf(state, "endTimestamp") == "" &&
+			(textOf(state, "sourceNode") == h.node && textOf(state, "startTimestamp") != "" ||
+				textOf(state, "targetNode") == h.node && textOf(state, "targetNodeAddress") != "") {
+			return true
+		}
+	}
+	return false
 }
 
 func (h *handler) run(ctx context.Context) {
@@ -125,11 +155,11 @@ func (h *handler) sync(ctx context.Context, vmi, domain object, launcher *runnin
 		if err := h.hooks.call(ctx, "PreVMStop", vmi); err != nil {
 			return 0, err
 		}
-		return 0, launcher.calls.order(ctx, "KillVirtualMachine")
+		return 0, launcher.calls.order(ctx, "KillVirtualMachine", vmi)
 	case isAlive(domain) && (isDeleting(vmi) || isFinal(phase) || (marked && phase == "Running")):
 		return h.shutDown(ctx, vmi, domain, launcher)
 	case domain != nil && !isAlive(domain):
-		return 0, launcher.calls.order(ctx, "DeleteVirtualMachine")
+		return 0, launcher.calls.order(ctx, "DeleteVirtualMachine", vmi)
 	}
 	return 0, nil
 }
@@ -142,7 +172,7 @@ func (h *handler) shutDown(ctx context.Context, vmi, domain object, launcher *ru
 	grace := time.Duration(numberOf(period, 0, "DeletionGracePeriodSeconds")) * time.Second
 	first := textOf(period, "DeletionTimestamp")
 	if grace == 0 {
-		return 0, launcher.calls.order(ctx, "KillVirtualMachine")
+		return 0, launcher.calls.order(ctx, "KillVirtualMachine", vmi)
 	}
 	left := grace
 	if first != "" {
@@ -151,13 +181,13 @@ func (h *handler) shutDown(ctx context.Context, vmi, domain object, launcher *ru
 			return 0, err
 		}
 		if left = grace - time.Since(begun); left <= 0 {
-			return time.Second, launcher.calls.order(ctx, "KillVirtualMachine")
+			return time.Second, launcher.calls.order(ctx, "KillVirtualMachine", vmi)
 		}
 	}
 	if pause := h.pauseOf(textOf(vmi, "metadata", "uid")); pause > 0 {
 		return min(pause, left), nil
 	}
-	return min(acpiPause, left), launcher.calls.order(ctx, "ShutdownVirtualMachine")
+	return min(acpiPause, left), launcher.calls.order(ctx, "ShutdownVirtualMachine", vmi)
 }
 
 // pauseOf is how long ACPI must wait; 0: it may be sent, and is from now on.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,15 +17,15 @@ import (
 type moveTimes struct {
 	schedule, prepare, run   time.Duration
 	failedTarget, sourceExit time.Duration // that a launcher lives on without a guest
+	report                   time.Duration // from the switch until the target writes the new node
 	command                  string        // NAMESPACE/NAME SOURCE TARGET; exit code 0: the guest runs on the target
 }
 
-// going is a migration that runs.
-type going struct {
-	cancel context.CancelCauseFunc
-}
-
-var errAborted = errors.New("the migration was aborted")
+var (
+	errAborted   = errors.New("the migration was aborted")
+	errDraining  = errors.New("unable to process new migration connections during virt-handler shutdown")
+	errProxyLost = errors.New("operation failed: migration out job: Unable to write to socket: Broken pipe")
+)
 
 // workOnMove does this node's part of a migration that was handed off.
 func (h *handler) workOnMove(ctx context.Context, key string) (time.Duration, error) {
@@ -45,11 +46,9 @@ func (h *handler) workOnMove(ctx context.Context, key string) (time.Duration, er
 	case !begun && textOf(state, "targetNodeAddress") != "":
 		return 0, h.begin(ctx, vmi)
 	case begun && flagOf(state, "abortRequested"):
-		h.lock.Lock()
-		if one := h.going[textOf(state, "migrationUid")]; one != nil {
-			one.cancel(errAborted)
+		if launcher := h.source(vmi); launcher != nil {
+			_ = launcher.one.guest.cancelMigration(launcher.one, true)
 		}
-		h.lock.Unlock()
 	}
 	return 0, nil
 }
@@ -67,7 +66,7 @@ func (h *handler) target(vmi object) *running {
 
 // abandonTarget: the target of a failed migration loses its domain, and its pod lives on for a while.
 func (h *handler) abandonTarget(vmi object) {
-	if target := h.target(vmi); target != nil {
+	if target := h.target(vmi); target != nil && !target.arrived.Load() {
 		target.one.guest.exitAfter(target.one, h.times.failedTarget)
 		target.one.say("")
 	}
@@ -82,14 +81,19 @@ func (h *handler) prepare(ctx context.Context, vmi object) (time.Duration, error
 	if target == nil {
 		return 0, fmt.Errorf("expected the target launcher of %s on %s", keyOf(vmi), h.node)
 	}
-	time.Sleep(h.times.prepare) // one of five workers, as there
-	domain, err := h.kubelets.domainOf(vmi)
-	if err != nil {
-		return 0, err
+	if h.draining.Load() {
+		return 0, errDraining
 	}
-	target.one.say(domain)
-	if err := target.one.setStatus("Paused", "Migration"); err != nil {
-		return 0, err
+	if target.one.text() == "" { // not prepared by an earlier attempt
+		time.Sleep(h.times.prepare) // one of five workers, as there
+		domain, err := h.kubelets.domainOf(vmi)
+		if err != nil {
+			return 0, err
+		}
+		target.one.say(domain)
+		if err := target.one.setStatus("Paused", "Migration"); err != nil {
+			return 0, err
+		}
 	}
 	return 0, h.changeMove(ctx, vmi, func(vmi, state object) {
 		state["targetNodeAddress"] = "127.0.0.1"
@@ -101,71 +105,82 @@ func (h *handler) prepare(ctx context.Context, vmi object) (time.Duration, error
 // begin starts the transfer.
 func (h *handler) begin(ctx context.Context, vmi object) error {
 	uid := textOf(vmi, "status", "migrationState", "migrationUid")
+	h.lock.Lock()
+	begun := h.going[uid]
+	h.lock.Unlock()
 	launcher := h.source(vmi)
-	if launcher == nil || launcher.one.guest.isOff() {
-		return h.fail(ctx, vmi, errGuestGone)
+	switch {
+	case begun:
+		return nil
+	case h.draining.Load():
+		return errDraining
+	case launcher == nil || launcher.one.guest.isOff():
+		h.abandonTarget(vmi)
+		return h.reportFailure(ctx, vmi, errGuestGone)
 	}
 	if err := h.hooks.call(ctx, "PreMigrationSource", vmi); err != nil {
 		return err
 	}
 	moving, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
-	mine := &going{cancel}
-	if !h.keep(uid, mine) {
-		mine.cancel(nil)
-		return nil
-	}
-	launcher.one.guest.onAbort(func() { mine.cancel(errAborted) })
-	takes := secondsOf(vmi, moveTimeKey, h.times.run)
+	launcher.one.guest.onAbort(func() { cancel(errAborted) })
 	err := launcher.one.change(func(domain object) {
 		kubevirtOf(domain)["Migration"] = object{"UID": uid, "StartTimestamp": now(), "EndTimestamp": nil,
 			"Failed": false, "FailureReason": "", "AbortStatus": "", "Mode": ""}
 	})
-	// A write that timed out may have been stored, and then nothing would start the transfer again.
-	for err == nil && h.reportStart(vmi) != nil {
-		time.Sleep(200 * time.Millisecond)
-	}
 	if err != nil {
-		h.forget(objectOf(vmi, "status", "migrationState"))
-		mine.cancel(err)
+		cancel(err)
 		return err
 	}
-	h.journal.tell(happening{Event: "move-started", VMI: keyOf(vmi), Node: h.node,
-		Object: textOf(vmi, "status", "migrationState", "targetNode")})
+	h.lock.Lock()
+	h.going[uid] = true
+	h.lock.Unlock()
+	takes := secondsOf(vmi, moveTimeKey, h.times.run)
 	launcher.one.guest.moves(takes)
-	go h.transfer(moving, copied(vmi), launcher, takes)
+	go h.transfer(moving, cancel, copied(vmi), launcher, takes)
 	return nil
 }
 
-func (h *handler) reportStart(vmi object) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	return h.changeMove(ctx, vmi, func(_, state object) {
-		state["startTimestamp"] = now()
-		state["mode"] = "PreCopy"
-	})
-}
-
-// transfer runs until the guest is on the other side, or not.
-func (h *handler) transfer(ctx context.Context, vmi object, launcher *running, takes time.Duration) {
+// transfer runs until the guest is on the other side, or not, and the VMI says so. The launchers need both
+// virt-handlers as proxies, but not the API server.
+func (h *handler) transfer(ctx context.Context, cancel context.CancelCauseFunc, vmi object, launcher *running,
+	takes time.Duration) {
+	peer := h.peers[textOf(vmi, "status", "migrationState", "targetNode")]
+	for _, end := range []*handler{h, peer} {
+		defer context.AfterFunc(end.service.current(), func() { cancel(errProxyLost) })()
+	}
+	started := make(chan struct{})
+	go func() {
+		defer close(started)
+		h.service.persist(func(ctx context.Context) error { return h.reportStart(ctx, vmi) })
+		h.journal.tell(happening{Event: "move-started", VMI: keyOf(vmi), Node: h.node, Object: peer.node})
+	}()
 	err := h.carry(ctx, vmi, launcher, takes)
 	if err == nil && annotationOf(vmi, failKey) == "run" {
 		err = errors.New("internal error: qemu unexpectedly closed the monitor")
 	}
-	// Whatever happens it is written down: the API server may be away for a while.
-	for {
-		limited, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		var written error
-		if err == nil {
-			written = h.arrive(limited, vmi, launcher)
-		} else {
-			written = h.fail(limited, vmi, err)
-		}
-		cancel()
-		if written == nil {
-			return
-		}
-		time.Sleep(200 * time.Millisecond)
+	if err != nil {
+		h.stay(vmi, launcher, err)
+		<-started
+		h.service.persist(func(ctx context.Context) error { return h.reportFailure(ctx, vmi, err) })
+		return
 	}
+	h.leave(vmi, launcher)
+	time.Sleep(secondsOf(vmi, reportTimeKey, h.times.report))
+	if h.service.runs() {
+		<-started
+	}
+	peer.service.persist(func(ctx context.Context) error { return peer.reportArrival(ctx, vmi) })
+	h.removeDomain(launcher)
+	h.touch(keyOf(vmi))
+}
+
+func (h *handler) reportStart(ctx context.Context, vmi object) error {
+	return h.changeMove(ctx, vmi, func(_, state object) {
+		state["startTimestamp"] = now()
+		if textOf(state, "mode") == "" {
+			state["mode"] = "PreCopy"
+		}
+	})
 }
 
 func (h *handler) carry(ctx context.Context, vmi object, launcher *running, takes time.Duration) error {
@@ -226,57 +241,79 @@ func (h *handler) carryBy(ctx context.Context, vmi object) error {
 	return err
 }
 
-// arrive: the target's handler tells that the VMI is its own now.
-func (h *handler) arrive(ctx context.Context, vmi object, launcher *running) error {
-	state := objectOf(vmi, "status", "migrationState")
-	node := textOf(state, "targetNode")
+// leave is the switch: the guest runs on the target from now on.
+func (h *handler) leave(vmi object, launcher *running) {
 	if target := h.target(vmi); target != nil {
+		target.arrived.Store(true)
 		_ = target.one.setStatus("Running", "Unknown")
 	}
-	launcher.one.guest.left(launcher.one)
-	launcher.one.guest.exitAfter(launcher.one, max(h.times.sourceExit, 100*time.Millisecond))
-	if isDeleting(h.cluster.cached(vmis, keyOf(vmi))) {
-		// The target's handler does not take the VMI over, so nobody shuts the guest down there.
-		h.forget(state)
-		h.journal.tell(happening{Event: "move-orphaned", VMI: keyOf(vmi), Node: node})
-		h.touch(keyOf(vmi))
-		return nil
+	g := &launcher.one.guest
+	g.left(launcher.one)
+	h.journal.tell(happening{Event: "guest-arrived", VMI: keyOf(vmi), Node: textOf(vmi, "status", "migrationState", "targetNode")})
+	g.exitAfter(launcher.one, max(h.times.sourceExit, 100*time.Millisecond))
+	g.later(time.Second, func() { h.removeDomain(launcher) }) // the source does not wait for the target's report
+}
+
+func (h *handler) removeDomain(launcher *running) {
+	if h.service.runs() && launcher.one.text() != "" {
+		launcher.one.guest.undefine(launcher.one)
 	}
-	err := h.changeMove(ctx, vmi, func(vmi, state object) {
+}
+
+// reportArrival is the target's part. It does not take over a VMI that has failed or is being deleted, so nobody
+// in KubeVirt shuts that guest down.
+func (h *handler) reportArrival(ctx context.Context, vmi object) error {
+	uid, event := textOf(vmi, "status", "migrationState", "migrationUid"), ""
+	err := h.cluster.change(ctx, h.cluster.handler, vmis, keyOf(vmi), "", func(vmi object) bool {
+		state := objectOf(vmi, "status", "migrationState")
+		if event = ""; textOf(state, "migrationUid") != uid {
+			return false
+		}
+		if textOf(vmi, "status", "nodeName") == h.node { // a write that timed out was stored
+			event = "moved"
+			return false
+		}
+		if isDeleting(vmi) || isFinal(textOf(vmi, "status", "phase")) || textOf(state, "endTimestamp") != "" {
+			return false
+		}
+		event = "moved"
+		if textOf(state, "startTimestamp") == "" {
+			state["startTimestamp"] = now()
+		}
 		state["endTimestamp"] = now()
 		state["completed"] = true
-		set(vmi, node, "status", "nodeName")
-		set(vmi, node, "metadata", "labels", nodeNameKey)
+		set(vmi, h.node, "status", "nodeName")
+		set(vmi, h.node, "metadata", "labels", nodeNameKey)
 		remove(vmi, "metadata", "labels", targetNodeKey)
 		remove(vmi, "metadata", "labels", "kubevirt.io/outdatedLauncherImage")
 		remove(vmi, "metadata", "annotations", "kubevirt.io/eviction-source")
 		remove(vmi, "status", "evacuationNodeName")
+		return true
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		h.journal.tell(happening{Event: cmp.Or(event, "move-orphaned"), VMI: keyOf(vmi), Node: h.node})
 	}
-	h.forget(state)
-	h.journal.tell(happening{Event: "moved", VMI: keyOf(vmi), Node: node})
-	launcher.one.guest.obey(launcher.one, "DeleteVirtualMachine")
-	return nil
+	return err
 }
 
-// fail: the guest stays, or what is left of it.
-func (h *handler) fail(ctx context.Context, vmi object, why error) error {
-	state := objectOf(vmi, "status", "migrationState")
-	launcher := h.source(vmi)
-	if launcher != nil {
-		launcher.one.guest.moves(0)
-		_ = launcher.one.change(func(domain object) {
-			if move, is := kubevirtOf(domain)["Migration"].(object); is {
-				move["EndTimestamp"], move["Failed"], move["FailureReason"] = now(), true, why.Error()
+// stay is a failure as the launchers see it: the guest stays, or what is left of it.
+func (h *handler) stay(vmi object, launcher *running, why error) {
+	_ = launcher.one.change(func(domain object) {
+		if move, is := kubevirtOf(domain)["Migration"].(object); is {
+			move["EndTimestamp"], move["Failed"], move["FailureReason"] = now(), true, why.Error()
+			if errors.Is(why, errAborted) {
+				move["AbortStatus"] = "Succeeded"
 			}
-			if textOf(domain, "Status", "Status") == "Paused" {
-				domain["Status"] = object{"Status": "Running", "Reason": "Unknown"}
-			}
-		})
-	}
+		}
+		if textOf(domain, "Status", "Status") == "Paused" {
+			domain["Status"] = object{"Status": "Running", "Reason": "Unknown"}
+		}
+	})
+	launcher.one.guest.moves(0)
 	h.abandonTarget(vmi)
+}
+
+func (h *handler) reportFailure(ctx context.Context, vmi object, why error) error {
 	err := h.changeMove(ctx, vmi, func(vmi, state object) {
 		state["endTimestamp"] = now()
 		state["completed"], state["failed"] = true, true
@@ -288,27 +325,9 @@ func (h *handler) fail(ctx context.Context, vmi object, why error) error {
 	if err != nil {
 		return err
 	}
-	h.forget(state)
 	h.journal.tell(happening{Event: "move-failed", VMI: keyOf(vmi), Node: h.node, Text: why.Error()})
 	h.touch(keyOf(vmi))
 	return nil
-}
-
-// keep is false if that migration runs already.
-func (h *handler) keep(uid string, one *going) bool {
-	h.lock.Lock()
-	defer h.lock.Unlock()
-	if h.going[uid] != nil {
-		return false
-	}
-	h.going[uid] = one
-	return true
-}
-
-func (h *handler) forget(state object) {
-	h.lock.Lock()
-	defer h.lock.Unlock()
-	delete(h.going, textOf(state, "migrationUid"))
 }
 
 // changeMove changes a VMI while it is in this migration and that has not ended.

@@ -23,6 +23,7 @@ const (
 	oldDirtyKey   = "standin.virt-scout.io/old-dirty-mib-per-second" // measured an hour ago
 	pausedTimeKey = "standin.virt-scout.io/paused-move-seconds"
 	moveTimeKey   = "standin.virt-scout.io/move-seconds"
+	reportTimeKey = "standin.virt-scout.io/report-seconds"
 	failKey       = "standin.virt-scout.io/fail-move" // schedule, prepare, start or run
 )
 
@@ -41,6 +42,8 @@ type running struct {
 	alive     context.Context // ends with the launcher
 	stopping  sync.Once
 	shareLost atomic.Bool // a virtiofs container has ended
+	arrived   atomic.Bool // its guest came by migration
+	deleteAt  time.Time   // the next attempt to delete the pod, after a failed one
 }
 
 // kubelets play those of all nodes: they start launchers, pass signals, and tell how pods end.
@@ -54,6 +57,7 @@ type kubelets struct {
 	stopsIn          time.Duration
 	real             bool                   // the nodes have kubelets of their own
 	rateTime, scrape time.Duration          // see dirtyMeter
+	deleteRetry      time.Duration          // after a failed deletion of a pod that has ended
 	changed          func(node, vmi string) // a launcher's domain is another
 
 	lock sync.Mutex
@@ -105,7 +109,10 @@ func (k *kubelets) work(ctx context.Context, key string) (time.Duration, error) 
 	case mine == nil && !isDeleting(pod) && !isFinal(textOf(pod, "status", "phase")):
 		return 0, k.start(ctx, pod)
 	case mine == nil || mine.ended:
-		return 0, k.tellEnd(ctx, pod, mine)
+		if err := k.tellEnd(ctx, pod, mine); err != nil || !isDeleting(pod) {
+			return 0, err
+		}
+		return k.deletePod(ctx, pod, mine)
 	case isDeleting(pod):
 		grace := numberOf(pod, 30, "metadata", "deletionGracePeriodSeconds")
 		k.stop(mine, max(time.Duration(grace)*time.Second, forcedGrace))
@@ -178,18 +185,22 @@ func (k *kubelets) start(ctx context.Context, pod object) error {
 	return k.reportRunning(ctx, pod)
 }
 
-func (k *kubelets) reportRunning(ctx context.Context, pod object) error {
+func runningContainers(pod object) []any {
 	statuses := []any{}
 	for _, each := range listOf(pod, "spec", "containers") {
 		statuses = append(statuses, object{"name": textOf(each.(object), "name"), "image": launcherImage, "imageID": "",
 			"ready": true, "restartCount": int64(0), "state": object{"running": object{"startedAt": now()}}})
 	}
+	return statuses
+}
+
+func (k *kubelets) reportRunning(ctx context.Context, pod object) error {
 	return k.cluster.change(ctx, k.cluster.admin, pods, keyOf(pod), "status", func(pod object) bool {
 		if textOf(pod, "status", "phase") != "Pending" {
 			return false
 		}
 		set(pod, "Running", "status", "phase")
-		set(pod, statuses, "status", "containerStatuses")
+		set(pod, runningContainers(pod), "status", "containerStatuses")
 		setCondition(pod, "Ready", "True", "", "")
 		return true
 	})
@@ -207,6 +218,7 @@ func (k *kubelets) breathe(mine *running, vmi, pod object) {
 	alive, end := context.WithCancel(context.Background())
 	mine.alive = alive
 	g.stopsIn = secondsOf(vmi, stopsInKey, k.stopsIn)
+	g.refusesIdleCancel = !k.cluster.isAtLeast(9)
 	g.patience = graceOfLauncher(pod)
 	g.changed = func() { k.changed(mine.node, mine.vmi) }
 	g.ended = func() {
@@ -233,11 +245,26 @@ func (k *kubelets) breathe(mine *running, vmi, pod object) {
 	}
 }
 
+// deletePod removes the object of a deleted pod that has ended, as the kubelet's status manager does. After a
+// refusal it tries again at its next periodic pass, and not when the pod changes.
+func (k *kubelets) deletePod(ctx context.Context, pod object, mine *running) (time.Duration, error) {
+	if mine != nil && time.Until(mine.deleteAt) > 0 {
+		return max(time.Until(mine.deleteAt), time.Millisecond), nil
+	}
+	client, err := k.cluster.as("system:node:"+textOf(pod, "spec", "nodeName"), "system:nodes")
+	if err != nil {
+		return 0, err
+	}
+	if err = k.cluster.remove(ctx, client, pods, pod, 0); err == nil || mine == nil {
+		return 0, err
+	}
+	mine.deleteAt = time.Now().Add(k.deleteRetry)
+	mine.one.guest.tell("pod-delete-failed", "kubelet", err.Error())
+	return max(k.deleteRetry, time.Millisecond), nil
+}
+
 // tellEnd: all of its containers have ended, or never ran.
 func (k *kubelets) tellEnd(ctx context.Context, pod object, mine *running) error {
-	if isDeleting(pod) {
-		return k.cluster.remove(ctx, k.cluster.admin, pods, pod, 0)
-	}
 	if mine == nil {
 		return nil
 	}

@@ -23,7 +23,7 @@ type settings struct {
 	backOff, ready, stopsIn        time.Duration
 	realKubelets                   bool
 	version                        string
-	rateTime, scrape               time.Duration
+	rateTime, scrape, deleteRetry  time.Duration
 	times                          moveTimes
 }
 
@@ -37,15 +37,17 @@ func readSettings(arguments []string) (settings, error) {
 	flags.BoolVar(&chosen.fork, "fork", false, "others may write VMIs' status")
 	flags.BoolVar(&chosen.scheduler, "scheduler", false, "target pods are left to the cluster's own scheduler")
 	flags.DurationVar(&chosen.backOff, "back-off", 20*time.Second, "after a first failed evacuation")
-	flags.DurationVar(&chosen.ready, "ready-time", 2200*time.Millisecond, "from a target pod's creation to the hand-off")
+	flags.DurationVar(&chosen.ready, "ready-time", 5*time.Second, "from a target pod's creation to the hand-off")
 	flags.BoolVar(&chosen.realKubelets, "real-kubelets", false, "the nodes' own kubelets run the launcher pods (tests/nodes)")
 	flags.StringVar(&chosen.version, "kubevirt-version", "", "release to play, such as v1.6.0; shown in the KubeVirt object")
 	flags.DurationVar(&chosen.rateTime, "dirty-rate-time", time.Second, "that a measurement of the dirty rate takes")
 	flags.DurationVar(&chosen.scrape, "scrape-time", 0, "between scrapes of virt-handler, which renew dirty rates; 0: none")
 	flags.DurationVar(&chosen.times.failedTarget, "failed-target-time", 8*time.Second,
 		"that the target pod of a failed migration lives on; 0: it is removed with the failure")
-	flags.DurationVar(&chosen.times.sourceExit, "source-exit-time", 8*time.Second, "that a launcher lives on after its guest left")
-	flags.DurationVar(&chosen.times.prepare, "prepare-time", 700*time.Millisecond, "until a target is ready for its guest")
+	flags.DurationVar(&chosen.times.sourceExit, "source-exit-time", 3*time.Second, "that a launcher lives on after its guest left")
+	flags.DurationVar(&chosen.times.prepare, "prepare-time", 2*time.Second, "until a target is ready for its guest")
+	flags.DurationVar(&chosen.times.report, "report-time", 4*time.Second, "from the switch until the VMI names its new node")
+	flags.DurationVar(&chosen.deleteRetry, "delete-retry-time", 10*time.Second, "until a kubelet repeats a pod's final deletion")
 	flags.DurationVar(&chosen.times.run, "move-time", time.Second, "that a migration runs")
 	flags.DurationVar(&chosen.stopsIn, "guest-stop-time", 2*time.Second, "from its first ACPI request to a guest's end")
 	flags.StringVar(&chosen.times.command, "migrate-command", "",
@@ -65,6 +67,10 @@ type standin struct {
 	journal  *journal
 	kubelets *kubelets
 	handlers map[string]*handler
+
+	api         *virtAPI
+	controller  *service
+	handlerPods *handlerPods // nil with real kubelets
 }
 
 // kubevirt plays KubeVirt until its standard input ends.
@@ -96,6 +102,7 @@ func startStandin(ctx context.Context, chosen settings, out io.Writer) (*standin
 	if err != nil {
 		return nil, err
 	}
+	c.realKubelets = chosen.realKubelets
 	if err := c.follow(ctx); err != nil {
 		return nil, err
 	}
@@ -105,16 +112,16 @@ func startStandin(ctx context.Context, chosen settings, out io.Writer) (*standin
 		}
 	}
 	told := &journal{out: out}
-	s := &standin{cluster: c, journal: told, handlers: map[string]*handler{}}
+	s := &standin{cluster: c, journal: told, handlers: map[string]*handler{}, controller: newService(!chosen.realKubelets)}
 	s.kubelets = &kubelets{cluster: c, journal: told, loop: newLoop(), disks: chosen.disks, domain: chosen.domain, lab: chosen.lab,
-		real: chosen.realKubelets, rateTime: chosen.rateTime, scrape: chosen.scrape,
+		real: chosen.realKubelets, rateTime: chosen.rateTime, scrape: chosen.scrape, deleteRetry: chosen.deleteRetry,
 		stopsIn: chosen.stopsIn, pods: map[string]*running{}, changed: func(node, vmi string) {
 			if one := s.handlers[node]; one != nil {
 				one.touch(vmi)
 			}
 		}}
-	api := &virtAPI{cluster: c, journal: told, fork: chosen.fork}
-	if err := api.run(ctx); err != nil {
+	s.api = &virtAPI{cluster: c, journal: told, fork: chosen.fork, service: newService(true), awake: newService(true)}
+	if err := s.api.run(ctx); err != nil {
 		return nil, err
 	}
 	if err := s.makeHandlers(&chosen.times); err != nil {
@@ -124,12 +131,29 @@ func startStandin(ctx context.Context, chosen settings, out io.Writer) (*standin
 	for _, each := range s.handlers {
 		each.run(ctx)
 	}
-	(&vmiController{cluster: c, loop: newLoop()}).run(ctx)
-	(&evacuationController{cluster: c, journal: told, loop: newLoop()}).run(ctx)
-	(&migrationController{cluster: c, journal: told, loop: newLoop(), backOff: chosen.backOff,
+	(&vmController{cluster: c, journal: told, loop: newLoopOf(s.controller), last: map[string]object{}}).run(ctx)
+	(&vmiController{cluster: c, journal: told, loop: newLoopOf(s.controller)}).run(ctx)
+	(&evacuationController{cluster: c, journal: told, loop: newLoopOf(s.controller)}).run(ctx)
+	(&migrationController{cluster: c, journal: told, loop: newLoopOf(s.controller), backOff: chosen.backOff,
 		ready: chosen.ready, scheduler: chosen.scheduler, running: map[string]string{},
 		created: map[string]time.Time{}, keepsFailedTarget: chosen.times.failedTarget > 0}).run(ctx)
-	return s, nil
+	return s, s.deploy(ctx)
+}
+
+// deploy gives KubeVirt's components their pods. On simulated kubelets only virt-handler has any.
+func (s *standin) deploy(ctx context.Context) error {
+	deployer := &operator{cluster: s.cluster, journal: s.journal, loop: newLoop(), components: []string{virtHandlerName}}
+	if s.kubelets.real {
+		deployer.components = append(deployer.components, virtAPIName, virtControllerName)
+		s.api.service.set(false)
+		(&componentProcesses{standin: s, loop: newLoop(), running: map[string][]string{}, barred: map[string]time.Time{}}).run(ctx)
+		return deployer.run(ctx)
+	}
+	if err := deployer.run(ctx); err != nil {
+		return err
+	}
+	s.handlerPods = &handlerPods{cluster: s.cluster, loop: newLoop(), handlers: s.handlers, evicted: map[string]bool{}}
+	return s.handlerPods.run(ctx)
 }
 
 func (s *standin) makeHandlers(times *moveTimes) error {
@@ -145,14 +169,29 @@ func (s *standin) makeHandlers(times *moveTimes) error {
 		node := each.Name()
 		called := &hooks{cluster: s.cluster, journal: s.journal, conditions: evaluator, node: node,
 			folder: filepath.Join(s.kubelets.disks, node, "plugins")}
-		s.handlers[node] = newHandler(node, s.cluster, s.journal, s.kubelets, called, times)
+		s.handlers[node] = newHandler(node, s, called, times)
 	}
 	return nil
 }
 
+// obey carries out a command of standard input. README.md lists them.
+func (s *standin) obey(words []string) error {
+	switch command := strings.Join(words[:min(1, len(words))], ""); command {
+	case "pause-api", "resume-api":
+		s.api.awake.set(command == "resume-api")
+		return nil
+	case "stop-handler", "evict-handler", "start-handler":
+		if len(words) != 2 || s.handlerPods == nil {
+			return fmt.Errorf("expected a node with a simulated kubelet, found %q", words)
+		}
+		return s.handlerPods.set(words[1], command == "start-handler", command == "evict-handler")
+	}
+	return s.obeyForVMI(words)
+}
+
 // Commands: `mark NS/NAME`: SIGTERM to its launcher; `evict NS/NAME SECONDS`: the same by a kubelet under
 // pressure, which kills it after so long; `kill NS/NAME`; `hang NS/NAME`, `go NS/NAME`.
-func (s *standin) obey(words []string) error {
+func (s *standin) obeyForVMI(words []string) error {
 	if len(words) < 2 {
 		return fmt.Errorf("expected a command and NAMESPACE/NAME, found %q", words)
 	}

@@ -12,9 +12,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
@@ -106,15 +104,10 @@ func (one *launcher) answer(stream grpc.ServerStream) error {
 	case "/kubevirt.cmd.v1.Cmd/Ping":
 		response = done()
 	default:
-		if strings.HasSuffix(method, "/ShutdownVirtualMachine") {
-			if err := one.guest.awaitMigration(stream.Context()); err != nil {
-				return err
-			}
+		var err error
+		if response, err = one.order(stream, method, request); err != nil {
+			return err
 		}
-		if !one.guest.obey(one, method) {
-			return status.Errorf(codes.Unimplemented, "unknown method %s", method)
-		}
-		response = done()
 	}
 	return stream.SendMsg(&response)
 }

@@ -14,10 +14,13 @@ import (
 // doubled for each failure of the key, at most 1000 s, and ten a second of all.
 type loop struct {
 	queue workqueue.TypedRateLimitingInterface[string]
+	owner *service // keys wait while it does not run
 }
 
-func newLoop() *loop {
-	return &loop{workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[string]())}
+func newLoop() *loop { return newLoopOf(newService(true)) }
+
+func newLoopOf(owner *service) *loop {
+	return &loop{workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[string]()), owner}
 }
 
 func (l *loop) add(key string) { l.queue.Add(key) }
@@ -45,11 +48,16 @@ func (l *loop) step(ctx context.Context,
 		return false
 	}
 	defer l.queue.Done(key)
+	life, err := l.owner.await(ctx)
+	if err != nil {
+		return false
+	}
 	limited, cancel := context.WithTimeout(ctx, 60*time.Second)
 	defer cancel()
+	defer context.AfterFunc(life, cancel)()
 	after, err := work(limited, key)
 	switch {
-	case err != nil:
+	case err != nil || life.Err() != nil:
 		l.queue.AddRateLimited(key)
 	case after > 0:
 		l.queue.Forget(key)

@@ -170,7 +170,7 @@ func (one *launcher) serve(real *realDomain, patience time.Duration) error {
 	}
 }
 
-// ask calls a method without arguments of a launcher that runs, and prints the text of its answer.
+// ask calls a method of a launcher that runs, for its own VMI if the method needs one, and prints the text of its answer.
 func ask(arguments []string) error {
 	flags := flag.NewFlagSet("ask", flag.ContinueOnError)
 	pods := flags.String("pods", "", "folder of pods")
@@ -186,7 +186,15 @@ func ask(arguments []string) error {
 		return err
 	}
 	defer one.close()
-	answer, err := one.invoke(context.Background(), flags.Arg(0), 20*time.Second)
+	var request []byte
+	if strings.Contains(flags.Arg(0), "VirtualMachine") {
+		domain, err := one.domain(context.Background())
+		if err != nil {
+			return err
+		}
+		request = vmiRequest(strings.Replace(textOf(domain, "Spec", "Name"), "_", "/", 1))
+	}
+	answer, err := one.invoke(context.Background(), flags.Arg(0), request, 20*time.Second)
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,9 @@ type virtAPI struct {
 	journal *journal
 	fork    bool // whose status webhook lets others stamp VMIs
 
+	service *service // while it does not run, calls fail
+	awake   *service // while it is paused, calls hang
+
 	address string
 	bundle  []byte // of its own certificate
 }
@@ -62,7 +65,7 @@ func (v *virtAPI) run(ctx context.Context) error {
 		return err
 	}
 	v.address = listener.Addr().String()
-	server := &http.Server{Handler: v.routes(), ReadHeaderTimeout: 10 * time.Second,
+	server := &http.Server{Handler: v.whileRunning(v.routes()), ReadHeaderTimeout: 10 * time.Second,
 		TLSConfig: &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}}
 	go func() {
 		<-ctx.Done()
@@ -70,6 +73,15 @@ func (v *virtAPI) run(ctx context.Context) error {
 	}()
 	go func() { _ = server.ServeTLS(listener, "", "") }()
 	return v.register(ctx)
+}
+
+func (v *virtAPI) whileRunning(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
+		if _, err := v.awake.await(in.Context()); err != nil || !v.service.runs() {
+			panic(http.ErrAbortHandler)
+		}
+		next.ServeHTTP(out, in)
+	})
 }
 
 func (v *virtAPI) routes() http.Handler {

@@ -4,11 +4,14 @@ package main
 
 import (
 	"context"
+	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 const foregroundFinalizer = "kubevirt.io/foregroundDeleteVirtualMachine"
@@ -17,6 +20,7 @@ const foregroundFinalizer = "kubevirt.io/foregroundDeleteVirtualMachine"
 // its launcher there at once: how VMs start is not what is played.
 type vmiController struct {
 	cluster *cluster
+	journal *journal
 	loop    *loop
 }
 
@@ -65,12 +69,48 @@ func (v *vmiController) work(ctx context.Context, key string) (time.Duration, er
 		}
 		all = []object{first}
 	}
+	if hasLostPod(vmi, all) {
+		return 0, v.fail(ctx, key, all)
+	}
 	if err := v.annotate(ctx, vmi, all); err != nil {
 		return 0, err
 	}
 	return 0, v.cluster.change(ctx, v.cluster.controller, vmis, key, "", func(vmi object) bool {
 		return v.tell(vmi, all)
 	})
+}
+
+// hasLostPod reports a running VMI without a pod object on its node. A pod that has ended still counts.
+func hasLostPod(vmi object, all []object) bool {
+	node := textOf(vmi, "status", "nodeName")
+	return textOf(vmi, "status", "phase") == "Running" &&
+		!slices.ContainsFunc(all, func(pod object) bool { return node != "" && textOf(pod, "spec", "nodeName") == node })
+}
+
+// fail ends a VMI that has lost its pod. As in KubeVirt, the patch tests the phase but not the node, so it can
+// land after the target of a migration has taken the VMI over.
+func (v *vmiController) fail(ctx context.Context, key string, all []object) error {
+	vmi, err := v.cluster.live(ctx, vmis, key) // newer than the pods
+	if err != nil || !hasLostPod(vmi, all) {
+		return err
+	}
+	v.tell(vmi, all)
+	setPhase(vmi, "Failed")
+	steps := []object{{"op": "test", "path": "/metadata/uid", "value": textOf(vmi, "metadata", "uid")},
+		{"op": "test", "path": "/status/phase", "value": "Running"}}
+	for _, name := range []string{"phase", "phaseTransitionTimestamps", "conditions", "activePods"} {
+		steps = append(steps, object{"op": "add", "path": "/status/" + name, "value": objectOf(vmi, "status")[name]})
+	}
+	patch, err := json.Marshal(steps)
+	if err != nil {
+		return err
+	}
+	space, name := split(key)
+	_, err = v.cluster.controller.Resource(vmis).Namespace(space).Patch(ctx, name, types.JSONPatchType, patch, metav1.PatchOptions{})
+	if err == nil {
+		v.journal.tell(happening{Event: "vmi-lost-pod", VMI: key, Node: textOf(vmi, "status", "nodeName")})
+	}
+	return err
 }
 
 func (v *vmiController) makeFirstPod(ctx context.Context, vmi object) (object, error) {
@@ -80,6 +120,9 @@ func (v *vmiController) makeFirstPod(ctx context.Context, vmi object) (object, e
 }
 
 func (c *cluster) makePod(ctx context.Context, pod object) (object, error) {
+	if c.realKubelets { // simulated nodes have no ephemeral storage to allocate
+		set(findByName(listOf(pod, "spec", "containers"), "compute"), "50M", "resources", "requests", "ephemeral-storage")
+	}
 	made, err := c.controller.Resource(pods).Namespace(textOf(pod, "metadata", "namespace")).Create(ctx,
 		&unstructured.Unstructured{Object: pod}, metav1.CreateOptions{})
 	if err != nil {
@@ -144,7 +187,7 @@ func (v *vmiController) annotate(ctx context.Context, vmi object, all []object) 
 // tell brings a VMI's status to what its pods are.
 func (v *vmiController) tell(vmi object, all []object) bool {
 	changed := false
-	active, present := object{}, false
+	active := object{}
 	ready, reason := "False", "PodNotExists"
 	for _, pod := range all {
 		node := textOf(pod, "spec", "nodeName")
@@ -156,7 +199,6 @@ func (v *vmiController) tell(vmi object, all []object) bool {
 		if node != textOf(vmi, "status", "nodeName") {
 			continue
 		}
-		present = true
 		if !isDeleting(pod) && !isFinal(textOf(pod, "status", "phase")) {
 			ready, reason = "True", ""
 		} else if ready != "True" {
@@ -186,11 +228,6 @@ func (v *vmiController) tell(vmi object, all []object) bool {
 			set(vmi, value, "status", key)
 			changed = true
 		}
-	}
-	// Its pod is gone, and was there: not one that is about to be made.
-	if textOf(vmi, "status", "phase") == "Running" && !present {
-		setPhase(vmi, "Failed")
-		changed = true
 	}
 	return changed
 }
