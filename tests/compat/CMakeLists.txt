@@ -24,6 +24,10 @@ scout_compat_test(interface compat interface_test.py)
 scout_compat_test(wire bed wire_test.py
     "${CMAKE_SOURCE_DIR}/build/launchers/launchers" "${CMAKE_SOURCE_DIR}/build/bed/bed")
 set_tests_properties(compat_wire PROPERTIES TIMEOUT 900)
+scout_compat_test(prestop_hook bed prestop_hook_test.py
+    "${CMAKE_SOURCE_DIR}/build/launchers/launchers" "${CMAKE_SOURCE_DIR}/build/bed/bed")
+set_tests_properties(compat_prestop_hook PROPERTIES TIMEOUT 900)
+scout_compat_test(dump compat stored_dump_test.py)
 foreach(which own released)
     scout_compat_test(${which}_files compat stored_files_test.py ${which})
     scout_compat_test(${which}_objects bed stored_objects_test.py "${CMAKE_SOURCE_DIR}/build/bed/bed" ${which})

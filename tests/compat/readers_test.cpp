@@ -8,11 +8,14 @@
 #include <string>
 
 #include <boost/json.hpp>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "agent/evacuation/handover.h"
 #include "agent/evacuation/mark_times.h"
 #include "base/os/files.h"
 #include "libvirt_glue/adapter/host_fingerprint.h"
+#include "migration/policy/escalation.h"
 #include "preflight/model/messages.h"
 #include "tests/support/temporary_folder.h"
 
@@ -39,6 +42,24 @@ void check_marks(const fs::path& file) {
                                         SteadyTime{std::chrono::years{100}});
     ASSERT_TRUE(kept) << kept.error().message;
     EXPECT_EQ(kept->marks, stored);
+}
+
+void check_handover(const fs::path& file) {
+    const auto text = read_file(file).value();
+    std::int64_t heard_ms = 0;
+    std::ifstream{file} >> heard_ms;
+    const SteadyTime heard{std::chrono::milliseconds{heard_ms}};
+
+    // The reader removes the file, and refuses one that is out of date.
+    const test::TemporaryFolder folder;
+    const auto read = agent::take_handover(folder.write("handover", text), heard);
+    ASSERT_TRUE(read) << read.error().message;
+    EXPECT_EQ(read->leader_heard, heard);
+    const auto& rules = read->rules;
+    EXPECT_EQ(fmt::format("{} {} {} {:d} {:d} {} \"{}\"\n", heard_ms, rules.reserve.count(),
+                          rules.patience.count(), rules.stamp, rules.cancellable,
+                          migration::to_string(rules.escalation), rules.eviction_strategy),
+              text);
 }
 
 void check_fingerprint(const fs::path& file) {
@@ -89,6 +110,8 @@ int check_releases(const fs::path& parent) {
             const auto name = entry.path().filename().string();
             if (name == "launcher-marks") {
                 check_marks(entry.path());
+            } else if (name == "handover") {
+                check_handover(entry.path());
             } else if (name == "fingerprint.json") {
                 check_fingerprint(entry.path());
             } else if (name.starts_with("scoutconfig")) {

@@ -27,7 +27,27 @@ WIRE_ACCEPTS = "wire-accepts.json"
 WIRE_MIGRATED = "wire-migrated.jsonl"
 WIRE_CANCELLED = "wire-cancelled.jsonl"
 WIRE = (WIRE_SCHEMA, WIRE_ACCEPTS, WIRE_MIGRATED, WIRE_CANCELLED)
-STORED = (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST, *WIRE)
+HANDOVER = "handover"  # readers_test.cpp
+PRESTOP_HOOKS = "prestop-hooks.json"  # prestop_hook_test.py
+DUMP = "dump.json"  # stored_dump_test.py, like the next one
+DUMP_ANSWERS = "dump-answers.json"
+# The patterns by the first release that has them.
+INTRODUCED = {
+    (0, 6, 0): (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST, *WIRE),
+    (0, 7, 0): (HANDOVER, PRESTOP_HOOKS, DUMP, DUMP_ANSWERS),
+}
+STORED = tuple(pattern for patterns in INTRODUCED.values() for pattern in patterns)
+
+
+def version(folder):
+    return tuple(int(part) for part in folder.name.split("."))
+
+
+def required(folder):
+    """Returns the patterns that a release folder must match."""
+    if folder.parent != HERE:
+        return [INTERFACE]
+    return [pattern for first, patterns in INTRODUCED.items() if first <= version(folder) for pattern in patterns]
 
 
 def release_folders(which):

@@ -117,7 +117,6 @@ class Standalone(DaemonsTest):
 
 class StoredFilesTest(Standalone):
     folders = ()
-    required = ()  # patterns that every release folder must match
 
     def check_each(self, pattern, check):
         found = releases.files(self.folders, pattern)
@@ -138,9 +137,10 @@ class StoredFilesTest(Standalone):
     def test_every_file_has_a_check(self):
         for folder in self.folders:
             with self.subTest(folder.name):
-                known = releases.files([folder], *releases.STORED, *self.required)
+                required = releases.required(folder)
+                known = releases.files([folder], *releases.STORED, *required)
                 self.assertEqual([file.name for file in folder.iterdir() if file not in known], [], "see releases.py")
-                self.assertEqual([each for each in self.required if not releases.files([folder], each)], [], "missing")
+                self.assertEqual([each for each in required if not releases.files([folder], each)], [], "missing")
 
     def test_aggregator_accepts_the_unmodified_snapshot(self):
         def check(file):
@@ -250,5 +250,4 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     DaemonsTest.bin, which = Path(sys.argv.pop(1)), sys.argv.pop(1)
     StoredFilesTest.folders = releases.release_folders(which)
-    StoredFilesTest.required = releases.STORED if which == "own" else (releases.INTERFACE,)
     unittest.main(verbosity=2)

@@ -23,7 +23,7 @@ from stories import LONGER_THAN_ANY, TAKES, run_stories
 from wire import AGENT, AGGREGATOR, kind
 from wire_cluster import NODE, WireCluster
 
-RELEASE = max(releases.release_folders("own"), key=lambda folder: [int(part) for part in folder.name.split(".")])
+RELEASE = max(releases.release_folders("own"), key=releases.version)
 SCHEMA = wire.Schema.of_release(RELEASE)
 ACCEPTS = json.loads((RELEASE / releases.WIRE_ACCEPTS).read_text())
 UNKNOWN_FIELD = b"\xfa\x3f\x03new"  # field 1023; alone, it is a message of an unknown kind
@@ -161,7 +161,7 @@ class ReplayTest(WireCluster):
         for wanted in kinds:
             self.wait_for(wanted)
         for message in self.received():
-            self.assertIsNotNone(kind(message))
+            self.assertTrue(kind(message) or ACCEPTS["agentSkipsUnknownKinds"])
             self.assertEqual(list(violations(message)), [])
 
 

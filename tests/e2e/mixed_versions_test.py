@@ -134,18 +134,17 @@ class OldAgentsTest(MixedTest):
         self.tell("mark")
         self.expect_migrated()
 
-    def test_2_the_plugin_protects_a_vm_with_the_hook(self):
+    def test_2_a_vm_with_the_hook_migrates(self):
         self.inject_hooks()
         self.vm()
-        self.assertEqual(self.status()["nodesWithOldAgent"], ["n1", "n2"])
-        self.assertEqual(self.protection(), ("protected", "plugin"))
+        self.assertEqual(self.protection(), ("protected", "prestop"))
         self.tell("evict", "vm", "60")
         self.expect_migrated()
 
     def test_3_a_migration_that_does_not_end_is_cancelled(self):
         self.expect_cancelled_in_time()
 
-    def test_4_virtiofs_shares_are_not_held(self):
+    def test_4_virtiofs_shares_are_held(self):
         self.api.make(vmis(self.space), {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance", "metadata": {"name": "vm"},
             "spec": {"evictionStrategy": "LiveMigrate", "domain": {
@@ -153,10 +152,9 @@ class OldAgentsTest(MixedTest):
             "status": {"phase": "Running", "nodeName": "n1",
                        "conditions": [{"type": "LiveMigratable", "status": "True"}]}})
         self.event("vm", "launcher-polled")
-        self.assertEqual(self.protection(), ("not-migratable", "plugin"))
+        self.assertEqual(self.protection(), ("protected", "prestop"))
         self.tell("evict", "vm", "60")
-        self.assertEqual(self.end_of()["event"], "guest-stopped")
-        self.expect_no_request()
+        self.expect_migrated()
 
     def test_5_doctor_reports_a_rollout(self):
         self.serve_queries(int(self.https.address.rpartition(":")[2]))
@@ -166,20 +164,16 @@ class OldAgentsTest(MixedTest):
                     if each["check"] == "versions"]
         self.until(lambda: versions() == [("agent-rollout", "warning")])
 
-    def test_6_without_the_plugin_a_vm_is_protected_once_its_agent_is_upgraded(self):
+    def test_6_without_the_plugin_old_and_upgraded_agents_hold_the_hook(self):
         self.set_gates()
-        self.vm()
-        self.vm("other", node="n2")
-        self.wait_for_reason("OldAgents")
-        self.assertEqual(self.protection(), ("no-hook", "none"))
-        self.replace("n1", old=False)
         self.wait_for_reason("PreStopHook")
-        self.assertEqual(self.protection(), ("protected", "prestop"))
-        self.assertEqual(self.protection("other"), ("no-hook", "none"))
-        self.tell("evict", "other", "60")
-        self.assertEqual(self.end_of("other")["event"], "guest-stopped")
-        self.tell("evict", "vm", "60")
-        self.expect_migrated()
+        self.vm(**{TAKES: "6"})
+        self.vm("other", node="n2", **{TAKES: "6"})
+        self.replace("n1", old=False)
+        for name in ("other", "vm"):
+            self.assertEqual(self.protection(name), ("protected", "prestop"))
+            self.tell("evict", name, "60")
+            self.expect_migrated(name)
 
 
 class OldLeaderTest(MixedTest):
@@ -196,16 +190,14 @@ class OldLeaderTest(MixedTest):
     def test_2_a_migration_that_does_not_end_is_cancelled(self):
         self.expect_cancelled_in_time()
 
-    def test_3_the_hook_holds_a_vm_without_a_mark_that_may_stay(self):
+    def test_3_without_the_plugin_the_hook_holds_a_vm(self):
         self.inject_hooks()
-        self.vm()
-        self.assertEqual(self.protection(), ("protected", "plugin"))
+        self.vm(**{TAKES: "6"})
         self.set_gates()
-        self.wait_for_reason("GateNotListed")
-        self.assertEqual(self.protection(), ("unknown", "unknown"))
+        self.wait_for_reason("PreStopHook")
+        self.assertEqual(self.protection(), ("protected", "prestop"))
         self.tell("evict", "vm", "60")
         self.expect_migrated()
-        self.assertNotIn("create pods/eviction", self.our_calls())
         self.assertEqual(self.leader(), "first")
 
 
@@ -246,7 +238,6 @@ class RollingTest(MixedTest):
     def test_1_upgrade(self):
         self.roll(old=False)
         self.wait_for_reason("NodeHook")
-        self.until(lambda: "oldAgents" not in self.status())
 
     def test_2_rollback(self):
         self.roll(old=True)

@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Records what a release leaves in a cluster with protected VMs: preStop hooks, a dump and an agent's handover file.
+
+usage: record_cluster.py BIN LAUNCHERS BED FOLDER
+environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's definitions
+"""
+
+import shutil
+import subprocess
+import sys
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import ClassVar
+
+import releases
+from make_fixtures import write_json
+from prestop_hook_test import start_vm_with_share
+from prestop_test import PreStopStory
+from stored_dump_test import answer
+from stories import run_stories
+
+KUBEVIRT = "/apis/kubevirt.io/v1/namespaces/kubevirt/kubevirts/kubevirt"
+QUESTIONS = ("nodes", "guests", "matrix", "where --all", "where {0}/vm", "where {0}/pinned", "why {0}/moved", "stuck",
+             "protection", "policy {0}/vm", "drain-plan n1", "drain-plan --all", "migrate {0}/vm --to n2 --dry-run",
+             "check", "doctor")
+
+
+class Recorder(PreStopStory):
+    target = Path()
+    hosts: ClassVar[dict] = dict.fromkeys(PreStopStory.nodes, "intel-skylake.xml")
+    config: ClassVar[dict] = {
+        "evacuation": {"mode": "act", "reserveSeconds": 11, "patienceSeconds": 95, "escalation": "auto-converge"}}
+
+    @classmethod
+    def prepare(cls):
+        super().prepare()
+        cls.api.merge(KUBEVIRT, {"spec": {"configuration": {"evictionStrategy": "LiveMigrate"}}})
+        cls.api.merge(f"{KUBEVIRT}/status", {"status": {"phase": "Deployed", "observedKubeVirtVersion": "v1.9.0"}})
+
+    def test_1_hooks(self):
+        start_vm_with_share(self, "vm")
+        (pod,) = self.pods()
+        hooks = {each["name"]: each["lifecycle"] for each in pod["spec"]["containers"]}
+        write_json(self.target / releases.PRESTOP_HOOKS, hooks)
+
+    def add_kubevirt_pod(self, name, node, memory):
+        """The stand-in has no pods of its own. These have the requests and the priority of KubeVirt's."""
+        pods = "/api/v1/namespaces/kubevirt/pods"
+        self.api.make(pods, {
+            "metadata": {"name": f"{name}-{node}", "labels": {"kubevirt.io": name}},
+            "spec": {"nodeName": node, "priorityClassName": "kubevirt-cluster-critical",
+                     "tolerations": [{"key": "CriticalAddonsOnly", "operator": "Exists"}],
+                     "containers": [{"name": name, "image": f"{name}:v1.9.0",
+                                     "resources": {"requests": {"cpu": "10m", "memory": memory}}}]}})
+        self.api.merge(f"{pods}/{name}-{node}/status", {"status": {
+            "phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}})
+
+    def add_kubevirt(self):
+        """Adds the node status and the KubeVirt pods of a healthy cluster."""
+        self.kubectl("create", "priorityclass", "kubevirt-cluster-critical", "--value=1000000000")
+        self.kubectl("create", "serviceaccount", "-n", "kubevirt", "default")
+        now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        for node in self.nodes:
+            self.api.merge(f"/api/v1/nodes/{node}/status", {"status": {
+                "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": now}]}})
+            self.api.merge(f"/api/v1/nodes/{node}", {"metadata": {"annotations": {"kubevirt.io/heartbeat": now}}})
+            for name, memory in (("virt-handler", "325Mi"), ("virt-api", "500Mi"), ("virt-controller", "275Mi")):
+                self.add_kubevirt_pod(name, node, memory)
+
+    def test_2_dump(self):
+        self.vm("moved")
+        self.tell("evict", "moved", "60")
+        self.wait_for_state("moved", "moved")
+        self.event("moved", "launcher-ended")
+        self.vm("vm")
+        self.vm("pinned", migratable="False")
+        self.vm("unwanted", strategy="None", node="n2")
+        self.add_kubevirt()
+        dump = self.target / releases.DUMP
+        dump.unlink(missing_ok=True)
+        subprocess.run([self.bin / "scoutctl", "collect", "-o", dump, "--kubeconfig", self.kubeconfig], check=True)
+        questions = [each.format(self.space) for each in QUESTIONS]
+        write_json(self.target / releases.DUMP_ANSWERS, {each: answer(self.bin, dump, each) for each in questions})
+
+    def test_3_handover(self):
+        self.assertEqual(self.stop("n1"), 0)
+        shutil.copyfile(self.state / "n1" / releases.HANDOVER, self.target / releases.HANDOVER)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 5:
+        sys.exit(__doc__)
+    Recorder.target = Path(sys.argv.pop()).resolve()
+    run_stories(__doc__)

@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The current scoutctl gives the same verdicts and exit codes as an earlier release, on a dump that the release wrote.
+
+usage: stored_dump_test.py BIN [unittest options]
+"""
+
+import json
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+import releases
+
+# The keys of names and codes. Sentences and forecasts may change between releases.
+CODES = {"vmi", "node", "name", "source", "target", "verdict", "gate", "level", "phase", "state", "cause", "strategy",
+         "mechanism", "needsHook", "budgetSeconds", "memoryBytes", "installed", "installedNamespace", "kind"}
+
+
+def codes(value):
+    """Leaves out everything but CODES and what contains them."""
+    if isinstance(value, list):
+        return [kept for each in value if (kept := codes(each))]
+    if isinstance(value, dict):
+        plain = {key: each for key, each in value.items() if key in CODES and not isinstance(each, dict | list)}
+        return plain | {key: kept for key, each in value.items() if (kept := codes(each))}
+    return None
+
+
+def answer(programs, dump, question):
+    done = subprocess.run([programs / "scoutctl", *question.split(), "--from", dump, "-o", "json"],
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
+    assert done.stdout, f"scoutctl {question}: {done.stderr}"
+    result = json.loads(done.stdout)
+    findings = result["findings"] if question == "doctor" else []
+    return {"exitCode": done.returncode, "codes": codes(result),
+            "unknownChecks": [each["check"] for each in findings if each["status"] == "unknown"]}
+
+
+class StoredDumpTest(unittest.TestCase):
+    bin = Path()
+
+    def test_every_answer_is_kept(self):
+        dumps = releases.files(releases.release_folders("own"), releases.DUMP)
+        self.assertTrue(dumps)
+        for dump in dumps:
+            for question, stored in json.loads(dump.with_name(releases.DUMP_ANSWERS).read_text()).items():
+                with self.subTest(f"{releases.label(dump)}: {question}"):
+                    current = answer(self.bin, dump, question)
+                    # An error decides doctor's exit code, and would hide a check that now lacks input.
+                    self.assertLessEqual(set(current.pop("unknownChecks")), set(stored.pop("unknownChecks")))
+                    releases.assert_kept(stored, current)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    StoredDumpTest.bin = Path(sys.argv.pop(1))
+    unittest.main(verbosity=2)
