@@ -119,7 +119,7 @@ class UpgradeTest(RehearsalTest):
         return self.api.get(vmis(SPACE, name))["status"]
 
     def upgrade(self, node, seconds=100):
-        self.kubectl("drain", node, "--delete-emptydir-data", f"--timeout={seconds}s")
+        self.kubectl("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", f"--timeout={seconds}s")
         self.kubectl("uncordon", node)
 
     def is_unschedulable(self, name):
