@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/name: virt-scout-agent
 spec:
   # The new agent starts beside the old one and takes over when that stops, so the node always has an agent.
+  # maxSurge needs agent-backoff.yaml.
   updateStrategy:
     rollingUpdate:
       maxSurge: 10%
@@ -20,6 +21,7 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: virt-scout-agent
+        virt-scout.io/backoff: agent
     spec:
       serviceAccountName: virt-scout-agent
       automountServiceAccountToken: false
@@ -84,22 +86,27 @@ spec:
             # The same with TLS, by a certificate for the node's name of the authority in virt-scout-ca.
             - name: https
               containerPort: 9292
+          # A restart interrupts evacuations, and a rollout deletes an unready agent at once. Allow for a starved node.
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
             periodSeconds: 10
-            failureThreshold: 3
+            timeoutSeconds: 10
+            failureThreshold: 6
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
             periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 6
           # The kubelet first evicts pods that exceed their requests, so these cover the agent's memory and its logs.
           # QEMU is probed in a child that takes most of the memory.
           resources:
             requests:
-              cpu: 20m
+              # It sets the CPU weight on a saturated node. By default KubeVirt requests as much for each vCPU.
+              cpu: 100m
               ephemeral-storage: 128Mi
               memory: 256Mi
             limits:

@@ -29,6 +29,8 @@ spec:
         runAsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      # A NoExecute taint is not tolerated, because a toleration would also attract new replicas to that node.
+      # The replica on another node takes over instead.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -38,6 +40,8 @@ spec:
                 labelSelector:
                   matchLabels:
                     app.kubernetes.io/name: virt-scout-aggregator
+                # Otherwise both new replicas of a rollout may avoid the old ones by sharing a node.
+                matchLabelKeys: [pod-template-hash]
       containers:
         - name: aggregator
           image: virt-scout:0.8.0
@@ -73,15 +77,18 @@ spec:
               path: /healthz
               port: http
             periodSeconds: 10
-            failureThreshold: 3
+            timeoutSeconds: 10
+            failureThreshold: 6
+          # The API server waits as long for a webhook.
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             requests:
-              cpu: 50m
+              cpu: 100m
               ephemeral-storage: 128Mi
               memory: 256Mi
             # 5,000 agents that all report at once take 540 MiB (docs/performance.md).

@@ -12,8 +12,11 @@ resources:
   - fences.yaml
   - aggregator.yaml
   - agent.yaml
+  - agent-backoff.yaml
   - first-placement.yaml
   - launcher-grace.yaml
   - named-target.yaml
   - policy-lint.yaml
   - query.yaml
+components:
+  - image-name

@@ -16,7 +16,7 @@ from typing import Any
 import debian_files
 
 OCI = "application/vnd.oci.image"
-# Runtimes complete a pod's short image name like this. containerd imports an OCI archive's name unchanged.
+# The name in the manifests and the chart. containerd also completes the short name virt-scout to it.
 FULL_NAME = "docker.io/library/virt-scout"
 # daemonset/Containerfile sets the same.
 RUN_CONFIG = {"Env": ["PATH=/usr/bin"], "Cmd": ["scoutctl", "--help"]}
@@ -77,7 +77,7 @@ def archive_files(layer: bytes, tag: str, epoch: int) -> dict[str, bytes]:
     names = dict.fromkeys(("io.containerd.image.name", "org.opencontainers.image.ref.name"), f"{FULL_NAME}:{tag}")
     entry = {**descriptor_of("manifest.v1+json", manifest), "annotations": names}
     # Docker's classic image store reads manifest.json instead of the index.
-    docker = {"Config": blob_path(config), "RepoTags": [f"virt-scout:{tag}"], "Layers": [blob_path(packed)]}
+    docker = {"Config": blob_path(config), "RepoTags": [f"{FULL_NAME}:{tag}"], "Layers": [blob_path(packed)]}
     return {
         "oci-layout": encode({"imageLayoutVersion": "1.0.0"}),
         "index.json": encode({"schemaVersion": 2, "mediaType": f"{OCI}.index.v1+json", "manifests": [entry]}),

@@ -31,6 +31,11 @@ add_test(NAME e2e_admission
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_admission PROPERTIES LABELS "bed" TIMEOUT 600 SKIP_REGULAR_EXPRESSION "no cluster: ")
 
+add_test(NAME e2e_rollout
+    COMMAND Python3::Interpreter -B rollout_test.py "${CMAKE_SOURCE_DIR}/build/bed/bed"
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(e2e_rollout PROPERTIES LABELS "bed" TIMEOUT 600 SKIP_REGULAR_EXPRESSION "no cluster: ")
+
 add_test(NAME e2e_launchers
     COMMAND Python3::Interpreter -B launchers_test.py
         "$<TARGET_FILE_DIR:scoutctl>" "${CMAKE_SOURCE_DIR}/build/launchers/launchers"

@@ -66,7 +66,6 @@ class ChartTest(unittest.TestCase):
         image = "image.repository=registry.example/virt-scout"
         cases = [(f"distribution={name}", f"overlays/{name}") for name in DISTRIBUTIONS] + [
             ("distribution=other", "base"), ("distribution=eks", "base"),
-            ("distribution=k0s", "overlays/kubelet-root"),
             ("kubelet.rootDir=/var/lib/k0s/kubelet/", "overlays/kubelet-root"),
             ("kubelet.configFile=/etc/kubernetes/kubelet.conf", "overlays/kubelet-config"),
             ("distribution=kubeadm,kubelet.configFile=/etc/kubernetes/kubelet.conf", "overlays/kubelet-config"),
@@ -118,6 +117,13 @@ class ChartTest(unittest.TestCase):
         for pod in (aggregator, pod_of(found[JOB])):
             self.assertEqual((pod["nodeSelector"], pod["tolerations"]), ({"role": "infra"}, [{"operator": "Exists"}]))
 
+    def test_the_cpu_request_stays_within_a_users_limit(self):
+        for resources, request in (("{limits: {cpu: 50m}}", "50m"), ("{limits: {cpu: 0.05}}", 0.05),
+                                   ("{limits: {cpu: 500m}}", "100m"), ("{limits: {cpu: 2}}", "100m"),
+                                   ("{limits: {cpu: 50m}, requests: {cpu: 10m}}", "10m")):
+            found = self.rendered(values=f"agent: {{resources: {resources}}}")
+            self.assertEqual(pod_of(found[AGENT])["containers"][0]["resources"]["requests"]["cpu"], request, resources)
+
     def test_monitoring_in_another_namespace_with_labels(self):
         base = self.rendered("namespace.name=infra")
         found = self.rendered("namespace.name=infra,monitoring.enabled=true,monitoring.labels.release=stack")
@@ -147,7 +153,7 @@ class ChartTest(unittest.TestCase):
     def test_the_archive_is_reproducible_and_has_the_given_version(self):
         self.assertEqual(build(self.folder / "again").read_bytes(), self.chart.read_bytes())
         other = self.rendered(chart=build(self.folder, "9.0.0-rc.1"))
-        self.assertEqual(pod_of(other[AGENT])["containers"][0]["image"], "virt-scout:9.0.0-rc.1")
+        self.assertEqual(pod_of(other[AGENT])["containers"][0]["image"], "docker.io/library/virt-scout:9.0.0-rc.1")
         source, = documents((ROOT / "packaging/helm/virt-scout/Chart.yaml").read_text())
         self.assertEqual((source["version"], source["appVersion"]), (VERSION, VERSION))
 

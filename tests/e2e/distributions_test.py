@@ -26,7 +26,7 @@ from daemons import DaemonsTest
 from overlays import template
 
 GIB = 1 << 30
-POD = "var/lib/kubelet/pods/0b77c487-31d2-430c-928f-767b16b8cfcc/volumes"
+POD = "0b77c487-31d2-430c-928f-767b16b8cfcc/volumes"
 SOFT = {"evictionSoft": {"memory.available": "1Gi"}, "evictionSoftGracePeriod": {"memory.available": "30s"}}
 RANCHER = {"evictionHard": {"imagefs.available": "5%", "nodefs.available": "5%"}}
 RANCHER_HARD = {"hard imagefs.available", "hard nodefs.available"}
@@ -55,6 +55,7 @@ LAYOUTS = {
                   {"etc/kubernetes/kubelet.conf": {}, "etc/openshift/kubelet.conf.d/20-soft.conf": SOFT},
                   DEFAULT_HARD | WITH_SOFT),
     "gke": (CONTAINERD, {}, None),
+    "k0s": ("var/lib/k0s/containerd", {}, None),
     "base": (CONTAINERD, {}, None),
 }
 SECRETS = ("var/lib/kubelet/pki/kubelet-client-current.pem", "etc/kubernetes/kubeconfig")
@@ -125,9 +126,10 @@ class DistributionsTest(DaemonsTest):
         put(self.host / "meminfo", f"MemTotal: {64 << 20} kB\nHugetlb: {48 << 20} kB\n")
         put(self.host / "sys/fs/cgroup/cgroup.controllers")
         put(self.host / "sys/fs/cgroup/memory.stat", f"anon {8 * GIB}\nfile 0\ninactive_file 0\n")
+        self.pods = self.host / ("var/lib/k0s/kubelet/pods" if distribution == "k0s" else "var/lib/kubelet/pods")
         for name in ("kubernetes.io~projected/token", "kubernetes.io~empty-dir/sockets"):
-            (self.host / POD / name).mkdir(parents=True)
-        (self.host / "var/lib/kubelet/pods").chmod(0o750)
+            (self.pods / POD / name).mkdir(parents=True)
+        self.pods.chmod(0o750)
 
     def source_of(self, volume):
         """The folder or file that the kubelet provides for a volume."""
@@ -162,7 +164,7 @@ class DistributionsTest(DaemonsTest):
         root.mkdir()
         for name in ("bin", "lib", "lib64", "sbin"):
             (root / name).symlink_to(f"usr/{name}")
-        token = self.host / POD / "kubernetes.io~projected/token"
+        token = self.pods / POD / "kubernetes.io~projected/token"
         commands = [["mount", "-t", "tmpfs", "none", token], ["cp", self.host / SECRETS[0], token],
                     ["mount", "--bind", root, root]]
         for source, place, read_only in binds:
@@ -278,7 +280,7 @@ class DistributionsTest(DaemonsTest):
     def test_the_confined_agent_reaches_a_socket_that_only_the_launchers_user_may_use(self):
         self.serve_kubelet(None)
         self.make_host("base")
-        path = self.host / POD / "kubernetes.io~empty-dir/sockets/launcher-sock"
+        path = self.pods / POD / "kubernetes.io~empty-dir/sockets/launcher-sock"
         with socket.create_server(str(self.node / "sock"), family=socket.AF_UNIX) as launcher:
             (self.node / "sock").rename(path)  # too long a path to bind to
             os.chown(path, 107, 107)
@@ -292,10 +294,10 @@ class DistributionsTest(DaemonsTest):
     def test_the_confined_agent_answers_a_prestop_hook_below_the_kubelets_closed_folders(self):
         self.serve_kubelet(None)
         self.make_host("base")
-        path = self.host / POD / "kubernetes.io~empty-dir/sockets/virt-scout-stop"
+        path = self.pods / POD / "kubernetes.io~empty-dir/sockets/virt-scout-stop"
         os.mkfifo(path, 0o660)
         os.chown(path, 107, 107)
-        (self.host / POD).parent.chmod(0o750)
+        (self.pods / POD).parent.chmod(0o750)
         with open(path, "r+b", buffering=0) as hook:
             self.start_agent("base")
             self.assertTrue(select.select([hook], [], [], 60)[0], self.whole_log())

@@ -10,10 +10,12 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
 DAEMONSET = Path()
+IMAGE = "docker.io/library/virt-scout"
 
 
 def built(folder):
@@ -104,7 +106,31 @@ class ManifestsTest(unittest.TestCase):
         pods = [each["spec"]["template"]["spec"] for kind in ("DaemonSet", "Deployment")
                 for each in objects_of("base", kind)]
         self.assertEqual([pod["containers"][0]["image"] for pod in pods],
-                         [f"virt-scout:{version}"] * 2)
+                         [f"{IMAGE}:{version}"] * 2)
+
+    def test_a_users_overlay_names_the_image_virt_scout(self):
+        tag = agent_of("base")["containers"][0]["image"].rpartition(":")[2]
+        for change, image in (({"newName": "r.example/s"}, f"r.example/s:{tag}"),
+                              ({"newName": "r.example/s", "newTag": "own"}, "r.example/s:own"),
+                              ({"newTag": f"{tag}-libvirt"}, f"{IMAGE}:{tag}-libvirt"),
+                              ({"newTag": "own"}, "virt-scout:own"), ({"name": "unrelated"}, f"{IMAGE}:{tag}")):
+            with self.subTest(change), tempfile.TemporaryDirectory() as folder:
+                shutil.copytree(DAEMONSET, Path(folder, "daemonset"))
+                Path(folder, "kustomization.yaml").write_text(json.dumps({
+                    "namespace": "infra", "resources": ["daemonset/overlays/harvester"],
+                    "images": [{"name": "virt-scout"} | change]}))
+                text = "\n".join(built(folder))
+                self.assertEqual(re.findall(r" image: (\S+)", text), [image] * 2)
+                self.assertNotIn("ImageName", text)
+
+    def test_a_starved_program_gets_cpu_time_and_is_not_restarted(self):
+        for kind in ("DaemonSet", "Deployment"):
+            container = objects_of("base", kind)[0]["spec"]["template"]["spec"]["containers"][0]
+            self.assertEqual(container["resources"]["requests"]["cpu"], "100m")
+            self.assertNotIn("cpu", container["resources"]["limits"])
+            live, ready = container["livenessProbe"], container["readinessProbe"]
+            self.assertGreaterEqual(min(live["timeoutSeconds"], ready["timeoutSeconds"]), 5)
+            self.assertGreaterEqual(live["periodSeconds"] * live["failureThreshold"], 60)
 
     def test_nothing_stays_behind_in_another_namespace(self):
         for part in built("overlays/namespace"):
@@ -124,7 +150,7 @@ class ManifestsTest(unittest.TestCase):
 
     def test_an_overlay_for_the_image_changes_nothing_else(self):
         base, other = built("base"), built("overlays/image")
-        self.assertEqual([part.replace("registry.example/virt-scout:", "virt-scout:") for part in other], base)
+        self.assertEqual([part.replace("registry.example/virt-scout:", f"{IMAGE}:") for part in other], base)
         self.assertNotEqual(other, base)
 
     def test_the_api_is_applied_by_itself(self):

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 DAEMONSET = Path(__file__).resolve().parents[2] / "daemonset"
-DISTRIBUTIONS = ("kubeadm", "k3s", "rke2", "harvester", "talos", "openshift", "gke")
+DISTRIBUTIONS = ("kubeadm", "k3s", "rke2", "harvester", "talos", "openshift", "gke", "k0s")
 
 
 @functools.cache

@@ -89,7 +89,7 @@ class HelmTest(unittest.TestCase):
         scene.add_vm("extended", grace=10, move_seconds=90, resources={"requests": {"memory": "256Mi"}},
                      annotations={"virt-scout.io/launcher-grace-seconds": "300"})
         scene.await_protection(*scene.launchers)
-        image = self.cluster.stored_name(f"virt-scout:{self.version}")
+        image = self.cluster.agent_on(scene.node)["spec"]["containers"][0]["image"]
         for each in self.cluster.nodes:
             each.run("ctr", "-n", "k8s.io", "images", "tag", image, f"{image}-next")
         run("kubectl", "apply", "--server-side", "--force-conflicts", "-f", "-", input=run("helm", "show", "crds", self.chart))

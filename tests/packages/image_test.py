@@ -154,7 +154,7 @@ class ImageTest(unittest.TestCase):
             store = self.work / transport
             buildah = ("buildah", "--root", store, "--runroot", store / "run", "--storage-driver", "vfs")
             output(*buildah, "pull", f"{transport}:{self.default.archive}")
-            output(*buildah, "inspect", "--type=image", f"virt-scout:{VERSION}")
+            output(*buildah, "inspect", "--type=image", full_name)
 
     def test_every_program_and_library_loads(self):
         for image in self.images:

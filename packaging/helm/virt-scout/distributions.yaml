@@ -21,5 +21,6 @@ gke:
   verifyKubelet: true
 k0s:
   rootDir: /var/lib/k0s/kubelet
+  imagesDir: /var/lib/k0s/containerd
 eks: {}
 other: {}

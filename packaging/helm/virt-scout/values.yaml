@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 image:
-  repository: virt-scout
+  repository: docker.io/library/virt-scout
   # Defaults to the chart's version. Append -libvirt for the variant with libvirt's embedded driver.
   tag: ""
   # Such as sha256:…. It replaces the tag.

@@ -8,6 +8,11 @@
   {{- $container := first $template.spec.containers -}}
   {{- include "virt-scout.setImage" (list $root $template.spec) -}}
   {{- $_ := set $container "args" (concat $container.args ($values.extraArgs | default list)) -}}
+  {{- /* The default CPU request, 100m, must not exceed a user's limit. */ -}}
+  {{- $limit := dig "limits" "cpu" "" ($values.resources | default dict) -}}
+  {{- if regexMatch "^([0-9]{1,2}m|0?[.]0[0-9]+)$" (toString $limit) -}}
+    {{- $_ := set $container.resources.requests "cpu" $limit -}}
+  {{- end -}}
   {{- $_ := mergeOverwrite $container.resources ($values.resources | default dict) -}}
   {{- if eq $root.Values.distribution "openshift" -}}
     {{- $_ := merge $template.metadata (dict "annotations" (dict "openshift.io/required-scc" (index . 3))) -}}
