@@ -131,6 +131,26 @@ bool is_enforced(const Input& input, std::string_view policy) {
         });
 }
 
+void require_policy(const Installation& installation, const std::string& name,
+                    std::string_view consequence, Check& check) {
+    const Finding missing{
+        .code = "admission-policy-missing",
+        .message =
+            fmt::format("An admission policy is missing or not enforced, so {}.", consequence),
+        .fix = apply_manifests(installation)};
+    if (installation.input.find("ValidatingAdmissionPolicy", name) == nullptr) {
+        check.missing("ValidatingAdmissionPolicy", name, missing);
+    }
+    if (!is_enforced(installation.input, name)) {
+        check.missing("ValidatingAdmissionPolicyBinding", name, missing);
+    }
+}
+
+/// Manifests before 0.8.0 have neither this label nor the policy that selects it.
+bool expects_backoff(const Object* pod) {
+    return !text(*pod, "/metadata/labels/virt-scout.io~1backoff").empty();
+}
+
 }  // namespace
 
 void check_webhooks(const Installation& installation, Check& check) {
@@ -157,19 +177,13 @@ void check_webhooks(const Installation& installation, Check& check) {
 }
 
 void check_admission_policies(const Installation& installation, Check& check) {
-    const Finding missing{.code = "admission-policy-missing",
-                          .message =
-                              "An admission policy is missing or not enforced, so the "
-                              "aggregator's account may change more than it needs to.",
-                          .fix = apply_manifests(installation)};
     for (const auto suffix : expected_policies) {
-        const auto name = fmt::format("{}-{}", aggregator_name, suffix);
-        if (installation.input.find("ValidatingAdmissionPolicy", name) == nullptr) {
-            check.missing("ValidatingAdmissionPolicy", name, missing);
-        }
-        if (!is_enforced(installation.input, name)) {
-            check.missing("ValidatingAdmissionPolicyBinding", name, missing);
-        }
+        require_policy(installation, fmt::format("{}-{}", aggregator_name, suffix),
+                       "the aggregator's account may change more than it needs to", check);
+    }
+    if (std::ranges::any_of(installation.pods(agent_name), &expects_backoff)) {
+        require_policy(installation, "virt-scout-agent-backoff",
+                       "a node under disk pressure gets several new agent pods a second", check);
     }
     check.pass("All admission policies are enforced.");
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -93,6 +95,62 @@ void check_replacement_pods(const Installation& installation, const ByName<const
         finding.message =
             "The agents' rollout waits for new pods that are not ready. The old agents still run.";
         check.add(std::move(finding));
+    }
+}
+
+using FailedPods = ByName<std::vector<const Object*>>;
+
+/// The agent pods that were evicted or rejected, and that Kubernetes has yet to delete. By node.
+FailedPods failed_agent_pods(const Installation& installation) {
+    FailedPods failed;
+    for (const auto* pod : installation.input.all("Pod")) {
+        if (namespace_of(*pod) == installation.ns && app_of(*pod) == agent_name &&
+            text(*pod, "/status/phase") == "Failed" &&
+            text(*pod, "/metadata/deletionTimestamp").empty()) {
+            failed[node_of_agent(*pod)].push_back(pod);
+        }
+    }
+    return failed;
+}
+
+std::string delete_failed_agents(const Installation& installation) {
+    return installation.kubectl(
+        fmt::format("delete pods -l app.kubernetes.io/name={} --field-selector status.phase=Failed",
+                    agent_name));
+}
+
+Finding agent_rejected(const Installation& installation, const std::string& node,
+                       const std::vector<const Object*>& failed) {
+    const auto* latest = std::ranges::max(
+        failed, {}, [](const Object* pod) { return text(*pod, "/metadata/creationTimestamp"); });
+    auto why = text(*latest, "/status/message");
+    if (why.empty()) {
+        why = "the pod has failed";
+    }
+    return {
+        .code = "agent-rejected",
+        .message = "VMs are not protected on nodes whose kubelet evicted or rejected the agent.",
+        .nodes = {node},
+        .details = {fmt::format("{}: {}", node, why)},
+        .fix = Fix{.text = "Remove the cause on each node. Kubernetes tries again within 15 "
+                           "minutes, or as soon as you delete the failed pods.",
+                   .commands = {delete_failed_agents(installation)}}};
+}
+
+void check_failed_pods(const Installation& installation, const FailedPods& failed, Check& check) {
+    // With the back-off a node has one failed pod, and rarely two.
+    constexpr std::size_t max_failed = 2;
+    for (const auto& [node, pods] : failed) {
+        if (pods.size() > max_failed) {
+            check.add({.code = "agent-pods-failed",
+                       .message = "Failed agent pods have piled up. They block upgrades of the "
+                                  "agent on their nodes.",
+                       .nodes = {node},
+                       .details = {fmt::format("{}: {} failed pods", node, pods.size())},
+                       .fix = Fix{.text = "Delete them. From version 0.8.0, the manifests keep "
+                                          "them from piling up.",
+                                  .commands = {delete_failed_agents(installation)}}});
+        }
     }
 }
 
@@ -227,6 +285,7 @@ void check_agents(const Installation& installation, Check& check) {
     const bool has_nodes = check.has_read("Node");
     const bool has_pods = has_agent_pods(installation, check);
     const auto pods = agent_pods(installation);
+    const auto failed = failed_agent_pods(installation);
     const auto reported = reported_agents(installation.input);
     for (const auto* node : installation.vm_nodes) {
         const auto& name = node->meta.name;
@@ -235,6 +294,9 @@ void check_agents(const Installation& installation, Check& check) {
             check.add(agent_node_down(installation, name));
         } else if (pod != nullptr && is_ready(*pod)) {
             check_agent_reports(installation, reported, *pod, check);
+        } else if (failed.contains(name) &&
+                   (pod == nullptr || text(*pod, "/spec/nodeName").empty())) {
+            check.add(agent_rejected(installation, name, failed.at(name)));
         } else if (pod != nullptr) {
             check.add(agent_not_ready(installation, name, *pod));
         } else if (has_pods) {
@@ -242,6 +304,7 @@ void check_agents(const Installation& installation, Check& check) {
         }
     }
     check_replacement_pods(installation, pods, check);
+    check_failed_pods(installation, failed, check);
     if (has_nodes && installation.vm_nodes.empty()) {
         check.add({.code = "no-vm-nodes",
                    .status = Severity::warning,
@@ -296,7 +359,7 @@ void check_overlay(const Installation& installation, Check& check) {
                    .message = "The agent mounts the node's D-Bus, which on Talos only the kubelet "
                               "may use.",
                    .fix = apply_manifests(installation)});
-    } else if (path == "/var/lib/containerd/virt-scout" || path == "/var/lib/kubelet/pods") {
+    } else if (path == "/var/lib/containerd/virt-scout") {
         check.add({.code = "overlay-mismatch",
                    .status = Severity::warning,
                    .message = fmt::format("The agent mounts {}, which is the wrong folder on {}.",

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
 #include "kube/json/timestamps.h"
@@ -48,6 +49,44 @@ void check_replicas(const Installation& installation, Check& check) {
                               "restarts.",
                    .fix = scale});
     }
+}
+
+bool takes_any_pod(const kube::Node& node) {
+    return !node.unschedulable && kube::is_true(kube::find_condition(node.conditions, "Ready")) &&
+           std::ranges::all_of(node.taints, [](const kube::Taint& taint) {
+               return taint.effect.view() == "PreferNoSchedule";
+           });
+}
+
+/// The replicas prefer different nodes, but Kubernetes does not separate them again after a drain.
+void check_spread(const Installation& installation, Check& check) {
+    const auto& spec = part(*installation.deployment, "/spec/template/spec");
+    const auto pods = installation.pods(aggregator_name);
+    // A user's own placement may leave only one node.
+    if (pods.size() < 2 || !part(spec, "/nodeSelector").is_null() ||
+        !part(spec, "/affinity/nodeAffinity").is_null()) {
+        return;
+    }
+    const auto name = text(*pods.front(), "/spec/nodeName");
+    const auto runs_there = [&name](const Object* pod) {
+        return is_ready(*pod) && text(*pod, "/spec/nodeName") == name &&
+               text(*pod, "/metadata/deletionTimestamp").empty();
+    };
+    const auto is_alternative = [&name](const kube::Node& node) {
+        return node.meta.name != name && takes_any_pod(node);
+    };
+    if (!std::ranges::all_of(pods, runs_there) ||
+        std::ranges::none_of(installation.input.dump.objects.nodes, is_alternative)) {
+        return;
+    }
+    check.add({.code = "aggregator-one-node",
+               .status = Severity::warning,
+               .message = "All aggregator replicas run on one node. If it is tainted or fails, no "
+                          "VM is migrated until a new replica has started.",
+               .nodes = {name},
+               .fix = Fix{.text = "Delete one replica. Its replacement prefers another node.",
+                          .commands = {installation.kubectl("delete pod " +
+                                                            shell_word(name_of(*pods.back())))}}});
 }
 
 /// Why the Lease shows that no replica leads; empty if one does.
@@ -111,6 +150,7 @@ void check_aggregator(const Installation& installation, Check& check) {
         return;
     }
     check_replicas(installation, check);
+    check_spread(installation, check);
     check.pass(fmt::format("The aggregator has {} replicas ready.",
                            number(*installation.deployment, "/status/readyReplicas")));
 }

@@ -39,7 +39,7 @@ constexpr auto distribution_table = std::to_array<DistributionInfo>({
      "/var/lib/rancher/k3s/agent/etc/kubelet.conf.d/50-virt-scout.conf (Kubernetes 1.32 or later). "
      "Then restart k3s-agent, or k3s on a server node.",
      drop_in_header, "", "systemctl try-restart 'k3s*'"},
-    {"k0s", "overlays/kubelet-root", "pods",
+    {"k0s", "overlays/k0s", "images",
      "Merge these settings into the nodes' worker profile in k0s.yaml. Then restart k0s on the "
      "controllers and on the workers.",
      "spec:\n  workerProfiles:\n    - name: default\n      values:\n", "        ", ""},

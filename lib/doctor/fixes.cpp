@@ -40,7 +40,8 @@ std::string customization_remark(const Installation& installation) {
     std::string remark;
     auto image = image_of(installation.deployment);
     image = image.empty() ? image_of(installation.daemon_set) : image;
-    if (!image.empty() && !image.starts_with("virt-scout:")) {
+    if (!image.empty() && !image.starts_with("virt-scout:") &&
+        !image.starts_with("docker.io/library/virt-scout:")) {
         remark +=
             fmt::format(" First set your image, {}, there (see daemonset/overlays/image).", image);
     }

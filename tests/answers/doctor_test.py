@@ -320,6 +320,59 @@ class DoctorTest(AnswerTest):
         self.cluster.objects.append(pod)
         self.assertEqual(self.expect(0, "agent-replacement-not-ready")["details"], ["n2: CrashLoopBackOff"])
 
+    def fail_agents(self, node, count, **metadata):
+        for number in range(count):
+            pod = copy.deepcopy(self.cluster.get("Pod", f"{AGENT}-{node}"))
+            pod["metadata"].update(name=f"{AGENT}-{node}-{number}", uid=f"{node}-{number}", **metadata)
+            pod["status"] = {"phase": "Failed", "reason": "Evicted", "message": "The node had condition: [DiskPressure]. "}
+            self.cluster.objects.append(pod)
+
+    def test_a_rejected_agent_is_reported_with_the_kubelets_reason(self):
+        self.fail_agents("n2", 1)
+        self.expect(0)
+        pod = self.cluster.get("Pod", f"{AGENT}-n2")
+        set_condition(pod, "Ready", False, 60)
+        self.expect(1, "agent-not-ready")
+        term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [pod["spec"].pop("nodeName")]}]}
+        pod["spec"]["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"] = [term]
+        self.assertEqual(self.expect(1, "agent-rejected")["details"], ["n2: The node had condition: [DiskPressure]."])
+        self.cluster.objects.remove(pod)
+        self.expect(1, "agent-rejected")
+
+    def test_a_pile_of_failed_agents_is_an_error_beside_a_ready_one(self):
+        self.fail_agents("n1", 2)
+        self.fail_agents("n2", 3)
+        self.fail_agents("n3", 3, deletionTimestamp=ago(1))
+        found = self.expect(1, "agent-pods-failed")
+        self.assertEqual(found["nodes"], ["n2"])
+        self.assertEqual(found["fix"]["commands"], [
+            f"kubectl -n virt-scout delete pods -l app.kubernetes.io/name={AGENT} --field-selector status.phase=Failed"])
+
+    def test_an_installation_of_0_7_0_needs_no_backoff_policy(self):
+        for kind in ("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"):
+            self.cluster.remove(kind, f"{AGENT}-backoff")
+        for node in NODES:
+            del self.cluster.get("Pod", f"{AGENT}-{node}")["metadata"]["labels"]["virt-scout.io/backoff"]
+        self.expect(0)
+
+    def test_replicas_on_one_node_are_reported_if_another_would_take_one(self):
+        self.cluster.get("Pod", f"{AGGREGATOR}-n2")["spec"]["nodeName"] = "n1"
+        self.assertEqual(self.expect(0, "aggregator-one-node")["nodes"], ["n1"])
+        template = self.cluster.deployment["spec"]["template"]["spec"]
+        template["nodeSelector"] = {"role": "infra"}
+        self.expect(0)
+        del template["nodeSelector"]
+        self.cluster.get("Node", "n2")["spec"]["unschedulable"] = True
+        self.cluster.get("Node", "n3")["spec"]["taints"] = [{"key": "gpu", "effect": "NoSchedule"}]
+        self.expect(0)
+
+    def test_the_default_image_is_no_customization_under_either_name(self):
+        self.cluster.remove("Service", AGGREGATOR)
+        container = self.cluster.deployment["spec"]["template"]["spec"]["containers"][0]
+        for image, custom in ((container["image"], False), ("virt-scout:0.7.0", False), ("r.example/virt-scout:1", True)):
+            container["image"] = image
+            self.assertEqual("overlays/image" in self.expect(1, "service-missing")["fix"]["text"], custom, image)
+
     def test_what_agents_report(self):
         report = self.cluster.reports["n2"]
         healthy = dict(report)
@@ -418,7 +471,7 @@ class DoctorTest(AnswerTest):
              ("machine", "kubelet", "extraConfig")),
             ("openshift", {"labels": {"node.openshift.io/os_id": "rhcos"}}, "openshift", "overlay-mismatch",
              ("spec", "kubeletConfig")),
-            ("k0s", {"kubeletVersion": "v1.33.1+k0s"}, "kubelet-root", "overlay-mismatch",
+            ("k0s", {"kubeletVersion": "v1.33.1+k0s"}, "k0s", "overlay-mismatch",
              ("spec", "workerProfiles", 0, "values")),
             ("gke", {"kubeletVersion": "v1.33.1-gke.1035000"}, "gke", None, ()),
         ):
