@@ -84,7 +84,8 @@ def write_product(folder, bin_folder):
 
 
 def write_launcher(file, name, standin):
-    links = dict.fromkeys(("usr/bin/virt-launcher-monitor", "usr/bin/virt-tail", "usr/libexec/virtiofsd"), "/usr/bin/launchers")
+    links = dict.fromkeys(("usr/bin/virt-launcher-monitor", "usr/bin/virt-tail", "usr/libexec/virtiofsd",
+                           "usr/bin/virt-handler", "usr/bin/virt-api", "usr/bin/virt-controller"), "/usr/bin/launchers")
     return write_image(file, name, {"usr/bin/launchers": standin}, links)
 
 

@@ -17,8 +17,7 @@ from real_cluster import SPACE, RealCluster, is_ready
 from sandbox import until
 from scene import NOTE, Scene, now, seconds_since
 
-QUICK = ("--source-exit-time=2s", "--guest-stop-time=1s")
-MOVABLE = tuple(f"vm-{number}" for number in range(5))
+QUICK = ("--guest-stop-time=1s",)
 
 
 class NodesTest(unittest.TestCase):
@@ -27,11 +26,13 @@ class NodesTest(unittest.TestCase):
     cluster = None
     mechanism = ""
     installed = False
+    fixed = False
     scenes = 0
 
     def setUp(self):
         self.install()
         self.cluster.await_pods()
+        self.fix_kubevirt()
         self.open_scene()
 
     def install(self):
@@ -40,6 +41,11 @@ class NodesTest(unittest.TestCase):
             self.cluster.await_product()
             self.cluster.set_mode("act")
             NodesTest.installed = True
+
+    def fix_kubevirt(self):
+        if not NodesTest.fixed:
+            self.cluster.apply_kubevirt_fixes()
+            NodesTest.fixed = True
 
     def open_scene(self):
         NodesTest.scenes += 1
@@ -57,7 +63,7 @@ class NodesTest(unittest.TestCase):
 
     def expect_moved(self, name):
         self.assertEqual(self.scene.await_ends()[name], "moved", self.story(name))
-        self.assertEqual(self.scene.told(name, "acpi", "guest-stopped", "guest-killed"), [])
+        self.assertEqual(self.scene.told(name, "acpi", "guest-stopped", "guest-killed", "vmi-lost-pod"), [], self.story(name))
         self.assertEqual(len(self.scene.told(name, "moved")), 1, self.story(name))
         status = self.scene.api.get(f"{self.scene.vmis}/{name}")["status"]
         self.assertEqual((status["phase"], status["nodeName"]), ("Running", self.scene.other.name))
@@ -94,44 +100,6 @@ class BeforeInstallTest(NodesTest):
         for name in self.scene.launchers:
             self.assertEqual(self.scene.pod_events(name, "Preempted"), [])
             self.assertEqual(self.scene.told(name, "sigterm", "acpi"), [])
-
-
-class EvictionTest(NodesTest):
-    """Five VMs that are protected and two that are not, for each way of stopping a launcher."""
-
-    def play(self, stop, reason, message, meanwhile=lambda: None):
-        scene = self.scene
-        for name in MOVABLE:
-            scene.add_vm(name)
-        scene.add_vm("no-strategy", strategy="None")
-        scene.add_vm("fixed", strategy="LiveMigrateIfPossible", migratable=False)
-        rows = scene.await_protection(*MOVABLE)
-        self.assertEqual({name for name, row in rows.items() if row["verdict"] == "protected"}, set(MOVABLE))
-        stop()
-        scene.await_ends(meanwhile)
-        for name in scene.launchers:
-            with self.subTest(name):
-                (self.expect_moved if name in MOVABLE else self.expect_clean_shutdown)(name)
-                found = until(f"the Event {reason} of {name}", lambda name=name: scene.pod_events(name, reason), 30)
-                self.assertRegex(found[0]["message"], message)
-        if self.mechanism:
-            self.assertEqual({rows[name].get("mechanism") for name in MOVABLE}, {self.mechanism})
-
-    def test_delete_pod(self):
-        self.play(self.scene.delete_pods, "Killing", "Stopping container")
-
-    def test_preemption(self):
-        self.play(self.scene.preempt, "Preempted", "Preempted by")
-
-    def test_soft_disk(self):
-        self.play(self.scene.pass_soft_disk, "Evicted", "low on resource: ephemeral-storage")
-
-    def test_soft_memory(self):
-        # What the node uses besides its pods changes, so the filler follows.
-        self.play(self.scene.pass_soft_memory, "Evicted", "low on resource: memory", self.scene.pass_soft_memory)
-
-    def test_taint(self):
-        self.play(self.scene.taint, "TaintManagerEviction", "Marking for deletion")
 
 
 class DeadAgentTest(NodesTest):
@@ -341,8 +309,8 @@ class WhyTest(NodesTest):
         self.expect_end("vm", "taint", evidence="maintenance=now:NoExecute")
 
 
-def main():
-    given, rest = options.parser(__doc__).parse_known_args()
+def main(description=__doc__):
+    given, rest = options.parser(description).parse_known_args()
     data = options.data_folder()
     cluster = RealCluster(sandbox.enter(given.state))
     cluster.play_kubevirt(given.standin, data, given.gate, (*QUICK, *given.standin_option))

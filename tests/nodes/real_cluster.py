@@ -81,6 +81,8 @@ class RealCluster:
         self.api.make(KUBEVIRT, {"apiVersion": "kubevirt.io/v1", "kind": "KubeVirt", "metadata": {"name": "kubevirt"}, "spec": {
             "configuration": {"developerConfiguration": {"featureGates": list(gates)}}}})
         for node in self.nodes:
+            # virt-api and virt-controller share the nodes with the VMs, as in a small cluster.
+            run("kubectl", "label", "--overwrite", "node", node.name, "node-role.kubernetes.io/control-plane=")
             self.write_labeller_files(node)
             folder = self.state / "disks" / node.name
             folder.mkdir(parents=True)
@@ -89,7 +91,52 @@ class RealCluster:
         self.standin = spawn(self.state / "standin.log", standin, "kubevirt", "--kubeconfig", self.state / "kubeconfig",
                              "--disks", self.state / "disks", "--scheduler", "--real-kubelets", "--kubevirt-version=v1.9.0",
                              *options, stdin=subprocess.PIPE)
+        self.unread, self.told = 0, []
         until("the stand-in is ready", lambda: any(one["event"] == "ready" for one in self.happenings()))
+        self.await_kubevirt()
+
+    def await_kubevirt(self):
+        """Waits until each node runs one up-to-date pod of each component."""
+        def is_applied():
+            kubevirt = self.api.get(f"{KUBEVIRT}/kubevirt")
+            return kubevirt["status"].get("observedGeneration") == kubevirt["metadata"]["generation"]
+
+        def all_work():
+            latest = {(one["object"], one.get("node")): one["event"] for one in self.happenings()
+                      if one["event"].startswith("component-")}
+            return list(latest.values()) == ["component-started"] * (len(self.nodes) + 2)
+
+        until("the stand-in has applied the KubeVirt object", is_applied)
+        # Failed pods would make the DaemonSet controller back off.
+        run("kubectl", "delete", "pods", "-n", "kubevirt", "--field-selector=status.phase=Failed")
+        run("kubectl", "rollout", "status", "daemonset,deployment", "-n", "kubevirt", "--timeout=300s")
+        for name in ("virt-handler", "virt-api", "virt-controller"):
+            until(f"each node runs {name}", lambda name=name: self.spread(name))
+        until("all components work", all_work)
+
+    def spread(self, component):
+        """Whether each node runs one pod. If two share a node, the newer is deleted."""
+        pods = [pod for pod in self.pods("kubevirt", f"kubevirt.io={component}")
+                if pod["status"]["phase"] not in ("Failed", "Succeeded")]
+        if len(pods) != len(self.nodes) or not all(is_ready(pod) and "deletionTimestamp" not in pod["metadata"] for pod in pods):
+            return False
+        if len({pod["spec"]["nodeName"] for pod in pods}) == len(pods):
+            return True
+        newest = max(pods, key=lambda pod: pod["metadata"]["creationTimestamp"])
+        run("kubectl", "cordon", newest["spec"]["nodeName"])
+        run("kubectl", "delete", "pod", "-n", "kubevirt", newest["metadata"]["name"])
+        until(f"another {component} is placed", lambda: sum(
+            "nodeName" in pod["spec"] for pod in self.pods("kubevirt", f"kubevirt.io={component}")) >= len(pods))
+        run("kubectl", "uncordon", newest["spec"]["nodeName"])
+        return False
+
+    def command(self, line):
+        """Sends a command to the stand-in, and returns once it is done."""
+        since = len(self.happenings())
+        self.standin.stdin.write(f"{line}\n".encode())
+        self.standin.stdin.flush()
+        reply = until(line, lambda: [one for one in self.happenings()[since:] if one["event"] in ("done", "refused")])[0]
+        assert reply["event"] == "done", reply
 
     def write_labeller_files(self, node):
         """virt-handler's init container writes these before the node gets KubeVirt's labels."""
@@ -97,9 +144,13 @@ class RealCluster:
 
     def happenings(self):
         """What the stand-in has told so far."""
-        lines = (self.state / "standin.log").read_text().split("\n")[:-1]
-        assert self.standin.poll() is None, f"the stand-in has ended: {lines[-10:]}"
-        return [json.loads(line) for line in lines if line.startswith("{")]
+        with (self.state / "standin.log").open("rb") as log:
+            assert self.standin.poll() is None, f"the stand-in has ended: {log.readlines()[-10:]}"
+            log.seek(self.unread)
+            lines = [line for line in log if line.endswith(b"\n")]
+        self.unread += sum(map(len, lines))
+        self.told += [json.loads(line) for line in lines if line.startswith(b"{")]
+        return list(self.told)
 
     def load_product(self, bin_folder, manifests):
         self.bin, self.manifests = Path(bin_folder), Path(manifests)
@@ -138,6 +189,21 @@ class RealCluster:
         """scoutctl's document, or None after an error."""
         done = self.scoutctl(*words, "-o", "json")
         return json.loads(done.stdout) if done.returncode != 2 else None
+
+    def handler_warning(self):
+        """doctor's finding that a stop would remove virt-handler, or None."""
+        findings = until("doctor answers", lambda: self.ask("doctor"))["findings"]
+        return next((one for one in findings if one["code"] == "virt-handler-evictable"), None)
+
+    def apply_kubevirt_fixes(self):
+        """Runs the commands of that finding as printed. doctor must then be content."""
+        finding = self.handler_warning()
+        assert finding, "expected doctor to warn of KubeVirt's defaults"
+        for command in finding["fix"]["commands"]:
+            say(command)
+            run("sh", "-c", command)
+        self.await_kubevirt()
+        until("doctor no longer warns", lambda: not self.handler_warning(), 30)
 
     def agent_on(self, node):
         found = self.pods(SPACE, "app.kubernetes.io/name=virt-scout-agent")

@@ -10,7 +10,7 @@ from real_cluster import SPACE, is_ready
 from sandbox import until
 
 NOTE = "standin.virt-scout.io/"
-ENDS = ("moved", "guest-stopped", "guest-killed")
+ENDS = ("moved", "move-orphaned", "guest-stopped", "guest-killed")
 UNITS = {"Ki": 1 << 10, "Mi": 1 << 20, "Gi": 1 << 30}
 
 
@@ -31,21 +31,28 @@ class Scene:
         self.cluster, self.api, self.space = cluster, cluster.api, space
         self.node, self.other = cluster.nodes
         self.vmis = f"/apis/kubevirt.io/v1/namespaces/{space}/virtualmachineinstances"
+        self.vms = f"/apis/kubevirt.io/v1/namespaces/{space}/virtualmachines"
         self.launchers = {}  # the first pod of each VM
         cluster.make_namespace(space)
 
     def add_vm(self, name, strategy="LiveMigrate", migratable=True, grace=90, resources=None, share=None, spec=None,
-               annotations=None, **notes):
-        """Keyword arguments beyond these are the stand-in's annotations."""
+               annotations=None, owned=False, **notes):
+        """An owned VMI belongs to a VirtualMachine. Keyword arguments beyond these are the stand-in's annotations."""
         condition = {"status": "True"} if migratable else {"status": "False", "reason": "DisksNotLiveMigratable"}
-        self.api.make(self.vmis, {
+        vmi = {
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
             "metadata": {"name": name, "annotations": {
                 **(annotations or {}), **{NOTE + key.replace("_", "-"): str(value) for key, value in notes.items()}}},
             "spec": {"evictionStrategy": strategy, "terminationGracePeriodSeconds": grace, **(spec or {}), "domain": {
                 "devices": {"filesystems": [{"name": share, "virtiofs": {}}]} if share else {},
                 "memory": {"guest": "64Mi"}, "resources": {"requests": {"memory": "64Mi"}, **(resources or {})}}},
-            "status": {"phase": "Running", "nodeName": self.node.name, "conditions": [{"type": "LiveMigratable", **condition}]}})
+            "status": {"phase": "Running", "nodeName": self.node.name, "conditions": [{"type": "LiveMigratable", **condition}]}}
+        if owned:
+            vm = self.api.make(self.vms, {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachine", "metadata": {"name": name},
+                                          "spec": {"runStrategy": "Always", "template": {"spec": vmi["spec"]}}})
+            vmi["metadata"]["ownerReferences"] = [{"apiVersion": vm["apiVersion"], "kind": vm["kind"], "name": name,
+                                                   "uid": vm["metadata"]["uid"], "controller": True}]
+        self.api.make(self.vmis, vmi)
         self.launchers[name] = None
 
     def await_launchers(self, event="launcher-polled"):
@@ -109,9 +116,11 @@ class Scene:
         run("kubectl", "taint", "node", self.node.name, "maintenance=now:NoExecute")
 
     def room_for_vms(self):
-        """The node's allocatable memory that virt-scout's pods do not request."""
-        ours = [container["resources"].get("requests", {}).get("memory", "0") for pod in self.cluster.pods(SPACE)
-                if pod["spec"].get("nodeName") == self.node.name for container in pod["spec"]["containers"]]
+        """The node's allocatable memory that the pods of virt-scout and KubeVirt do not request."""
+        ours = [container["resources"].get("requests", {}).get("memory", "0")
+                for pod in self.cluster.pods(SPACE) + self.cluster.pods("kubevirt")
+                if pod["spec"].get("nodeName") == self.node.name and pod["status"]["phase"] not in ("Failed", "Succeeded")
+                for container in pod["spec"]["containers"]]
         allocatable = self.api.get(f"/api/v1/nodes/{self.node.name}")["status"]["allocatable"]["memory"]
         return bytes_of(allocatable) - sum(map(bytes_of, ours))
 
@@ -141,6 +150,8 @@ class Scene:
         """Leaves the cluster as it was."""
         path = f"/api/v1/nodes/{self.node.name}"
         self.node.relieve()
+        self.cluster.command("resume-api")
+        self.api.call("DELETE", self.vms)
         self.api.call("DELETE", self.vmis)
         self.api.call("DELETE", f"/api/v1/namespaces/{self.space}/pods", {"gracePeriodSeconds": 1})
         until("the pods are gone", lambda: not self.cluster.pods(self.space))
@@ -149,3 +160,4 @@ class Scene:
         if any(taint["key"] == "maintenance" for taint in self.api.get(path)["spec"].get("taints", [])):
             run("kubectl", "taint", "node", self.node.name, "maintenance-")
         until("the node has no taint", lambda: not self.api.get(path)["spec"].get("taints"))
+        self.cluster.await_kubevirt()
