@@ -423,7 +423,10 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
         const auto in = [](std::optional<std::uint64_t> count, std::uint64_t unit) {
             return count ? std::optional{bytes(*count, unit)} : std::nullopt;
         };
-        subject.resident = huge_pages_ ? std::optional{subject.memory} : in(stats_->rss_kib, kib);
+        subject.resident =
+            migration::memory_in_use({.rss = huge_pages_ ? std::nullopt : in(stats_->rss_kib, kib),
+                                      .available = in(stats_->available_kib, kib),
+                                      .unused = in(stats_->unused_kib, kib)});
         const auto rate = write_rate_.least();
         subject.dirty_rate = rate ? rate : in(dirty_mib_s_, mib);
         subject.remaining = stats_->job.data_remaining;

@@ -14,6 +14,7 @@
 #include "aggregator/runtime/policies.h"
 #include "base/logging.h"
 #include "check/check.h"
+#include "cluster/evacuation/migration_overhead.h"
 #include "fleet/pressure_status.h"
 
 namespace scout::aggregator {
@@ -44,6 +45,9 @@ struct Moment {
           plugin(objects.plugins.find({}, cluster::hook_plugin_name)) {
         take(objects.vmis, vmis);
         take(objects.launchers, launchers);
+        if (objects.components.readable()) {
+            take(objects.components, components);
+        }
         take(objects.namespaces, namespaces);
         take(objects.nodes, nodes);
         take(objects.migrations, migrations);
@@ -80,6 +84,7 @@ struct Moment {
     std::vector<migration::MigrationPolicy> policies;
     Pointers<kube::Vmi> vmis;
     Pointers<kube::LauncherPod> launchers;
+    Pointers<kube::ComponentPod> components;
     Pointers<kube::LabelledObject> namespaces;
     Pointers<kube::Node> nodes;
     Pointers<kube::Migration> migrations;
@@ -136,13 +141,22 @@ ProtectionCount::FindingCounts Moment::count_findings(check::Input input) const 
 }
 
 MomentCounts Moment::count() const {
+    std::vector<const kube::Migration*> finished;
+    finished.reserve(migrations.size());
+    for (const auto& each : migrations) {
+        finished.push_back(each.get());
+    }
     const cluster::ProtectionRules rules(cluster::kubevirt_in_force(kubevirts), config.get(),
-                                         plugin.get(), policies);
+                                         plugin.get(), policies, true,
+                                         cluster::learn_overhead(std::move(finished)));
     cluster::VmNeighbours neighbours(&kubelets);
     for (const auto& vmi : vmis) {
         neighbours.add(*vmi);
     }
     for (const auto& pod : launchers) {
+        neighbours.add(*pod);
+    }
+    for (const auto& pod : components) {
         neighbours.add(*pod);
     }
     for (const auto& space : namespaces) {
@@ -174,6 +188,7 @@ ProtectionCount::ProtectionCount(const asio::any_io_executor& loop, ClusterObjec
     };
     mark(objects.vmis);
     mark(objects.launchers);
+    mark(objects.components);
     mark(objects.migrations);
     mark(objects.namespaces);
     mark(objects.nodes);

@@ -7,6 +7,7 @@
 
 #include "aggregator/query/query.h"
 #include "aggregator/query/query_inputs.h"
+#include "cluster/evacuation/migration_overhead.h"
 
 namespace scout::aggregator {
 namespace {
@@ -29,6 +30,15 @@ void collect_protection(const ClusterObjects& objects, const std::string& space,
     inputs.namespaces = cached_objects(objects.namespaces);
     inputs.plugins = cached_objects(objects.plugins);
     inputs.configs = cached_objects(objects.configs);
+    if (objects.components.readable()) {
+        inputs.components = cached_objects(objects.components);
+    }
+    std::vector<const kube::Migration*> migrations;
+    objects.migrations.each([&migrations](const auto& each) { migrations.push_back(each.get()); });
+    for (const auto* const sample : cluster::overhead_samples(std::move(migrations))) {
+        inputs.migrations.push_back(
+            objects.migrations.find(sample->meta.space.view(), sample->meta.name));
+    }
 }
 
 /// Protection depends on the real node names, so they are omitted afterwards and not numbered.

@@ -42,6 +42,7 @@ cluster::Dump dump_of(const QueryInputs& inputs) {
     dump.objects.vmis = in_order(inputs.vmis);
     dump.objects.migrations = in_order(inputs.migrations);
     dump.objects.launchers = in_order(inputs.launchers);
+    dump.objects.components = in_order(inputs.components);
     dump.objects.profiles = in_order(inputs.profiles);
     dump.objects.policies = in_order(inputs.policies);
     dump.objects.namespaces = in_order(inputs.namespaces);

@@ -50,6 +50,7 @@ struct QueryInputs {
     std::vector<std::shared_ptr<const kube::Vmi>> counted_vmis;  ///< not passed to fleet_of()
     std::vector<std::shared_ptr<const kube::Migration>> migrations;
     std::vector<std::shared_ptr<const kube::LauncherPod>> launchers;
+    std::vector<std::shared_ptr<const kube::ComponentPod>> components;
     std::vector<std::shared_ptr<const cluster::CpuProfile>> profiles;
     std::vector<std::shared_ptr<const kube::MigrationPolicy>> policies;
     std::vector<std::shared_ptr<const kube::LabelledObject>> namespaces;

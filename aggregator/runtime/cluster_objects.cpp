@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/runtime/cluster_objects.h"
 
+#include "aggregator/runtime/handlers.h"
 #include "base/async/lasting_task.h"
 #include "cluster/evacuation/hook_plugin.h"
 #include "kube/client/resource.h"
@@ -41,6 +42,9 @@ ClusterObjects::ClusterObjects(kube::Transport& transport, const Clock& clock,
       launchers(transport, clock,
                 {.resource = resources::pods(), .selection = {.labels = kube::launcher_selector}},
                 &kube::decode_launcher_pod, settings()),
+      components(transport, clock,
+                 {.resource = resources::pods(), .selection = {.labels = kube::component_selector}},
+                 &kube::decode_component_pod, settings()),
       policies(transport, clock, {.resource = resources::migration_policies(), .selection = {}},
                &kube::decode_migration_policy, settings()),
       namespaces(transport, clock, {.resource = resources::namespaces(), .selection = {}},
@@ -59,6 +63,7 @@ void ClusterObjects::start(TaskScope& scope) {
         run(scope, vmis);
         run(scope, migrations);
         run(scope, launchers);
+        run(scope, components);
     }
     if (namespaces_) {
         run(scope, namespaces);
@@ -67,6 +72,10 @@ void ClusterObjects::start(TaskScope& scope) {
         run(scope, policies);
         run(scope, plugins);
     }
+}
+
+cluster::HandlerState ClusterObjects::handler_on(std::string_view node) const {
+    return handler_state(components, node);
 }
 
 /// KubeVirt before 1.9 has no plugins, and nothing is amiss: the ScoutConfig's status tells it.

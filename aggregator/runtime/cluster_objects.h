@@ -3,11 +3,14 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/async/task_scope.h"
 #include "base/clock.h"
+#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/model/cpu_profile.h"
+#include "kube/kubevirt/component_pod.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/migration.h"
@@ -43,6 +46,8 @@ struct ClusterObjects {
     /// Runs what is followed.
     void start(TaskScope& scope);
     [[nodiscard]] std::vector<FollowedKind> kinds() const;
+    /// Whether virt-handler runs on this node.
+    [[nodiscard]] cluster::HandlerState handler_on(std::string_view node) const;
 
     kube::Informer<kube::Node> nodes;
     kube::Informer<kube::KubeVirt> kubevirts;
@@ -52,6 +57,7 @@ struct ClusterObjects {
     kube::Informer<kube::Vmi> vmis;
     kube::Informer<kube::Migration> migrations;
     kube::Informer<kube::LauncherPod> launchers;
+    kube::Informer<kube::ComponentPod> components;
 
     kube::Informer<kube::MigrationPolicy> policies;
     kube::Informer<kube::LabelledObject> namespaces;

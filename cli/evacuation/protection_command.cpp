@@ -33,7 +33,8 @@ json::value json_estimate_seconds(const migration::MigrationCourse& course) {
                : json::value(nullptr);
 }
 
-json::value json_forecast(const std::optional<migration::MigrationForecast>& forecast) {
+json::value json_forecast(const migration::ProtectionAnswer& answer) {
+    const auto& forecast = answer.forecast;
     if (!forecast) {
         return nullptr;
     }
@@ -41,6 +42,8 @@ json::value json_forecast(const std::optional<migration::MigrationForecast>& for
     object["optimisticSeconds"] = json_estimate_seconds(forecast->optimistic);
     object["expectedSeconds"] = json_estimate_seconds(forecast->expected);
     object["pessimisticSeconds"] = json_estimate_seconds(forecast->pessimistic);
+    object["overheadSeconds"] = answer.overhead.typical.count();
+    object["overheadSamples"] = answer.overhead.samples;
     return object;
 }
 
@@ -56,13 +59,18 @@ json::object json_vm(const cluster::VmProtection& vm) {
     object["advice"] = json_text_or_null(vm.advice);
     object["budgetSeconds"] = answer.budget.ends.count();
     object["budgetLimit"] = json_text(to_string(answer.budget.limit));
-    object["forecast"] = json_forecast(answer.forecast);
+    object["forecast"] = json_forecast(answer);
     object["neededSeconds"] =
         answer.needed ? json::value(answer.needed->count()) : json::value(nullptr);
     object["memoryBytes"] = vm.memory > 0 ? json::value(vm.memory) : json::value(nullptr);
     object["withOthers"] = vm.with_others ? json::value(*vm.with_others) : json::value(nullptr);
     object["mechanism"] = json_text(to_string(vm.mechanism));
     object["needsHook"] = vm.needs_hook;
+    auto& causes = object["notAgainst"].emplace_array();
+    for (const auto cause : answer.not_against) {
+        causes.push_back(json_text(names_of(cause).code));
+    }
+    object["kubevirtChecked"] = vm.kubevirt_checked;
     return object;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/shell_word.h"
 #include "cli/output/prose.h"
@@ -38,6 +39,7 @@ Tone verdict_tone(ProtectionVerdict verdict) {
         case ProtectionVerdict::not_migratable:
         case ProtectionVerdict::strategy:
         case ProtectionVerdict::no_hook:
+        case ProtectionVerdict::kubevirt_down:
             break;
     }
     return Tone::bad;
@@ -55,6 +57,8 @@ std::string_view group_heading(ProtectionVerdict verdict) {
             return "Not protected: the eviction strategy does not start a migration";
         case ProtectionVerdict::no_hook:
             return "Not protected: nothing delays the shutdown for a migration";
+        case ProtectionVerdict::kubevirt_down:
+            return "Not protected: a part of KubeVirt is not running";
         case ProtectionVerdict::unknown:
             break;
     }
@@ -153,7 +157,8 @@ std::vector<std::string> limits_of(const VmProtection& vm) {
     return limits;
 }
 
-std::string protected_group(const std::vector<VmProtection>& vms, const TableStyle& style) {
+std::string protected_group(const std::vector<VmProtection>& vms, const ProtectionContext& context,
+                            const TableStyle& style) {
     std::vector<std::string> names;
     VmsByText limits;
     VmsByText advice;
@@ -162,6 +167,11 @@ std::string protected_group(const std::vector<VmProtection>& vms, const TableSty
             names.push_back(vm.vmi);
             for (const auto& limit : limits_of(vm)) {
                 limits[limit].push_back(vm.vmi);
+            }
+            if (!vm.answer.not_against.empty()) {
+                advice["see the fixes for KubeVirt and the kubelet with: " +
+                       context.commands.query("doctor")]
+                    .push_back(vm.vmi);
             }
             if (!vm.advice.empty()) {
                 advice[vm.advice].push_back(vm.vmi);
@@ -236,10 +246,31 @@ std::size_t vms_with(const std::vector<VmProtection>& vms, ProtectionVerdict ver
         vms, [verdict](const auto& vm) { return vm.answer.verdict == verdict; }));
 }
 
+/// Such as ", but not against disk pressure or NoExecute taints", with counts if the VMs differ.
+std::string causes_clause(const std::vector<VmProtection>& vms) {
+    std::map<migration::StopCause, std::size_t> counts;
+    for (const auto& vm : vms) {
+        if (vm.answer.verdict == ProtectionVerdict::guarded) {
+            for (const auto cause : vm.answer.not_against) {
+                ++counts[cause];
+            }
+        }
+    }
+    const auto all = vms_with(vms, ProtectionVerdict::guarded);
+    std::vector<std::string> causes;
+    causes.reserve(counts.size());
+    for (const auto& [cause, count] : counts) {
+        causes.push_back(std::string{names_of(cause).text} +
+                         (count == all ? "" : fmt::format(" ({})", count_of(count, "VM"))));
+    }
+    return causes.empty() ? "" : fmt::format(", but not against {}", fmt::join(causes, " or "));
+}
+
 std::string protection_verdict(const std::vector<VmProtection>& vms, std::string_view scope,
                                const TableStyle& style) {
-    auto line = fmt::format("{} of {} VMs{} are protected.",
-                            vms_with(vms, ProtectionVerdict::guarded), vms.size(), scope);
+    auto line =
+        fmt::format("{} of {} VMs{} are protected{}.", vms_with(vms, ProtectionVerdict::guarded),
+                    vms.size(), scope, causes_clause(vms));
     if (const auto unknown = vms_with(vms, ProtectionVerdict::unknown); unknown > 0) {
         line += fmt::format(" The protection of {} is unknown.", count_of(unknown, "VM"));
     }
@@ -296,7 +327,7 @@ std::string protection_report(const ProtectionListing& answer, const ProtectionC
         return out + prose(context.none_found, style);
     }
     out += protection_verdict(vms, context.scope, style) + unprotected_groups(vms, context, style) +
-           protected_group(vms, style) + hook_line(vms, context, style);
+           protected_group(vms, context, style) + hook_line(vms, context, style);
     if (style.wide) {
         out += "\n" + vm_table(vms, style) +
                legend_lines(

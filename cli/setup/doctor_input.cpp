@@ -57,6 +57,7 @@ std::vector<DoctorList> doctor_lists(const std::string& ns) {
         {known::plugins()},
         {known::virtual_machine_instances()},
         {known::pods(), {.labels = "kubevirt.io=virt-launcher"}, true},
+        {known::pods(), {.labels = kube::component_selector}, true},
     };
 }
 
@@ -135,6 +136,11 @@ Result<doctor::Input> read_doctor_cluster(const Session& session) {
         } else if (!list.optional) {
             reader.add_failure(list.resource.kind, std::move(why));
         }
+    }
+    if (reader.has_hyperconverged()) {
+        // Only a fix needs it, and says so if it is absent.
+        static_cast<void>(read_doctor_list(
+            server, {{"hco.kubevirt.io", "v1beta1", "hyperconvergeds", "HyperConverged"}}, reader));
     }
     auto input = reader.take();
     input.live = true;

@@ -10,6 +10,7 @@ scout_library(cluster
         evacuation/evacuation_facts.cpp evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp
         evacuation/launcher_grace.cpp evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
         evacuation/stop_holders.cpp evacuation/vm_protection.cpp
+        evacuation/kubevirt_components.cpp evacuation/migration_overhead.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
         manifest/block_yaml.cpp manifest/yaml_events.cpp

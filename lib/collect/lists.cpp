@@ -75,6 +75,8 @@ std::vector<List> workload_lists() {
         {resource_of(Kind::space), "status.phase"},
         {resource_of(Kind::kubevirt),
          "spec.configuration spec.synchronizationPort spec.workloadUpdateStrategy spec.workloads " +
+             // The text of a patch may hold secrets.
+             under("spec.customizeComponents.patches", "resourceType resourceName type") +
              under("status",
                    "phase conditions observedKubeVirtVersion targetKubeVirtVersion "
                    "operatorVersion defaultArchitecture synchronizationAddresses")},

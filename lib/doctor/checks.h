@@ -28,6 +28,9 @@ void check_kubevirt(const Installation& installation, Check& check);
 void check_mechanism(const Installation& installation, Check& check);
 void check_eviction_strategy(const Installation& installation, Check& check);
 
+// check_components.cpp
+void check_components(const Installation& installation, Check& check);
+
 // check_kubelets.cpp
 void check_kubelets(const Installation& installation, Check& check);
 

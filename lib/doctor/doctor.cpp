@@ -36,6 +36,7 @@ constexpr auto all_checks = std::to_array<CheckInfo>({
     {"config", "the ScoutConfig", &check_config},
     {"evacuation", "whether evacuation works", &check_evacuation},
     {"kubevirt", "KubeVirt's version", &check_kubevirt},
+    {"components", "KubeVirt's own pods", &check_components},
     {"mechanism", "what delays the stop of VMs", &check_mechanism},
     {"eviction-strategy", "the eviction strategy", &check_eviction_strategy},
     {"kubelets", "the kubelet settings", &check_kubelets},

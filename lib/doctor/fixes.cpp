@@ -12,22 +12,6 @@
 namespace scout::doctor {
 namespace {
 
-/// The HyperConverged operator gives its KubeVirt object this name, and reverts changes to it.
-bool is_hyperconverged(const kube::KubeVirt& kubevirt) {
-    return kubevirt.meta.name.ends_with("kubevirt-hyperconverged");
-}
-
-/// "VERB -n NAMESPACE KIND NAME" for the object that holds KubeVirt's settings.
-std::string change_kubevirt(const Installation& installation, std::string_view verb) {
-    const auto& meta = installation.kubevirt->meta;
-    // Fields moved in v1, so the command names its API version.
-    const auto object = is_hyperconverged(*installation.kubevirt)
-                            ? "hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged"
-                            : "kubevirt " + shell_word(meta.name);
-    return installation.commands.kubectl(
-        fmt::format("{} -n {} {}", verb, shell_word(meta.space.view()), object));
-}
-
 std::string harvester_remark(const Installation& installation) {
     return installation.input.distribution == Distribution::harvester
                ? " Harvester manages the KubeVirt object with a chart, so check the setting after "
@@ -52,6 +36,16 @@ std::string customization_remark(const Installation& installation) {
 }
 
 }  // namespace
+
+std::string change_kubevirt(const Installation& installation, std::string_view verb) {
+    const auto& meta = installation.kubevirt->meta;
+    // Fields moved in v1, so the command names its API version.
+    const auto object = is_hyperconverged(installation.kubevirt->meta.name)
+                            ? "hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged"
+                            : "kubevirt " + shell_word(meta.name);
+    return installation.commands.kubectl(
+        fmt::format("{} -n {} {}", verb, shell_word(meta.space.view()), object));
+}
 
 Fix apply_manifests(const Installation& installation) {
     const auto distribution = installation.input.distribution;
@@ -130,7 +124,7 @@ Fix read_aggregator_log(const Installation& installation, std::string_view what)
 
 Fix set_eviction_strategy(const Installation& installation) {
     constexpr std::string_view setting = R"({"evictionStrategy":"LiveMigrateIfPossible"})";
-    const auto spec = is_hyperconverged(*installation.kubevirt)
+    const auto spec = is_hyperconverged(installation.kubevirt->meta.name)
                           ? std::string{setting}
                           : fmt::format(R"({{"configuration":{}}})", setting);
     return {.text = "Set a default strategy. A running VM may need a restart to get it." +
@@ -144,7 +138,7 @@ Fix enable_gate(const Installation& installation, std::string_view gate) {
         R"([{{"op":"add","path":"/spec/configuration/developerConfiguration/featureGates/-","value":"{}"}}])",
         gate);
     auto advice = fmt::format("Enable KubeVirt's feature gate {}.", gate);
-    if (is_hyperconverged(*installation.kubevirt)) {
+    if (is_hyperconverged(installation.kubevirt->meta.name)) {
         return {.text = advice +
                         " If the HyperConverged object has this annotation already, add to its "
                         "list instead. Its operator then reports an unsupported modification.",

@@ -19,6 +19,9 @@ namespace scout::doctor {
 /// Shows the aggregator's log. `what` completes "The aggregator's log says why …".
 [[nodiscard]] Fix read_aggregator_log(const Installation& installation, std::string_view what);
 
+/// "kubectl VERB -n NAMESPACE KIND NAME" for the object that holds KubeVirt's settings.
+[[nodiscard]] std::string change_kubevirt(const Installation& installation, std::string_view verb);
+
 // These two need the KubeVirt object, and change the HyperConverged object if that manages it.
 [[nodiscard]] Fix set_eviction_strategy(const Installation& installation);
 [[nodiscard]] Fix enable_gate(const Installation& installation, std::string_view gate);

@@ -18,9 +18,9 @@ namespace {
 /// Kinds that the checks read as JSON. The others come from cluster::Objects.
 constexpr auto own_kinds = std::to_array<std::string_view>(
     {"APIService", "AggregatorStatus", "ConfigMap", "CustomResourceDefinition", "DaemonSet",
-     "Deployment", "Lease", "MutatingWebhookConfiguration", "Node", "Pod", "ScoutConfig", "Service",
-     "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
-     "ValidatingWebhookConfiguration"});
+     "Deployment", "HyperConverged", "KubeVirt", "Lease", "MutatingWebhookConfiguration", "Node",
+     "Pod", "ScoutConfig", "Service", "ValidatingAdmissionPolicy",
+     "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration"});
 
 /// Saves parsing the pods and CRDs of others.
 bool may_matter(std::string_view json, std::string_view kind) {
@@ -30,8 +30,8 @@ bool may_matter(std::string_view json, std::string_view kind) {
     if (kind == "Pod") {
         return has(agent_name) || has(aggregator_name);
     }
-    return kind == "Node" || kind == "AggregatorStatus" || has("virt-scout") ||
-           has("kubeadm-config");
+    return kind == "Node" || kind == "KubeVirt" || kind == "HyperConverged" ||
+           kind == "AggregatorStatus" || has("virt-scout") || has("kubeadm-config");
 }
 
 Result<fleet::AggregatorStatus> status_in(const Object& object) {
@@ -101,7 +101,13 @@ void InputReader::add_failure(const std::string& kind, std::string why) {
     input_.failures.emplace(kind, std::move(why));
 }
 
+bool InputReader::has_hyperconverged() const {
+    return std::ranges::any_of(input_.all("KubeVirt"),
+                               [](const auto* each) { return is_hyperconverged(name_of(*each)); });
+}
+
 Input InputReader::take() {
+    input_.collected = !reader_.collection().kinds.empty();
     for (const auto& kind : reader_.collection().kinds) {
         if (!kind.error.empty()) {
             add_failure(kind.kind, kind.error);

@@ -39,6 +39,7 @@ struct Input {
     Result<fleet::AggregatorStatus> status =
         fail(Errc::not_found, "the dump has no response to the aggregator's status query");
     bool live = false;
+    bool collected = false;   ///< by `scoutctl collect`, which omits many fields
     std::string ns;           ///< from -n; only this namespace is searched for the installation
     std::string helm_access;  ///< " --kube-context NAME" and the like, quoted for a shell
 
@@ -51,6 +52,11 @@ struct Input {
 
 /// The value of the label app.kubernetes.io/name.
 [[nodiscard]] std::string app_of(const Object& object);
+
+/// The HyperConverged operator gives its KubeVirt object this name, and reverts changes to it.
+[[nodiscard]] inline bool is_hyperconverged(std::string_view kubevirt_name) {
+    return kubevirt_name.ends_with("kubevirt-hyperconverged");
+}
 
 /// Builds the input from dump files, or from the API server's responses. Blocking.
 class InputReader {
@@ -70,6 +76,8 @@ public:
     /// The API server does not serve this kind, so it has no objects.
     void add_unserved(const std::string& kind) { input_.listed.insert(kind); }
     void add_failure(const std::string& kind, std::string why);
+    /// Whether HyperConverged manages a KubeVirt object that was read so far.
+    [[nodiscard]] bool has_hyperconverged() const;
     [[nodiscard]] Input take();
 
 private:

@@ -16,8 +16,11 @@ namespace {
 
 constexpr const char* forecast_note =
     "a VM's memory usage and write rate are not known until its launcher pod is terminating: "
-    "forecasts assume that all memory is copied once, at 10 Gbit/s (optimistic), 5 Gbit/s "
-    "(expected) or 1 Gbit/s (pessimistic)";
+    "forecasts assume that all memory is copied once, at 5 Gbit/s (expected) or 1 Gbit/s "
+    "(pessimistic); the optimistic one is a lower bound for a guest that uses almost no memory";
+constexpr const char* components_note =
+    "KubeVirt's own pods were not checked, because no virt-handler pod was found: disk pressure "
+    "or a NoExecute taint may stop virt-handler together with the VMs";
 constexpr const char* target_note =
     "target nodes are not checked: run 'scoutctl drain-plan NODE' to check them";
 constexpr const char* kubelet_note =
@@ -29,6 +32,14 @@ constexpr const char* thresholds_note =
 constexpr const char* no_agent_note =
     "a node has no thresholds until its agent reports them: the agent needs the kubelet's "
     "configuration";
+
+std::string overhead_note(const migration::MigrationOverhead& overhead) {
+    return "forecasts include " + std::to_string(overhead.typical.count()) + " s (at worst " +
+           std::to_string(overhead.worst.count()) + " s) to start and finish a migration, " +
+           (overhead.samples == 0 ? "the default, because no finished migration was found"
+                                  : "learned from " + std::to_string(overhead.samples) +
+                                        " of this cluster's migrations");
+}
 
 /// Of agents that are heard now: a kubelet may have been configured anew since.
 cluster::KubeletWords kubelet_words(const std::optional<ToldPressures>& pressures) {
@@ -74,6 +85,13 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
     if (std::any_of(answer.vms.begin(), answer.vms.end(),
                     [&kubelets](const auto& each) { return !kubelets.contains(each.node); })) {
         answer.notes.emplace_back(kubelet_note);
+    }
+    if (!answer.vms.empty()) {
+        const auto& any = answer.vms.front();
+        answer.notes.push_back(overhead_note(any.answer.overhead));
+        if (!any.kubevirt_checked) {
+            answer.notes.emplace_back(components_note);
+        }
     }
     return answer;
 }

@@ -11,6 +11,7 @@ scout_library(kube
         http/certificate_text.cpp http/connection.cpp http/connection_pool.cpp http/http_answer.cpp
         http/http_transport.cpp http/line_stream.cpp http/resolve.cpp
         json/bracket_end.cpp json/json.cpp json/list_document.cpp json/shared_text.cpp json/timestamps.cpp
+        kubevirt/component_pod.cpp
         kubevirt/kubevirt.cpp kubevirt/launcher_pod.cpp kubevirt/migration.cpp kubevirt/migration_policy.cpp
         kubevirt/new_pod.cpp kubevirt/plugin.cpp kubevirt/read_launcher.cpp kubevirt/read_pod.cpp kubevirt/records.cpp
         kubevirt/scout_config.cpp kubevirt/vmi.cpp

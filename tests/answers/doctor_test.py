@@ -60,6 +60,10 @@ class Installed(Cluster):
     def __init__(self, folder="base", query_api="query-api"):
         super().__init__("v1.9.0", evictionStrategy="LiveMigrate")
         self.nodes(*NODES)
+        for node in NODES:
+            handler = self.get("Pod", f"virt-handler-{node}")["spec"]
+            handler["containers"][0]["resources"] = {"requests": {"memory": "325Mi", "ephemeral-storage": "200Mi"}}
+            handler["tolerations"] = [{"operator": "Exists", "effect": "NoExecute"}]
         self.vmi = self.vm("web", "n1")
         self.launcher(self.vmi)["spec"]["containers"][0]["lifecycle"] = HOOK
         self.objects += copy.deepcopy(rendered(folder) + rendered(query_api))
@@ -180,7 +184,7 @@ class DoctorTest(AnswerTest):
         self.assertEqual(list(self.report.items())[:5], [
             ("schema", 1), ("status", "ok"), ("installed", True), ("installedNamespace", "virt-scout"),
             ("distribution", "other")])
-        self.assertEqual(len(self.report["findings"]), 15)
+        self.assertEqual(len(self.report["findings"]), 16)
         self.assertTrue(self.table().startswith("virt-scout is healthy.\n"))
         self.assertIn("ok agents-ok\n", self.table("-o", "wide"))
 

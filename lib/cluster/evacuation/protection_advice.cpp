@@ -63,7 +63,7 @@ std::string time_advice(const migration::ProtectionFacts& facts,
 std::string protection_advice(const migration::ProtectionFacts& facts,
                               const migration::ProtectionAnswer& answer, bool is_own) {
     const bool fits = answer.forecast && answer.forecast->expected.moved() &&
-                      answer.forecast->expected.duration + migration::start_margin <= answer.left();
+                      answer.forecast->expected.duration <= answer.left();
     switch (answer.verdict) {
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:
@@ -82,6 +82,8 @@ std::string protection_advice(const migration::ProtectionFacts& facts,
                        : "set evictionStrategy: LiveMigrate in the VM's template" +
                              std::string{is_own ? ", which overrides the cluster default"
                                                 : ", or in the KubeVirt object"};
+        case ProtectionVerdict::kubevirt_down:
+            return "run 'scoutctl doctor', which names the pod and its node";
         case ProtectionVerdict::not_migratable:
         case ProtectionVerdict::no_hook:
         case ProtectionVerdict::unknown:

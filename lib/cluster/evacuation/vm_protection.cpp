@@ -8,6 +8,7 @@
 
 #include "cluster/evacuation/evacuation_facts.h"
 #include "cluster/evacuation/launcher_grace.h"
+#include "cluster/evacuation/migration_overhead.h"
 #include "cluster/evacuation/protection_advice.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/node_state.h"
@@ -88,6 +89,27 @@ void look_at_others(std::vector<VmProtection>& all, unsigned at_once) {
     }
 }
 
+/// The pods besides its launcher that its migration needs. Names no node, like under_way_text().
+void look_at_needed_pods(const kube::Vmi& vmi, const VmSurroundings& around,
+                         migration::ProtectionFacts& facts) {
+    if (vmi.traits.hotplugged) {
+        auto& causes = facts.needed_pods["the pod of its hotplugged disk"];
+        causes = {migration::StopCause::taint, migration::StopCause::shutdown};
+    }
+    if (around.components == nullptr || around.node_gone) {
+        return;
+    }
+    const auto node = vmi.node.view();
+    for (auto& [component, causes] : around.components->removed_with(node, around.launcher)) {
+        const std::string prefix = component == kube::Component::handler ? "" : "every replica of ";
+        facts.needed_pods[prefix + std::string{to_string(component)}] = std::move(causes);
+    }
+    if (const auto down = around.components->down(node); !down.empty()) {
+        facts.kubevirt_down = std::string{to_string(down.front())} + " is not running" +
+                              (down.front() == kube::Component::handler ? " on its node" : "");
+    }
+}
+
 const kube::Plugin* our_plugin(const Objects& objects) {
     const auto found =
         std::find_if(objects.plugins.begin(), objects.plugins.end(),
@@ -104,12 +126,13 @@ bool is_running(const kube::Vmi& vmi) {
 ProtectionRules::ProtectionRules(const kube::KubeVirt* kubevirt, const kube::ScoutConfig* config,
                                  const kube::Plugin* plugin,
                                  std::vector<migration::MigrationPolicy> policies,
-                                 bool plugins_known)
+                                 bool plugins_known, migration::MigrationOverhead overhead)
     : kubevirt_(kubevirt),
       rules_(rules_in_force(config, kubevirt)),
       holders_(rules_, config, plugin, plugins_known),
       policies_(std::move(policies)),
-      by_namespaces_(migration::go_by_namespaces(policies_)) {}
+      by_namespaces_(migration::go_by_namespaces(policies_)),
+      overhead_(overhead) {}
 
 /// Where kinds that decide were not read.
 std::string ProtectionRules::what_to_read(const VmSurroundings& around) const {
@@ -201,6 +224,8 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
         facts.kubelet = *around.kubelet;
     }
     facts.reserve = rules_.reserve;
+    facts.overhead = overhead_;
+    look_at_needed_pods(vmi, around, facts);
     return facts;
 }
 
@@ -244,7 +269,8 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
                      .advice = {},
                      .with_others = std::nullopt,
                      .mechanism = holder.mechanism,
-                     .needs_hook = holder.needs_hook && could_migrate(vmi, facts.strategy)};
+                     .needs_hook = holder.needs_hook && could_migrate(vmi, facts.strategy),
+                     .kubevirt_checked = around.components != nullptr};
     out.answer.why += under_way_text(vmi);
     switch (out.answer.verdict) {
         case ProtectionVerdict::no_hook:
@@ -261,6 +287,7 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
             break;
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:
+        case ProtectionVerdict::kubevirt_down:
         case ProtectionVerdict::strategy:
             out.advice = protection_advice(facts, out.answer, !out.strategy_of_cluster);
     }
@@ -295,6 +322,7 @@ const kube::LauncherPod* VmNeighbours::launcher_of(const kube::Vmi& vmi) const {
 VmSurroundings VmNeighbours::of(const kube::Vmi& vmi) const {
     VmSurroundings around;
     around.launcher = launcher_of(vmi);
+    around.components = components_.known() ? &components_ : nullptr;
     around.node_gone = !nodes_.empty() && !nodes_.contains(vmi.node.view());
     if (const auto space = spaces_.find(vmi.meta.space.view()); space != spaces_.end()) {
         around.space = space->second;
@@ -313,7 +341,8 @@ std::vector<VmProtection> vm_protections(const Objects& objects, const KubeletWo
                                          bool plugins_known) {
     const auto* const kubevirt = kubevirt_in_force(objects.kubevirts);
     const ProtectionRules rules(kubevirt, config_in_force(objects.configs), our_plugin(objects),
-                                lasting_policies(objects.policies), plugins_known);
+                                lasting_policies(objects.policies), plugins_known,
+                                learn_overhead(objects.migrations));
     VmNeighbours neighbours(&kubelets);
     const auto add_all = [&neighbours](const auto& all) {
         for (const auto& each : all) {
@@ -322,6 +351,7 @@ std::vector<VmProtection> vm_protections(const Objects& objects, const KubeletWo
     };
     add_all(objects.vmis);
     add_all(objects.launchers);
+    add_all(objects.components);
     add_all(objects.namespaces);
     add_all(objects.nodes);
     std::vector<VmProtection> out;

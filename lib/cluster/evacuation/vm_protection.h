@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cluster/evacuation/hook_plugin.h"
+#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/evacuation/stop_holders.h"
 #include "cluster/model/evacuation_rules.h"
 #include "cluster/model/objects.h"
@@ -38,7 +39,8 @@ struct VmProtection {
     /// KubeVirt moves a few at a time. None: not looked at.
     std::optional<bool> with_others;
     Mechanism mechanism = Mechanism::unknown;
-    bool needs_hook = false;  ///< one migration or restart gives it the preStop hook
+    bool needs_hook = false;        ///< one migration or restart gives it the preStop hook
+    bool kubevirt_checked = false;  ///< KubeVirt's own pods were among the objects
 };
 
 /// Takes part in this: it runs, and nobody has asked for its end.
@@ -51,6 +53,7 @@ struct VmSurroundings {
     const migration::KubeletGraces* kubelet = nullptr;
     const std::vector<const kube::Vmi*>* on_node = nullptr;  ///< VMIs of its node, itself too
     bool node_gone = false;  ///< there is no Node object of that name
+    const KubeVirtComponents* components = nullptr;
 };
 
 /// What is the same for all VMs of a cluster, read once. Refers to the KubeVirt object; any thread.
@@ -60,7 +63,7 @@ public:
     /// (is_move_policy()). `plugins_known`: where `plugin` is null there is none.
     ProtectionRules(const kube::KubeVirt* kubevirt, const kube::ScoutConfig* config,
                     const kube::Plugin* plugin, std::vector<migration::MigrationPolicy> policies,
-                    bool plugins_known = true);
+                    bool plugins_known = true, migration::MigrationOverhead overhead = {});
 
     /// All but `with_others`.
     [[nodiscard]] VmProtection judge(const kube::Vmi& vmi, const VmSurroundings& around) const;
@@ -81,6 +84,7 @@ private:
     StopHolders holders_;
     std::vector<migration::MigrationPolicy> policies_;
     bool by_namespaces_;  ///< one of them
+    migration::MigrationOverhead overhead_;
 };
 
 /// Finds the surroundings of VMIs among the objects of a cluster. Refers to them.
@@ -90,6 +94,7 @@ public:
 
     void add(const kube::Vmi& vmi);
     void add(const kube::LauncherPod& pod);
+    void add(const kube::ComponentPod& pod) { components_.add(pod); }
     void add(const kube::LabelledObject& space);
     /// Where none is added, nothing is said of nodes that are gone.
     void add(const kube::Node& node);
@@ -105,6 +110,7 @@ private:
         launchers_;  ///< by VMI's uid
     std::unordered_map<std::string_view, const kube::Labels*> spaces_;
     std::unordered_set<std::string_view> nodes_;
+    KubeVirtComponents components_;
 };
 
 /// All VMIs that run, in the order of the objects. `plugins_known`: Plugins are among what was

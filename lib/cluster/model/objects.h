@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "cluster/model/cpu_profile.h"
+#include "kube/kubevirt/component_pod.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/migration.h"
@@ -39,6 +40,7 @@ struct Objects {
     std::vector<kube::MigrationPolicy> policies = {};
     std::vector<kube::LabelledObject> namespaces = {};
     std::vector<kube::Plugin> plugins = {};
+    std::vector<kube::ComponentPod> components = {};  ///< empty unless all of them could be read
     /// What kube-scheduler goes by besides; null: nobody asked for it.
     std::shared_ptr<const SchedulingObjects> scheduling = nullptr;
     /// The CPUs that agents report for running guests, by NAMESPACE/NAME. Placement assumes the CPU

@@ -67,6 +67,9 @@ Dump DumpReader::take() {
                     .namespaces = namespaces_.take(),
                     .plugins = plugins_.take()};
     auto left_out = lost_objects(collection());
+    if (all_components_ && std::ranges::count(left_out, "Pod", &LeftOut::kind) == 0) {
+        objects.components = components_.take();
+    }
     TakeApart apart(objects, *scheduling, left_out);
     apart.take(nodes_.take());
     apart.take(vmis_.take());
@@ -103,7 +106,7 @@ Result<bool> DumpReader::decode(kube::JsonObject& object, std::string_view group
         return decode_node(object);
     }
     if (kind == "Pod" && group.empty()) {
-        return pods_.put(walk_, decode_launcher_and_pod(object));
+        return decode_pod(object);
     }
     // Entries of typed lists do not say their group: the kinds are ours and KubeVirt's alone.
     if (kind == "CPUProfile" && (group == our_group || group.empty())) {
@@ -166,6 +169,25 @@ Result<bool> DumpReader::decode_storage(kube::JsonObject& object, std::string_vi
         return csi_nodes_.put(walk_, decode_csi_node(object));
     }
     return false;
+}
+
+Result<bool> DumpReader::decode_pod(kube::JsonObject& object) {
+    const auto text = object.raw();
+    if (auto again = text ? object.rewind() : fail(text.error()); !again) {
+        return fail(std::move(again.error()));
+    }
+    // Saves decoding the pods of others once more.
+    const auto mentions = [&text](std::string_view word) {
+        return text->find(word) != std::string_view::npos;
+    };
+    if (mentions("\"virt-handler\"") || mentions("\"virt-api\"") ||
+        mentions("\"virt-controller\"")) {
+        auto pod = kube::decode_aside(object, &kube::decode_component_pod);
+        if ((!pod || pod->component) && !components_.put(walk_, std::move(pod))) {
+            all_components_ = false;
+        }
+    }
+    return pods_.put(walk_, decode_launcher_and_pod(object));
 }
 
 /// Heartbeats are of no use but here: in an informer they would make every node a changed one.

@@ -37,6 +37,7 @@ private:
     [[nodiscard]] Result<bool> decode(kube::JsonObject& object, std::string_view group,
                                       std::string_view kind);
     [[nodiscard]] Result<bool> decode_node(kube::JsonObject& object);
+    [[nodiscard]] Result<bool> decode_pod(kube::JsonObject& object);
     [[nodiscard]] Result<bool> decode_storage(kube::JsonObject& object, std::string_view group,
                                               std::string_view kind);
     [[nodiscard]] Result<bool> decode_protecting(kube::JsonObject& object, std::string_view group,
@@ -50,6 +51,8 @@ private:
     KnownObjects<VmiAndWishes> vmis_;
     KnownObjects<kube::Migration> migrations_;
     KnownObjects<LauncherAndPod> pods_;
+    KnownObjects<kube::ComponentPod> components_;
+    bool all_components_ = true;
     KnownObjects<CpuProfile> profiles_;
     KnownObjects<kube::MigrationPolicy> policies_;
     KnownObjects<kube::LabelledObject> namespaces_;

@@ -56,7 +56,8 @@ struct ProtectedKinds : Kinds {
           policies(transport, clock, kube::resources::migration_policies(),
                    &kube::decode_migration_policy),
           namespaces(transport, clock, kube::resources::namespaces(), &kube::decode_labelled),
-          plugins(transport, clock, kube::resources::plugins(), &kube::decode_plugin) {}
+          plugins(transport, clock, kube::resources::plugins(), &kube::decode_plugin),
+          components(transport, clock) {}
 
     template <class Visit>
     void each(Visit visit) {
@@ -64,6 +65,7 @@ struct ProtectedKinds : Kinds {
         visit(policies);
         visit(namespaces);
         visit(plugins);
+        visit(components);
     }
 
     [[nodiscard]] Objects take(std::vector<LeftOut>& left_out) const {
@@ -71,12 +73,14 @@ struct ProtectedKinds : Kinds {
         objects.policies = policies.take(left_out);
         objects.namespaces = namespaces.take(left_out);
         objects.plugins = plugins.take(left_out);
+        objects.components = components.all_or_none();
         return objects;
     }
 
     Kind<kube::MigrationPolicy> policies;
     Kind<kube::LabelledObject> namespaces;
     Kind<kube::Plugin> plugins;
+    ComponentPods components;
 };
 
 }  // namespace

@@ -93,6 +93,21 @@ private:
     kube::Informer<T> informer_;
 };
 
+/// KubeVirt's own pods. Answers say by themselves that these were not checked, so a list that
+/// fails is no gap.
+class ComponentPods : public Kind<kube::ComponentPod> {
+public:
+    ComponentPods(kube::Transport& transport, const Clock& clock)
+        : Kind(transport, clock, kube::resources::pods(), &kube::decode_component_pod,
+               kube::component_selector) {}
+
+    [[nodiscard]] std::vector<kube::ComponentPod> all_or_none() const {
+        std::vector<LeftOut> lost;
+        auto pods = take(lost);
+        return lost.empty() ? pods : std::vector<kube::ComponentPod>{};
+    }
+};
+
 /// Runs the loop until all is known that can be, or the time is over.
 template <class Kinds>
 void run_until_known(asio::io_context& loop, Kinds& kinds, const Clock& clock,

@@ -50,7 +50,8 @@ struct PlacingKinds {
                  &decode_resource_quota),
           budgets(transport, clock,
                   of_storage("policy", "poddisruptionbudgets", "PodDisruptionBudget", true),
-                  &decode_disruption_budget) {}
+                  &decode_disruption_budget),
+          components(transport, clock) {}
 
     template <class Visit>
     void each(Visit visit) {
@@ -70,6 +71,7 @@ struct PlacingKinds {
         visit(attachments);
         visit(quotas);
         visit(budgets);
+        visit(components);
     }
 
     [[nodiscard]] Objects take(std::vector<LeftOut>& left_out) const {
@@ -87,6 +89,7 @@ struct PlacingKinds {
         apart.take(pods.take(left_out));
         objects.policies = policies.take(left_out);
         objects.namespaces = namespaces.take(left_out);
+        objects.components = components.all_or_none();
         scheduling->claims = claims.take(left_out);
         scheduling->volumes = volumes.take(left_out);
         scheduling->csi_nodes = csi_nodes.take(left_out);
@@ -117,6 +120,7 @@ struct PlacingKinds {
     Kind<VolumeAttachment> attachments;
     Kind<ResourceQuota> quotas;
     Kind<DisruptionBudget> budgets;
+    ComponentPods components;
 };
 
 }  // namespace

@@ -89,6 +89,7 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
     }
     pod.requests.containers = std::move(containers.requests);
     pod.storage_limit = containers.storage_limit;
+    pod.tolerates_no_execute = tolerates_every_no_execute(record.tolerations);
     pod.image = containers.image;
     pod.allows_emulation = containers.allows_emulation;
     pod.holds_shares = !containers.guest.empty();

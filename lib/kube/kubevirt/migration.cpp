@@ -52,6 +52,10 @@ Result<Migration> decode_migration(JsonObject& object) {
     for (const auto& each : phases) {
         if (each.phase == "Failed" && !migration.failed_at) {
             migration.failed_at = each.at;
+        } else if (each.phase == "Scheduling") {
+            migration.scheduling_at = each.at;
+        } else if (each.phase == "Succeeded") {
+            migration.succeeded_at = each.at;
         }
     }
     // The state is a copy of the VMI's, which may have been taken before the end.

@@ -25,6 +25,8 @@ struct Migration {
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
     std::optional<WallTime> failed_at;
+    std::optional<WallTime> scheduling_at;
+    std::optional<WallTime> succeeded_at;
     std::optional<MigrationState> state;  ///< status.migrationState, without its settings
     /// Annotated as of an evacuation or of a launcher update: KubeVirt waits after failures of such
     /// (dossier §6.5).

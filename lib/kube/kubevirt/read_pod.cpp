@@ -25,6 +25,13 @@ Status read_json(JsonValue value, PodToleration& target) {
                         Field{"tolerationSeconds", target.seconds});
 }
 
+bool tolerates_every_no_execute(const std::vector<PodToleration>& tolerations) {
+    return std::ranges::any_of(tolerations, [](const PodToleration& each) {
+        return each.key.empty() && each.op == "Exists" && !each.seconds &&
+               (each.effect.empty() || each.effect == "NoExecute");
+    });
+}
+
 std::vector<ContainerRecord> containers_of(const std::vector<ContainerStatus>& states,
                                            const std::vector<ContainerSpec>& specs) {
     std::vector<ContainerRecord> containers;

@@ -26,6 +26,9 @@ struct ContainerStatus {
 
 [[nodiscard]] Status read_json(JsonValue value, PodToleration& target);
 
+/// Whether no NoExecute taint ever evicts a pod with these tolerations.
+[[nodiscard]] bool tolerates_every_no_execute(const std::vector<PodToleration>& tolerations);
+
 /// The statuses, each with the limit of the specification that has its name.
 [[nodiscard]] std::vector<ContainerRecord> containers_of(const std::vector<ContainerStatus>& states,
                                                          const std::vector<ContainerSpec>& specs);

@@ -157,13 +157,24 @@ struct Volume {
     SharedText capacity;    ///< of an emptyDisk
     bool in_pod = false;    ///< emptyDisk, containerDisk or ephemeral
     bool is_claim = false;  ///< or lies on the host
+    bool hotpluggable = false;
     std::optional<HostDiskSource> host_disk;
 };
+
+/// The persistentVolumeClaim or dataVolume of a volume.
+struct ClaimSource {
+    Volume& volume;
+};
+
+[[nodiscard]] static Status read_json(JsonValue value, ClaimSource& source) {
+    source.volume.is_claim = true;
+    return read_members(value, Field{"hotpluggable", source.volume.hotpluggable});
+}
 
 [[nodiscard]] static Status read_json(JsonValue value, Volume& target) {
     QuantityText capacity{target.capacity};
     Present in_pod{target.in_pod};
-    Present claim{target.is_claim};
+    ClaimSource claim{target};
     auto status = read_members(value, Field{"name", target.name},
                                Nested{"emptyDisk", Field{"capacity", capacity}},
                                Field{"containerDisk", in_pod}, Field{"ephemeral", in_pod},
@@ -194,10 +205,12 @@ struct VolumeStatusEntry {
     SharedText name;
     SharedText claim;
     std::vector<SharedText> access_modes;
+    bool hotplugged = false;
 };
 
 [[nodiscard]] static Status read_json(JsonValue value, VolumeStatusEntry& target) {
-    return read_members(value, Field{"name", target.name},
+    Present hotplugged{target.hotplugged};
+    return read_members(value, Field{"name", target.name}, Field{"hotplugVolume", hotplugged},
                         Nested{"persistentVolumeClaimInfo", Field{"claimName", target.claim},
                                Field{"accessModes", target.access_modes}});
 }
@@ -327,6 +340,8 @@ struct TraitFields {
         traits.lacks_selinux_context = runtime_user.has_value() && selinux_context.empty();
         const bool persistent = (devices.tpm_enabled && devices.tpm_persistent) || efi_persistent ||
                                 tracking_state == "Enabled" || tracking_state == "Initializing";
+        traits.hotplugged = std::ranges::any_of(volumes, &VolumeStatusEntry::hotplugged) ||
+                            std::ranges::any_of(disks.volumes, &Volume::hotpluggable);
         traits.lacks_state_volume =
             persistent && !volumes.empty() && std::ranges::none_of(volumes, [](const auto& each) {
                 return each.name.view().find("persistent-state-for") != std::string_view::npos;

@@ -88,6 +88,7 @@ struct MigrationTraits {
     bool unshared_host_disk = false;
     bool pod_bridge = false;   ///< a bridge to the pod network, and no annotation that allows it
     bool reservation = false;  ///< a LUN with a SCSI persistent reservation
+    bool hotplugged = false;   ///< a volume reaches it through an hp-volume pod
     bool sev = false;
     bool tdx = false;
     bool hyperv_passthrough = false;

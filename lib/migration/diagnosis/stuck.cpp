@@ -215,6 +215,15 @@ bool StuckJudge::judge_pod() {
 }
 
 bool StuckJudge::judge_handed_off() {
+    if (move_ != nullptr && move_->phase == "TargetReady" && !move_->receives &&
+        !around_.handler_trouble.empty()) {
+        answer_.since = known(move_->since);
+        return set(StuckState::handed_off,
+                   handler_waited_for(false) + " to start VMIM " + move_->name + "; " +
+                       around_.handler_trouble,
+                   "get virt-handler running on node " + vm_.node + "; see " +
+                       around_.commands.query("doctor"));
+    }
     if (move_ == nullptr || !stands_still(*move_, around_.now, patience_)) {
         return false;
     }

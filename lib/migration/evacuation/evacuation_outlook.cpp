@@ -12,6 +12,24 @@ namespace {
 
 using std::chrono::milliseconds;
 
+constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
+/// QEMU checks its bandwidth limit in windows of 100 ms, and counts a multifd packet only once it
+/// is sent. KubeVirt uses 8 channels, so each window can exceed the limit by 9 packets of 512 KiB.
+constexpr std::uint64_t limit_overshoot = 45 * mebibyte;
+/// About what KubeVirt budgets for QEMU itself.
+constexpr std::uint64_t qemu_memory = 64 * mebibyte;
+/// QEMU sends 8 bytes for a 4 KiB page of zeros.
+constexpr std::uint64_t zero_page_ratio = 512;
+
+/// The same guest under the highest rate that QEMU's limiter lets through.
+MoveSubject with_overshoot(MoveSubject subject) {
+    auto& bandwidth = subject.settings.bandwidth;
+    if (const auto limit = bandwidth_limit(bandwidth)) {
+        bandwidth = Quantity{(*limit * mebibyte) + limit_overshoot};
+    }
+    return subject;
+}
+
 Range exactly(std::uint64_t value) {
     return {.least = value, .likely = value, .most = value};
 }
@@ -107,13 +125,37 @@ std::optional<EscalatedMove> escalation_of(const MoveSubject& subject,
 
 }  // namespace
 
+std::optional<std::uint64_t> memory_in_use(const MemoryUse& use) {
+    std::optional<std::uint64_t> least;
+    if (use.rss) {
+        least = *use.rss - std::min(*use.rss, qemu_memory);
+    }
+    if (use.available && use.unused && *use.unused < *use.available) {
+        const auto used = *use.available - *use.unused;
+        least = std::min(least.value_or(used), used);
+    }
+    return least;
+}
+
+MigrationCourse fastest_course(const MoveSubject& subject, const MoveAssumptions& assumed) {
+    auto empty = with_overshoot(subject);
+    empty.resident = subject.memory / zero_page_ratio;
+    return forecast_of(empty, assumed).optimistic;
+}
+
 Outlook outlook_of(const MoveSubject& subject, const MoveAssumptions& assumed) {
     auto abort = subject.abort;
     abort.memory = subject.memory;
-    const auto duration = duration_of(subject, assumed);
+    auto duration = duration_of(subject, assumed);
+    const auto escalation = escalation_of(subject, assumed, duration);
+    // The limiter may also be exact. So its overshoot never replaces an escalation.
+    if (!escalation && !is_careful(subject)) {
+        const auto faster = duration_of(with_overshoot(subject), assumed);
+        duration = faster && (!duration || *faster < *duration) ? faster : duration;
+    }
     return {.budget = stop_budget(subject.times),
             .duration = duration,
-            .escalated = escalation_of(subject, assumed, duration),
+            .escalated = escalation,
             .abort_time = abort_time(abort),
             .liveness_kill = subject.liveness_kill,
             .handler_stops = subject.handler_stops,

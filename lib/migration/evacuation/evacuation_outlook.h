@@ -57,14 +57,29 @@ struct MoveSubject {
     bool tied = false;
 };
 
+/// What libvirt reports about a guest's memory.
+struct MemoryUse {
+    std::optional<std::uint64_t> rss;        ///< of the QEMU process; none with huge pages
+    std::optional<std::uint64_t> available;  ///< these two come from the guest's balloon driver
+    std::optional<std::uint64_t> unused;
+};
+
+/// MoveSubject::resident. RSS includes QEMU's own memory and pages of zeros, and a migration copies
+/// neither. So the guest's own figure counts if it is lower.
+[[nodiscard]] std::optional<std::uint64_t> memory_in_use(const MemoryUse& use);
+
 /// All but Outlook::queued_in_time and next_evacuation. Without what is resident, or the rate of
 /// writing, nothing of it is assumed. Of a migration that runs the duration is the rest: of what
 /// remains, where that is told, else of the forecast. Of memory no more than is resident has to be
 /// copied: QEMU counts pages that were never touched as remaining until it comes by.
 [[nodiscard]] Outlook outlook_of(const MoveSubject& subject, const MoveAssumptions& assumed);
 
-/// A whole move, without the time that it waits for others. Its optimistic course is that of
-/// outlook_of(); the pessimistic one copies all of the memory.
+/// A lower bound for a whole migration of a guest whose memory use is not known.
+[[nodiscard]] MigrationCourse fastest_course(const MoveSubject& subject,
+                                             const MoveAssumptions& assumed);
+
+/// A whole move, without the time that it waits for others, if QEMU keeps to the bandwidth limit.
+/// The pessimistic course copies all of the memory.
 [[nodiscard]] MigrationForecast forecast_of(const MoveSubject& subject,
                                             const MoveAssumptions& assumed);
 

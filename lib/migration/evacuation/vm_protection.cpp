@@ -92,6 +92,9 @@ std::optional<std::pair<ProtectionVerdict, std::string>> obstacle(const Protecti
         return {{ProtectionVerdict::not_migratable,
                  facts.not_migratable.empty() ? "KubeVirt gives no reason" : facts.not_migratable}};
     }
+    if (!facts.kubevirt_down.empty()) {
+        return {{ProtectionVerdict::kubevirt_down, facts.kubevirt_down}};
+    }
     if (!facts.no_hook.empty()) {
         return {{ProtectionVerdict::no_hook, facts.no_hook}};
     }
@@ -134,6 +137,15 @@ std::string kubelet_text(const ProtectionFacts& facts) {
                          : std::string{};
 }
 
+/// The course with another time for everything but the copy.
+MigrationCourse with_overhead(MigrationCourse course, const MoveAssumptions& assumed,
+                              milliseconds overhead) {
+    if (course.end != MigrationEnd::never) {
+        course.duration += std::max(overhead, assumed.setup) - assumed.setup;
+    }
+    return course;
+}
+
 /// Of a move that does not end in time by its policy.
 void judge_escalated(const ProtectionFacts& facts, const MoveAssumptions& assumed,
                      const EscalatedMove& move, ProtectionAnswer& answer) {
@@ -141,8 +153,9 @@ void judge_escalated(const ProtectionFacts& facts, const MoveAssumptions& assume
     const std::string word{to_string(escalation)};
     auto subject = facts.subject;
     subject.settings = escalated(subject.settings, escalation, move.completion_per_gib);
-    const auto expected = forecast_of(subject, assumed).expected;
-    if (!expected.moved() || expected.duration + start_margin > answer.left()) {
+    const auto expected =
+        with_overhead(forecast_of(subject, assumed).expected, assumed, facts.overhead.typical);
+    if (!expected.moved() || expected.duration > answer.left()) {
         answer.why +=
             "; a migration is attempted with " + word + ", but is not expected to finish in time";
         return;
@@ -154,22 +167,23 @@ void judge_escalated(const ProtectionFacts& facts, const MoveAssumptions& assume
     }
     answer.verdict = ProtectionVerdict::guarded;
     answer.why += "; with " + word + ", which evacuation.escalation allows, it takes " +
-                  in_whole_seconds(move.duration) +
-                  (escalation == Escalation::post_copy ? " at worst" : " at best") +
+                  in_whole_seconds(std::max(move.duration, expected.duration)) +
                   kubelet_text(facts);
 }
 
+/// `full_speed`: the course with all memory in use, on the whole link and with the fastest start.
 void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
-                const MigrationForecast& forecast, ProtectionAnswer& answer) {
+                const MigrationForecast& forecast, const MigrationCourse& full_speed,
+                ProtectionAnswer& answer) {
     const auto& [optimistic, expected, pessimistic] = forecast;
-    const auto left = answer.left();
-    const auto in_time = [left](const MigrationCourse& course) {
-        return course.moved() && course.duration + start_margin <= left;
+    const auto in_time = [left = answer.left()](const MigrationCourse& course) {
+        return course.moved() && course.duration <= left;
     };
     const auto budget = budget_text(answer.budget, answer.kept);
-    if (!optimistic.moved() || optimistic.duration > left) {
+    if (!in_time(full_speed)) {
         answer.verdict = ProtectionVerdict::too_big;
-        answer.why = "at best a migration " + course_text(optimistic) + ", and " + budget;
+        answer.why = "with all its memory in use, even the fastest migration " +
+                     course_text(full_speed) + ", and " + budget;
         if (answer.escalated) {
             judge_escalated(facts, assumed, *answer.escalated, answer);
         }
@@ -186,17 +200,49 @@ void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
         answer.verdict = ProtectionVerdict::too_big;
         answer.why =
             "a migration is attempted because it takes " + in_whole_seconds(optimistic.duration) +
-            " at best; but in the expected case it " + course_text(expected) +
-            ", its start can take " + in_whole_seconds(start_margin) + " more, and " + budget;
+            " at best; but in the expected case it " + course_text(expected) + ", and " + budget;
     }
     answer.why += kubelet_text(facts);
 }
 
-std::optional<seconds> needed_for(const MigrationForecast& forecast, milliseconds kept) {
-    const auto& course = forecast.expected.moved() ? forecast.expected : forecast.optimistic;
-    return course.moved()
-               ? std::optional{std::chrono::ceil<seconds>(course.duration + start_margin + kept)}
-               : std::nullopt;
+std::optional<seconds> needed_for(const MigrationCourse& course, milliseconds kept) {
+    return course.moved() ? std::optional{std::chrono::ceil<seconds>(course.duration + kept)}
+                          : std::nullopt;
+}
+
+/// The causes under which the kubelet's settings leave no time for a migration.
+StopCauses causes_without_time(const KubeletGraces& kubelet, milliseconds needed) {
+    StopCauses causes;
+    if (kubelet.handler_stops || kubelet.shutdown.value_or(hard_grace) < needed) {
+        causes.insert(StopCause::shutdown);
+    }
+    if (kubelet.soft.value_or(hard_grace) < needed) {
+        causes.insert({StopCause::disk, StopCause::memory});
+    }
+    for (const auto signal : kubelet.hard_alone) {
+        if (signal == PressureSignal::memory_available ||
+            signal == PressureSignal::allocatable_memory_available) {
+            causes.insert(StopCause::memory);
+        } else if (signal == PressureSignal::nodefs_available ||
+                   signal == PressureSignal::imagefs_available) {
+            causes.insert(StopCause::disk);
+        }
+    }
+    return causes;
+}
+
+void add_causes(const ProtectionFacts& facts, ProtectionAnswer& answer) {
+    const bool guarded = answer.verdict == ProtectionVerdict::guarded;
+    if (facts.kubelet) {
+        answer.not_against = causes_without_time(
+            *facts.kubelet, answer.kept + (guarded ? answer.duration() : facts.overhead.typical));
+    }
+    for (const auto& [pod, causes] : facts.needed_pods) {
+        answer.not_against.insert(causes.begin(), causes.end());
+        if (guarded) {
+            answer.why += "; " + causes_text(causes) + " would also stop " + pod;
+        }
+    }
 }
 
 }  // namespace
@@ -213,6 +259,8 @@ std::string_view to_string(ProtectionVerdict verdict) noexcept {
             return "strategy";
         case ProtectionVerdict::no_hook:
             return "no-hook";
+        case ProtectionVerdict::kubevirt_down:
+            return "kubevirt-down";
         case ProtectionVerdict::unknown:
             break;
     }
@@ -227,6 +275,17 @@ ProtectionVerdict protection_verdict_named(std::string_view word) noexcept {
         }
     }
     return ProtectionVerdict::unknown;
+}
+
+std::string causes_text(const StopCauses& causes) {
+    std::string text;
+    auto left = causes.size();
+    for (const auto cause : causes) {
+        text += names_of(cause).text;
+        --left;
+        text += left > 1 ? ", " : left == 1 ? " or " : "";
+    }
+    return text;
 }
 
 seconds longest_grace(const KubeletGraces& kubelet, seconds pod_grace) noexcept {
@@ -248,10 +307,19 @@ ProtectionAnswer judge_protection(const ProtectionFacts& facts, const MoveAssump
                             .needed = std::nullopt,
                             .escalated = std::nullopt,
                             .why = {},
+                            .overhead = facts.overhead,
                             .kept = facts.reserve + outlook_of(facts.subject, assumed).abort_time};
+    const auto plain = forecast_of(facts.subject, assumed);
     if (facts.subject.memory > 0) {
-        answer.forecast = forecast_of(facts.subject, assumed);
-        answer.needed = needed_for(*answer.forecast, answer.kept);
+        const auto usual = [&assumed, &facts](const MigrationCourse& course) {
+            return with_overhead(course, assumed, facts.overhead.typical);
+        };
+        answer.forecast = {
+            .optimistic = fastest_course(facts.subject, assumed),
+            .expected = usual(plain.expected),
+            .pessimistic = with_overhead(plain.pessimistic, assumed, facts.overhead.worst)};
+        answer.needed = needed_for(
+            usual(plain.expected.moved() ? plain.expected : plain.optimistic), answer.kept);
         auto subject = facts.subject;
         subject.left = answer.left();
         answer.escalated = outlook_of(subject, assumed).escalated;
@@ -260,13 +328,14 @@ ProtectionAnswer judge_protection(const ProtectionFacts& facts, const MoveAssump
         answer.verdict = found->first;
         answer.why = std::move(found->second);
     } else if (answer.forecast) {
-        judge_time(facts, assumed, *answer.forecast, answer);
+        judge_time(facts, assumed, *answer.forecast, plain.optimistic, answer);
         if (!facts.storage_limit.empty()) {
             answer.why += "; above its ephemeral-storage limit of " + facts.storage_limit +
                           " the kubelet kills it after " + in_whole_seconds(minimum_grace);
         }
         answer.why += facts.copied.empty() ? std::string{} : "; " + facts.copied;
     }
+    add_causes(facts, answer);
     return answer;
 }
 

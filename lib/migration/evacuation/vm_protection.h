@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 
 #include "migration/evacuation/evacuation_outlook.h"
 #include "migration/evacuation/eviction.h"
+#include "migration/evacuation/stop_cause.h"
 #include "migration/policy/convergence.h"
 #include "migration/policy/escalation.h"
 #include "migration/pressure/eviction_thresholds.h"
@@ -27,21 +29,33 @@ enum class ProtectionVerdict : std::uint8_t {
     not_migratable,  ///< KubeVirt says so, or it cannot be any more once its launcher stops
     strategy,        ///< by its eviction strategy KubeVirt does not move it
     no_hook,         ///< nobody is asked before its guest is stopped
+    kubevirt_down,   ///< a part of KubeVirt that its migration needs does not run
     unknown,         ///< something that decides is not known
 };
 [[nodiscard]] std::string_view to_string(ProtectionVerdict verdict) noexcept;  // "too-big", …
 /// Unknown for any other word.
 [[nodiscard]] ProtectionVerdict protection_verdict_named(std::string_view word) noexcept;
-inline constexpr std::size_t protection_verdicts = 6;
+inline constexpr std::size_t protection_verdicts = 7;
 
 /// The most that it gives a pod with that grace to be moved in, of what it does at a soft
 /// threshold, at a hard one (a second) and at a shutdown.
 [[nodiscard]] std::chrono::seconds longest_grace(const KubeletGraces& kubelet,
                                                  std::chrono::seconds pod_grace) noexcept;
 
-/// Forecasts assume the fastest start of a migration. Real clusters take about this much longer
-/// to schedule and prepare the target.
+/// The best case assumes the fastest start of a migration. Real clusters take about this much
+/// longer to schedule and prepare the target.
 inline constexpr std::chrono::seconds start_margin{6};
+
+/// What a migration takes apart from copying: scheduling, starting the target, and finishing.
+/// The defaults were measured on KubeVirt 1.9.
+struct MigrationOverhead {
+    std::chrono::seconds typical{10};
+    std::chrono::seconds worst{30};
+    std::size_t samples = 0;  ///< migrations that it was learned from; 0: the defaults
+};
+
+/// "disk pressure or NoExecute taints"
+[[nodiscard]] std::string causes_text(const StopCauses& causes);
 
 struct ProtectionFacts {
     EvictionStrategy strategy = EvictionStrategy::none;
@@ -59,6 +73,10 @@ struct ProtectionFacts {
     /// That its next launcher will have, as somebody has asked for already; none: nobody has.
     std::optional<std::chrono::seconds> next_grace;
     std::chrono::milliseconds reserve{10'000};  ///< for the guest's own shutdown
+    MigrationOverhead overhead;
+    std::string kubevirt_down;  ///< which part of KubeVirt does not run; empty: none is known
+    /// By the name of a pod that its migration needs: the causes that stop that pod too.
+    std::map<std::string, StopCauses> needed_pods;
 };
 
 struct ProtectionAnswer {
@@ -73,15 +91,18 @@ struct ProtectionAnswer {
     /// it is not needed.
     std::optional<EscalatedMove> escalated;
     std::string why;  ///< one sentence
+    /// Causes under which it would not be migrated, even if the verdict is guarded.
+    StopCauses not_against = {};
+    MigrationOverhead overhead = {};  ///< in the expected and the pessimistic forecast
 
     /// Of the budget, what a move of it cannot have: the guest's reserve, and what aborting a move
     /// that does not end would take.
     std::chrono::milliseconds kept{0};
 
-    /// How long the move of one that is guarded takes, by what it is begun for.
+    /// How long the move of one that is guarded takes, as expected, or as escalated.
     [[nodiscard]] std::chrono::milliseconds duration() const noexcept {
         return escalated  ? escalated->duration
-               : forecast ? forecast->optimistic.duration
+               : forecast ? forecast->expected.duration
                           : std::chrono::milliseconds{0};
     }
     /// Until a move of it must have ended.

@@ -47,6 +47,26 @@ migration::StopLimit limit_named(const std::string& word) {
     return found == all.end() ? StopLimit::launcher : *found;
 }
 
+void add_limits(const cluster::VmProtection& vm, v1::ProtectionResponse::Vm& out) {
+    for (const auto cause : vm.answer.not_against) {
+        out.add_not_against(std::string{names_of(cause).code});
+    }
+    out.set_kubevirt_checked(vm.kubevirt_checked);
+    out.set_overhead_seconds(static_cast<std::uint64_t>(vm.answer.overhead.typical.count()));
+    out.set_overhead_samples(static_cast<std::uint32_t>(vm.answer.overhead.samples));
+}
+
+void take_limits(const v1::ProtectionResponse::Vm& message, cluster::VmProtection& vm) {
+    for (const auto& code : message.not_against()) {
+        if (const auto cause = migration::stop_cause_named(code)) {
+            vm.answer.not_against.insert(*cause);
+        }
+    }
+    vm.kubevirt_checked = message.kubevirt_checked();
+    vm.answer.overhead.typical = seconds{std::min(message.overhead_seconds(), max_budget_ms)};
+    vm.answer.overhead.samples = message.overhead_samples();
+}
+
 v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm) {
     v1::ProtectionResponse::Vm out;
     out.set_vmi(vm.vmi);
@@ -76,6 +96,7 @@ v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm
     out.set_advice(vm.advice);
     out.set_mechanism(std::string{to_string(vm.mechanism)});
     out.set_needs_hook(vm.needs_hook);
+    add_limits(vm, out);
     if (vm.with_others) {
         out.set_with_others(*vm.with_others);
     }
@@ -106,6 +127,7 @@ cluster::VmProtection vm_of(const v1::ProtectionResponse::Vm& message, Checks& c
     vm.advice = cut(message.advice(), text_limit);
     vm.mechanism = cluster::mechanism_named(message.mechanism());
     vm.needs_hook = message.needs_hook();
+    take_limits(message, vm);
     if (message.has_with_others()) {
         vm.with_others = message.with_others();
     }

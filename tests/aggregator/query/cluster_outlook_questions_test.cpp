@@ -61,6 +61,8 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhichVmsWouldBeMoved) {
     EXPECT_TRUE(web.answer.forecast->pessimistic.moved());
     EXPECT_EQ(web.memory, std::uint64_t{1} << 30U);
     EXPECT_EQ(web.with_others, true);
+    EXPECT_FALSE(web.kubevirt_checked);
+    EXPECT_EQ(objects.handler_on("east"), cluster::HandlerState::unknown);
     EXPECT_EQ(api.requests().at(0).target, "/apis/query.virt-scout.io/v1alpha1/protection");
 }
 
@@ -112,6 +114,45 @@ TEST_F(ClusterOutlookQuestionsTest, UnprotectedVmsAreCountedByTheLeaderAlone) {
     EXPECT_EQ(of(migration::ProtectionVerdict::guarded), 1U);
     EXPECT_EQ(of(migration::ProtectionVerdict::no_hook), 1U);
     EXPECT_EQ(of(migration::ProtectionVerdict::unknown), 0U);
+    scout::test::run_to_end(loop, scope.close());
+}
+
+std::string handler_pod(const std::string& node, const char* phase) {
+    return object_text(
+        {{"name", "virt-handler-" + node},
+         {"namespace", "kubevirt"},
+         {"labels", json::object{{"kubevirt.io", "virt-handler"}}}},
+        {{"spec", json::object{{"nodeName", node}}}, {"status", json::object{{"phase", phase}}}});
+}
+
+TEST_F(ClusterOutlookQuestionsTest, KnowsWhereVirtHandlerRuns) {
+    using cluster::HandlerState;
+    using enum migration::StopCause;
+    shop.store("pods", {handler_pod("east", "Running"), handler_pod("west", "Failed"),
+                        handler_pod("north", "Pending")});
+    shop.store("virtualmachineinstancemigrations",
+               {R"({"metadata":{"name":"m","namespace":"other","uid":"m","resourceVersion":"5",)"
+                R"("creationTimestamp":"2026-01-01T00:00:00Z"},"status":{"phase":"Succeeded",)"
+                R"("migrationState":{"startTimestamp":"2026-01-01T00:00:14Z"}}})"});
+    ProtectionCount count(loop.get_executor(), objects, [] { return true; }, pool, clock);
+    EXPECT_EQ(objects.handler_on("east"), HandlerState::unknown);
+    read_all();
+    EXPECT_EQ(objects.handler_on("east"), HandlerState::running);
+    EXPECT_EQ(objects.handler_on("north"), HandlerState::starting);
+    EXPECT_EQ(objects.handler_on("west"), HandlerState::stopped);
+    EXPECT_EQ(objects.handler_on("south"), HandlerState::stopped);
+
+    FakeServer api(saying(ask({.query = query_named("protections")}).value()));
+    const auto vms = reader_of(api, clock)->protection({}).value().vms;
+    ASSERT_THAT(vms, SizeIs(2));
+    EXPECT_EQ(vms[0].answer.verdict, migration::ProtectionVerdict::kubevirt_down);
+    EXPECT_THAT(vms[1].answer.not_against, ElementsAre(disk, taint, memory));
+    EXPECT_TRUE(vms[1].kubevirt_checked);
+    EXPECT_EQ(vms[1].answer.overhead.typical, 15s);
+
+    scope.spawn("count", [&count] { return count.run(); });
+    turn_until([&count] { return count.counts().has_value(); });
+    EXPECT_EQ(count.counts().value().at(static_cast<std::size_t>(vms[0].answer.verdict)), 1U);
     scout::test::run_to_end(loop, scope.close());
 }
 

@@ -172,7 +172,8 @@ protected:
         return objects.nodes.synced() && settings.synced() && objects.vmis.synced() &&
                objects.migrations.synced() && objects.launchers.synced() &&
                objects.cpu_profiles.synced() && objects.policies.synced() &&
-               objects.namespaces.synced() && objects.plugins.synced();
+               objects.namespaces.synced() && objects.plugins.synced() &&
+               objects.components.synced();
     }
 
     void turn_until(const std::function<bool()>& done) {

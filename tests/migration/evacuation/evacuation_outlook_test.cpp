@@ -109,7 +109,7 @@ const std::vector<Row> durations{
          one.resident = 1'048'576'000;
          one.settings.bandwidth = Quantity{104'857'600};
      },
-     12s},
+     8897ms},  // at 145 MiB/s, for QEMU exceeds the limit
     {"written faster than copied",
      [](auto& one) {
          one.resident = 8'000'000'000;
@@ -222,6 +222,36 @@ TEST(EvacuationOutlookTest, DurationIsTheBestThatIsPossible) {
                         static_cast<double>(row.duration->count()), 20);
         }
     }
+}
+
+/// Under KubeVirt 1.9 this guest's copy took 7 s.
+TEST(EvacuationOutlookTest, ALowBandwidthLimitDoesNotRaiseTheBestCaseAboveRealMigrations) {
+    auto subject = guest_of(gib / 4);
+    subject.resident = memory_in_use({.rss = 248U << 20U});
+    subject.settings.bandwidth = Quantity{1U << 20U};
+    EXPECT_LE(outlook_of(subject, {}).duration.value(), 7s);
+    EXPECT_LE(fastest_course(subject, {}).duration, outlook_of(subject, {}).duration.value());
+}
+
+TEST(EvacuationOutlookTest, TheLimitersOvershootDoesNotPreventAnEscalation) {
+    auto subject = busy_guest();
+    subject.resident = gib / 8;
+    subject.dirty_rate = 40U << 20U;
+    subject.settings.bandwidth = Quantity{32U << 20U};
+    const auto outlook = outlook_of(subject, {});
+    EXPECT_TRUE(outlook.escalated);
+    EXPECT_FALSE(outlook.duration);
+    subject.escalation = Escalation::none;
+    EXPECT_TRUE(outlook_of(subject, {}).duration);
+}
+
+TEST(EvacuationOutlookTest, MemoryInUseIsTheLowestFigure) {
+    EXPECT_EQ(memory_in_use({}), std::nullopt);
+    EXPECT_EQ(memory_in_use({.rss = 1000}), 0U);
+    EXPECT_EQ(memory_in_use({.rss = 64 * gib}), (64 * gib) - (64U << 20U));
+    EXPECT_EQ(memory_in_use({.rss = 64 * gib, .available = 64 * gib, .unused = 60 * gib}), 4 * gib);
+    EXPECT_EQ(memory_in_use({.available = 64 * gib, .unused = 60 * gib}), 4 * gib);
+    EXPECT_EQ(memory_in_use({.available = gib, .unused = 2 * gib}), std::nullopt);
 }
 
 TEST(EvacuationOutlookTest, BudgetIsThatOfTheFirstWhoKills) {

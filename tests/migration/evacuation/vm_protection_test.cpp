@@ -37,7 +37,7 @@ struct Row {
 
 const std::vector<Row> what_decides{
     {"nothing is amiss", [](auto&) {}, ProtectionVerdict::guarded,
-     "a migration takes 11 s, at worst it takes 45 s"},
+     "a migration takes 19 s, at worst it takes 73 s"},
     {"as the cluster says, where it can",
      [](auto& one) { one.strategy = EvictionStrategy::live_migrate_if_possible; },
      ProtectionVerdict::guarded, "its launcher kills the guest after 45 s, of which 13 s"},
@@ -84,20 +84,20 @@ const std::vector<Row> what_decides{
      "does not state its memory"},
     {"too big for its time",
      [](auto& one) { one.subject.memory = *(one.subject.resident = 64 * gib); },
-     ProtectionVerdict::too_big, "at best a migration takes 71 s, and"},
+     ProtectionVerdict::too_big, "even the fastest migration takes 71 s, and"},
     {"the same, with more time",
      [](auto& one) {
          one.subject.memory = *(one.subject.resident = 64 * gib);
          one.subject.times.launcher_grace = 1200s;
          one.subject.times.pod_grace = 1215s;
      },
-     ProtectionVerdict::guarded, "a migration takes 690 s at worst"},
+     ProtectionVerdict::guarded, "a migration takes 718 s at worst"},
     {"begun, though it is not expected to end",
      [](auto& one) { one.subject.memory = *(one.subject.resident = 20 * gib); },
-     ProtectionVerdict::too_big, "but in the expected case it takes 45 s"},
+     ProtectionVerdict::too_big, "but in the expected case it takes 53 s"},
     {"no time for a realistic start",
      [](auto& one) { one.kubelet = {.soft = 25s, .shutdown = {}}; }, ProtectionVerdict::too_big,
-     "its start can take 6 s more"},
+     "in the expected case it takes 19 s"},
     {"a preStop hook delays the launcher's own limit",
      [](auto& one) { one.subject.times.prestop = true; }, ProtectionVerdict::guarded,
      "its pod is killed after 60 s"},
@@ -183,7 +183,7 @@ TEST(VmProtectionTest, MoreIsNeededForMoreMemoryAndWorseLinks) {
     ASSERT_TRUE(little.forecast && little.needed);
     EXPECT_LT(little.forecast->optimistic.duration, little.forecast->expected.duration);
     EXPECT_LT(little.forecast->expected.duration, little.forecast->pessimistic.duration);
-    EXPECT_EQ(*little.needed, 30s) << "2 s and 6 s, 8.6 s at half the bandwidth, and 3 s and 10 s";
+    EXPECT_EQ(*little.needed, 32s) << "10 s, 8.6 s at half the bandwidth, and 3 s and 10 s";
 
     facts.subject.memory = 64 * gib;
     facts.subject.resident = facts.subject.memory;
@@ -250,6 +250,28 @@ TEST(VmProtectionTest, TheKubeletsTimeIsThatOfItsBestWay) {
     EXPECT_EQ(longest_grace({.soft = 30s, .shutdown = {}}, 60s), 30s);
     EXPECT_EQ(longest_grace({.soft = 0s, .shutdown = 20s}, 60s), 20s);
     EXPECT_EQ(longest_grace({.soft = -5s, .shutdown = -5s}, 60s), 1s);
+}
+
+TEST(VmProtectionTest, TheKubeletsSettingsDecideAgainstWhatItIsProtected) {
+    using enum StopCause;
+    using enum PressureSignal;
+    const std::vector<std::pair<KubeletGraces, StopCauses>> cases{
+        {{.soft = 300s, .shutdown = 300s, .hard_alone = {nodefs_inodes_free}}, {}},
+        {{.soft = 300s, .shutdown = 300s, .handler_stops = true}, {shutdown}},
+        {{.soft = 300s, .shutdown = {}}, {shutdown}},
+        {{.soft = 300s, .shutdown = 20s}, {shutdown}},
+        {{.soft = 20s, .shutdown = 300s}, {disk, memory}},
+        {{.soft = 300s, .shutdown = 300s, .hard_alone = {imagefs_available}}, {disk}},
+        {{.soft = 300s, .shutdown = 300s, .hard_alone = {memory_available}}, {memory}},
+    };
+    auto facts = movable();
+    EXPECT_EQ(judge_protection(facts, gigabyte_a_second).not_against, StopCauses{});
+    for (const auto& [kubelet, causes] : cases) {
+        facts.kubelet = kubelet;
+        const auto answer = judge_protection(facts, gigabyte_a_second);
+        EXPECT_EQ(answer.verdict, ProtectionVerdict::guarded);
+        EXPECT_EQ(answer.not_against, causes) << answer.why;
+    }
 }
 
 TEST(VmProtectionTest, VerdictsHaveWords) {
