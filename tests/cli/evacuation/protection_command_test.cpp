@@ -71,7 +71,7 @@ TEST(ProtectionCommandTest, TellsWhichWouldBeMovedAndWhatHelpsTheOthers) {
 
     const auto table = scoutctl({"protection", "--from", "pressed", "-o", "wide"});
     EXPECT_EQ(table.code, 0) << table.err;
-    EXPECT_THAT(table.out, HasSubstr("virt-scout.io/launcher-grace-seconds: \"187\""));
+    EXPECT_THAT(table.out, HasSubstr("virt-scout.io/launcher-grace-seconds: \"189\""));
     EXPECT_THAT(table.out, HasSubstr("LiveMigrate (cluster)"));
     EXPECT_THAT(table.out, HasSubstr("no live agent reports"));
     EXPECT_THAT(table.out, HasSubstr("note: a VM's memory usage"));

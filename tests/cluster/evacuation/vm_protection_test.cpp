@@ -237,14 +237,14 @@ const std::vector<Row> obstacles{
     {"shares files", [](auto& all) { all.vmis.front().shares_files = true; },
      ProtectionVerdict::not_migratable, "virtiofs shares end", ""},
     {"too big", [](auto& all) { all.vmis.front().memory = SharedText{"64Gi"}; },
-     ProtectionVerdict::too_big, "at best",
-     R"(terminationGracePeriodSeconds: 116 in the VM's template (effective at its next start); or set virt-scout.io/launcher-grace-seconds: "131" as a VMI annotation)"},
+     ProtectionVerdict::too_big, "even the fastest",
+     R"(terminationGracePeriodSeconds: 118 in the VM's template (effective at its next start); or set virt-scout.io/launcher-grace-seconds: "133" as a VMI annotation)"},
     {"too big, and its next launcher will have the time",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
          all.vmis.front().wanted_grace = SharedText{"300"};
      },
-     ProtectionVerdict::too_big, "at best",
+     ProtectionVerdict::too_big, "even the fastest",
      "virt-scout.io/launcher-grace-seconds is set to 300 and takes effect with its next launcher: "
      "migrate it once"},
     {"the same by its namespace, and not enough",
@@ -254,18 +254,18 @@ const std::vector<Row> obstacles{
          all.namespaces.front().meta.name = "shop";
          all.namespaces.front().labels = {{"virt-scout.io/launcher-grace-seconds", "60"}};
      },
-     ProtectionVerdict::too_big, "at best",
+     ProtectionVerdict::too_big, "even the fastest",
      "is set to 60 and takes effect with its next launcher: migrate it once; that is not enough: "
-     "set terminationGracePeriodSeconds: 116"},
+     "set terminationGracePeriodSeconds: 118"},
     {"what was wanted and is no number counts for nothing",
      [](auto& all) {
          all.vmis.front().memory = SharedText{"64Gi"};
          all.vmis.front().wanted_grace = SharedText{"long"};
      },
-     ProtectionVerdict::too_big, "at best", "terminationGracePeriodSeconds: 116"},
+     ProtectionVerdict::too_big, "even the fastest", "terminationGracePeriodSeconds: 118"},
     {"too big for any annotation", [](auto& all) { all.vmis.front().memory = SharedText{"3Ti"}; },
-     ProtectionVerdict::too_big, "at best",
-     "terminationGracePeriodSeconds: 5311 in the VM's template (effective at its next start)"},
+     ProtectionVerdict::too_big, "even the fastest",
+     "terminationGracePeriodSeconds: 5313 in the VM's template (effective at its next start)"},
     {"too slow", [](auto& all) { all.kubevirts.front().migrations.bandwidth = SharedText{"1Mi"}; },
      ProtectionVerdict::too_big, "aborted by KubeVirt", "raise the bandwidth"},
     {"its memory is no quantity", [](auto& all) { all.vmis.front().memory = SharedText{"much"}; },
@@ -453,9 +453,9 @@ TEST(VmProtectionTest, ManyOfOneNodeDoNotAllFitAtOnce) {
         begun += *each.with_others ? 1 : 0;
         EXPECT_TRUE(each.node == "n1" || *each.with_others);
     }
-    // 5.5 s each, two at a time, in 35 s; and the one that has its node for itself.
-    EXPECT_GE(begun, 6U);
-    EXPECT_LE(begun, 15U);
+    // 17 s each, two at a time, in 32 s; and the one that has its node for itself.
+    EXPECT_GE(begun, 3U);
+    EXPECT_LE(begun, 5U);
 }
 
 TEST(VmProtectionTest, TellsOfTheRealDump) {
