@@ -72,6 +72,7 @@ set_property(TEST e2e_monitoring APPEND PROPERTY SKIP_REGULAR_EXPRESSION "no pro
 scout_stories(rehearsal rehearsal OPTIONS RandomClustersTest.test_sample UpgradeTest)
 scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")
 scout_stories(prestop_basics prestop OPTIONS PreStopTest)
+scout_stories(clean_shutdown clean_shutdown)
 
 foreach(script escalation evacuation migrate prestop release)
     scout_stories(${script} ${script} FULL)
