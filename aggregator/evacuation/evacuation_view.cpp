@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "aggregator/runtime/handlers.h"
 #include "aggregator/runtime/kubevirts.h"
 #include "cluster/evacuation/evacuation_facts.h"
 #include "cluster/model/kubevirt_version.h"
@@ -43,6 +44,7 @@ EvacuationView::EvacuationView(Sources sources) : sources_(sources) {
             tell({});
         }
     });
+    sources_.components.on_change([this](const auto& /*change*/) { tell({}); });
     sources_.migrations.on_synced([this] { tell({}); });
     sources_.nodes.on_synced([this] { tell({}); });
 }
@@ -134,7 +136,9 @@ migration::SourceNode EvacuationView::source(std::string_view node) const {
     if (is_gone(node)) {
         return migration::SourceNode::gone;
     }
-    return migration::SourceNode::usable;
+    return handler_state(sources_.components, node) == cluster::HandlerState::stopped
+               ? migration::SourceNode::no_handler
+               : migration::SourceNode::usable;
 }
 
 std::string EvacuationView::strategy() const {

@@ -13,6 +13,7 @@
 #include "aggregator/evacuation/evacuation_messages.h"
 #include "base/result.h"
 #include "cluster/policy/move_policy.h"
+#include "kube/kubevirt/component_pod.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/migration.h"
@@ -41,6 +42,7 @@ public:
         kube::Informer<kube::MigrationPolicy>& policies;
         kube::Informer<kube::LabelledObject>& namespaces;
         kube::Informer<kube::Node>& nodes;
+        kube::Informer<kube::ComponentPod>& components;
     };
     /// Of a VMI with that uid, or of all if it is empty.
     using Handler = std::function<void(std::string_view vmi_uid)>;

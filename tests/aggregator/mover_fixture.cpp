@@ -84,7 +84,8 @@ void MoverFixture::start() {
                                                 .launchers = objects.launchers,
                                                 .policies = objects.policies,
                                                 .namespaces = objects.namespaces,
-                                                .nodes = objects.nodes},
+                                                .nodes = objects.nodes,
+                                                .components = objects.components},
                                     .settings = settings,
                                     .elector = elector,
                                     .events = events};

@@ -157,6 +157,28 @@ TEST_F(EvacuationDeskTest, FactsNameWhatBlocksAMigration) {
     EXPECT_TRUE(becomes("")) << "the scheduler is making room";
 }
 
+TEST_F(EvacuationDeskTest, FactsReportANodeWithoutVirtHandler) {
+    const auto put_handler = [this](const std::string& node, const char* phase) {
+        api.put("pods", {{"metadata",
+                          {{"name", "virt-handler-" + node},
+                           {"namespace", "kubevirt"},
+                           {"labels", {{"kubevirt.io", "virt-handler"}}}}},
+                         {"spec", {{"nodeName", node}}},
+                         {"status", {{"phase", phase}}}});
+    };
+    start();
+    open(1, "n1");
+    name(1);
+    EXPECT_FALSE(facts(1).back().vmi().no_handler()) << "no virt-handler is visible at all";
+
+    put_handler("n2", "Running");
+    ASSERT_TRUE(run_until([this] { return facts(1).back().vmi().no_handler(); }));
+    put_handler("n1", "Running");
+    ASSERT_TRUE(run_until([this] { return !facts(1).back().vmi().no_handler(); }));
+    put_handler("n1", "Failed");
+    ASSERT_TRUE(run_until([this] { return facts(1).back().vmi().no_handler(); }));
+}
+
 TEST_F(EvacuationDeskTest, FactsTellOfANodeWithoutNodeObject) {
     start();
     open(1, "n1");
