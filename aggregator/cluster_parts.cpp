@@ -96,6 +96,7 @@ ClusterSide::Parts::Parts(const asio::any_io_executor& loop, ClusterSettings set
       placement({.levels = labels, .settings = live, .vmis = objects.vmis, .events = events}),
       grace(objects.namespaces),
       stop_hooks(live),
+      source_pods(objects, live, review_client, clock),
       targets({.nodes = objects.nodes,
                .vmis = objects.vmis,
                .migrations = objects.migrations,

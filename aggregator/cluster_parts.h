@@ -17,6 +17,7 @@
 #include "aggregator/evacuation/evacuation_desk.h"
 #include "aggregator/evacuation/grace_admission.h"
 #include "aggregator/evacuation/hook_keeper.h"
+#include "aggregator/evacuation/source_pod_admission.h"
 #include "aggregator/evacuation/stop_hook_admission.h"
 #include "aggregator/levels/level_labels.h"
 #include "aggregator/levels/placement_admission.h"
@@ -102,6 +103,7 @@ struct ClusterSide::Parts {
     PlacementAdmission placement;
     GraceAdmission grace;
     StopHookAdmission stop_hooks;
+    SourcePodAdmission source_pods;
     TargetAdmission targets;
     PolicyAdmission policies;
     TunedPolicies tuned;

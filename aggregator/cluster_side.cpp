@@ -202,6 +202,9 @@ Status ClusterSide::serve_https() {
     parts_->https->route("POST", "/prestop", [this](daemon::HttpRequest request) {
         return parts_->stop_hooks.serve(std::move(request));
     });
+    parts_->https->route("POST", "/source", [this](daemon::HttpRequest request) {
+        return parts_->source_pods.serve(std::move(request));
+    });
     parts_->https->route("POST", "/target/move", [this](daemon::HttpRequest request) {
         return parts_->targets.serve_move(std::move(request));
     });

@@ -86,6 +86,7 @@ struct ClusterFacts {
     AdmissionCounters placement;         ///< first placement
     AdmissionCounters grace;
     AdmissionCounters stop_hooks;
+    AdmissionCounters source_pods;
     AdmissionCounters target_moves;  ///< migrations that carry a term
     AdmissionCounters target_pods;
     AdmissionCounters policy_lint;  ///< migration policies that are made or changed

@@ -17,7 +17,7 @@ struct AdmissionCounters {
     std::uint64_t admitted = 0;  ///< requests that were answered
     std::uint64_t patched = 0;
     std::uint64_t warned = 0;
-    std::uint64_t denied = 0;   ///< objects that are not to be made; pods never
+    std::uint64_t denied = 0;   ///< requests that were rejected
     std::uint64_t refused = 0;  ///< bodies that are no request
 };
 

@@ -2,6 +2,7 @@
 # Asks the aggregator about MigrationPolicies that are made, or of which the spec is changed, but not about its own. It
 # says what is wrong with them; whether such a policy is refused is in spec.policies.lint of the ScoutConfig. If it does
 # not answer, policies are made as without it. The aggregator fills in the caBundle.
+# The second webhook keeps the source pod of a migration until its VMI has changed node.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -28,4 +29,34 @@ webhooks:
     sideEffects: None
     failurePolicy: Ignore
     timeoutSeconds: 5
+    admissionReviewVersions: [v1]
+  # In evacuation mode act, it delays the deletion by at most two minutes. If the aggregator does not answer, the pod
+  # is deleted.
+  - name: source.virt-scout.io
+    clientConfig:
+      service:
+        name: virt-scout-aggregator
+        namespace: virt-scout
+        path: /source
+        port: 8443
+    rules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [pods]
+        scope: Namespaced
+    objectSelector:
+      matchLabels:
+        kubevirt.io: virt-launcher
+    matchConditions:
+      # Any deletion of a finished pod removes the object at once. The kubelet deletes no others.
+      - name: finished
+        expression: oldObject.?status.?phase.orValue('') in ['Succeeded', 'Failed']
+      # The API server validates a deletion twice. The second time, it has already accepted it.
+      - name: not-yet-accepted
+        expression: oldObject.metadata.?deletionGracePeriodSeconds.orValue(1) != 0
+    sideEffects: None
+    failurePolicy: Ignore
+    # The kubelet reports no pod's status while it waits.
+    timeoutSeconds: 3
     admissionReviewVersions: [v1]

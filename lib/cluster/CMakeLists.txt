@@ -9,7 +9,7 @@ scout_library(cluster
         evacuation/drain_plan.cpp evacuation/drain_summary.cpp evacuation/evacuation_acts.cpp
         evacuation/evacuation_facts.cpp evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp
         evacuation/launcher_grace.cpp evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
-        evacuation/stop_holders.cpp evacuation/vm_protection.cpp
+        evacuation/source_pod.cpp evacuation/stop_holders.cpp evacuation/vm_protection.cpp
         evacuation/kubevirt_components.cpp evacuation/migration_overhead.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp

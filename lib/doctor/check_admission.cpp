@@ -36,6 +36,8 @@ constexpr auto expected_webhooks = std::to_array<ExpectedWebhook>({
     {mutating_kind, "virt-scout-target", "pod.target.virt-scout.io", target_loss},
     {"ValidatingWebhookConfiguration", "virt-scout-policies", "lint.policies.virt-scout.io",
      "MigrationPolicies are not checked"},
+    {"ValidatingWebhookConfiguration", "virt-scout-policies", "source.virt-scout.io",
+     "KubeVirt can fail a VM that has migrated away from a deleted pod"},
 });
 
 /// Each is the end of the name of a policy and of its binding in daemonset/base/fences.yaml.

@@ -61,7 +61,7 @@ function(scout_stories name script)
         SKIP_REGULAR_EXPRESSION "no cluster: ")
 endfunction()
 
-foreach(script fleet kubeconfig_only named_target policies)
+foreach(script fleet kubeconfig_only named_target policies source_pod)
     scout_stories(${script} ${script})
 endforeach()
 scout_stories(collect collect)

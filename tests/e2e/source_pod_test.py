@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The webhook that keeps a migration's source pod, on a real API server. The tests act as KubeVirt and the kubelet.
+
+usage: source_pod_test.py BIN LAUNCHERS BED [unittest options]
+"""
+
+import signal
+import urllib.request
+from datetime import UTC, datetime, timedelta
+from typing import ClassVar
+
+from cluster import ROOT, ClusterTest, Service, vmis
+from stories import run_stories
+
+WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/virt-scout-policies"
+NAME = "source.virt-scout.io"
+PODS = "/api/v1/namespaces/shop/pods"
+
+
+class SourcePodTest(ClusterTest):
+    nodes = ("n1", "n2")
+    agents = ()
+    replicas = ("first", "second")
+    config: ClassVar[dict] = {"evacuation": {"mode": "act"}}
+    serving = "second"  # the standby
+
+    @classmethod
+    def play_kubevirt(cls):
+        pass
+
+    @classmethod
+    def prepare(cls):
+        cls.service = Service(lambda: cls.address_of(cls.serving, "https"))
+        cls.addClassCleanup(cls.service.close)
+        cls.kubectl("delete", "mutatingwebhookconfigurations", "--all")
+        cls.kubectl("create", "namespace", "shop")
+        cls.kubectl("create", "serviceaccount", "default", "-n", "shop")
+        config = cls.api.get(WEBHOOKS)
+        client = cls.webhook_in(config)["clientConfig"]
+        client["url"] = f"https://{cls.service.address}{client.pop('service')['path']}"
+        assert cls.api.call("PUT", WEBHOOKS, config)[0] == 200
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.until(lambda: "caBundle" in cls.webhook_in(cls.api.get(WEBHOOKS))["clientConfig"])
+
+    @staticmethod
+    def webhook_in(config):
+        return next(each for each in config["webhooks"] if each["name"] == NAME)
+
+    def migrating_vm(self, name):
+        """A VMI whose migration from n1 to n2 was handed off, and whose source pod is being deleted."""
+        uid = self.api.make(vmis("shop"), {
+            "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance", "metadata": {"name": name},
+            "spec": {"domain": {"devices": {}}},
+            "status": {"phase": "Running", "nodeName": "n1",
+                       "conditions": [{"type": "Ready", "status": "False", "reason": "PodTerminating"}],
+                       "migrationState": {"migrationUid": "m", "sourceNode": "n1", "sourcePod": f"{name}-source",
+                                          "targetNode": "n2", "targetPod": f"{name}-target"}}})["metadata"]["uid"]
+        for role, node in (("target", "n2"), ("source", "n1")):
+            self.api.make(PODS, {
+                "apiVersion": "v1", "kind": "Pod",
+                "metadata": {"name": f"{name}-{role}", "annotations": {"kubevirt.io/domain": name},
+                             "labels": {"kubevirt.io": "virt-launcher", "kubevirt.io/created-by": uid}},
+                "spec": {"nodeName": node, "restartPolicy": "Never", "containers": [{"name": "compute", "image": "none"}]}})
+            self.api.merge(f"{PODS}/{name}-{role}/status", {"status": {"phase": "Running"}})
+        self.assertEqual(self.api.call("DELETE", f"{PODS}/{name}-source")[0], 200)
+
+    def end_source(self, name, seconds_ago=0):
+        time = (datetime.now(UTC) - timedelta(seconds=seconds_ago)).strftime("%Y-%m-%dT%H:%M:%SZ")
+        self.api.merge(f"{PODS}/{name}-source/status", {"status": {"phase": "Succeeded", "containerStatuses": [
+            {"name": "compute", "image": "none", "imageID": "", "ready": False, "restartCount": 0,
+             "state": {"terminated": {"exitCode": 0, "finishedAt": time}}}]}})
+
+    def delete_source(self, name, **options):
+        """Sends the kubelet's final deletion. Returns whether the webhook refused it."""
+        code, answer = self.api.call("DELETE", f"{PODS}/{name}-source", {"gracePeriodSeconds": 0, **options})
+        self.assertTrue(code == 200 or NAME in answer["message"], answer)
+        return code != 200
+
+    def held_vm(self, name):
+        self.migrating_vm(name)
+        self.end_source(name)
+        self.until(lambda: self.delete_source(name, dryRun=["All"]))
+        self.expect_held(name)
+
+    def expect_held(self, name):
+        self.assertTrue(self.delete_source(name))
+        self.assertIsNotNone(self.api.get(f"{PODS}/{name}-source"))
+
+    def expect_release(self, name):
+        self.until(lambda: not self.delete_source(name), 30)
+        self.assertIsNone(self.api.get(f"{PODS}/{name}-source"))
+
+    def requests(self, result):
+        url = f"http://{self.address_of(self.serving, 'http')}/metrics"
+        with urllib.request.urlopen(url, timeout=30) as answer:
+            lines = answer.read().decode().splitlines()
+        series = f'virt_scout_source_pod_admissions_total{{result="{result}"}} '
+        return next(int(line.removeprefix(series)) for line in lines if line.startswith(series))
+
+    def test_1_the_standby_holds_until_the_controller_has_seen_the_new_node(self):
+        self.assertNotIn(self.leader(), ("", self.serving))
+        self.held_vm("moves")
+        self.assertEqual(self.api.call("DELETE", f"{PODS}/moves-source")[0], 422)
+        self.api.merge(vmis("shop", "moves"), {"status": {"nodeName": "n2"}})
+        self.expect_held("moves")
+        self.api.merge(vmis("shop", "moves"), {"status": {"conditions": [{"type": "Ready", "status": "True"}]}})
+        self.expect_release("moves")
+        self.assertGreaterEqual(self.requests("denied"), 3)
+
+    def test_2_an_owners_stop_ends_the_hold(self):
+        self.held_vm("stopped")
+        self.api.merge(vmis("shop", "stopped"), {"metadata": {"finalizers": ["kubevirt.io/foregroundDeleteVirtualMachine"]}})
+        self.api.call("DELETE", vmis("shop", "stopped"))
+        self.expect_release("stopped")
+
+    def test_3_the_hold_has_a_limit(self):
+        self.held_vm("late")
+        self.end_source("late", seconds_ago=121)
+        self.assertFalse(self.delete_source("late"))
+
+    def test_4_the_forced_deletion_of_a_running_pod_is_not_checked(self):
+        before = self.requests("unchanged")
+        self.migrating_vm("forced")
+        self.assertFalse(self.delete_source("forced"))
+        self.assertIsNone(self.api.get(f"{PODS}/forced-source"))
+        self.assertEqual(self.requests("unchanged"), before)
+
+    def test_5_a_hanging_aggregator_holds_nothing(self):
+        self.held_vm("hangs")
+        self.daemons[self.serving].send_signal(signal.SIGSTOP)
+        self.addCleanup(self.daemons[self.serving].send_signal, signal.SIGCONT)
+        self.assertFalse(self.delete_source("hangs"))
+        self.assertIsNone(self.api.get(f"{PODS}/hangs-source"))
+
+    def test_6_nothing_is_held_without_aggregators(self):
+        self.held_vm("alone")
+        for name in self.replicas:
+            self.stop(name, signal.SIGKILL)
+            self.addCleanup(self.start_replica, name)
+        self.assertFalse(self.delete_source("alone"))
+        self.assertIsNone(self.api.get(f"{PODS}/alone-source"))
+
+    def test_7_nothing_is_held_after_an_uninstall(self):
+        """The replicas still run, as they do for a moment after an uninstall."""
+        self.held_vm("removed")
+        self.kubectl("delete", "-k", ROOT / self.manifests, "--ignore-not-found", "--wait=false")
+        self.expect_release("removed")
+
+
+if __name__ == "__main__":
+    run_stories(__doc__)
