@@ -132,14 +132,20 @@ Task<Result<cluster::CauseStory>> CauseStories::of_pod(Question question) const 
 }
 
 std::shared_ptr<const kube::LauncherPod> CauseStories::running_in(const kube::Vmi& vmi) const {
+    // The node can still have finished pods from the VMI's earlier stays there.
+    const auto recency = [](const kube::LauncherPod& pod) {
+        return std::pair{!pod.is_final(), pod.ended};
+    };
+    std::shared_ptr<const kube::LauncherPod> latest;
     for (const auto& active : vmi.active_pods) {
         auto pod = sources_.launchers.find_uid(active.uid);
         // A VMI gets its node only once its pod is ready.
-        if (pod && (pod->node == vmi.node || vmi.node.empty())) {
-            return pod;
+        if (pod && (pod->node == vmi.node || vmi.node.empty()) &&
+            (!latest || recency(*latest) < recency(*pod))) {
+            latest = std::move(pod);
         }
     }
-    return nullptr;
+    return latest;
 }
 
 void CauseStories::add_vm(cluster::CauseStory& story, std::string_view space,

@@ -3,9 +3,11 @@
 #include <array>
 #include <chrono>
 #include <string>
+#include <tuple>
 
 #include "cluster/diagnosis/cause_facts.h"
 #include "cluster/diagnosis/cause_story.h"
+#include "cluster/diagnosis/launcher_names.h"
 #include "migration/diagnosis/cause_words.h"
 
 namespace scout::cluster {
@@ -80,6 +82,31 @@ bool is_node_shutting_down(const Records& records, const kube::MoveRecord& move,
     return says_so || (!node.empty() && told_shutdown(records, move, node));
 }
 
+/// The source of one of our evacuations, from Events: the VM's launcher whose stop began last
+/// before the migration. Empty if the migration is no such evacuation.
+std::string evacuated_pod(const Records& records, const kube::MoveRecord& move) {
+    constexpr std::chrono::seconds event_delay{10};
+    if (!move.creation) {
+        return {};
+    }
+    bool is_ours = false;
+    const kube::SeenEvent* stop = nullptr;
+    for (const auto& event : records.events) {
+        if (event.space != move.meta.space) {
+            continue;
+        }
+        is_ours = is_ours || (event.reason == "EvacuationBegan" && event.name == move.vmi_name &&
+                              std::chrono::abs(event.at - *move.creation) <= event_delay);
+        if (event.kind == "Pod" && event.reason == "Killing" && told_lately(event, move) &&
+            event.message.view().ends_with("container compute") &&
+            is_launcher_of(event.name.view(), move.vmi_name.view()) &&
+            (stop == nullptr || stop->at < event.at)) {
+            stop = &event;
+        }
+    }
+    return is_ours && stop != nullptr ? stop->name.str() : std::string{};
+}
+
 }  // namespace
 
 std::string node_left(const kube::MoveRecord& move, const kube::VmiRecord* vmi) {
@@ -98,14 +125,21 @@ std::string source_pod(const Records& records, const kube::MoveRecord& move,
         return move.state->source_pod.str();
     }
     if (vmi == nullptr || move.is_final()) {
-        return {};  // where the VMI is now tells nothing of where it was
+        return evacuated_pod(records, move);  // where the VMI is now tells nothing of where it was
     }
-    const auto found = std::find_if(
-        records.launchers.begin(), records.launchers.end(), [vmi, &move](const auto& pod) {
-            return pod.vmi_uid == vmi->meta.uid && pod.node == vmi->node &&
-                   pod.migration_uid != move.meta.uid;
-        });
-    return found == records.launchers.end() ? std::string{} : found->meta.name;
+    // The node can still have finished pods from the VMI's earlier stays there.
+    const auto recency = [](const kube::PodRecord& pod) {
+        return std::tuple{!pod.is_final(), end_of(pod), pod.creation};
+    };
+    const kube::PodRecord* source = nullptr;
+    for (const auto& pod : records.launchers) {
+        if (pod.vmi_uid == vmi->meta.uid && pod.node == vmi->node &&
+            pod.migration_uid != move.meta.uid &&
+            (source == nullptr || recency(*source) < recency(pod))) {
+            source = &pod;
+        }
+    }
+    return source == nullptr ? std::string{} : source->meta.name;
 }
 
 migration::RequestAnswer requester_of(const Records& records, const kube::MoveRecord& move,

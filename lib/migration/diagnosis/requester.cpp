@@ -170,6 +170,11 @@ RequestAnswer seen(const RequestFacts& facts) {
         if (told && outdoes(told->requester, *recorded)) {
             return std::move(*told);
         }
+        // A kubelet deletes no pod that it evicts, so that record was a guess.
+        if (*recorded == Requester::node_pressure && !told && facts.pod_deleted) {
+            return answer(Requester::drain, "a migration after its launcher pod was deleted",
+                          false);
+        }
         return answer(*recorded, "the requester was recorded when the VMIM was created");
     }
     if (facts.crosses) {

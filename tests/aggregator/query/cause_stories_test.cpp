@@ -96,6 +96,21 @@ TEST_F(CauseStoriesTest, WhatEndsNowIsToldBeforeWhatEndedBefore) {
     EXPECT_EQ(story.node, "n1");
 }
 
+TEST_F(CauseStoriesTest, FinishedPodsOnTheSameNodeAreNotTheLauncher) {
+    json::object active;
+    for (const std::string name : {"virt-launcher-web-0", pod, "virt-launcher-web-z"}) {
+        active["uid of " + name] = "n1";
+        api.put("pods", launcher(name, {{"phase", "Succeeded"}}));
+    }
+    put_vmi("web", "n1", {{"activePods", std::move(active)}});
+    put_tainted_pod();
+
+    const auto story = tell(&CauseStories::of_vmi, "web");
+
+    EXPECT_EQ(story.pod, pod);
+    EXPECT_EQ(story.answer.cause, Cause::taint);
+}
+
 TEST_F(CauseStoriesTest, AnEvictionUnderWayIsFoundInEvents) {
     run_vm("n1");
     put_pod({{"phase", "Running"}});
