@@ -192,6 +192,10 @@ ClusterSide::Causes::Causes(const asio::any_io_executor& loop, Parts& parts, con
              .told_to_stop =
                  [&parts](std::string_view vmi_uid) {
                      return parts.mover != nullptr && parts.mover->desk.names(vmi_uid);
+                 },
+             .given_up =
+                 [&parts](std::string_view vmi_uid) {
+                     return parts.mover != nullptr && parts.mover->desk.has_given_up(vmi_uid);
                  }},
             client, clock),
       drift(loop,

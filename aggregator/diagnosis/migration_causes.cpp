@@ -327,6 +327,7 @@ Task<migration::MoveDiagnosis> MigrationCauses::diagnose(cluster::Records* recor
                                                          const kube::MoveRecord* move,
                                                          const kube::VmiRecord* vmi) {
     const auto ns = move->meta.space.str();
+    const bool given_up = vmi != nullptr && sources_.given_up && sources_.given_up(vmi->meta.uid);
     std::vector<cluster::EventSubject> subjects;
     // Events add nothing about a migration that was cancelled after its hand-over.
     if (!move->state || !(move->deletion || move->state->abort_requested)) {
@@ -347,7 +348,13 @@ Task<migration::MoveDiagnosis> MigrationCauses::diagnose(cluster::Records* recor
             }
         }
     }
-    co_return migration::diagnose_move(cluster::MoveEvidence(*records).inputs(*move, vmi), {});
+    auto inputs = cluster::MoveEvidence(*records).inputs(*move, vmi);
+    // The Event EvacuationGivenUp is not written yet.
+    if (given_up) {
+        inputs.given_up = "the leading aggregator saw the evacuation being given up";
+        inputs.target_deleted = true;
+    }
+    co_return migration::diagnose_move(inputs, {});
 }
 
 Task<> MigrationCauses::write(const kube::MoveRecord* move, const cluster::PastMove* past, Job job,

@@ -85,6 +85,8 @@ public:
     }
     /// Whether some agent names that VMI and the cluster says that it is on its node.
     [[nodiscard]] bool names(std::string_view vmi_uid) const;
+    /// Whether the VMI's migration is being cancelled, by that agent or for its missed deadline.
+    [[nodiscard]] bool has_given_up(std::string_view vmi_uid) const;
     /// VMs whose stop was held there when its agent was heard last.
     [[nodiscard]] std::vector<cluster::EvacuationSubject> held_on(std::string_view node) const;
 

@@ -84,7 +84,8 @@ void CausesFixture::start_causes(std::chrono::milliseconds settle) {
             .elector = elector,
             .events = events,
             .history = history,
-            .told_to_stop = [this](std::string_view uid) { return desk && desk->names(uid); }},
+            .told_to_stop = [this](std::string_view uid) { return desk && desk->names(uid); },
+            .given_up = [this](std::string_view uid) { return desk && desk->has_given_up(uid); }},
         client, clock);
     start();
     scope->spawn("ends", [this] { return launcher_ends->run(); });

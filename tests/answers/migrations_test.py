@@ -14,6 +14,7 @@ VMI = "VirtualMachineInstance"
 VMIM = "VirtualMachineInstanceMigration"
 NAME = "kubevirt-evacuation-f0"
 UID = "7388092e-b399-51c2-9927-7d55f1730c4a"
+SOURCE = "virt-launcher-app-aaaaa"
 TARGET = "virt-launcher-app-bbbbb"
 PHASES = ["Pending", "Scheduling", "Scheduled", "PreparingTarget", "TargetReady", "Running"]
 ABORTED = "Live migration has been aborted"
@@ -197,6 +198,134 @@ class FailureTest(Case):
         codes = {node["node"]: [reason["code"] for reason in node["reasons"]] for node in answer["nodes"]}
         self.assertIn("resources", codes["n2"])
         self.assertIn("unschedulable", codes["n1"])
+
+
+def ours(reason, time):
+    return event(VMI, reason, "any text", time) | {"reportingComponent": "virt-scout.io/aggregator"}
+
+
+def delete_source(objects):
+    """The source pod's deletion began a second before the migration was created."""
+    deletion = {"deletionTimestamp": at("09:40:59"), "deletionGracePeriodSeconds": 60}
+    find(objects, "Pod", SOURCE)["metadata"] |= deletion
+
+
+class OwnCancellationTest(Case):
+    OWN = "cancelled-by-virt-scout"
+    GIVEN_UP = ours("EvacuationGivenUp", "09:55:01")
+    CANCELLED = event(VMIM, "FailedMigration", "Migration failed due to being canceled", "09:55:00")
+    KILLING = event("Pod", "Killing", "Stopping container compute", "09:54:56")
+
+    def lost_target(self, *events):
+        return cluster("TargetReady", SHUTDOWN, *events, failureReason="Target pod is down", abortRequested=True)
+
+    def test_the_cause_is_what_the_migration_waited_for(self):
+        no_node = event("Pod", "FailedScheduling", "1 Insufficient cpu")
+        objects = cluster("Scheduling", CREATED, no_node, self.CANCELLED, self.GIVEN_UP)
+        for dump in (objects, without(objects, VMIM)):
+            answer = self.why(dump)
+            self.assertEqual(answer["cause"], "no-node-fits")
+            self.assertIn("Insufficient cpu", answer["evidence"][0])
+            self.assertIn("EvacuationGivenUp", answer["evidence"][1])
+
+    def test_the_next_step_follows_the_stage(self):
+        aborted = cluster("Running", self.GIVEN_UP, failureReason=CLOSED, abortRequested=True)
+        started = [event(VMIM, "SuccessfulHandOver", ""), event(VMI, "Migrating", ""), self.CANCELLED, self.GIVEN_UP]
+        for objects, command in [
+            (cluster("Pending", self.CANCELLED, self.GIVEN_UP), "protection"),
+            (self.lost_target(self.KILLING, self.GIVEN_UP), "doctor"),
+            (aborted, "protection"),
+            (without(cluster("Running", CREATED, *started), VMIM), "protection"),
+        ]:
+            with self.subTest(command):
+                answer = self.why(objects)
+                self.assertEqual(answer["cause"], self.OWN)
+                self.assertIn(f"scoutctl {command}", answer["nextStep"])
+                self.assertEqual(len(answer["evidence"]), 1)
+
+    def test_a_failure_before_the_release_keeps_its_cause(self):
+        evicted = event("Pod", "Evicted", "The node was low on resource: memory.", "09:54:56")
+        for objects, cause in [
+            (self.lost_target(self.GIVEN_UP), "target-pod-died"),
+            (self.lost_target(evicted, self.KILLING, self.GIVEN_UP), "target-pod-died"),
+            (cluster("Running", self.GIVEN_UP, failureReason=CLOSED), "network"),
+            (cluster("Running", self.GIVEN_UP, failureReason=ABORTED), "timeout"),
+        ]:
+            with self.subTest(cause):
+                self.assertEqual(self.why(objects)["cause"], cause)
+
+    def test_other_events_prove_nothing(self):
+        for other in [
+            ours("EvacuationGivenUp", "09:39:00"),
+            ours("EvacuationGivenUp", "09:56:00"),
+            ours("MoveAheadOfPressureTakenBack", "09:55:01"),
+            event(VMI, "EvacuationGivenUp", "from another reporter", "09:55:01"),
+        ]:
+            with self.subTest(other):
+                self.assertEqual(self.why(cluster("Pending", self.CANCELLED, other))["cause"], "cancelled")
+
+    def test_a_proactive_migration(self):
+        objects = cluster("Pending", ours("MoveAheadOfPressureTakenBack", "09:54:59"))
+        find(objects, VMIM)["metadata"] |= {"name": "virt-scout-forecast-a", "deletionTimestamp": at("09:54:59")}
+        self.assertEqual(self.why(objects, "vmim/virt-scout-forecast-a")["cause"], self.OWN)
+
+    def test_stuck_does_not_blame_the_target_pod(self):
+        objects = self.lost_target(self.KILLING, self.GIVEN_UP)
+        find(objects, VMI)["status"]["evacuationNodeName"] = "n1"
+        (row,) = self.stuck(objects)
+        self.assertIn("EvacuationGivenUp", row["failure"])
+
+    def test_an_evacuation_without_virt_handler_is_stuck_at_once(self):
+        for node, state in [("n1", "being-moved"), ("n2", "handed-off")]:
+            objects = cluster("TargetReady", failed=False, began="09:59:50")
+            find(objects, VMI)["status"]["evacuationNodeName"] = "n1"
+            delete_source(objects)
+            objects.append({
+                "apiVersion": "v1",
+                "kind": "Pod",
+                "metadata": {"namespace": "kubevirt", "name": "handler", "labels": {"kubevirt.io": "virt-handler"}},
+                "spec": {"nodeName": node},
+                "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]},
+            })
+            self.assertEqual([row["state"] for row in self.stuck(objects)], [state])
+
+
+class RequesterTest(Case):
+    OLD = "virt-launcher-app-00000"
+
+    def requester(self, objects):
+        return self.why(objects)["requested"]["by"]
+
+    def test_an_earlier_pod_on_the_same_node_is_not_the_source(self):
+        objects = cluster("Pending", event(self.OLD, "Evicted", "low on resource: memory", "09:35:00"), failed=False)
+        old = copy.deepcopy(find(objects, "Pod", SOURCE))
+        old["metadata"] |= {"name": self.OLD, "uid": "old"}
+        old["status"] = {"phase": "Failed", "reason": "Evicted"}
+        delete_source(objects)
+        self.assertEqual(self.requester([old, *objects]), "drain")
+        self.assertEqual(self.requester([*objects, old]), "drain")
+
+    def test_a_deleted_source_corrects_a_recorded_guess(self):
+        objects = cluster("Scheduling", failed=False, sourcePod=SOURCE)
+        find(objects, VMIM)["metadata"]["annotations"]["virt-scout.io/migration-cause"] = "node-pressure"
+        self.assertEqual(self.requester(objects), "node-pressure")
+        delete_source(objects)
+        self.assertEqual(self.requester(objects), "drain")
+
+    def test_the_source_of_a_deleted_evacuation_is_the_pod_that_stopped_last(self):
+        earlier = [
+            CREATED,
+            SHUTDOWN,
+            event(self.OLD, "Evicted", "The node was low on resource: memory.", "09:35:00"),
+            event(self.OLD, "Killing", "Stopping container compute", "09:35:00"),
+        ]
+        now = [
+            event(SOURCE, "Preempted", "Preempted by pod x on node n1", "09:39:58"),
+            event(SOURCE, "Killing", "Stopping container compute", "09:39:59"),
+            ours("EvacuationBegan", "09:40:00"),
+        ]
+        self.assertEqual(self.requester(without(cluster("Scheduling", *earlier, *now), VMIM)), "preemption")
+        self.assertEqual(self.requester(without(cluster("Scheduling", *earlier), VMIM)), "drain")
 
 
 class AggregatorTest(Case):

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/policy/migration_numbers.h"
+#include "migration/diagnosis/requester.h"
 
 namespace scout::cluster {
 namespace {
@@ -27,6 +28,18 @@ bool in_lifetime(WallTime at, const kube::MoveRecord& move) {
 bool after_end(WallTime at, const kube::MoveRecord& move) {
     const auto ended = kube::final_time(move.phases);
     return ended && at > *ended + event_slack;
+}
+
+/// virt-scout's Event about its own cancellation. It follows the abort, and so the migration's end.
+bool gives_up(const kube::SeenEvent& event, const kube::MoveRecord& move) {
+    const bool proactive = move.meta.name.starts_with(migration::forecast_move_prefix);
+    const bool cancels = event.reason == "EvacuationGivenUp" ||
+                         (proactive && event.reason == "MoveAheadOfPressureTakenBack");
+    const auto fits = [&move](WallTime at) {
+        return in_lifetime(at, move) || (at != WallTime{} && in_lifetime(at - event_slack, move));
+    };
+    return cancels && event.reporter.view().starts_with("virt-scout") &&
+           (fits(event.at) || fits(event.first));
 }
 
 void reach_stage(MoveInputs& inputs, MoveStage stage) {
@@ -85,6 +98,9 @@ void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
             {MoveClue::About::target_pod, label, std::move(reason), std::move(message)});
     };
     reach_stage(inputs, pod.node.empty() ? MoveStage::pod_created : MoveStage::pod_scheduled);
+    inputs.target_deleted =
+        pod.deletion &&
+        in_lifetime(*pod.deletion - pod.deletion_grace.value_or(std::chrono::seconds{0}), move);
     const auto* scheduled = kube::find_condition(pod.conditions, "PodScheduled");
     if (scheduled != nullptr && scheduled->status == "False") {
         add("pod condition", scheduled->reason.str(), scheduled->message.str());
@@ -222,6 +238,10 @@ void MoveEvidence::add_pod(const kube::MoveRecord& move, const std::string& name
                           (reason.starts_with("Failed") && reason != "FailedScheduling"))) {
             reach_stage(inputs, MoveStage::pod_scheduled);
         }
+        if (!attaches && reason == "Killing" && in_lifetime(event->at, move) &&
+            event->message.view().ends_with("container compute")) {
+            inputs.target_deleted = true;
+        }
         // A warning that repeats may be stamped later than the migration's end.
         const bool late = after_end(event->at, move) && !reason.starts_with("Failed");
         if (!late && !is_overcome(*event, events)) {
@@ -242,7 +262,13 @@ void MoveEvidence::add_vmi_events(const kube::MoveRecord& move, const kube::VmiR
          events_of("VirtualMachineInstance", move.meta.space.view(), move.vmi_name.view(),
                    same_vmi ? std::string_view{vmi->meta.uid} : std::string_view{})) {
         const auto text = event->message.view();
-        if (const auto at = text.find(own); at != std::string_view::npos) {
+        if (event->reason == "Migrating" && in_lifetime(event->at, move) &&
+            inputs.stage == MoveStage::handed_over) {
+            reach_stage(inputs, MoveStage::transferring);
+        }
+        if (gives_up(*event, move)) {
+            inputs.given_up = "VMI event " + event->reason.str() + ": " + std::string{text};
+        } else if (const auto at = text.find(own); at != std::string_view::npos) {
             const auto reason = text.substr(at + own.size());
             if (inputs.failure.empty() || inputs.failure == "Target pod is down") {
                 inputs.failure = reason.substr(reason.starts_with(' ') ? 1 : 0);
@@ -270,6 +296,9 @@ MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRec
                              event->message.str()});
         if (event->reason == "SuccessfulHandOver") {
             reach_stage(out, MoveStage::handed_over);
+        }
+        if (event->message.view().find("target pod was removed") != std::string_view::npos) {
+            out.target_deleted = true;
         }
     }
     for (const auto& name : pods_of(move, vmi)) {

@@ -198,8 +198,8 @@ StuckMoveFacts Index::facts_of(const kube::MoveRecord& move, const kube::VmiReco
     if (move.phase != "Succeeded") {
         const auto inputs = evidence_.inputs(move, vmi);
         facts.diagnosis = migration::diagnose_move(inputs, commands_);
-        facts.failure =
-            inputs.failed && inputs.failure.empty() ? facts.diagnosis.text() : inputs.failure;
+        const bool unexplained = inputs.failure.empty() || migration::is_own_cancellation(inputs);
+        facts.failure = inputs.failed && unexplained ? facts.diagnosis.text() : inputs.failure;
     }
     if (move.phase == "Running") {
         facts.transfer = transfer_of(move, vmi, kubevirt_);

@@ -50,6 +50,7 @@ constexpr auto move_cause_texts = std::to_array<MoveCauseText>({
     {MoveCause::another_migration, "another-migration",
      "wait for the other migration to end, then migrate again"},
     {MoveCause::waiting, "waiting", "wait"},
+    {MoveCause::cancelled_by_scout, "cancelled-by-virt-scout", ""},
 });
 
 const MoveCauseText& text_of_cause(MoveCause cause) noexcept {
@@ -88,6 +89,20 @@ std::string timeout_step(const MoveInputs& move, const PrintedCommands& commands
            "; for the settings in force: " + commands.query("policy " + shell_word(move.vmi));
 }
 
+std::string own_cancellation_step(const MoveInputs& move, const PrintedCommands& commands) {
+    if (move.stage == MoveStage::transferring) {
+        return "give the VM more time or a faster migration: " +
+               commands.query("protection " + shell_word(move.vmi));
+    }
+    if (move.stage == MoveStage::handed_over) {
+        return "check that virt-handler keeps running on a node that stops its VMs: " +
+               commands.query("doctor");
+    }
+    return "check virt-controller's log and KubeVirt's limits on parallel migrations, or give the "
+           "VM more time: " +
+           commands.query("protection " + shell_word(move.vmi));
+}
+
 }  // namespace
 
 std::string_view to_string(MoveCause cause) noexcept {
@@ -104,6 +119,9 @@ std::string next_step_for(MoveCause cause, const MoveInputs& move,
     std::string step{text_of_cause(cause).step};
     if (cause == MoveCause::timeout) {
         return timeout_step(move, commands);
+    }
+    if (cause == MoveCause::cancelled_by_scout) {
+        return own_cancellation_step(move, commands);
     }
     if (cause == MoveCause::volume && move.failure.find("Unsafe migration") != std::string::npos) {
         return "libvirt does not regard the disk as safely shared; use a Block volume, or a shared "

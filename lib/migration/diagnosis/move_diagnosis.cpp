@@ -272,7 +272,42 @@ MaybeDiagnosis lost_connection(const MoveInputs& move) {
     return by_failure(move, MoveCause::network, "the connection between source and target failed");
 }
 
+std::string_view last_wait(const MoveInputs& move) {
+    switch (move.stage) {
+        case MoveStage::created:
+            return "KubeVirt had not created its target pod";
+        case MoveStage::pod_created:
+        case MoveStage::pod_scheduled:
+            return "its target pod was not ready";
+        case MoveStage::pod_ready:
+            return "virt-controller had not handed it over to virt-handler";
+        case MoveStage::handed_over:
+            return "virt-handler had not started the transfer";
+        case MoveStage::transferring:
+            break;
+    }
+    return "the transfer had not finished";
+}
+
+/// The cause is what the migration was waiting for.
+MoveDiagnosis own_cancellation(const MoveInputs& move) {
+    auto found = by_rules(move, start_obstacles);
+    found = found ? found : by_rules(move, retried_steps);
+    if (!found) {
+        return diagnosis_of(
+            MoveCause::cancelled_by_scout,
+            "virt-scout cancelled the migration because " + std::string{last_wait(move)},
+            move.given_up);
+    }
+    found->summary += ", so virt-scout cancelled the migration";
+    found->evidence.push_back(move.given_up);
+    return *std::move(found);
+}
+
 MaybeDiagnosis failure_cause(const MoveInputs& move) {
+    if (is_own_cancellation(move)) {
+        return own_cancellation(move);
+    }
     using Step = MaybeDiagnosis (*)(const MoveInputs&);
     const Step interruption = [](const MoveInputs& each) { return by_rules(each, interruptions); };
     for (const Step step : {&stated_failure, &cancellation, interruption, &start_obstacle,
@@ -297,10 +332,14 @@ void add_other_evidence(const MoveInputs& move, std::vector<std::string>& eviden
             evidence.push_back(std::move(text));
         }
     };
-    if (!move.failure.empty()) {
+    const bool cancelled_by_us = is_own_cancellation(move);
+    if (!move.failure.empty() && !cancelled_by_us) {
         add("failureReason: " + move.failure);
     }
     for (const auto& clue : move.clues) {
+        if (cancelled_by_us && (clue.reason == "FailedMigration" || clue.reason == "Error")) {
+            continue;  // effects of the cancellation
+        }
         if (mentions(clue.reason, {"Failed", "Error", "Unschedulable", "NoSuitable", "Rejected"})) {
             add(clue_text(clue));
         }
@@ -314,6 +353,25 @@ std::string MoveDiagnosis::text() const {
         return {};
     }
     return summary + (evidence.empty() ? "" : " (" + evidence.front() + ")");
+}
+
+/// virt-scout also gives up after a migration has failed by itself, so that alone proves nothing.
+bool is_own_cancellation(const MoveInputs& move) {
+    if (!move.failed || move.given_up.empty() || stated_failure(move)) {
+        return false;
+    }
+    if (cancellation(move)) {
+        return true;
+    }
+    if (by_rules(move, interruptions)) {
+        return false;
+    }
+    // Between the hand-over and the start, only the deletion of the target pod ends a migration.
+    if (lost_target(move)) {
+        return move.target_deleted;
+    }
+    return move.abort_requested ||
+           find_clue(move, ClueAbout::migration, "SuccessfulAbortMigration") != nullptr;
 }
 
 MoveDiagnosis diagnose_move(const MoveInputs& move, const PrintedCommands& commands) {

@@ -31,6 +31,8 @@ enum class MoveCause : std::uint8_t {
     vm_stopped,
     another_migration,
     waiting,  ///< for KubeVirt's queue, its back-off, a backup or an earlier launcher
+    /// virt-scout cancelled it, and the evidence shows no obstacle that has a cause of its own.
+    cancelled_by_scout,
 };
 [[nodiscard]] std::string_view to_string(MoveCause cause) noexcept;  // "no-node-fits", …
 /// Returns `unknown` for a name that this version does not have.
@@ -74,12 +76,18 @@ struct MoveInputs {
     std::string failure;           ///< KubeVirt's failureReason
     bool deleted = false;          ///< before it ended, which is how a user cancels it
     bool abort_requested = false;  ///< KubeVirt also sets this when the target pod goes down
+    bool target_deleted = false;   ///< the target pod was deleted before the migration ended
+    /// Evidence that virt-scout gave the migration up; empty if it did not.
+    std::string given_up;
     std::optional<std::chrono::seconds> ran;    ///< duration of a transfer that has ended
     std::optional<MigrationSettings> settings;  ///< that it ran with
     std::vector<MoveClue> clues;                ///< statuses, then Events with the latest first
 };
 
 [[nodiscard]] MoveDiagnosis diagnose_move(const MoveInputs& move, const PrintedCommands& commands);
+
+/// Whether virt-scout ended this failed migration. KubeVirt's failureReason is then only an effect.
+[[nodiscard]] bool is_own_cancellation(const MoveInputs& move);
 
 /// The next step for a cause.
 [[nodiscard]] std::string next_step_for(MoveCause cause, const MoveInputs& move,

@@ -166,6 +166,52 @@ TEST_F(MigrationCausesTest, OneOfALauncherThatWasDeletedIsADrainAlsoIfAnAgentNam
     EXPECT_EQ(noted(evacuation).at("virt-scout.io/migration-cause"), "drain");
 }
 
+/// KubeVirt lists finished pods in activePods, and names the source only after the first look.
+TEST_F(MigrationCausesTest, TheCauseComesFromThePodThatStopsNow) {
+    put_vmi("web", "n1",
+            {{"activePods",
+              {{"uid of virt-launcher-web-0", "n1"},
+               {"uid of virt-launcher-web-a", "n1"},
+               {"uid of virt-launcher-web-z", "n1"}}}});
+    const json::object evicted{{"type", "DisruptionTarget"},
+                               {"status", "True"},
+                               {"reason", "TerminationByKubelet"},
+                               {"message", "The node was low on resource: memory."},
+                               {"lastTransitionTime", rfc3339(clock.wall() - 300s)}};
+    api.put("pods", launcher("virt-launcher-web-0",
+                             {{"phase", "Failed"}, {"conditions", json::array{evicted}}}));
+    api.put("pods", launcher("virt-launcher-web-z", {{"phase", "Succeeded"}}));
+    end_source("PreemptionByScheduler", now());
+    start_causes();
+    open(1, "n1");
+    name(1, "moving");
+    evacuate();
+
+    EXPECT_EQ(cause_of(evacuation), "preemption");
+}
+
+TEST_F(MigrationCausesTest, OurOwnCancellationIsNotBlamedOnTheTargetPod) {
+    const json::object failed{{"phase", "Failed"},
+                              {"migrationState",
+                               {{"targetNode", "n2"},
+                                {"abortRequested", true},
+                                {"failureReason", "Target pod is down"}}}};
+    const auto kept_cause = [this, &failed](const char* migration) {
+        put_full_move(migration, {}, {}, failed);
+        const auto uid = std::string{"move "} + migration;
+        EXPECT_TRUE(run_until([this, &uid] { return history.move(uid) != nullptr; }));
+        const auto* kept = history.move(uid);
+        return kept != nullptr && kept->diagnosis ? kept->diagnosis->cause
+                                                  : migration::MoveCause::unknown;
+    };
+    start_causes();
+    open(1, "n1");
+    name(1, "moving");
+    EXPECT_EQ(kept_cause("first"), migration::MoveCause::target_pod_died);
+    name(1, "given-up");
+    EXPECT_EQ(kept_cause("second"), migration::MoveCause::cancelled_by_scout);
+}
+
 TEST_F(MigrationCausesTest, OneOfALauncherThatATaintDeletedIsThatAndNoDrain) {
     run_source();
     end_source("DeletionByTaintManager", now());
