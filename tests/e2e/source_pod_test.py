@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The webhook that keeps a migration's source pod, on a real API server. The tests act as KubeVirt and the kubelet.
+"""The webhook that keeps a migration's source pod, on a real API server.
 
 usage: source_pod_test.py BIN LAUNCHERS BED [unittest options]
 """
@@ -11,7 +11,8 @@ from datetime import UTC, datetime, timedelta
 from typing import ClassVar
 
 from cluster import ROOT, ClusterTest, Service, vmis
-from stories import run_stories
+from prestop_test import PreStopStory
+from stories import TAKES, run_stories
 
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/virt-scout-policies"
 NAME = "source.virt-scout.io"
@@ -19,6 +20,8 @@ PODS = "/api/v1/namespaces/shop/pods"
 
 
 class SourcePodTest(ClusterTest):
+    """The tests act as KubeVirt and the kubelet."""
+
     nodes = ("n1", "n2")
     agents = ()
     replicas = ("first", "second")
@@ -149,6 +152,43 @@ class SourcePodTest(ClusterTest):
         self.held_vm("removed")
         self.kubectl("delete", "-k", ROOT / self.manifests, "--ignore-not-found", "--wait=false")
         self.expect_release("removed")
+
+
+class LateTargetTest(PreStopStory):
+    """KubeVirt's stand-in, with a target that reports the new node after the source launcher has ended."""
+
+    def point_webhook_at(self, path):
+        config = self.api.get(WEBHOOKS)
+        SourcePodTest.webhook_in(config)["clientConfig"] = {
+            "url": f"https://127.0.0.1:{self.port}{path}", "caBundle": config["webhooks"][0]["clientConfig"]["caBundle"]}
+        self.assertEqual(self.api.call("PUT", WEBHOOKS, config)[0], 200)
+
+    def switch_while_virt_api_is_paused(self):
+        self.vm(**{TAKES: "3"})
+        source = self.pods()[0]["metadata"]["name"]
+        self.delete_pod()
+        self.event("vm", "move-started")
+        self.standin.tell("pause-api")
+        self.addCleanup(self.standin.tell, "resume-api")
+        self.event("vm", "launcher-ended")
+        self.until(lambda: self.told("vm", "pod-delete-failed")
+                   or source not in [pod["metadata"]["name"] for pod in self.pods()])
+        self.standin.tell("resume-api")
+        return source
+
+    def test_1_the_vm_is_lost_without_the_webhook(self):
+        self.point_webhook_at("/absent")
+        self.switch_while_virt_api_is_paused()
+        self.event("vm", "vmi-lost-pod")
+
+    def test_2_the_vm_survives_with_it(self):
+        self.point_webhook_at("/source")
+        source = self.switch_while_virt_api_is_paused()
+        self.expect_moved()
+        self.until(lambda: self.api.get(f"/api/v1/namespaces/{self.space}/pods/{source}") is None)
+        self.assertIn(NAME, self.event("vm", "pod-delete-failed")["text"])
+        self.assertEqual((self.read()["status"]["phase"], self.read()["status"]["nodeName"]), ("Running", "n2"))
+        self.assertEqual(self.told("vm", "vmi-lost-pod"), [])
 
 
 if __name__ == "__main__":

@@ -248,6 +248,7 @@ func (h *handler) leave(vmi object, launcher *running) {
 		_ = target.one.setStatus("Running", "Unknown")
 	}
 	g := &launcher.one.guest
+	launcher.departed.Store(true)
 	g.left(launcher.one)
 	h.journal.tell(happening{Event: "guest-arrived", VMI: keyOf(vmi), Node: textOf(vmi, "status", "migrationState", "targetNode")})
 	g.exitAfter(launcher.one, max(h.times.sourceExit, 100*time.Millisecond))

@@ -43,6 +43,7 @@ type running struct {
 	stopping  sync.Once
 	shareLost atomic.Bool // a virtiofs container has ended
 	arrived   atomic.Bool // its guest came by migration
+	departed  atomic.Bool // its guest left by migration
 	deleteAt  time.Time   // the next attempt to delete the pod, after a failed one
 }
 
@@ -282,8 +283,21 @@ func (k *kubelets) tellEnd(ctx context.Context, pod object, mine *running) error
 		set(pod, phase, "status", "phase")
 		setCondition(pod, "Ready", "False", "PodCompleted", "")
 		remove(pod, "status", "containerStatuses")
+		if mine.departed.Load() {
+			set(pod, completedContainers(pod), "status", "containerStatuses")
+		}
 		return true
 	})
+}
+
+func completedContainers(pod object) []any {
+	statuses := runningContainers(pod)
+	for _, each := range statuses {
+		status := each.(object)
+		status["ready"] = false
+		status["state"] = object{"terminated": object{"exitCode": int64(0), "reason": "Completed", "finishedAt": now()}}
+	}
+	return statuses
 }
 
 func (k *kubelets) domainOf(vmi object) (string, error) {
