@@ -59,6 +59,7 @@ class Handler(BaseHTTPRequestHandler):
             end = start + min(int(query["limit"]), self.server.page_size)
             metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
             answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
+            answer |= {"apiVersion": items[0]["apiVersion"], "kind": f"{items[0]['kind']}List"} if items else {}
         body = json.dumps(answer).encode()
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))

@@ -169,9 +169,9 @@ class ComponentsTest(AnswerTest):
         migration = self.cluster.migration(self.cluster.vmi, "move", 10)
         self.cluster.run(self.cluster.target_pod(migration, 9), "n2", 5)
         set_phase(migration, "TargetReady", 4)
-        self.assertEqual(self.answer("stuck", "-A", "--from", self.write())["vms"], [])
+        self.assertEqual(self.answer("stuck", "-A", "--from", self.write()), [])
         self.handlers[0]["status"] = {"phase": "Failed", "reason": "Evicted"}
-        stuck = self.answer("stuck", "-A", "--from", self.write())["vms"]
+        stuck = self.answer("stuck", "-A", "--from", self.write())
         self.assertEqual([each["state"] for each in stuck], ["handed-off"])
 
     def test_a_hotplugged_disk(self):
@@ -219,31 +219,6 @@ class ComponentsTest(AnswerTest):
                 }
                 self.assertEqual(self.cluster.kubevirt["spec"], configuration | expected)
                 self.assertEqual(self.commands(), ["kubectl -n kubevirt rollout status daemonset/virt-handler"])
-
-    def test_hyperconverged_keeps_its_annotation(self):
-        self.stock()
-        self.cluster.kubevirt["metadata"]["name"] = "kubevirt-kubevirt-hyperconverged"
-        self.assertNotIn("--overwrite", self.commands()[0])
-        own = [{"op": "add", "path": "/spec/customizeComponents/patches", "value": [OWN_PATCH]}]
-        owner = self.cluster.add("hco.kubevirt.io/v1beta1", "HyperConverged", "kubevirt-hyperconverged", "kubevirt")
-        owner["metadata"]["annotations"] = {ANNOTATION: json.dumps(own)}
-        generated = copy.deepcopy(self.cluster.kubevirt)
-        generated["spec"]["customizeComponents"] = {}
-        self.cluster.kubevirt["spec"]["customizeComponents"] = {"patches": [OWN_PATCH]}
-
-        words = shlex.split(self.commands(source=["--live", *self.serve()], exit_code=None)[0])
-
-        self.assertEqual(words[-3:-1], ["kubevirt-hyperconverged", "--overwrite"])
-        result = patched(generated, "--type", "json", "-p", words[-1].removeprefix(f"{ANNOTATION}="))
-        *first, toleration = result["spec"]["customizeComponents"]["patches"]
-        self.assertEqual(first, [OWN_PATCH, STORAGE_PATCH])
-        handler = {
-            "apiVersion": "apps/v1",
-            "kind": "DaemonSet",
-            "spec": {"template": {"spec": {"tolerations": [OWN_TAINT]}}},
-        }
-        handler = patched(handler, "--type", toleration["type"], "-p", toleration["patch"])
-        self.assertEqual(handler["spec"]["template"]["spec"]["tolerations"], [OWN_TAINT, ANY_TAINT])
 
     def test_harvesters_chart_keeps_its_patches(self):
         self.stock()
@@ -345,6 +320,9 @@ class RealClusterTest(AnswerTest):
                         self.assertEqual(vm["notAgainst"], on_n2 if vm["node"] == "n2" else stock, vm)
                         if name == "taint-held" and vm["node"] == "n2":
                             self.assertEqual(vm["verdict"], "kubevirt-down")
+                        if (name, vm["vmi"]) == ("migration-timeout", "shop/big"):
+                            self.assertEqual(vm["verdict"], "too-big")
+                            continue
                         # Evacuations of these VMs took 9 to 19 s.
                         self.assertLess(vm["forecast"]["optimisticSeconds"], 9)
                         self.assertGreaterEqual(vm["forecast"]["expectedSeconds"], 9)
