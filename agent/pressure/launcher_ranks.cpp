@@ -67,6 +67,7 @@ PressedLauncher LauncherRanks::pressed(const LauncherPod& pod, PressureSignal si
     const auto* usage = find(usages, pod.pod_uid);
     if (usage != nullptr) {
         out.usage = memory ? std::optional{usage->working_set} : usage->tasks;
+        out.processes = memory ? std::nullopt : usage->processes;
     }
     if (!memory) {
         out.request = 0;
@@ -85,7 +86,9 @@ migration::EvictionCandidate LauncherRanks::candidate(const PressedLauncher& lau
         const auto* standing = find(standings, launcher.pod_uid);
         request = standing == nullptr ? 0 : standing->storage_request;
     }
-    return {.priority = launcher.priority.value_or(0), .usage = launcher.usage, .request = request};
+    return {.priority = launcher.priority.value_or(0),
+            .usage = launcher.processes ? launcher.processes : launcher.usage,
+            .request = request};
 }
 
 std::vector<PressedLauncher> LauncherRanks::ranked(PressureSignal of) const {
@@ -94,10 +97,19 @@ std::vector<PressedLauncher> LauncherRanks::ranked(PressureSignal of) const {
         return {};
     }
     std::vector<PressedLauncher> all;
-    std::vector<migration::EvictionCandidate> candidates;
+    all.reserve(pods.size());
     for (const auto& pod : pods) {
         all.push_back(pressed(pod, signal));
-        candidates.push_back(candidate(all.back(), signal));
+    }
+    // Threads cannot be compared with processes, so one missing count decides for all pods.
+    const bool by_usage =
+        std::ranges::any_of(all, [](const auto& one) { return one.usage && !one.processes; });
+    std::vector<migration::EvictionCandidate> candidates;
+    for (auto& one : all) {
+        if (by_usage) {
+            one.processes.reset();
+        }
+        candidates.push_back(candidate(one, signal));
     }
     std::vector<PressedLauncher> ranked;
     for (const auto index : migration::eviction_order(candidates, signal)) {

@@ -182,7 +182,7 @@ PressureWatch::Order PressureWatch::next_order(SteadyTime now) {
     if (order.with_kubelet) {
         kubelet_due_ = now + kubelet_look;
     }
-    order.with_pods_memory = limits_pods();
+    order.with_pods_memory = has_looked_at_kubelet();
     const bool close = next_look() < migration::PressurePolicy{}.quiet_look;
     order.with_pods = now >= pods_due_ || (close && now >= pods_due_ - quiet_pods + close_pods);
     if (order.with_pods) {
@@ -235,6 +235,9 @@ bool PressureWatch::is_filesystem_near() const {
 }
 
 void PressureWatch::take(Reading reading, SteadyTime now) {
+    if (!limits_pods()) {
+        reading.node.faults.erase("pods");  // no threshold depends on it
+    }
     if (reading.kubelet) {
         settings_.take(*reading.kubelet);
         use_settings();
@@ -306,7 +309,7 @@ std::string PressureWatch::memory_warning() const {
         return {};
     }
     return "the kubelet has no memory threshold, so the kernel kills VMs without warning when "
-           "memory runs out: set evictionSoft and evictionHard for memory.available";
+           "memory runs out: scoutctl doctor prints thresholds that fit this node";
 }
 
 void PressureWatch::count_huge_pages(pressure::NodeSample& node) const {

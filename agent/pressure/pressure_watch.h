@@ -152,6 +152,7 @@ private:
     };
     [[nodiscard]] ShortGuests short_guests() const;
     [[nodiscard]] std::optional<std::chrono::seconds> given_at_shutdown() const;
+    [[nodiscard]] std::optional<migration::ShutdownDelay> shutdown_delay() const;
     [[nodiscard]] migration::KubeletGraces graces() const;
     [[nodiscard]] std::string first_evicted(migration::PressureSignal signal) const;
 

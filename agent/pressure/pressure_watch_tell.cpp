@@ -32,6 +32,18 @@ bool has_soft_threshold(const migration::KubeletEviction& kubelet) {
                        [](const auto& threshold) { return threshold.soft_grace.has_value(); });
 }
 
+migration::NodeRoom usage_without_threshold(const migration::NodeRoom& room,
+                                            const std::vector<migration::PressureLine>& lines) {
+    migration::NodeRoom usage;
+    for (const auto signal : migration::memory_and_disk_signals) {
+        if (room.contains(signal) &&
+            std::ranges::count(lines, signal, &migration::PressureLine::signal) == 0) {
+            usage[signal] = room.at(signal);
+        }
+    }
+    return usage;
+}
+
 }  // namespace
 
 migration::PressureReport PressureWatch::report(SteadyTime now) const {
@@ -51,6 +63,8 @@ migration::PressureReport PressureWatch::report(SteadyTime now) const {
     if (settings_.is_known()) {
         report.graces = graces();
         report.graces->hard_alone = migration::hard_alone(report.lines);
+        report.without_threshold = usage_without_threshold(pressure_.room(), report.lines);
+        report.shutdown_delay = shutdown_delay();
     }
     const auto [count, longest] = short_guests();
     report.short_guests = count;
@@ -120,6 +134,11 @@ std::optional<seconds> PressureWatch::given_at_shutdown() const {
                           parts_.login ? parts_.login() : std::optional<migration::LoginManager>{});
 }
 
+std::optional<migration::ShutdownDelay> PressureWatch::shutdown_delay() const {
+    return parts_.login ? migration::shutdown_delay(kubelet_.shutdown, parts_.login())
+                        : std::nullopt;
+}
+
 PressureWatch::ShortGuests PressureWatch::short_guests() const {
     ShortGuests found;
     if (!settings_.is_known()) {
@@ -150,10 +169,12 @@ void PressureWatch::tell_shutdown(SteadyTime now) {
     }
     short_guests_ = short_guests;
     shutdown_due_ = now + shutdown_tell;
+    const auto logind = logind_warning(shutdown_delay());
     spdlog::warn(
         "guests request more time than they get at node shutdown: {} guests={} longest={}s "
         "given={}",
-        how_to_give_more(kubelet_.shutdown), short_guests, longest.count(),
+        logind.empty() ? how_to_give_more(kubelet_.shutdown) : std::string_view{logind},
+        short_guests, longest.count(),
         given ? std::to_string(given->count()) + "s" : "none (the kubelet does not wait)");
 }
 

@@ -38,24 +38,8 @@ std::optional<seconds> ShutdownWatch::grace() const {
 
 /// What keeps pods from being given what the kubelet's configuration says.
 std::string ShutdownWatch::doubt() const {
-    const auto& state = manager_.state();
     const auto kubelet = parts_.kubelet();
-    const auto wanted = kubelet ? migration::delay_of(*kubelet) : std::chrono::milliseconds{0};
-    if (!state || state->shutting_down || wanted <= std::chrono::milliseconds{0}) {
-        return {};
-    }
-    const auto text = std::to_string(std::chrono::floor<seconds>(wanted).count()) + " s";
-    if (!state->kubelet_delays) {
-        return "the kubelet is set to delay a shutdown by " + text +
-               ", but holds no logind delay lock, so pods get no time; restart the kubelet and "
-               "search its log for \"Inhibit\"";
-    }
-    if (state->longest_delay < wanted) {
-        return "the kubelet is set to delay a shutdown by " + text + ", but logind waits " +
-               std::to_string(std::chrono::floor<seconds>(state->longest_delay).count()) +
-               " s at most: raise InhibitDelayMaxSec in logind.conf";
-    }
-    return {};
+    return kubelet ? logind_warning(shutdown_delay(*kubelet, manager_.state())) : std::string{};
 }
 
 std::string ShutdownWatch::left_text(std::optional<seconds> left) const {

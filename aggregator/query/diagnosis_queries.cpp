@@ -85,16 +85,44 @@ std::optional<std::string> null_if_empty(const std::string& text) {
     return text.empty() ? std::nullopt : std::optional{text};
 }
 
+std::vector<fleet::SignalStatus> measured_signals(const migration::PressureReport& report) {
+    std::vector<fleet::SignalStatus> measured;
+    for (const auto signal : migration::memory_and_disk_signals) {
+        fleet::SignalStatus status{.signal = std::string{to_string(signal)}};
+        auto room = report.without_threshold.contains(signal) ? report.without_threshold.at(signal)
+                                                              : migration::SignalRoom{};
+        for (const auto& line : report.lines) {
+            if (line.signal == signal && line.room) {
+                room = *line.room;
+                status.minimum_reclaim = line.minimum_reclaim;
+                status.hard_threshold = line.soft_grace ? status.hard_threshold : line.at;
+            }
+        }
+        if (room.capacity > 0) {
+            status.available = room.available;
+            status.capacity = room.capacity;
+            measured.push_back(std::move(status));
+        }
+    }
+    return measured;
+}
+
 fleet::KubeletStatus kubelet_status(const migration::KubeletGraces& graces,
-                                    const std::vector<migration::PressureLine>& thresholds) {
-    fleet::KubeletStatus out{.handler_stops_with_vms = graces.handler_stops};
+                                    const migration::PressureReport& report) {
+    fleet::KubeletStatus out{.handler_stops_with_vms = graces.handler_stops,
+                             .signals = measured_signals(report)};
+    if (const auto& delay = report.shutdown_delay) {
+        out.shutdown_delay = {.kubelet_seconds = delay->kubelet.count(),
+                              .logind_seconds = delay->logind.count(),
+                              .has_lock = delay->has_lock};
+    }
     if (graces.soft) {
         out.eviction_max_pod_grace_seconds = graces.soft->count();
     }
     if (graces.shutdown) {
         out.shutdown_grace_seconds = graces.shutdown->count();
     }
-    for (const auto& threshold : thresholds) {
+    for (const auto& threshold : report.lines) {
         auto& signals = threshold.soft_grace ? out.soft_thresholds : out.hard_thresholds;
         signals.emplace_back(to_string(threshold.signal));
     }
@@ -117,7 +145,7 @@ fleet::AgentStatus agent_status(const Node& node, SteadyTime now) {
         out.kubelet_error = null_if_empty(report->trouble);
         // Without the kubelet's configuration, the reported thresholds are only assumed defaults.
         if (const auto& graces = report->graces) {
-            out.kubelet = kubelet_status(*graces, report->lines);
+            out.kubelet = kubelet_status(*graces, *report);
         }
     }
     return out;

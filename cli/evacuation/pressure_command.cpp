@@ -81,6 +81,7 @@ json::object json_order(const EvictionLine& order) {
         object["vmi"] = json_text_or_null(one.vmi);
         object["podUid"] = json_text(one.pod_uid);
         object["usage"] = json_or_null(one.usage);
+        object["processes"] = json_or_null(one.processes);
         object["request"] = json_or_null(one.request);
         object["priority"] = json_or_null(one.priority);
         object["vmGraceSeconds"] = json_seconds(one.vm_grace);
@@ -90,9 +91,7 @@ json::object json_order(const EvictionLine& order) {
     object["signal"] = json_text(to_string(order.signal));
     object["first"] = std::move(launchers);
     object["others"] = order.others;
-    object["caveat"] = is_of_filesystem(order.signal)
-                           ? json_text(migration::filesystem_order_caveat)
-                           : json::value(nullptr);
+    object["caveat"] = json_text_or_null(std::string{order_caveat(order)});
     return object;
 }
 
@@ -103,6 +102,7 @@ json::object json_kubelet(const PressureReport& report) {
     object["shutdownGraceSeconds"] = json_seconds(graces.shutdown);
     object["movesAtShutdown"] =
         graces.shutdown ? json::value(!graces.handler_stops) : json::value(nullptr);
+    object["logindWarning"] = json_text_or_null(logind_warning(report.shutdown_delay));
     object["shortVms"] = report.short_guests;
     object["longestWantedSeconds"] = report.longest_wanted.count();
     return object;

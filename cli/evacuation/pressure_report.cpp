@@ -188,9 +188,10 @@ std::string kubelet_line(const PressureReport& report, bool wide) {
     const auto time = [](const std::optional<seconds>& grace, const char* none) {
         return grace ? fmt::format("{} s", grace->count()) : none;
     };
-    auto line = fmt::format("the kubelet gives pods {} at an eviction and {} at a node shutdown",
-                            time(graces.soft, "no time (it has no soft threshold)"),
-                            time(graces.shutdown, "no time"));
+    auto line = fmt::format(
+        "{} {} at an eviction and {} at a node shutdown",
+        logind_warning(report.shutdown_delay).empty() ? "the kubelet gives pods" : "pods get",
+        time(graces.soft, "no time (it has no soft threshold)"), time(graces.shutdown, "no time"));
     if (graces.shutdown && graces.handler_stops) {
         line += "; no VM can migrate during a shutdown, because virt-handler stops too";
     }
@@ -211,7 +212,8 @@ bool is_guessed(const PressureReport& report) {
 
 std::vector<std::string> agent_remarks(const fleet::ToldPressure& told, bool wide) {
     const auto& report = *told.report;
-    std::vector<std::string> remarks{kubelet_line(report, wide), report.trouble};
+    std::vector<std::string> remarks{kubelet_line(report, wide),
+                                     logind_warning(report.shutdown_delay), report.trouble};
     std::vector<std::string> unread;
     for (const auto& line : report.lines) {
         if (!line.room) {
@@ -219,6 +221,13 @@ std::vector<std::string> agent_remarks(const fleet::ToldPressure& told, bool wid
         }
         if (!wide && is_approached(line)) {
             remarks.push_back(forecast_remark(report, line));
+        }
+        if (line.signal == PressureSignal::pid_available && (wide || is_approached(line))) {
+            const auto order = std::ranges::find(report.order, line.signal, &EvictionLine::signal);
+            const std::string caveat{order == report.order.end() ? "" : order_caveat(*order)};
+            if (std::ranges::count(remarks, caveat) == 0) {
+                remarks.push_back(caveat);
+            }
         }
     }
     if (!unread.empty()) {

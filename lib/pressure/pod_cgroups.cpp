@@ -2,6 +2,7 @@
 #include "pressure/pod_cgroups.h"
 
 #include <algorithm>
+#include <system_error>
 #include <utility>
 
 #include "pressure/pod_uid.h"
@@ -42,6 +43,48 @@ template <class Parse>
 auto read_if_there(const std::filesystem::path& file, Parse parse) {
     const auto value = read_kernel_file(file, parse);
     return value ? std::optional{*value} : std::nullopt;
+}
+
+/// The lines of a cgroup's `cgroup.procs`; 0 if the cgroup does not exist.
+std::optional<std::uint64_t> listed_processes(const std::filesystem::path& cgroup) {
+    constexpr std::size_t max_size = std::size_t{1} << 20U;
+    const auto text = read_file(cgroup / "cgroup.procs", max_size);
+    if (!text) {
+        return text.error().code == Errc::not_found ? std::optional<std::uint64_t>{0}
+                                                    : std::nullopt;
+    }
+    return static_cast<std::uint64_t>(std::ranges::count(*text, '\n'));
+}
+
+/// The kubelet's ProcessCount of a pod. cgroup v2 lists a process of another PID namespace as 0.
+/// cgroup v1 omits it, so an agent in a container finds no process there and cannot count.
+std::optional<std::uint64_t> count_processes(const std::filesystem::path& pod) {
+    namespace fs = std::filesystem;
+    std::uint64_t count = 0;
+    bool cri_o = false;
+    std::error_code error;
+    for (fs::directory_iterator entry{pod, error}; !error && entry != fs::directory_iterator{};
+         entry.increment(error)) {
+        const auto name = entry->path().filename().string();
+        std::error_code gone;
+        if (!entry->is_directory(gone) || name.starts_with("crio-conmon-")) {
+            continue;
+        }
+        cri_o = cri_o || name.starts_with("crio-");
+        // crun puts a container's processes into the child cgroup "container".
+        for (const auto& cgroup : {entry->path(), entry->path() / "container"}) {
+            const auto listed = listed_processes(cgroup);
+            if (!listed) {
+                return std::nullopt;
+            }
+            count += *listed;
+        }
+    }
+    if (error || count == 0) {
+        return std::nullopt;
+    }
+    // Except with CRI-O, the kubelet does not count the sandbox's pause process.
+    return cri_o ? count : count - 1;
 }
 
 }  // namespace
@@ -132,7 +175,8 @@ Result<PodUsage> PodCgroups::read_v2(const std::filesystem::path& place, QosClas
                     .swap = read_if_there(folder / "memory.swap.current", parse_number),
                     .tasks = read_if_there(folder / "pids.current", parse_number),
                     .memory_stall = read_if_there(folder / "memory.pressure", parse_stall),
-                    .io_stall = read_if_there(folder / "io.pressure", parse_stall)};
+                    .io_stall = read_if_there(folder / "io.pressure", parse_stall),
+                    .processes = count_processes(folder)};
 }
 
 Result<PodUsage> PodCgroups::read_v1(const std::filesystem::path& place, QosClass qos) const {
@@ -160,7 +204,8 @@ Result<PodUsage> PodCgroups::read_v1(const std::filesystem::path& place, QosClas
             with_swap ? std::optional{*with_swap - std::min(*with_swap, *memory)} : std::nullopt,
         .tasks = read_if_there(cgroups_ / "pids" / place / "pids.current", parse_number),
         .memory_stall = {},
-        .io_stall = {}};
+        .io_stall = {},
+        .processes = count_processes(folder)};
 }
 
 }  // namespace scout::pressure

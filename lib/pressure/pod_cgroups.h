@@ -31,6 +31,8 @@ struct PodUsage {
     std::optional<std::uint64_t> tasks;  ///< none: not counted
     std::optional<Stall> memory_stall;   ///< v2 alone
     std::optional<Stall> io_stall;
+    /// The containers' processes, without their threads. None: they cannot be counted.
+    std::optional<std::uint64_t> processes = {};
 
     /// What the pod requests of memory, where its class tells: a guaranteed one its limit, one of
     /// best effort nothing. That of a burstable one only the API server knows.

@@ -79,6 +79,29 @@ TEST_F(PodCgroupsTest, WhatTheKernelTellsBesides) {
     EXPECT_EQ(usage.memory_stall, (Stall{.some = 0.01, .full = 0.005}));
 }
 
+/// On cgroup v2, a process of another PID namespace is listed as 0.
+TEST_F(PodCgroupsTest, CountsTheProcessesOfContainerdWithoutTheSandbox) {
+    make(CgroupDriver::systemd, QosClass::burstable);
+    const auto place = pod_cgroup("", CgroupDriver::systemd, QosClass::burstable, uid);
+    folder.write(place / "cri-containerd-1.scope/cgroup.procs", "0\n");
+    folder.write(place / "cri-containerd-2.scope/cgroup.procs", "0\n0\n0\n");
+    folder.write(place / "cri-containerd-3.scope/cgroup.procs", "0\n");
+    EXPECT_EQ(cgroups.read(uid).value().processes, 4U);
+
+    folder.write(place / "cri-containerd-3.scope/cgroup.procs", std::string(2 << 20U, '\n'));
+    EXPECT_EQ(cgroups.read(uid).value().processes, std::nullopt);
+}
+
+TEST_F(PodCgroupsTest, CountsTheProcessesOfCriOWithoutConmon) {
+    make(CgroupDriver::systemd, QosClass::burstable);
+    const auto place = pod_cgroup("", CgroupDriver::systemd, QosClass::burstable, uid);
+    folder.write(place / "crio-1/cgroup.procs", "");
+    folder.write(place / "crio-2.scope/cgroup.procs", "");
+    folder.write(place / "crio-2.scope/container/cgroup.procs", "0\n0\n0\n");
+    folder.write(place / "crio-conmon-2.scope/cgroup.procs", "0\n");
+    EXPECT_EQ(cgroups.read(uid).value().processes, 3U);
+}
+
 TEST_F(PodCgroupsTest, ARequestIsKnownWhereTheClassTellsIt) {
     EXPECT_EQ((PodUsage{.qos = QosClass::guaranteed, .limit = 6000}.memory_request()), 6000U);
     EXPECT_EQ((PodUsage{.qos = QosClass::best_effort}.memory_request()), 0U);
@@ -99,6 +122,14 @@ TEST_F(PodCgroupsTest, OnCgroupV1TheControllersAreApart) {
     EXPECT_EQ(usage->swap, 600U);
     EXPECT_EQ(usage->tasks, 3U);
     EXPECT_FALSE(usage->limit);
+
+    // cgroup v1 does not list the processes of another PID namespace.
+    folder.write("memory" / place / "sandbox/cgroup.procs", "");
+    folder.write("memory" / place / "compute/cgroup.procs", "");
+    EXPECT_EQ(cgroups.read(uid).value().processes, std::nullopt);
+    folder.write("memory" / place / "sandbox/cgroup.procs", "700\n");
+    folder.write("memory" / place / "compute/cgroup.procs", "710\n711\n");
+    EXPECT_EQ(cgroups.read(uid).value().processes, 2U);
 }
 
 TEST_F(PodCgroupsTest, APodThatIsGoneIsNotFound) {

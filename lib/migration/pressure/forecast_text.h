@@ -18,4 +18,8 @@ inline constexpr std::string_view filesystem_order_caveat =
     "the eviction order for a filesystem is an estimate: it counts emptyDir volumes, but not the "
     "containers' writable layers and logs";
 
+inline constexpr std::string_view thread_order_caveat =
+    "the eviction order for process IDs is an estimate: the agent counts threads, and the kubelet "
+    "counts processes";
+
 }  // namespace scout::migration

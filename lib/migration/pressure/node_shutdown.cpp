@@ -54,6 +54,36 @@ std::string_view how_to_give_more(const NodeShutdown& shutdown) noexcept {
                : "raise the step for priority 0 in the kubelet's shutdownGracePeriodByPodPriority";
 }
 
+std::optional<ShutdownDelay> shutdown_delay(const NodeShutdown& shutdown,
+                                            const std::optional<LoginManager>& manager) {
+    using std::chrono::seconds;
+    const auto wanted = std::chrono::floor<seconds>(delay_of(shutdown));
+    if (!manager || manager->shutting_down || wanted <= seconds{0}) {
+        return std::nullopt;
+    }
+    return ShutdownDelay{.kubelet = wanted,
+                         .logind = std::chrono::floor<seconds>(manager->longest_delay),
+                         .has_lock = manager->kubelet_delays};
+}
+
+std::string logind_warning(const std::optional<ShutdownDelay>& delay) {
+    if (!delay || (delay->has_lock && delay->logind >= delay->kubelet)) {
+        return {};
+    }
+    const auto start = "the kubelet is set to delay a shutdown by " +
+                       std::to_string(delay->kubelet.count()) + " s";
+    if (delay->logind >= delay->kubelet) {
+        return start +
+               ", but holds no logind delay lock, so pods get no time; search the kubelet's log "
+               "for \"shutdown manager\"";
+    }
+    // A kubelet that cannot raise the limit at its start takes no lock, and does not try again.
+    return start + ", but logind waits " + std::to_string(delay->logind.count()) +
+           " s at most: raise InhibitDelayMaxSec in the drop-in that sets it last (see "
+           "systemd-analyze cat-config systemd/logind.conf)" +
+           (delay->has_lock ? "" : ", and restart the kubelet, which holds no logind delay lock");
+}
+
 bool handler_stops_with_vms(const NodeShutdown& shutdown) {
     static_assert(handler_priority < critical_priority);
     return shutdown.by_priority.empty() ||

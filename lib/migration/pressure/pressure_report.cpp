@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "migration/pressure/forecast_text.h"
+
 namespace scout::migration {
 namespace {
 
@@ -47,17 +49,23 @@ bool is_step(const std::optional<SignalRoom>& before, const std::optional<Signal
 }
 
 bool has_step(const PressureReport& told, const PressureReport& now) {
-    return told.lines.size() != now.lines.size() ||
+    const auto is_same_usage = [](const auto& a, const auto& b) {
+        return a.first == b.first && !is_step(a.second, b.second);
+    };
+    return !std::ranges::equal(told.without_threshold, now.without_threshold, is_same_usage) ||
+           told.lines.size() != now.lines.size() ||
            !std::equal(now.lines.begin(), now.lines.end(), told.lines.begin(),
                        [](const PressureLine& a, const PressureLine& b) {
                            return is_same_threshold(a, b) && a.at == b.at &&
+                                  a.minimum_reclaim == b.minimum_reclaim &&
                                   !is_step(b.room, a.room);
                        });
 }
 
 bool has_other_settings(const PressureReport& told, const PressureReport& now) {
     return told.graces != now.graces || told.trouble != now.trouble ||
-           told.short_guests != now.short_guests || told.longest_wanted != now.longest_wanted;
+           told.shutdown_delay != now.shutdown_delay || told.short_guests != now.short_guests ||
+           told.longest_wanted != now.longest_wanted;
 }
 
 bool has_other_order(const PressureReport& told, const PressureReport& now) {
@@ -86,7 +94,21 @@ PressureLine line_of(const ThresholdOutlook& outlook, SteadyTime now) {
     if (outlook.passed_since) {
         line.passed_for = std::chrono::floor<milliseconds>(now - *outlook.passed_since);
     }
+    if (const auto& reclaim = outlook.threshold.minimum_reclaim; reclaim && outlook.room) {
+        line.minimum_reclaim = reclaim->of(outlook.room->capacity);
+    }
     return line;
+}
+
+std::string_view order_caveat(const EvictionLine& order) {
+    if (is_of_filesystem(order.signal)) {
+        return filesystem_order_caveat;
+    }
+    const bool by_threads = order.signal == PressureSignal::pid_available &&
+                            std::ranges::any_of(order.first, [](const auto& one) {
+                                return one.usage && !one.processes;
+                            });
+    return by_threads ? thread_order_caveat : std::string_view{};
 }
 
 std::vector<PressureSignal> hard_alone(const std::vector<PressureLine>& lines) {
@@ -95,9 +117,7 @@ std::vector<PressureSignal> hard_alone(const std::vector<PressureLine>& lines) {
         const bool softened = std::any_of(lines.begin(), lines.end(), [&line](const auto& other) {
             return other.signal == line.signal && other.soft_grace;
         });
-        // That one has a threshold also where there is no cgroup of all pods.
-        const bool there = line.room || line.signal != PressureSignal::allocatable_memory_available;
-        if (!softened && there) {
+        if (!softened) {
             out.push_back(line.signal);
         }
     }

@@ -65,6 +65,9 @@ void write_line(const migration::PressureLine& line, v1::NodePressure::Threshold
         out.set_evicts_in_ms(count_of(*line.evicts_in));
     }
     out.set_warned(line.warned);
+    if (line.minimum_reclaim) {
+        out.set_minimum_reclaim(*line.minimum_reclaim);
+    }
 }
 
 void write_launcher(const migration::PressedLauncher& launcher, v1::NodePressure::Launcher& out) {
@@ -72,6 +75,9 @@ void write_launcher(const migration::PressedLauncher& launcher, v1::NodePressure
     out.set_pod_uid(clean(launcher.pod_uid, name_limit));
     if (launcher.usage) {
         out.set_usage(*launcher.usage);
+    }
+    if (launcher.processes) {
+        out.set_processes(*launcher.processes);
     }
     if (launcher.request) {
         out.set_request(*launcher.request);
@@ -156,6 +162,9 @@ migration::PressureLine line_from(const v1::NodePressure::Threshold& message, Ch
         line.evicts_in = ms_of(message.evicts_in_ms());
     }
     line.warned = message.warned();
+    if (message.has_minimum_reclaim()) {
+        line.minimum_reclaim = message.minimum_reclaim();
+    }
     return line;
 }
 
@@ -176,6 +185,9 @@ migration::EvictionLine order_from(const v1::NodePressure::Order& message, Check
                                             .vm_grace = std::nullopt};
         if (one.has_usage()) {
             launcher.usage = one.usage();
+        }
+        if (one.has_processes()) {
+            launcher.processes = one.processes();
         }
         if (one.has_request()) {
             launcher.request = one.request();
@@ -206,6 +218,36 @@ std::optional<migration::KubeletGraces> graces_from(const v1::NodePressure& mess
     return graces;
 }
 
+void write_usage_and_delay(const PressureReport& report, v1::NodePressure& out) {
+    for (const auto& [signal, room] : report.without_threshold) {
+        auto& usage = *out.add_without_threshold();
+        usage.set_signal(std::string{to_string(signal)});
+        usage.set_available(room.available);
+        usage.set_capacity(room.capacity);
+    }
+    if (const auto& delay = report.shutdown_delay) {
+        auto& message = *out.mutable_shutdown_delay();
+        message.set_kubelet_seconds(count_of(delay->kubelet));
+        message.set_logind_seconds(count_of(delay->logind));
+        message.set_has_lock(delay->has_lock);
+    }
+}
+
+void read_usage_and_delay(const v1::NodePressure& message, PressureReport& report) {
+    for (const auto& usage : message.without_threshold()) {
+        if (const auto signal = migration::signal_named(usage.signal())) {
+            report.without_threshold[*signal] = {.available = usage.available(),
+                                                 .capacity = usage.capacity()};
+        }
+    }
+    if (message.has_shutdown_delay()) {
+        const auto& delay = message.shutdown_delay();
+        report.shutdown_delay = {.kubelet = seconds_of(delay.kubelet_seconds()),
+                                 .logind = seconds_of(delay.logind_seconds()),
+                                 .has_lock = delay.has_lock()};
+    }
+}
+
 }  // namespace
 
 v1::NodePressure to_wire(const PressureReport& report) {
@@ -232,6 +274,7 @@ v1::NodePressure to_wire(const PressureReport& report) {
         }
         out.set_handler_stops(report.graces->handler_stops);
     }
+    write_usage_and_delay(report, out);
     out.set_short_guests(report.short_guests);
     out.set_longest_wanted_seconds(count_of(report.longest_wanted));
     out.set_trouble(clean(report.trouble, text_limit));
@@ -258,6 +301,7 @@ Result<PressureReport> from_wire(const v1::NodePressure& message) {
     if (report.graces) {
         report.graces->hard_alone = migration::hard_alone(report.lines);
     }
+    read_usage_and_delay(message, report);
     report.short_guests = message.short_guests();
     report.longest_wanted = seconds_of(message.longest_wanted_seconds());
     report.trouble = cut(message.trouble(), text_limit);

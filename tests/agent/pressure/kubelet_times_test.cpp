@@ -64,11 +64,36 @@ TEST_F(KubeletTimesTest, TimeThatIsOfNoUseToAMoveIsReportedAsSuch) {
     look();
     const auto report = watch->teller().next(clock.steady());
     ASSERT_TRUE(report);
-    EXPECT_EQ(report->graces,
-              (migration::KubeletGraces{.soft = std::nullopt,
-                                        .shutdown = 50s,
-                                        .handler_stops = true,
-                                        .hard_alone = {PressureSignal::memory_available}}));
+    EXPECT_EQ(report->graces, (migration::KubeletGraces{
+                                  .soft = std::nullopt,
+                                  .shutdown = 50s,
+                                  .handler_stops = true,
+                                  .hard_alone = {PressureSignal::memory_available,
+                                                 PressureSignal::allocatable_memory_available}}));
+}
+
+TEST_F(KubeletTimesTest, ReportsWhatAK3sNodeUsesAndReclaims) {
+    make(head +
+         "evictionHard: {nodefs.available: 5%, imagefs.available: 5%}\n"
+         "evictionMinimumReclaim: {nodefs.available: 10%}\n");
+    tree.set_memory(3 << 20U);
+    tree.set_pods_memory(2 << 20U);
+    look();
+    look_after(5s);
+    auto report = watch->report(clock.steady());
+    constexpr std::uint64_t gib = 1 << 30U;
+    EXPECT_EQ(
+        report.without_threshold,
+        (migration::NodeRoom{{PressureSignal::memory_available, {3 * gib, 64 * gib}},
+                             {PressureSignal::allocatable_memory_available, {2 * gib, 60 * gib}}}));
+    EXPECT_EQ(report.lines.at(0).minimum_reclaim, report.lines.at(0).room.value().capacity / 10);
+    EXPECT_EQ(report.lines.at(1).minimum_reclaim, std::nullopt);
+
+    std::filesystem::remove_all(tree.roots().cgroups / "kubepods.slice");
+    look_after(5s);
+    const auto later = watch->report(clock.steady());
+    EXPECT_EQ(later.without_threshold.size(), 1U);
+    EXPECT_EQ(later.trouble, report.trouble) << "no threshold depends on the pods' cgroup";
 }
 
 TEST_F(KubeletTimesTest, LogindGivesNoMoreThanItsOwnLimit) {
@@ -82,6 +107,10 @@ TEST_F(KubeletTimesTest, LogindGivesNoMoreThanItsOwnLimit) {
     EXPECT_EQ(given({.shutting_down = false, .kubelet_delays = true, .longest_delay = 5s}), 5s);
     EXPECT_EQ(watch->report(clock.steady()).short_guests, 1U);
     EXPECT_THAT(metrics(), HasSubstr("virt_scout_kubelet_shutdown_grace_seconds 5"));
+    EXPECT_EQ(watch->report(clock.steady()).shutdown_delay,
+              (migration::ShutdownDelay{.kubelet = 60s, .logind = 5s, .has_lock = true}));
+    EXPECT_THAT(log.str(),
+                AllOf(HasSubstr("InhibitDelayMaxSec"), Not(HasSubstr("shutdownGracePeriod"))));
     EXPECT_EQ(given({.shutting_down = false, .kubelet_delays = false, .longest_delay = 90s}),
               std::nullopt);
     EXPECT_EQ(given({.shutting_down = false, .kubelet_delays = true, .longest_delay = 90s}), 50s);

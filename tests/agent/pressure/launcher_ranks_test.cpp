@@ -85,6 +85,21 @@ TEST_F(LauncherRanksTest, ForProcessesThePriorityCountsAndNoRequest) {
     EXPECT_EQ(ranks.ranked(PressureSignal::pid_available)[0].request, 0U);
 }
 
+TEST_F(LauncherRanksTest, ProcessesDecideAndThreadsAreOnlyAnEstimate) {
+    constexpr auto pids = PressureSignal::pid_available;
+    ranks.usages = {
+        {"a", using_memory(1, 9)}, {"b", using_memory(1, 6)}, {"c", using_memory(1, 4)}};
+    ranks.usages.at("a").processes = 4;
+    ranks.usages.at("b").processes = 5;
+    EXPECT_EQ(order(pids), "abc");
+    EXPECT_NE(order_caveat(ranks.lines().at(1)), "");
+
+    ranks.usages.at("c").processes = 3;
+    EXPECT_EQ(order(pids), "bac");
+    EXPECT_EQ(order_caveat(ranks.lines().at(1)), "");
+    EXPECT_EQ(ranks.ranked(pids)[0].usage, 6U) << "a migration frees the IDs of the threads too";
+}
+
 /// As the kubelet has it, see EvictionCandidate::request.
 TEST_F(LauncherRanksTest, ForInodesTheStorageRequestIsTakenOff) {
     constexpr auto inodes = PressureSignal::nodefs_inodes_free;

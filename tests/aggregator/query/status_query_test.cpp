@@ -67,6 +67,30 @@ TEST_F(StatusQueryTest, ReportsTheKubeletSettingsOfEachAgent) {
               45);
 }
 
+TEST_F(StatusQueryTest, ReportsMeasuredSignalsAndLogindsLimit) {
+    add_agent("east", "0.8.0");
+    const migration::SignalRoom disk{.available = 40, .capacity = 100};
+    constexpr auto nodefs = PressureSignal::nodefs_available;
+    migration::PressureReport report;
+    report.lines = {
+        {.signal = nodefs, .room = disk, .at = 5, .minimum_reclaim = 10},
+        {.signal = nodefs, .soft_grace = 30s, .room = disk, .at = 8, .minimum_reclaim = 10},
+        {.signal = PressureSignal::imagefs_available}};
+    report.without_threshold[PressureSignal::memory_available] = {.available = 3, .capacity = 4};
+    report.graces.emplace();
+    report.shutdown_delay = {.kubelet = 330s, .logind = 30s, .has_lock = true};
+    ASSERT_TRUE(registry.report_pressure("east", report, clock.steady()));
+
+    const auto kubelet = first_agent().at("kubelet");
+    EXPECT_EQ(kubelet.at("signals"), json::parse(R"([
+        {"signal": "memory.available", "available": 3, "capacity": 4, "hardThreshold": null,
+         "minimumReclaim": null},
+        {"signal": "nodefs.available", "available": 40, "capacity": 100, "hardThreshold": 5,
+         "minimumReclaim": 10}])"));
+    EXPECT_EQ(kubelet.at("shutdownDelay"),
+              json::parse(R"({"kubeletSeconds": 330, "logindSeconds": 30, "hasLock": true})"));
+}
+
 TEST_F(StatusQueryTest, UnreportedValuesAreNull) {
     add_agent("east", "");
 

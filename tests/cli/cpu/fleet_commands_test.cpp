@@ -260,6 +260,25 @@ TEST_F(FleetCommandsTest, PressureShowsTheNearestThresholdUnlessWide) {
     EXPECT_THAT(out, HasSubstr("nodefs.available"));
 }
 
+TEST_F(FleetCommandsTest, PressureNamesLogindAndAnOrderByThreads) {
+    constexpr auto pids = migration::PressureSignal::pid_available;
+    using std::chrono::seconds;
+    migration::PressureReport report;
+    report.lines = {
+        {.signal = pids, .room = migration::SignalRoom{.available = 9, .capacity = 10}}};
+    report.order = {{.signal = pids, .first = {{.vmi = "shop/a", .pod_uid = "a", .usage = 9}}}};
+    report.graces = migration::KubeletGraces{.shutdown = seconds{30}};
+    report.shutdown_delay = {.kubelet = seconds{330}, .logind = seconds{30}, .has_lock = true};
+    const auto shared = std::make_shared<const migration::PressureReport>(report);
+    fleet.pressure_answer.nodes = {
+        {.name = "n1", .told = fleet::ToldPressure{.report = shared, .freshness = "fresh"}}};
+
+    for (const auto* format : {"wide", "json"}) {
+        ASSERT_EQ(run_with({"pressure", "-o", format}), exit_code::can);
+        EXPECT_THAT(out, testing::AllOf(HasSubstr("InhibitDelayMaxSec"), HasSubstr("threads")));
+    }
+}
+
 TEST_F(FleetCommandsTest, PressureOfANodeWithAnUnreadSignalIsUnknown) {
     using migration::PressureSignal;
     migration::PressureReport report;

@@ -46,8 +46,6 @@ TEST(PressureReportTest, SignalsWithoutASoftThresholdAreNamed) {
         {.signal = PressureSignal::allocatable_memory_available},
         {.signal = PressureSignal::nodefs_available},
         {.signal = PressureSignal::nodefs_available, .soft_grace = 30s}};
-    EXPECT_EQ(hard_alone(lines), std::vector{PressureSignal::memory_available});
-    lines[1].room.emplace();
     EXPECT_EQ(hard_alone(lines), (std::vector{PressureSignal::memory_available,
                                               PressureSignal::allocatable_memory_available}));
     EXPECT_EQ(hard_alone({}), std::vector<PressureSignal>{});
@@ -86,6 +84,10 @@ TEST(PressureReportTest, OfAQuietNodeOnlyStepsAreTold) {
         {"it became a soft one", [](auto& one) { one.lines[0].soft_grace = 30s; }, 10s},
         {"the kubelet was configured anew", [](auto& one) { one.graces->soft = 300s; }, 10s},
         {"something is not known", [](auto& one) { one.trouble = "no cgroup"; }, 10s},
+        {"logind's limit is known", [](auto& one) { one.shutdown_delay.emplace(); }, 10s},
+        {"another minimum reclaim", [](auto& one) { one.lines[0].minimum_reclaim = mib; }, 10s},
+        {"usage without a threshold",
+         [](auto& one) { one.without_threshold[PressureSignal::nodefs_available] = {}; }, 10s},
         {"a guest asks for more time", [](auto& one) { one.short_guests = 1; }, 10s},
         {"another one would go first",
          [](auto& one) { std::swap(one.order[0].first[0], one.order[0].first[1]); }, 10min},

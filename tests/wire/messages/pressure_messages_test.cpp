@@ -30,7 +30,8 @@ PressureReport full_report() {
                      .reached = {{.in = 20s, .confidence = 0.5, .pace = 1.5}},
                      .passed_for = 4s,
                      .evicts_in = 26s,
-                     .warned = true},
+                     .warned = true,
+                     .minimum_reclaim = 2},
                     {.signal = PressureSignal::nodefs_inodes_free,
                      .soft_grace = {},
                      .room = {},
@@ -44,7 +45,8 @@ PressureReport full_report() {
                     .usage = 7,
                     .request = 0,
                     .priority = -2,
-                    .vm_grace = 120s},
+                    .vm_grace = 120s,
+                    .processes = 4},
                    {.vmi = "", .pod_uid = "u2", .usage = {}, .vm_grace = {}}},
          .others = 9},
         {.signal = PressureSignal::nodefs_available,
@@ -57,6 +59,8 @@ PressureReport full_report() {
     report.short_guests = 2;
     report.longest_wanted = 120s;
     report.trouble = "no cgroup";
+    report.without_threshold[PressureSignal::imagefs_available] = {.available = 6, .capacity = 8};
+    report.shutdown_delay = {.kubelet = 330s, .logind = 30s, .has_lock = true};
     return report;
 }
 
