@@ -53,6 +53,7 @@ bool keep_annotation(std::string_view key, json::value& value) {
         "kubevirt.io/domain",
         "kubevirt.io/eviction-source",
         "kubevirt.io/heartbeat",
+        "machineconfiguration.openshift.io/currentConfig",
         "meta.helm.sh/release-name",
         "meta.helm.sh/release-namespace",
         "pv.kubernetes.io/bind-completed",

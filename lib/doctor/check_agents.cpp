@@ -352,14 +352,15 @@ void check_overlay(const Installation& installation, Check& check) {
     }
     const auto distribution = installation.input.distribution;
     const auto& info = info_of(distribution);
-    const auto path = host_path(*installation.daemon_set, info.moved_volume);
+    const auto misplaced = misplaced_volumes(distribution, installation.daemon_set);
     if (distribution == Distribution::talos &&
         !host_path(*installation.daemon_set, "dbus").empty()) {
         check.add({.code = "overlay-talos-dbus",
                    .message = "The agent mounts the node's D-Bus, which on Talos only the kubelet "
                               "may use.",
                    .fix = apply_manifests(installation)});
-    } else if (path == "/var/lib/containerd/virt-scout") {
+    } else if (!misplaced.empty()) {
+        const auto path = host_path(*installation.daemon_set, misplaced.front());
         check.add({.code = "overlay-mismatch",
                    .status = Severity::warning,
                    .message = fmt::format("The agent mounts {}, which is the wrong folder on {}.",

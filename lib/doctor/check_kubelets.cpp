@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <array>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,88 +12,116 @@
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
 #include "doctor/helm_release.h"
+#include "doctor/kubelet_fix.h"
+#include "doctor/soft_thresholds.h"
 #include "migration/evacuation/vm_protection.h"
 
 namespace scout::doctor {
 namespace {
-
-/// evictionHard names every signal, because the kubelet drops its defaults for the others.
-constexpr std::string_view eviction_settings =
-    "evictionSoft:\n"
-    "  memory.available: 1Gi\n"
-    "  allocatableMemory.available: 1Gi\n"
-    "  nodefs.available: 15%\n"
-    "  imagefs.available: 15%\n"
-    "evictionSoftGracePeriod:\n"
-    "  memory.available: 30s\n"
-    "  allocatableMemory.available: 30s\n"
-    "  nodefs.available: 30s\n"
-    "  imagefs.available: 30s\n"
-    "evictionMaxPodGracePeriod: 300\n"
-    "evictionHard:\n"
-    "  memory.available: 256Mi\n"
-    "  nodefs.available: 5%\n"
-    "  imagefs.available: 5%\n"
-    "  nodefs.inodesFree: 5%\n"
-    "  imagefs.inodesFree: 5%\n";
-
-/// The kubelet does not start with both forms of the shutdown grace period.
-constexpr std::string_view shutdown_settings =
-    "shutdownGracePeriod: 0s\n"
-    "shutdownGracePeriodCriticalPods: 0s\n"
-    "shutdownGracePeriodByPodPriority:\n"
-    "  - {priority: 0, shutdownGracePeriodSeconds: 300}\n"
-    "  - {priority: 1000000000, shutdownGracePeriodSeconds: 20}\n"
-    "  - {priority: 2000000000, shutdownGracePeriodSeconds: 10}\n";
-
-/// The signals to which eviction_settings gives a soft threshold.
-constexpr auto soft_signals = std::to_array<std::string_view>(
-    {"memory.available", "allocatableMemory.available", "nodefs.available", "imagefs.available"});
 
 /// With this grace period or less, even the smallest VM has no time to migrate.
 std::int64_t useless_grace(const Installation& installation) {
     return (installation.settings.evacuation.reserve + migration::start_margin).count();
 }
 
-void check_eviction(const Installation& installation, const std::string& node,
-                    const fleet::KubeletStatus& kubelet, Check& check) {
-    const auto warn = [&installation, &node, &check](const char* code, std::string message,
-                                                     std::string_view settings) {
-        check.add({.code = code,
-                   .status = Severity::warning,
-                   .message = std::move(message),
-                   .nodes = {node},
-                   .fix = configure_kubelet(installation, settings,
-                                            "Raise the values for large VMs and nodes.")});
-    };
-    auto hard_only = kubelet.hard_only_thresholds;
-    std::erase_if(hard_only,
-                  [](const auto& signal) { return std::ranges::count(soft_signals, signal) == 0; });
-    const auto grace = kubelet.eviction_max_pod_grace_seconds;
-    if (std::ranges::count(kubelet.hard_thresholds, "memory.available") == 0 &&
-        std::ranges::count(kubelet.soft_thresholds, "memory.available") == 0) {
-        warn("kubelet-no-memory-threshold",
-             "The kubelet has no memory threshold, so the kernel kills VMs without warning.",
-             eviction_settings);
-    } else if (!hard_only.empty()) {
-        warn("kubelet-hard-thresholds",
-             fmt::format("The kubelet has only hard thresholds for {}, which leave a VM no time to "
-                         "migrate.",
-                         fmt::join(hard_only, ", ")),
-             eviction_settings);
-    } else if (grace && *grace <= useless_grace(installation)) {
-        warn("kubelet-short-grace",
-             fmt::format("The kubelet's evictionMaxPodGracePeriod is {} s, which leaves a VM no "
-                         "time to migrate.",
-                         *grace),
-             "evictionMaxPodGracePeriod: 300\n");
+/// Nodes often share their kubelet's configuration, so a fix names those that it could harm.
+std::string threshold_caution(const ThresholdPlan& plan, const ByName<ThresholdPlan>& plans) {
+    std::vector<std::string> harmed;
+    for (const auto& [node, other] : plans) {
+        if (std::ranges::any_of(plan.add,
+                                [&other](const auto& each) { return other.omits(each.signal); })) {
+            harmed.push_back(node);
+        }
     }
+    constexpr std::size_t max_names = 5;
+    const auto more = harmed.size() - std::min(harmed.size(), max_names);
+    harmed.resize(harmed.size() - more);
+    std::string caution =
+        "Keep evictionHard as it is. The values fit the present usage of the listed nodes only.";
+    if (!harmed.empty()) {
+        caution += fmt::format(" They could evict pods on {}{}.", fmt::join(harmed, ", "),
+                               more == 0 ? "" : fmt::format(" and {} more", more));
+    }
+    return caution;
+}
+
+Fix add_soft_thresholds(const Installation& installation, const std::string& node,
+                        const ByName<ThresholdPlan>& plans) {
+    const auto& plan = plans.at(node);
+    if (plan.add.empty()) {
+        return {.text =
+                    "No threshold is proposed, for the reasons above. Resolve them, and run "
+                    "the check again. Proactive migration (docs/pressure.md) needs no soft "
+                    "threshold."};
+    }
+    return configure_eviction(installation, node, plan, threshold_caution(plan, plans));
+}
+
+void check_eviction(const Installation& installation, const std::string& node,
+                    const fleet::KubeletStatus& kubelet, const ByName<ThresholdPlan>& plans,
+                    Check& check) {
+    Finding finding{.status = Severity::warning, .nodes = {node}};
+    const auto grace = kubelet.eviction_max_pod_grace_seconds;
+    if (const auto signals = signals_without_soft_threshold(kubelet); !signals.empty()) {
+        finding.code = "kubelet-no-memory-threshold";
+        finding.message =
+            "The kubelet has no memory threshold, so the kernel kills VMs without warning.";
+        if (has_memory_threshold(kubelet)) {
+            finding.code = "kubelet-hard-thresholds";
+            finding.message = fmt::format(
+                "The kubelet has only hard thresholds for {}, which leave a VM no time to migrate.",
+                fmt::join(signals, ", "));
+        }
+        for (const auto& omitted : plans.at(node).omitted) {
+            finding.details.push_back(
+                fmt::format("{}: {} is left out: {}", node, omitted.signal, omitted.reason));
+        }
+        finding.fix = add_soft_thresholds(installation, node, plans);
+    } else if (grace && *grace <= useless_grace(installation)) {
+        finding.code = "kubelet-short-grace";
+        finding.message = fmt::format(
+            "The kubelet's evictionMaxPodGracePeriod is {} s, which leaves a VM no time to "
+            "migrate.",
+            *grace);
+        finding.fix = configure_eviction(installation, node, plans.at(node),
+                                         "Raise the value for large VMs.");
+    } else {
+        return;
+    }
+    check.add(std::move(finding));
+}
+
+/// Returns true if logind, and not the kubelet's configuration, cuts the time at a shutdown.
+bool check_logind(const std::string& node, const fleet::ShutdownDelayStatus& delay, Check& check) {
+    Finding finding{.status = Severity::warning, .nodes = {node}};
+    if (delay.logind_seconds < delay.kubelet_seconds) {
+        finding.code = "kubelet-logind-delay";
+        finding.message = fmt::format(
+            "The kubelet is set to delay a node shutdown by {} s, but logind allows only {} s.{}",
+            delay.kubelet_seconds, delay.logind_seconds,
+            delay.has_lock ? "" : " The kubelet holds no delay lock, so VMs get no time.");
+        finding.fix = raise_logind_delay(delay);
+    } else if (!delay.has_lock) {
+        finding.code = "kubelet-no-shutdown-lock";
+        finding.message =
+            "The kubelet is set to delay a node shutdown, but holds no delay lock in logind, so "
+            "VMs get no time.";
+        finding.fix = Fix{.text =
+                              "Search the kubelet's log for \"shutdown manager\". The kubelet "
+                              "takes the lock when it starts, so drain the node and restart it."};
+    } else {
+        return false;
+    }
+    check.add(std::move(finding));
+    return true;
 }
 
 void check_shutdown(const Installation& installation, const std::string& node,
                     const fleet::KubeletStatus& kubelet, Check& check) {
+    const bool cut = kubelet.shutdown_delay && check_logind(node, *kubelet.shutdown_delay, check);
+    const auto grace = kubelet.shutdown_grace_seconds;
     Finding finding{.status = Severity::warning, .nodes = {node}};
-    if (!kubelet.shutdown_grace_seconds) {
+    if (!cut && !grace) {
         finding.code = "kubelet-no-shutdown-grace";
         finding.message = "The kubelet does not delay a node shutdown, so no VM migrates then.";
     } else if (kubelet.handler_stops_with_vms) {
@@ -100,23 +129,32 @@ void check_shutdown(const Installation& installation, const std::string& node,
         finding.message =
             "At a node shutdown the kubelet stops virt-handler together with the VMs, so no VM "
             "migrates then.";
-    } else if (*kubelet.shutdown_grace_seconds <= useless_grace(installation)) {
+    } else if (!cut && grace && *grace <= useless_grace(installation)) {
         finding.code = "kubelet-short-shutdown-grace";
-        finding.message =
-            fmt::format("At a node shutdown the kubelet gives VMs {} s, too little to migrate.",
-                        *kubelet.shutdown_grace_seconds);
+        finding.message = fmt::format(
+            "At a node shutdown the kubelet gives VMs {} s, too little to migrate.", *grace);
     } else {
         return;
     }
-    constexpr const char* drain = "Drain each node before you shut it down.";
-    const auto distribution = installation.input.distribution;
-    // On Talos the agent cannot see a shutdown begin, and GKE does not offer these settings.
-    finding.fix = distribution == Distribution::talos || distribution == Distribution::gke
-                      ? Fix{.text = drain}
-                      : configure_kubelet(installation, shutdown_settings,
-                                          "logind's InhibitDelayMaxSec must be at least 330. A "
-                                          "node that is drained first needs none of this.");
+    finding.fix = configure_shutdown(installation, node);
     check.add(std::move(finding));
+}
+
+ByName<ThresholdPlan> plan_nodes(const Installation& installation,
+                                 const ByName<const fleet::AgentStatus*>& reported) {
+    ByName<ThresholdPlan> plans;
+    for (const auto* node : installation.vm_nodes) {
+        const auto& name = node->meta.name;
+        const auto* agent = reported.contains(name) ? reported.at(name) : nullptr;
+        auto& plan = plans[name];
+        plan.unknown_node = true;
+        if (agent != nullptr && agent->fresh) {
+            if (const auto& kubelet = agent->kubelet) {
+                plan = plan_thresholds(*kubelet, unusable_signals(installation, name));
+            }
+        }
+    }
+    return plans;
 }
 
 void report_no_status(const Installation& installation, Check& check) {
@@ -168,6 +206,7 @@ void check_kubelets(const Installation& installation, Check& check) {
         report_no_status(installation, check);
         return;
     }
+    const auto plans = plan_nodes(installation, *reported);
     for (const auto* node : installation.vm_nodes) {
         const auto& name = node->meta.name;
         const auto* agent = reported->contains(name) ? reported->at(name) : nullptr;
@@ -175,7 +214,7 @@ void check_kubelets(const Installation& installation, Check& check) {
             check.unknown("no agent reports from the listed nodes",
                           Fix{.text = "Fix each node or its agent first."}, {name});
         } else if (const auto& kubelet = agent->kubelet) {
-            check_eviction(installation, name, *kubelet, check);
+            check_eviction(installation, name, *kubelet, plans, check);
             check_shutdown(installation, name, *kubelet, check);
         } else {
             check.add(kubelet_unread(installation, *agent));

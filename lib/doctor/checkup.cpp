@@ -22,6 +22,10 @@ std::string without_last(std::string text, const char* characters) {
     return text;
 }
 
+std::optional<std::string> config_of(const Finding& finding) {
+    return finding.fix ? finding.fix->config : std::nullopt;
+}
+
 Fix read_again(const Installation& installation) {
     if (installation.input.live) {
         return {.text = "Run the check again as a user who may list these objects."};
@@ -76,7 +80,8 @@ void Check::add(Finding finding) {
         detail = without_last(std::move(detail), " \t\r\n");
     }
     const auto same = std::ranges::find_if(findings_, [&finding](const Finding& each) {
-        return each.code == finding.code && each.message == finding.message;
+        return each.code == finding.code && each.message == finding.message &&
+               config_of(each) == config_of(finding);
     });
     if (same == findings_.end()) {
         finding.check = name_;

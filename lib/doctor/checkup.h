@@ -50,7 +50,7 @@ public:
     Check(const Installation& installation, std::string_view name, std::string_view subject)
         : installation_(&installation), name_(name), subject_(subject) {}
 
-    /// Merges findings that have the same code and message, and keeps the first one's fix.
+    /// Merges findings that have the same code, message and config, and keeps the first one's fix.
     void add(Finding finding);
     /// Adds the finding NAME-unknown. Without a fix it advises reading the input again.
     void unknown(std::string why, std::optional<Fix> fix = {}, std::vector<std::string> nodes = {});

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstddef>
 #include <utility>
 
@@ -11,56 +12,61 @@ namespace {
 
 constexpr std::string_view drop_in_header =
     "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n";
-constexpr std::string_view rke2_place =
-    "On each node, merge these settings into "
-    "/var/lib/rancher/rke2/agent/etc/kubelet.conf.d/50-virt-scout.conf (Kubernetes 1.32 or later). "
-    "Then restart rke2-agent, or rke2-server on a server node.";
+constexpr KubeletFormat rke2_format{
+    "Merge these settings into /var/lib/rancher/rke2/agent/etc/kubelet.conf.d/50-virt-scout.conf "
+    "(Kubernetes 1.32 or later). Then drain one node at a time, and restart its rke2-agent or "
+    "rke2-server.",
+    drop_in_header, "", "systemctl try-restart rke2-agent rke2-server"};
+constexpr KubeletFormat openshift_format{
+    "Merge these settings into the KubeletConfig of the nodes' machine config pool, or save them "
+    "as kubelet.yaml if the pool has none. Applying it drains and reboots the pool's nodes.",
+    "apiVersion: machineconfiguration.openshift.io/v1\nkind: KubeletConfig\n", "    ",
+    "kubectl apply -f kubelet.yaml"};
+constexpr KubeletFormat talos_format{
+    "Save these settings as kubelet.yaml. Then drain one node at a time, and patch its machine "
+    "configuration.",
+    "machine:\n  kubelet:\n    extraConfig:\n", "      ",
+    "talosctl patch machineconfig --nodes NODE_ADDRESS --patch @kubelet.yaml"};
+constexpr KubeletFormat k3s_format{
+    "Merge these settings into /var/lib/rancher/k3s/agent/etc/kubelet.conf.d/50-virt-scout.conf "
+    "(Kubernetes 1.32 or later). Then drain one node at a time, and restart its k3s-agent or k3s.",
+    drop_in_header, "", "systemctl try-restart 'k3s*'"};
+constexpr KubeletFormat k0s_format{
+    "Merge these settings into the nodes' worker profile in k0s.yaml. Then restart k0s on the "
+    "controllers and on the workers, and drain each node before its restart.",
+    "spec:\n  workerProfiles:\n    - name: default\n      values:\n", "        ", ""};
+constexpr KubeletFormat gke_format{
+    "GKE manages the kubelet's file. Set what it offers of these settings in the node pool's "
+    "system configuration (gcloud container node-pools update --system-config-from-file), where "
+    "the keys have other names.",
+    "", "", ""};
+constexpr KubeletFormat eks_format{
+    "Merge these settings into the NodeConfig in the node group's launch template. Then drain and "
+    "replace the nodes.",
+    "apiVersion: node.eks.aws/v1alpha1\nkind: NodeConfig\nspec:\n  kubelet:\n    config:\n",
+    "      ", ""};
+constexpr KubeletFormat kubeadm_format{
+    "Merge these settings into /var/lib/kubelet/config.yaml, and into the ConfigMap "
+    "kube-system/kubelet-config so that upgrades keep them. Then drain one node at a time, and "
+    "restart its kubelet.",
+    "", "", "systemctl restart kubelet"};
+constexpr KubeletFormat other_format{
+    "Merge these settings into the kubelet's --config file. Then drain one node at a time, and "
+    "restart its kubelet.",
+    "", "", ""};
 
 /// In the order of the enumeration.
 constexpr auto distribution_table = std::to_array<DistributionInfo>({
-    {"harvester", "overlays/harvester", "images", rke2_place, drop_in_header, "",
-     "systemctl try-restart rke2-agent rke2-server"},
-    {"openshift", "overlays/openshift", "images",
-     "Merge these settings into the KubeletConfig of the nodes' machine config pool, or save them "
-     "as kubelet.yaml if the pool has none. Applying it drains and reboots the pool's nodes.",
-     "apiVersion: machineconfiguration.openshift.io/v1\nkind: KubeletConfig\n"
-     "metadata: {name: virt-scout}\nspec:\n  machineConfigPoolSelector:\n"
-     "    matchLabels: {pools.operator.machineconfiguration.openshift.io/worker: \"\"}\n"
-     "  kubeletConfig:\n",
-     "    ", "kubectl apply -f kubelet.yaml"},
-    {"talos", "overlays/talos", "",
-     "Save these settings as kubelet.yaml, and patch each node's machine configuration.",
-     "machine:\n  kubelet:\n    extraConfig:\n", "      ",
-     "talosctl patch machineconfig --nodes NODE_ADDRESS --patch @kubelet.yaml"},
-    {"rke2", "overlays/rke2", "images", rke2_place, drop_in_header, "",
-     "systemctl try-restart rke2-agent rke2-server"},
-    {"k3s", "overlays/k3s", "images",
-     "On each node, merge these settings into "
-     "/var/lib/rancher/k3s/agent/etc/kubelet.conf.d/50-virt-scout.conf (Kubernetes 1.32 or later). "
-     "Then restart k3s-agent, or k3s on a server node.",
-     drop_in_header, "", "systemctl try-restart 'k3s*'"},
-    {"k0s", "overlays/k0s", "images",
-     "Merge these settings into the nodes' worker profile in k0s.yaml. Then restart k0s on the "
-     "controllers and on the workers.",
-     "spec:\n  workerProfiles:\n    - name: default\n      values:\n", "        ", ""},
-    {"gke", "overlays/gke", "",
-     "GKE manages the kubelet's file. Set what it offers of these settings in the node pool's "
-     "system configuration (gcloud container node-pools update --system-config-from-file), where "
-     "the keys have other names.",
-     "", "", ""},
-    {"eks", "base", "",
-     "Merge these settings into the NodeConfig in the node group's launch template. Then replace "
-     "the nodes.",
-     "apiVersion: node.eks.aws/v1alpha1\nkind: NodeConfig\nspec:\n  kubelet:\n    config:\n",
-     "      ", ""},
-    {"kubeadm", "overlays/kubeadm", "",
-     "On each node, merge these settings into /var/lib/kubelet/config.yaml and restart the "
-     "kubelet. Add them to the ConfigMap kube-system/kubelet-config too, so that upgrades keep "
-     "them.",
-     "", "", "systemctl restart kubelet"},
-    {"other", "base", "",
-     "On each node, merge these settings into the kubelet's --config file and restart the kubelet.",
-     "", "", ""},
+    {"harvester", "overlays/harvester", {"images"}, rke2_format},
+    {"openshift", "overlays/openshift", {"images"}, openshift_format},
+    {"talos", "overlays/talos", {}, talos_format},
+    {"rke2", "overlays/rke2", {"images"}, rke2_format},
+    {"k3s", "overlays/k3s", {"images"}, k3s_format},
+    {"k0s", "overlays/k0s", {"pods", "images"}, k0s_format},
+    {"gke", "overlays/gke", {}, gke_format},
+    {"eks", "base", {}, eks_format},
+    {"kubeadm", "overlays/kubeadm", {}, kubeadm_format},
+    {"other", "base", {}, other_format},
 });
 static_assert(distribution_table.size() == static_cast<std::size_t>(Distribution::other) + 1);
 
@@ -106,7 +112,42 @@ Distribution distribution_of_node(const Object& node) {
     return found;
 }
 
+/// `os_image` is "Talos (v1.14.0)", for example.
+bool has_talos_documents(std::string_view os_image) {
+    constexpr std::string_view prefix = "Talos (v1.";
+    constexpr int first_minor = 14;
+    int minor = 0;
+    if (os_image.starts_with(prefix)) {
+        std::from_chars(os_image.data() + prefix.size(), os_image.data() + os_image.size(), minor);
+    }
+    return minor >= first_minor;
+}
+
+/// A node's config is named rendered-POOL-HASH. Without it the role decides: a control plane node
+/// is in the pool master even if it is a worker too.
+std::string machine_config_pool(const Object& node) {
+    constexpr std::string_view prefix = "rendered-";
+    const auto config =
+        text(node, "/metadata/annotations/machineconfiguration.openshift.io~1currentConfig");
+    const auto end = config.rfind('-');
+    if (config.starts_with(prefix) && end > prefix.size() &&
+        config.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string::npos) {
+        return config.substr(prefix.size(), end - prefix.size());
+    }
+    const auto has_role = [&node](const std::string& role) {
+        return part(node, "/metadata/labels/node-role.kubernetes.io~1" + role).is_string();
+    };
+    return has_role("master") || has_role("control-plane") ? "master" : "worker";
+}
+
 }  // namespace
+
+NodeSystem system_of(const Object& node) {
+    const auto os_image = text(node, "/status/nodeInfo/osImage");
+    return {.bottlerocket = os_image.starts_with("Bottlerocket"),
+            .talos_documents = has_talos_documents(os_image),
+            .pool = machine_config_pool(node)};
+}
 
 const DistributionInfo& info_of(Distribution distribution) {
     return distribution_table.at(static_cast<std::size_t>(distribution));
@@ -125,6 +166,18 @@ Distribution distribution_of(std::string_view kind, const Object& object) {
 std::string host_path(const Object& daemon_set, std::string_view volume) {
     return text(entry(items(daemon_set, "/spec/template/spec/volumes"), "/name", volume),
                 "/hostPath/path");
+}
+
+std::vector<std::string_view> misplaced_volumes(Distribution distribution,
+                                                const Object* daemon_set) {
+    std::vector<std::string_view> found;
+    for (const auto volume : info_of(distribution).moved_volumes) {
+        const auto path = daemon_set == nullptr ? "" : host_path(*daemon_set, volume);
+        if (path == "/var/lib/containerd/virt-scout" || path == "/var/lib/kubelet/pods") {
+            found.push_back(volume);
+        }
+    }
+    return found;
 }
 
 }  // namespace scout::doctor

@@ -157,23 +157,4 @@ Fix enable_gate(const Installation& installation, std::string_view gate) {
         .commands = {fmt::format("{} --type {}", change_kubevirt(installation, "patch"), patch)}};
 }
 
-Fix configure_kubelet(const Installation& installation, std::string_view settings,
-                      std::string_view remark) {
-    const auto& info = info_of(installation.input.distribution);
-    std::string config{info.kubelet_header};
-    while (!settings.empty()) {
-        const auto line = settings.substr(0, settings.find('\n'));
-        config += fmt::format("{}{}\n", info.kubelet_indent, line);
-        settings.remove_prefix(std::min(line.size() + 1, settings.size()));
-    }
-    Fix fix{.text = fmt::format("{} {}", info.kubelet_place, remark), .config = std::move(config)};
-    if (info.kubelet_command.starts_with("kubectl ")) {
-        const auto words = info.kubelet_command.substr(info.kubelet_command.find(' ') + 1);
-        fix.commands.push_back(installation.commands.kubectl(std::string{words}));
-    } else if (!info.kubelet_command.empty()) {
-        fix.commands.emplace_back(info.kubelet_command);
-    }
-    return fix;
-}
-
 }  // namespace scout::doctor

@@ -26,8 +26,4 @@ namespace scout::doctor {
 [[nodiscard]] Fix set_eviction_strategy(const Installation& installation);
 [[nodiscard]] Fix enable_gate(const Installation& installation, std::string_view gate);
 
-/// `settings`: top-level lines of a KubeletConfiguration, each ending in a newline.
-[[nodiscard]] Fix configure_kubelet(const Installation& installation, std::string_view settings,
-                                    std::string_view remark);
-
 }  // namespace scout::doctor

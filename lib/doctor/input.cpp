@@ -141,6 +141,7 @@ Status InputReader::see(std::string_view json, std::string_view kind) {
     if (kind == "Node") {
         const auto beat = kube::parse_time(text(condition(object, "Ready"), "/lastHeartbeatTime"));
         input_.heartbeat = std::max(input_.heartbeat, beat.value_or(WallTime{}));
+        input_.systems[name_of(object)] = system_of(object);
     } else {
         keep(kind, std::move(object));
     }

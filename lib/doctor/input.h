@@ -35,7 +35,8 @@ struct Input {
     cluster::KindNames listed;     ///< kinds that were read, even if they have no objects
     ByName<std::string> failures;  ///< by kind: why it could not be read
     Distribution distribution = Distribution::other;
-    WallTime heartbeat;  ///< the latest one of a kubelet
+    ByName<NodeSystem> systems;  ///< by node
+    WallTime heartbeat;          ///< the latest one of a kubelet
     Result<fleet::AggregatorStatus> status =
         fail(Errc::not_found, "the dump has no response to the aggregator's status query");
     bool live = false;

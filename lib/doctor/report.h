@@ -19,7 +19,7 @@ enum class Severity : std::uint8_t { error, unknown, warning, ok };
 struct Fix {
     std::string text;
     std::vector<std::string> commands = {};
-    std::optional<std::string> config = {};  ///< YAML; `text` says where it goes
+    std::optional<std::string> config = {};  ///< `text` says where it goes
 };
 BOOST_DESCRIBE_STRUCT(Fix, (), (text, commands, config))
 

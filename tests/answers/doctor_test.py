@@ -29,7 +29,10 @@ KINDS = (*WEBHOOK_KINDS, "APIService", "ConfigMap", "CustomResourceDefinition", 
          "Lease", "Node", "Plugin", "Pod", "ScoutConfig", "Service", "ValidatingAdmissionPolicy",
          "ValidatingAdmissionPolicyBinding", "VirtualMachineInstance")
 MEMORY, DISKS = ["allocatableMemory.available", "memory.available"], ["imagefs.available", "nodefs.available"]
-DEFAULT_KUBELET = {"hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": MEMORY + DISKS + ["nodefs.inodesFree"]}
+SIGNALS = [{"signal": each, "available": 50 << 30, "capacity": 100 << 30, "hardThreshold": 100 << 20}
+           for each in MEMORY + DISKS]
+DEFAULT_KUBELET = {"hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": MEMORY + DISKS + ["nodefs.inodesFree"],
+                   "signals": SIGNALS}
 TUNED_KUBELET = {"evictionMaxPodGraceSeconds": 300, "softThresholds": MEMORY + DISKS, "shutdownGraceSeconds": 300,
                  "hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": ["nodefs.inodesFree"]}
 HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
@@ -149,7 +152,7 @@ class ApiServer(BaseHTTPRequestHandler):
 
 
 @unittest.skipUnless(shutil.which("kubectl"), "needs kubectl")
-class DoctorTest(AnswerTest):
+class DoctorCase(AnswerTest):
     def setUp(self):
         super().setUp()
         self.cluster = Installed()
@@ -179,6 +182,8 @@ class DoctorTest(AnswerTest):
         local = ["kubectl", "patch", "--local", "-f", "-", "-o", "json", *words[words.index("--type") :]]
         target |= json.loads(subprocess.check_output(local, input=json.dumps(target), text=True, timeout=120))
 
+
+class DoctorTest(DoctorCase):
     def test_a_healthy_installation_passes_every_check(self):
         self.expect(0)
         self.assertEqual(list(self.report.items())[:5], [
