@@ -166,8 +166,11 @@ Fix annotate_hyperconverged(const Installation& installation, Object kubevirt,
         fix.text += " If the annotation exists already, run scoutctl doctor on the live cluster.";
     }
     if (!part(kubevirt, patches_path).is_array()) {
-        // The operator always writes the parent.
-        kubevirt = nested_at("/spec/customizeComponents", object{});
+        // The operator always writes the parent. The annotation may create the list.
+        const auto annotation = boost::json::serialize(operations);
+        kubevirt = annotation.find("resourceName") == std::string::npos
+                       ? nested_at("/spec/customizeComponents", object{})
+                       : nested_at(patches_path, array{});
     }
     append_operations(kubevirt, patches, operations);
     fix.commands.push_back(fmt::format(

@@ -173,6 +173,8 @@ class ComponentsTest(AnswerTest):
         self.handlers[0]["status"] = {"phase": "Failed", "reason": "Evicted"}
         stuck = self.answer("stuck", "-A", "--from", self.write())
         self.assertEqual([each["state"] for each in stuck], ["handed-off"])
+        self.replicas("virt-handler", "n1")[0]["metadata"]["name"] = "virt-handler-z"
+        self.assertEqual(self.answer("stuck", "-A", "--from", self.write()), [])
 
     def test_a_hotplugged_disk(self):
         self.cluster.vmi["spec"]["volumes"].append({"name": "data", "dataVolume": {"name": "d", "hotpluggable": True}})
@@ -219,6 +221,33 @@ class ComponentsTest(AnswerTest):
                 }
                 self.assertEqual(self.cluster.kubevirt["spec"], configuration | expected)
                 self.assertEqual(self.commands(), ["kubectl -n kubevirt rollout status daemonset/virt-handler"])
+
+    def test_hyperconverged_keeps_its_annotation(self):
+        self.stock()
+        self.cluster.kubevirt["metadata"]["name"] = "kubevirt-kubevirt-hyperconverged"
+        self.assertNotIn("--overwrite", self.commands()[0])
+        own = [{"op": "add", "path": "/spec/customizeComponents/patches", "value": [OWN_PATCH]}]
+        owner = self.cluster.add("hco.kubevirt.io/v1beta1", "HyperConverged", "kubevirt-hyperconverged", "kubevirt")
+        owner["metadata"]["annotations"] = {ANNOTATION: json.dumps(own)}
+        generated = copy.deepcopy(self.cluster.kubevirt)
+        generated["spec"]["customizeComponents"] = {}
+        before_the_operator_acts = self.commands()
+        self.cluster.kubevirt["spec"]["customizeComponents"] = {"patches": [OWN_PATCH]}
+        self.assertEqual(self.commands(), before_the_operator_acts)
+
+        words = shlex.split(self.commands(source=["--live", *self.serve()], exit_code=None)[0])
+
+        self.assertEqual(words[-3:-1], ["kubevirt-hyperconverged", "--overwrite"])
+        result = patched(generated, "--type", "json", "-p", words[-1].removeprefix(f"{ANNOTATION}="))
+        *first, toleration = result["spec"]["customizeComponents"]["patches"]
+        self.assertEqual(first, [OWN_PATCH, STORAGE_PATCH])
+        handler = {
+            "apiVersion": "apps/v1",
+            "kind": "DaemonSet",
+            "spec": {"template": {"spec": {"tolerations": [OWN_TAINT]}}},
+        }
+        handler = patched(handler, "--type", toleration["type"], "-p", toleration["patch"])
+        self.assertEqual(handler["spec"]["template"]["spec"]["tolerations"], [OWN_TAINT, ANY_TAINT])
 
     def test_harvesters_chart_keeps_its_patches(self):
         self.stock()

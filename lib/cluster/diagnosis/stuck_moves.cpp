@@ -318,7 +318,10 @@ std::string Index::handler_trouble(std::string_view node) const {
     if (found == handlers.end()) {
         return "there is no virt-handler pod on node " + std::string{node};
     }
-    if (is_true(kube::find_condition(found->conditions, "Ready"))) {
+    // An evicted pod can remain beside its replacement.
+    if (std::any_of(found, handlers.end(), [node](const auto& pod) {
+            return pod.node == node && is_true(kube::find_condition(pod.conditions, "Ready"));
+        })) {
         return {};
     }
     return "virt-handler on node " + std::string{node} + " is not ready (pod " +

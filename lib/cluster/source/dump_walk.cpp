@@ -226,6 +226,10 @@ void DumpWalk::read_item(const std::string& place, kube::PaddedText text, std::s
     }
     if (kind == "HyperConverged") {
         keep_hyperconverged(place, text);
+        // doctor reads its annotations.
+        if (auto object = reader_->again()) {
+            static_cast<void>(decode_(*object, group, kind));
+        }
         return;
     }
     if (kind == collection_kind) {
