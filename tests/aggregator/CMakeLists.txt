@@ -71,7 +71,8 @@ scout_test(aggregator_bed GRPC
         query/bed_query_test.cpp
         runtime/bed_scout_config_test.cpp
     LINK scout::aggregator scout::test_kube_bed scout::test_certificates
-    LABEL bed WHOLE SLOW BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest)
+    LABEL bed WHOLE SLOW BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest
+    NO_DATA "BedFirstPlacementTest.*-*.ALevelThatNoNodeHas*")
 
 scout_test(aggregator_moving_bed GRPC
     SOURCES

@@ -30,7 +30,7 @@ scout_test(cluster_bed
         scheduler/bed_placing_test.cpp
         source/bed_live_test.cpp
     LINK scout::cluster scout::test_kube_bed simdjson::simdjson
-    LABEL bed WHOLE)
+    LABEL bed WHOLE NO_DATA "BedLiveTest.*")
 
 # By an evaluator in Go: tools/lib/go.sh.
 scout_test(cluster_hook

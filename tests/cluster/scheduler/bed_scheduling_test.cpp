@@ -30,7 +30,6 @@ using migration::Verdict;
 namespace scheduling = migration::scheduling;
 
 constexpr std::uint64_t seed = 20'261'129;
-constexpr int clusters = 2500;
 
 /// What both sides call alike: a cordon is also a taint, and of volumes several plugins speak.
 using Kinds = std::set<std::string>;
@@ -70,16 +69,6 @@ std::string constraint_of(const migration::Reason& reason) {
         }
     }
     return std::string{to_string(reason.code)};
-}
-
-json::array captured_nodes() {
-    json::array out;
-    if (const auto data = scout::test::test_data()) {
-        for (const auto* name : {"km-node01.json", "km-node02.json", "km-node03.json"}) {
-            out.push_back(json::parse(read_file(*data / "kubernetes/nodes" / name).value()));
-        }
-    }
-    return out;
 }
 
 std::string kind_of(const std::string& plugin) {
@@ -210,9 +199,8 @@ void compare(const json::object& document, const std::string& line, Tally& tally
     }
 }
 
-TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
-    SCOUT_BED_OR_SKIP();
-    scout::test::RandomCluster random(seed, captured_nodes());
+void compare_random_clusters(int clusters, json::array captured_nodes) {
+    scout::test::RandomCluster random(seed, std::move(captured_nodes));
     std::vector<json::object> documents;
     std::vector<std::string> questions;
     for (int i = 0; i < clusters; ++i) {
@@ -221,7 +209,7 @@ TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
     const auto answers = scout::test::ask_kubernetes("filters", questions);
     ASSERT_EQ(answers.size(), documents.size());
     Tally tally;
-    for (std::size_t i = 0; i < documents.size() && !HasFailure(); ++i) {
+    for (std::size_t i = 0; i < documents.size() && !testing::Test::HasFailure(); ++i) {
         compare(documents[i], answers[i], tally);
     }
     std::string kinds;
@@ -233,14 +221,30 @@ TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
          {"selector", "node-affinity", "pod-affinity", "pod-anti-affinity", "taint",
           "unschedulable", "cpu", "memory", "devices.kubevirt.io/kvm", "hugepages-2Mi",
           "ReadWriteOncePod", "cannot be reached"}) {
+        std::printf("%s decides for %d pairs\n", constraint, tally.constraints[constraint]);
         EXPECT_GE(tally.constraints[constraint] * 50, tally.pairs) << constraint;
     }
-    RecordProperty("pairs", tally.pairs);
+    testing::Test::RecordProperty("pairs", tally.pairs);
     std::printf("%d pairs of pods and nodes, %d fit, %d cannot be told%s\n", tally.pairs, tally.fit,
                 tally.open, kinds.c_str());
     EXPECT_EQ(tally.kinds.size(), 7U) << kinds;
     EXPECT_LE(tally.open * 100, tally.pairs);
     EXPECT_GE(tally.fit * 20, tally.pairs) << "too few fit at all";
+}
+
+TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
+    SCOUT_BED_OR_SKIP();
+    compare_random_clusters(2500, {});
+}
+
+TEST(BedSchedulingTest, AgreesWithTheSchedulerOnCapturedNodes) {
+    SCOUT_BED_OR_SKIP();
+    SCOUT_TEST_DATA_OR_SKIP(data);
+    json::array nodes;
+    for (const auto* name : {"km-node01.json", "km-node02.json", "km-node03.json"}) {
+        nodes.push_back(json::parse(read_file(data / "kubernetes/nodes" / name).value()));
+    }
+    compare_random_clusters(500, std::move(nodes));
 }
 
 }  // namespace

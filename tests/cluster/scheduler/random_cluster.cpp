@@ -56,7 +56,7 @@ json::object RandomCluster::make() {
     json::array csi_nodes;
     for (int i = 0; i < nodes_; ++i) {
         auto& made = nodes.emplace_back(node(i)).as_object();
-        if (!captured_.empty() && chance(10)) {
+        if (chance(10)) {
             make_real(made);
         }
         if (chance(50)) {
@@ -125,7 +125,12 @@ json::object RandomCluster::node(int number) {
 }
 
 void RandomCluster::make_real(json::object& made) {
-    const auto& real = captured_.at(random_() % captured_.size());
+    // Drawn in any case, so that a seed gives the same clusters with and without captured nodes.
+    const auto drawn = random_();
+    if (captured_.empty()) {
+        return;
+    }
+    const auto& real = captured_.at(drawn % captured_.size());
     const auto& labels = real.at("metadata").at("labels").as_object();
     made["metadata"].as_object()["labels"].as_object().insert(labels.begin(), labels.end());
     made["status"] = real.at("status");
@@ -445,7 +450,7 @@ json::object RandomCluster::claim(const std::string& space, int number) {
     const bool bound = !chance(2);
     const auto volume_number = (space == spaces.front() ? 0 : claims_of_a_space) + number;
     json::object spec{
-        {"accessModes", json::array{chance(90) ? "ReadWriteMany" : "ReadWriteOncePod"}},
+        {"accessModes", json::array{chance(80) ? "ReadWriteMany" : "ReadWriteOncePod"}},
         {"storageClassName", one_of({"now", "later"})}};
     if (bound) {
         meta["annotations"] = {{"pv.kubernetes.io/bind-completed", "yes"}};
