@@ -7,6 +7,7 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import threading
 import time
 from pathlib import Path
 
@@ -50,15 +51,16 @@ class Certificates:
         self.log = log
         self.served: set[bytes] = set()
 
-    def run(self, start: float, seconds: float) -> None:
-        """First a regular renewal, whose CA signs five minutes later. Then the Secret is lost."""
+    def renew(self) -> None:
+        """A regular renewal. Its CA signs five minutes later."""
         self.retry(self.age_authority)
         self.log(f"the CA is due for renewal in {DUE_IN} s")
-        self.observe_until(start + 0.8 * seconds)
+
+    def lose(self, at: float) -> None:
+        time.sleep(max(0.0, at - time.time()))
         self.retry(self.expect_renewal)
         self.retry(self.delete_authority)
         self.log("delete the CA's Secret")
-        self.observe_until(start + seconds)
 
     @staticmethod
     def retry(step) -> None:
@@ -92,8 +94,8 @@ class Certificates:
               context.wrap_socket(plain, server_hostname="virt-scout-aggregator") as secure):
             self.served.add(secure.getpeercert(binary_form=True))
 
-    def observe_until(self, end: float) -> None:
-        while time.time() < end:
+    def observe(self, done: threading.Event) -> None:
+        while not done.is_set():
             for replica in self.cluster.replicas:
                 with contextlib.suppress(*OUTAGE):
                     self.handshake(replica, "https", (self.cluster.state / "ca.crt").read_text())

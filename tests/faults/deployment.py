@@ -17,6 +17,7 @@ from schedule import NODES
 
 PLUGIN = "/apis/plugin.kubevirt.io/v1alpha1/plugins/virt-scout"
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/virt-scout-grace"
+VALIDATION = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/virt-scout-policies"
 TRUST = f"/api/v1/namespaces/{SPACE}/configmaps/virt-scout-ca"
 # What a call raises while its server is down or starting. Api.get() asserts on the status.
 OUTAGE = (OSError, http.client.HTTPException, AssertionError, ValueError, IndexError)
@@ -30,7 +31,9 @@ class Deployment(ClusterTest):
     hosts: ClassVar[dict] = {"n1": "intel-skylake.xml", "n2": "intel-skylake.xml", "n3": "intel-icelake.xml"}
     replicas = ("first", "second")
     config: ClassVar[dict] = {"evacuation": {"mode": "act"}}
-    standin_options = ("--scrape-time=0s", "--failed-target-time=3s", "--source-exit-time=2s")
+    # As in KubeVirt, the source launcher ends before the target reports the VM.
+    standin_options = ("--scrape-time=0s", "--failed-target-time=3s", "--source-exit-time=3s", "--report-time=4s",
+                       "--delete-retry-time=10s")
 
     @classmethod
     def setUpClass(cls):
@@ -38,6 +41,7 @@ class Deployment(ClusterTest):
         cls.commands = {}
         cls.log_starts = {}
         cls.failed_probes = dict.fromkeys(cls.replicas, 0)
+        cls.standin_lock = threading.Lock()
         cls.closing = threading.Event()
         super().setUpClass()
         for job in (cls.probe_replicas, cls.update_trust_file):
@@ -74,15 +78,30 @@ class Deployment(ClusterTest):
             cls.link(f"{name}-api", lambda: cls.api.server.removeprefix("https://"))
             for port in ("grpc", "https"):
                 cls.link(f"{name}-{port}", lambda name=name, port=port: cls.address_of(name, port))
-        config = cls.api.get(WEBHOOKS)
-        hook = next(each for each in config["webhooks"] if each["name"] == "prestop.virt-scout.io")
-        hook["clientConfig"] = {"url": f"https://{cls.link('webhook', lambda: cls.endpoint('https'))}/prestop"}
-        hook["namespaceSelector"] = {"matchLabels": {"kubernetes.io/metadata.name": "prestop"}}
-        assert cls.api.call("PUT", WEBHOOKS, config | {"webhooks": [hook]})[0] == 200
+        cls.link("webhook", lambda: cls.endpoint("https"))
+        cls.connect_webhook(WEBHOOKS, "prestop",
+                            namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": "prestop"}})
+        cls.connect_webhook(VALIDATION, "source")
         for space in SPACES:
             cls.api.make("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": space}})
             cls.api.make(f"/api/v1/namespaces/{space}/serviceaccounts", {
                 "apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}})
+
+    @classmethod
+    def connect_webhook(cls, path, name, **changes):
+        """Leaves only this webhook in its configuration, and leads it through the link."""
+        config = cls.api.get(path)
+        hook = next(each for each in config["webhooks"] if each["name"] == f"{name}.virt-scout.io") | changes
+        hook["clientConfig"] = {"url": f"https://{cls.links['webhook'].address}/{name}"}
+        assert cls.api.call("PUT", path, config | {"webhooks": [hook]})[0] == 200
+
+    @classmethod
+    def tell_standin(cls, line, wait=True):
+        since = len(cls.standin.all)
+        with cls.standin_lock:
+            cls.standin.tell(line)
+        if wait:
+            cls.standin.wait(lambda said: '"done"' in said and json.loads(said).get("text") == line, since)
 
     @classmethod
     def endpoint(cls, port):

@@ -49,6 +49,10 @@ class Injector:
             assert code == -signal.SIGKILL, f"{name} had already exited with code {code}"
             yield
             self.cluster.restart(name)
+        elif fault.target == "virt-handler":
+            self.cluster.tell_standin(f"stop-handler {name}")
+            yield
+            self.cluster.tell_standin(f"start-handler {name}")
         else:
             self.cluster.tell_bed(f"stop {name}")
             yield
@@ -60,6 +64,10 @@ class Injector:
             self.cluster.daemons[name].send_signal(signal.SIGSTOP)
             yield
             self.cluster.daemons[name].send_signal(signal.SIGCONT)
+        elif fault.target == "virt-api":
+            self.cluster.tell_standin("pause-api")
+            yield
+            self.cluster.tell_standin("resume-api")
         else:
             self.cluster.tell_bed(f"pause {name}")
             yield

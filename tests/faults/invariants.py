@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """What must hold throughout a fault run. Each check takes a recorded history and returns its violations."""
 
+import itertools
 import math
 import statistics
+import time
 from collections import Counter
 from dataclasses import dataclass
 from datetime import datetime
 
 LEVEL = "kubevirt/host-model-migratability-level"
 USER_PREFIX = "user-"  # of the migrations that the workload creates
-ENDS = ("moved", "guest-stopped", "guest-killed")
+GUEST_ENDS = ("guest-stopped", "guest-killed")
+ARRIVALS = ("moved", "move-orphaned")  # the target took the VMI over, or could not
+ENDS = (*ARRIVALS, *GUEST_ENDS)
 
 # KubeVirt's and virt-scout's defaults, in seconds (docs/evacuation.md).
 VM_GRACE = 30
@@ -17,8 +21,11 @@ POD_GRACE = VM_GRACE + 30
 LAUNCHER_GRACE = VM_GRACE + 15
 RESERVE = 10
 TOLERANCE = 2  # agents and hooks poll once a second
-# After an outage: a Lease expires and agents reconnect (20 s + 12 s), or informers retry (30 s).
-RECOVERY = 32
+ABORT = 3  # the abort of a migration is due this long before the deadline
+RENEWAL_OVERDUE = 3  # a leader renews its Lease every 2 s
+
+MIN_QUIET_STOPS = 30
+Period = tuple[float, float]  # seconds since the epoch
 
 MIN_SAMPLES = 180  # one a second; with fewer, a process is still warming up
 MAX_NEW_DESCRIPTORS = 4  # idle connections in a pool
@@ -72,24 +79,44 @@ class Stop:
     vmi: str
     node: str
     mechanism: str  # prestop or plugin
+    can_migrate: bool  # its migration is short enough
+    created: float
     began: float
     deadline: float  # the guest needs the time after it to shut down
     held_until: float  # by the preStop hook, or by the last veto of an agent
     shutdown: float  # when the guest was asked to shut down; infinite if it never was
-    vetoed: bool  # by the Plugin, with or without an agent, so that virt-handler backs off
+    ended: float
     end: str  # one of ENDS, or empty
+    loss: str  # what ended the guest or its VMI after the guest had left this pod, or empty
+
+    def __str__(self) -> str:
+        deadline = time.strftime("%H:%M:%S", time.gmtime(self.deadline))
+        return f"{self.vmi} (on {self.node}, deadline {deadline}, ended as {self.end or 'nothing'})"
 
     @property
     def is_late(self) -> bool:
-        return self.end != "moved" and (self.end != "guest-stopped" or self.shutdown > self.deadline + TOLERANCE)
+        return self.end not in ARRIVALS and (self.end != "guest-stopped" or self.shutdown > self.deadline + TOLERANCE)
 
 
 def time_of(event: dict) -> float:
     return datetime.fromisoformat(event["time"]).timestamp()
 
 
-def stop_of(events: list[dict]) -> Stop | None:
-    """The first stop of a pod that ran the VMI's guest."""
+def loss_of(events: list[dict], source: str) -> str:
+    """The first event that ends the guest in another pod, or that ends the VMI although the guest has left."""
+    left = not any(each["event"] in GUEST_ENDS and each["object"] == source for each in events)
+    for each in events:
+        if each["event"] in GUEST_ENDS and each["object"] != source:
+            return f"{each['event']} on {each['node']}"
+        if left and each["event"] in ("vmi-lost-pod", "move-orphaned"):
+            return each["event"]
+        if left and each["event"] == "phase" and each["phase"] in ("Failed", "Succeeded"):
+            return f"the VMI became {each['phase']}"
+    return ""
+
+
+def stop_of(events: list[dict], can_migrate: bool = False, deleted: float = math.inf) -> Stop | None:
+    """The first stop of a pod that ran the VMI's guest. `deleted` is when the workload deleted the VMI."""
     targets = {each["object"] for each in [each for each in events if each["event"] == "launcher-started"][1:]}
     arrived = next((time_of(each) for each in events if each["event"] == "moved"), math.inf)
     first = next((each for each in events if each["event"] in ("prestop-started", "sigterm")
@@ -107,39 +134,70 @@ def stop_of(events: list[dict]) -> Stop | None:
     vetoes = [each for each in later if each.get("answer") == "veto" and each["node"] == first["node"]]
     holds = [time_of(each) for each in vetoes if "FailedPrecondition" in each["text"]]  # an agent's own
     hooked = first["event"] == "prestop-started"
-    ends = [each["event"] for each in later if each["event"] == "moved" or (each in own and each["event"] in ENDS)]
-    return Stop(first["vmi"], first["node"], "prestop" if hooked else "plugin", began, deadline,
-                held_until=max([when("prestop-ended") if hooked else began, *holds]), shutdown=when("acpi"),
-                vetoed=bool(vetoes), end=ends[0] if ends else "")
+    end = next((each for each in later if each["event"] in ARRIVALS or (each in own and each["event"] in ENDS)), None)
+    return Stop(first["vmi"], first["node"], "prestop" if hooked else "plugin", can_migrate, time_of(events[0]), began,
+                deadline, held_until=max([when("prestop-ended") if hooked else began, *holds]), shutdown=when("acpi"),
+                ended=time_of(end) if end else math.inf, end=end["event"] if end else "",
+                loss=loss_of([each for each in later if time_of(each) < deleted], first["object"]))
 
 
 def overlong_holds(stops: list[Stop]) -> list[str]:
     """No agent holds a stop past its deadline, whatever has failed."""
     return [f"{stop.vmi} was held {stop.held_until - stop.deadline:.1f} s past its deadline"
-            for stop in stops if stop.held_until > stop.deadline + TOLERANCE and stop.end != "moved"]
+            for stop in stops if stop.held_until > stop.deadline + TOLERANCE and stop.end not in ARRIVALS]
 
 
-def cause_of_delay(stop: Stop, outages) -> str:
-    """The documented limit (docs/failures.md) that explains a late shutdown, or an empty string."""
-    own = [each for each in outages if each.began < stop.deadline + TOLERANCE
-           and (each.target != "agent" or each.name == stop.node)]
-    recent = [each for each in own if each.ended + RECOVERY > stop.deadline]
-    targets = {each.target for each in recent}
-    if targets - {"agent", "leader"}:
-        return "control plane outage"
-    if targets == {"agent", "leader"}:
-        return "agent and leader outage"
-    if any((each.target, each.action) == ("agent", "pause") for each in recent):
-        return "hung agent"
-    if stop.vetoed and any(each.ended + RECOVERY > stop.began for each in own):
-        return "Plugin retry during an outage"
-    return ""
+def overlap(*periods: Period) -> bool:
+    return max(began for began, _ in periods) < min(ended for _, ended in periods)
 
 
-def late_shutdowns(stops: list[Stop], outages) -> list[str]:
-    """A guest that is not migrated is asked to shut down by the deadline, unless a documented limit applies."""
-    return [f"{stop.vmi} was not asked to shut down in time, and ended as {stop.end or 'nothing'}"
-            for stop in stops if stop.is_late and not (stop.end and cause_of_delay(stop, outages))]
+def leaderless_periods(leases, outages) -> list[Period]:
+    """The times from a missed renewal of the Lease to the next renewal. Only those that a fault explains count."""
+    renewals = sorted(datetime.fromisoformat(lease["spec"]["renewTime"]).timestamp()
+                      for _, lease in leases if lease and lease["spec"].get("holderIdentity"))
+    faults = [(each.began, each.ended) for each in outages if each.target in ("leader", "apiserver", "etcd")]
+    return [(last + RENEWAL_OVERDUE, following) for last, following in itertools.pairwise(renewals)
+            if following > last + RENEWAL_OVERDUE and any(overlap((last, following), fault) for fault in faults)]
+
+
+def is_excused(node: str, deadline: float, outages, leaderless: list[Period]) -> bool:
+    """The node's agent was dead or paused and there was no leader, both at one moment when the abort was due."""
+    return any(overlap((deadline - ABORT, deadline), (each.began, each.ended), period)
+               for each in outages for period in leaderless
+               if (each.target, each.name) == ("agent", node) and each.action in ("kill", "pause"))
+
+
+def excused_stops(stops: list[Stop], outages, leaderless: list[Period]) -> list[Stop]:
+    return [stop for stop in stops
+            if stop.is_late and stop.end and is_excused(stop.node, stop.deadline, outages, leaderless)]
+
+
+def late_shutdowns(stops: list[Stop], outages, leaderless: list[Period]) -> list[str]:
+    """A guest that is not migrated is asked to shut down by the deadline and is not killed, unless it is excused."""
+    excused = excused_stops(stops, outages, leaderless)
+    return [f"{stop} was not asked to shut down in time" for stop in stops if stop.is_late and stop not in excused]
+
+
+def lost_guests(stops: list[Stop]) -> list[str]:
+    """A guest that has reached its target runs there until its owner deletes it, whatever has failed."""
+    return [f"{stop.vmi} was lost after its migration: {stop.loss}" for stop in stops if stop.loss]
+
+
+def quiet_stops(stops: list[Stop], spells: list[Period]) -> list[Stop]:
+    """Those whose VM was created in a quiet spell, and that ended in it."""
+    return [stop for stop in stops if any(began <= stop.created and stop.ended <= ended for began, ended in spells)]
+
+
+def quiet_failures(stops: list[Stop], spells: list[Period], outages) -> list[str]:
+    """Without faults, every VM that can migrate is saved, and every other one shuts down in time."""
+    quiet = quiet_stops(stops, spells)
+    return ([f"{each.target} {each.action} happened in a quiet spell" for each in outages
+             if any(overlap((each.began, each.ended), spell) for spell in spells)]
+            + [f"{stop.vmi} could migrate in a quiet spell, but ended as {stop.end}"
+               for stop in quiet if stop.can_migrate and stop.end != "moved"]
+            + [f"{stop.vmi} was not shut down in time in a quiet spell" for stop in quiet if stop.is_late]
+            + [f"expected at least {MIN_QUIET_STOPS} stops in quiet spells, found {len(quiet)}"]
+            * (len(quiet) < MIN_QUIET_STOPS))
 
 
 @dataclass(frozen=True)

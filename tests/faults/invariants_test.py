@@ -2,16 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each check of the fault run accepts a good history and catches a bad one."""
 
+import itertools
 import socket
 import unittest
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import invariants
 from injector import Outage
-from invariants import LEVEL, Sample
+from invariants import LEVEL, MIN_QUIET_STOPS, Sample
 from network import Link
 from report import Record
-from schedule import KINDS, LEADER_KILLS_UNTIL, MIN_SECONDS, NODES, make_lanes
+from schedule import KINDS, LEADER_KILLS_UNTIL, MIN_SECONDS, NODES, make_lanes, make_rounds
 
 
 def migration(name, phase, vmi="vm"):
@@ -43,6 +45,16 @@ def prestop(released, *more):
 
 def shutdown(seconds):
     return event(seconds, "acpi"), event(seconds + 2, "guest-stopped")
+
+
+def renewals(last, following):
+    """A Lease that is renewed every 2 s, except between the two times."""
+    times = [*range(last, -100, -2), *range(following, 200, 2)]
+    return [("lease", {"spec": {"holderIdentity": "first", "renewTime": event(at, "")["time"]}}) for at in sorted(times)]
+
+
+def record(outages, stops, spells=(), leases=()):
+    return Record(outages, spells, stops, {"migrations": [], "nodes": [], "leases": leases, "secrets": []}, {}, 0)
 
 
 class MigrationsTest(unittest.TestCase):
@@ -94,20 +106,107 @@ class DeadlinesTest(unittest.TestCase):
         self.assertIsNone(stop(event(0, "launcher-started", object="target"), event(1, "sigterm", object="target")))
 
     def test_late_killed_and_unfinished_guests(self):
-        self.assertEqual(invariants.late_shutdowns([prestop(49, *shutdown(50)), prestop(9, event(9, "moved"))], []), [])
-        for ending in (shutdown(55), [event(60, "guest-killed")], []):
-            self.assertTrue(invariants.late_shutdowns([prestop(49, *ending)], []), ending)
+        self.assertEqual(invariants.late_shutdowns([prestop(49, *shutdown(50)), prestop(9, event(9, "moved"))], [], []), [])
+        for ending in (shutdown(55), [event(60, "guest-killed")], [event(50, "acpi"), event(51, "guest-killed")], []):
+            self.assertTrue(invariants.late_shutdowns([prestop(49, *ending)], [], []), ending)
 
-    def test_only_documented_outages_explain_a_late_shutdown(self):
-        etcd, leader, agent = ("etcd", "kill", "etcd"), ("leader", "kill", "first"), ("agent", "kill", "n1")
-        for faults, began, events, explained in (
-                ([etcd], 40, [], True), ([etcd], 0, [], False), ([etcd], 53, [], False),
-                ([leader], 40, [], False), ([agent], 40, [], False), ([leader, agent], 40, [], True),
-                ([("agent", "pause", "n1")], 40, [], True), ([("agent", "pause", "n2")], 40, [], False),
-                ([leader], 0, [veto(49)], True), ([leader], -60, [veto(49)], False)):
-            late = prestop(49, *events, event(60, "guest-killed"))
-            found = invariants.late_shutdowns([late], [Outage(*fault, began, began + 10) for fault in faults])
-            self.assertEqual(not found, explained, (faults, began, events))
+
+class ExcuseTest(unittest.TestCase):
+    """The guest runs on n1. Its abort is due at 47 s, and its deadline is at 50 s."""
+
+    killed = prestop(49, event(60, "guest-killed"))
+    no_agent = Outage("agent", "kill", "n1", 40, 55)
+    no_leader = Outage("leader", "kill", "first", 40, 55)
+
+    def is_excused(self, outages, no_renewals=(40, 55), guest=killed):
+        run = record(outages, [guest], leases=renewals(*no_renewals))
+        excused = not any(each.startswith("ns/vm (") for each in run.violations())
+        self.assertEqual(sum(line.startswith("EXCUSED: ns/vm ") for line in run.summary()), excused)
+        return excused
+
+    def test_only_its_dead_or_paused_agent_together_with_no_leader(self):
+        faults = [Outage(target, action, name, 40, 55) for target, action in KINDS for name in ("n1", "n2")]
+        for first, second in itertools.product(faults, repeat=2):
+            expected = any((one.target, one.name) == ("agent", "n1") and one.action != "partition"
+                           and other.target in ("leader", "apiserver", "etcd")
+                           for one, other in ((first, second), (second, first)))
+            self.assertEqual(self.is_excused([first, second]), expected, (first, second))
+
+    def test_both_at_the_same_moment_when_the_abort_is_due(self):
+        for agent, leader, expected in (
+                ((10, 48), (10, 48), True), ((49, 70), (44, 70), True),
+                ((10, 46), (10, 70), False), ((10, 70), (10, 46), False),
+                ((51, 70), (10, 70), False), ((10, 70), (48, 70), False), ((10, 48), (46, 70), False)):
+            outages = [Outage("agent", "pause", "n1", *agent), Outage("leader", "pause", "first", *leader)]
+            self.assertEqual(self.is_excused(outages, leader), expected, (agent, leader))
+
+    def test_the_lease_decides_how_long_there_is_no_leader(self):
+        self.assertFalse(self.is_excused([self.no_agent, self.no_leader], no_renewals=(40, 44)))
+        self.assertTrue(self.is_excused([self.no_agent, Outage("leader", "kill", "first", 35, 36)], (34, 52)))
+
+    def test_a_leader_that_stops_by_itself_is_no_excuse(self):
+        self.assertFalse(self.is_excused([self.no_agent, Outage("leader", "kill", "first", 10, 20)]))
+
+    def test_an_unfinished_stop_is_never_excused(self):
+        self.assertFalse(self.is_excused([self.no_agent, self.no_leader], guest=prestop(49)))
+
+    def test_the_schedule_rarely_allows_the_excuse(self):
+        """Even if each takeover takes 20 s."""
+        for seed in range(10):
+            outages = [Outage(each.target, each.action, each.node, each.at, each.at + each.seconds)
+                       for lane in make_lanes(seed, 600) for each in lane]
+            leaderless = [(each.began, each.began + max(20, each.ended - each.began))
+                          for each in outages if each.target in ("leader", "apiserver", "etcd")]
+            excused = [invariants.is_excused(name, at, outages, leaderless) for at in range(600) for name in NODES]
+            self.assertLess(sum(excused), 0.1 * len(excused))
+
+
+class LossTest(unittest.TestCase):
+    @staticmethod
+    def check(*events, deleted=30):
+        history = [event(-5, "launcher-started"), event(0, "sigterm"), *events]
+        outages = [Outage("agent", "kill", "n1", 0, 60), Outage("leader", "kill", "first", 0, 60)]
+        run = record(outages, [invariants.stop_of(history, deleted=deleted)], leases=renewals(0, 60))
+        return [each for each in run.violations() if "was lost" in each]
+
+    def test_a_guest_or_a_vmi_that_ends_after_the_switch(self):
+        for loss in (event(12, "guest-killed", object="target"), event(12, "guest-stopped", object="target"),
+                     event(12, "phase", phase="Failed"), event(12, "vmi-lost-pod"), event(12, "move-orphaned")):
+            self.assertTrue(self.check(event(10, "moved"), loss), loss)
+            self.assertTrue(self.check(loss), "the target never reported the VM")
+
+    def test_the_owners_deletion_is_no_loss(self):
+        self.assertEqual(self.check(event(10, "moved"), event(32, "guest-stopped", object="target"),
+                                    event(33, "phase", phase="Succeeded")), [])
+
+    def test_a_shutdown_on_the_source_is_no_loss(self):
+        self.assertEqual(self.check(*shutdown(10), event(13, "phase", phase="Succeeded")), [])
+
+
+class QuietSpellTest(unittest.TestCase):
+    saved = replace(prestop(9, event(9, "moved")), can_migrate=True)
+    shut_down = prestop(49, *shutdown(50))
+
+    def check(self, *more, saved=MIN_QUIET_STOPS, outages=(), spell=(-10, 100)):
+        run = record(list(outages), [self.saved] * saved + list(more), spells=[spell])
+        return [each for each in run.violations() if "quiet spell" in each]
+
+    def test_a_vm_that_cannot_migrate_may_shut_down(self):
+        self.assertEqual(self.check(self.shut_down, outages=[Outage("etcd", "kill", "etcd", -30, -20)]), [])
+
+    def test_a_vm_that_can_migrate_is_not_saved(self):
+        self.assertRegex(*self.check(replace(self.shut_down, can_migrate=True)), "could migrate")
+
+    def test_a_killed_guest(self):
+        self.assertRegex(*self.check(prestop(49, event(60, "guest-killed"))), "not shut down")
+
+    def test_a_fault_in_the_spell(self):
+        self.assertRegex(*self.check(outages=[Outage("etcd", "kill", "etcd", -30, -9)]), "etcd kill")
+
+    def test_too_few_stops(self):
+        self.assertRegex(*self.check(saved=29), "found 29")
+        for spell in ((-4, 100), (-10, 8)):
+            self.assertRegex(*self.check(spell=spell), "found 0")
 
 
 class GrowthTest(unittest.TestCase):
@@ -128,8 +227,7 @@ class GrowthTest(unittest.TestCase):
 
 class CoverageTest(unittest.TestCase):
     def test_an_empty_run_fails(self):
-        history = {kind: [] for kind in ("migrations", "nodes", "leases", "secrets")}
-        self.assertEqual(len(Record([], [], history, {}, 0).violations()), len(KINDS) + 4)
+        self.assertEqual(len(record([], []).violations()), len(KINDS) + 5)
 
     def test_a_complete_run_passes(self):
         outages = [Outage(target, action, "", 0, 1) for target, action in KINDS]
@@ -142,6 +240,11 @@ class ScheduleTest(unittest.TestCase):
         self.assertEqual(make_lanes(1, 600), make_lanes(1, 600))
         self.assertNotEqual(make_lanes(1, 600), make_lanes(2, 600))
 
+    def test_the_rounds_have_every_fault_once(self):
+        first, second = make_rounds(1, 600)
+        for lane, early, late in zip(make_lanes(1, 600), first, second, strict=True):
+            self.assertEqual(early + [replace(fault, at=fault.at + 300) for fault in late], lane)
+
     def test_it_has_every_kind_and_leaves_long_lived_processes(self):
         for seconds in (MIN_SECONDS, 600, 3600):
             for seed in range(100):
@@ -150,7 +253,7 @@ class ScheduleTest(unittest.TestCase):
                 for fault in faults:
                     self.assertLessEqual(fault.at + fault.seconds, seconds)
                     if fault.action == "kill":
-                        self.assertNotEqual(fault.node, NODES[-1])
+                        self.assertNotEqual((fault.target, fault.node), ("agent", NODES[-1]))
                         self.assertFalse(fault.target == "leader" and fault.at > LEADER_KILLS_UNTIL * seconds)
 
 

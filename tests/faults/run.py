@@ -5,6 +5,7 @@
 import argparse
 import dataclasses
 import json
+import math
 import os
 import queue
 import random
@@ -23,14 +24,18 @@ from cluster import ROOT, moves, vmis
 from deployment import SPACES, Deployment
 from history import read_history
 from injector import Injector
-from invariants import stop_of
+from invariants import ENDS, MIN_QUIET_STOPS, Period
 from report import Record
-from schedule import MIN_SECONDS, NODES, make_lanes
+from schedule import MIN_SECONDS, NODES, ROUNDS, make_rounds
 from usage import Usage
 from workload import Plan, Workload
 
 WORKERS = 4
 RECOVERY_LIMIT = 240
+
+
+def pods(space: str) -> str:
+    return f"/api/v1/namespaces/{space}/pods"
 
 
 def together(*jobs) -> None:
@@ -59,52 +64,72 @@ class FaultRun:
         self.certificates = Certificates(Deployment, self.log)
         self.workload = Workload(Deployment)
         self.usage = Usage(Deployment)
+        self.spells: list[Period] = []
 
     def log(self, text: str) -> None:
         print(f"{time.strftime('%H:%M:%S', time.gmtime())} {time.time() - self.start:4.0f} s  {text}", flush=True)
 
-    def disturb(self) -> None:
-        end = self.start + self.seconds
-        together((self.certificates.run, self.start, self.seconds),
-                 *((self.injector.run, lane, self.start) for lane in make_lanes(self.seed, self.seconds)),
-                 *((self.workload.run, self.seed, worker, end) for worker in range(WORKERS)))
+    def disturb(self, workload_done: threading.Event) -> None:
+        self.certificates.renew()
+        for number, lanes in enumerate(make_rounds(self.seed, self.seconds), 1):
+            start, is_last = time.time(), number == ROUNDS
+            loss = [(self.certificates.lose, start + 0.6 * self.seconds / ROUNDS)] * is_last
+            together(*loss, *((self.injector.run, lane, start) for lane in lanes))
+            self.recover(new_authority=is_last)
+            self.stay_quiet()
+        workload_done.set()
 
-    def recover(self) -> None:
-        """After the last fault, each mechanism saves a VM on each node, and nothing is left behind."""
-        Deployment.until(lambda: self.certificates.is_settled() and Deployment.is_protecting(), RECOVERY_LIMIT)
+    def recover(self, new_authority: bool) -> None:
+        Deployment.until(lambda: Deployment.is_protecting() and (not new_authority or self.certificates.is_settled()),
+                         RECOVERY_LIMIT)
         last_fault = max(each.ended for each in self.injector.outages)
         self.log(f"all daemons are ready, at most {time.time() - last_fault:.0f} s after the last fault")
+
+    def stay_quiet(self) -> None:
+        """Lasts until the stops of the next VMs have all ended, so that no slow one is left out."""
+        began, first = time.time(), len(self.workload.plans)
+        for at in range(first, first + math.ceil(MIN_QUIET_STOPS / ROUNDS)):
+            Deployment.until(lambda at=at: len(self.workload.plans) > at, RECOVERY_LIMIT)
+            self.workload.wait(self.workload.plans[at], *ENDS)
+        self.spells.append((began, time.time()))
+        self.log("the quiet spell ends")
+
+    def finish(self) -> None:
+        """Each mechanism saves a VM on each node, and nothing is left behind."""
         for space in SPACES:
             together(*((self.expect_migration, Plan(space, f"last-{node}", node, "1")) for node in NODES))
         Deployment.until(lambda: not any(Deployment.api.get(kind(space))["items"]
-                                         for kind in (vmis, moves) for space in SPACES), RECOVERY_LIMIT)
+                                         for kind in (vmis, moves, pods) for space in SPACES), RECOVERY_LIMIT)
 
     def expect_migration(self, plan: Plan) -> None:
         end = self.workload.play(plan)
-        mechanism = stop_of(self.workload.events_of(plan.vmi)).mechanism
+        mechanism = self.workload.stop_of(plan).mechanism
         assert (end, mechanism) == ("moved", plan.space), f"{plan.vmi} ended as {end}, held by {mechanism}"
         self.workload.remove(plan)
 
     def play(self) -> list[str]:
         """Returns the violations."""
-        done = threading.Event()
-        threading.Thread(target=self.usage.run, args=(done,), daemon=True).start()
-        self.disturb()
+        done, workload_done = threading.Event(), threading.Event()
+        for job in (self.usage.run, self.certificates.observe):
+            threading.Thread(target=job, args=(done,), daemon=True).start()
+        together((self.disturb, workload_done),
+                 *((self.workload.run, self.seed, worker, workload_done) for worker in range(WORKERS)))
         problems = []
         try:
-            self.recover()
+            self.finish()
         except AssertionError as error:
             problems.append(f"no recovery: {error}")
         done.set()
-        stops = [stop_of(self.workload.events_of(vmi)) for vmi in list(self.workload.events) if "/vm-" in vmi]
-        record = Record(self.injector.outages, list(filter(None, stops)),
+        stops = map(self.workload.stop_of, self.workload.plans)
+        record = Record(self.injector.outages, self.spells, list(filter(None, stops)),
                         read_history((Deployment.state / "bed/etcd.address").read_text()), self.usage.samples,
                         len(self.certificates.served))
         print(f"\nseed {self.seed}, {self.seconds} s", *record.summary(), sep="\n")
         print(f"machine: {os.cpu_count()} cores, highest load {self.usage.highest_load:.1f}, "
               f"longest stall {self.usage.longest_stall:.1f} s")
         (Deployment.state / "record.log").write_text(json.dumps(
-            {key: value for key, value in dataclasses.asdict(record).items() if key != "history"}))
+            {key: value for key, value in dataclasses.asdict(record).items() if key != "history"}
+            | {"leaderless": record.leaderless()}))
         return problems + record.violations()
 
 
@@ -118,7 +143,7 @@ def save_logs(folder: Path) -> None:
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=int, default=600, help="length of the faults (default: %(default)s)")
+    parser.add_argument("--seconds", type=int, default=600, help="length of the faults, without the quiet spells (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="fixes the faults and the VMs")
     for name, default in (("bin", "build/release/bin"), ("standin", "build/launchers/launchers"),
                           ("bed", "build/bed/bed"), ("logs", "build/faults")):

@@ -4,12 +4,19 @@
 import itertools
 import random
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 NODES = ("n1", "n2", "n3")
 TARGETS = ("agent", "leader", "apiserver", "etcd")
 ACTIONS = ("kill", "pause", "partition")
-KINDS = tuple(itertools.product(TARGETS, ACTIONS))
+KINDS = (*itertools.product(TARGETS, ACTIONS), ("virt-handler", "kill"), ("virt-api", "pause"))
+# The targets of each lane, and the seconds between its faults.
+LANES = ((("agent",), 40), (("leader",), 85), (("apiserver", "etcd"), 100), (("virt-handler", "virt-api"), 100))
+# In seconds. They fall on both sides of the Lease's 15 s and of the 25 s after which an agent counts as gone.
+# virt-handler must stay away for longer than a guest can wait for its power button.
+LENGTHS = {"agent": (1, 35), "leader": (1, 35), "apiserver": (1, 20), "etcd": (1, 20), "virt-handler": (40, 60),
+           "virt-api": (1, 20)}
+ROUNDS = 2  # each ends with a quiet spell
 MIN_SECONDS = 90
 # Leaks show only in processes that live long. So the last node's agent is never killed, and leaders only early.
 LEADER_KILLS_UNTIL = 0.4
@@ -21,7 +28,7 @@ class Fault:
     seconds: float
     target: str
     action: str
-    node: str = ""  # of an agent
+    node: str = ""  # of an agent or a virt-handler
     reset: bool = False  # a partition ends by closing its connections, not by delivering their bytes
     api_only: bool = False  # a partitioned leader still reaches its agents
 
@@ -36,20 +43,21 @@ def shuffled_rounds(kinds: list[tuple[str, str]], rng: random.Random) -> Iterato
         yield from rng.sample(kinds, len(kinds))
 
 
-def lane(targets: tuple[str, ...], slots: int, seconds: float, rng: random.Random) -> Iterator[Fault]:
+def lane(targets: tuple[str, ...], period: int, seconds: float, rng: random.Random) -> Iterator[Fault]:
     """One fault in each of the equal slots. Every kind comes once before any comes again."""
+    kinds = [kind for kind in KINDS if kind[0] in targets]
+    slots = max(len(kinds), round(seconds / period))
     width = seconds / slots
-    kinds = shuffled_rounds([kind for kind in KINDS if kind[0] in targets], rng)
-    chosen = list(itertools.islice(kinds, slots))
+    chosen = list(itertools.islice(shuffled_rounds(kinds, rng), slots))
     if targets == ("leader",):
         chosen.insert(0, chosen.pop(chosen.index(("leader", "kill"))))
     for slot, (target, action) in enumerate(chosen):
-        # The lengths fall on both sides of the Lease's 15 s and of the 25 s after which an agent counts as gone.
-        length = min(rng.uniform(1, 20 if target in ("apiserver", "etcd") else 35), 0.6 * width)
+        length = min(rng.uniform(*LENGTHS[target]), 0.6 * width)
         at = slot * width + rng.uniform(0, width - length)
         if (target, action) == ("leader", "kill") and at > LEADER_KILLS_UNTIL * seconds:
             action = rng.choice(("pause", "partition"))
-        node = rng.choice(NODES[:-1] if action == "kill" else NODES) if target == "agent" else ""
+        nodes = NODES[:-1] if (target, action) == ("agent", "kill") else NODES
+        node = rng.choice(nodes) if target in ("agent", "virt-handler") else ""
         cut = action == "partition"
         yield Fault(at, length, target, action, node, reset=cut and rng.random() < 0.5,
                     api_only=cut and target == "leader" and rng.random() < 0.5)
@@ -58,5 +66,11 @@ def lane(targets: tuple[str, ...], slots: int, seconds: float, rng: random.Rando
 def make_lanes(seed: int, seconds: float) -> list[list[Fault]]:
     """The faults of one lane follow each other. Those of different lanes overlap at random."""
     rng = random.Random(seed)
-    return [list(lane(targets, max(len(targets) * len(ACTIONS), round(seconds / period)), seconds, rng))
-            for targets, period in ((("agent",), 40), (("leader",), 85), (("apiserver", "etcd"), 100))]
+    return [list(lane(targets, period, seconds, rng)) for targets, period in LANES]
+
+
+def make_rounds(seed: int, seconds: float) -> list[list[list[Fault]]]:
+    """Cuts the lanes into rounds of equal length. In these, a fault's time counts from the start of its round."""
+    length = seconds / ROUNDS
+    return [[[replace(fault, at=fault.at % length) for fault in faults if fault.at // length == number]
+             for faults in make_lanes(seed, seconds)] for number in range(ROUNDS)]

@@ -4,6 +4,7 @@
 import contextlib
 import itertools
 import json
+import math
 import random
 import threading
 import time
@@ -11,12 +12,13 @@ from dataclasses import dataclass
 
 from cluster import moves, vmis
 from deployment import OUTAGE, SPACES
-from invariants import ENDS, POD_GRACE, USER_PREFIX, VM_GRACE
+from invariants import ENDS, POD_GRACE, USER_PREFIX, VM_GRACE, Stop, stop_of
 from schedule import NODES
 from stories import FAILS, LONGER_THAN_ANY, TAKES
 
 LINGER = 20  # seconds; a late command could still start another migration of the VM
 WAIT_LIMIT = 300
+SHORT_MIGRATION = 8  # seconds; it fits even if its first attempt fails
 
 
 @dataclass(frozen=True)
@@ -32,12 +34,16 @@ class Plan:
     def vmi(self) -> str:
         return f"{self.space}/{self.name}"
 
+    @property
+    def can_migrate(self) -> bool:
+        return int(self.seconds) <= SHORT_MIGRATION
+
 
 def plans(seed: int, worker: int):
     rng = random.Random(f"{seed}/{worker}")
     for number in itertools.count():
         # A migration of 55 s looks feasible until the deadline. An endless one is cancelled after a few seconds.
-        seconds = rng.choices([str(rng.randint(1, 8)), "55", LONGER_THAN_ANY], [8, 1, 1])[0]
+        seconds = rng.choices([str(rng.randint(1, SHORT_MIGRATION)), "55", LONGER_THAN_ANY], [8, 1, 1])[0]
         yield Plan(rng.choice(SPACES), f"vm-{worker}-{number}", rng.choice(NODES), seconds,
                    rng.choices(["evict", "delete", "migrate"], [2, 1, 1])[0], rng.random() < 0.15)
 
@@ -46,17 +52,23 @@ class Workload:
     def __init__(self, cluster):
         self.cluster = cluster
         self.events: dict[str, list[dict]] = {}  # the stand-in's, by VMI
+        self.plans: list[Plan] = []  # in the order in which their VMs were created
+        self.deleted: dict[str, float] = {}  # when, by VMI
         self.read = 0
         self.lock = threading.Lock()
 
-    def run(self, seed: int, worker: int, end: float) -> None:
+    def run(self, seed: int, worker: int, done: threading.Event) -> None:
         for plan in plans(seed, worker):
-            if time.time() >= end:
+            if done.is_set():
                 return
+            self.plans.append(plan)
             self.play(plan)
             removal = threading.Timer(LINGER, self.remove, [plan])
             removal.daemon = True
             removal.start()
+
+    def stop_of(self, plan: Plan) -> Stop | None:
+        return stop_of(self.events_of(plan.vmi), plan.can_migrate, self.deleted.get(plan.vmi, math.inf))
 
     def play(self, plan: Plan) -> str:
         """Returns the event that ended the stop."""
@@ -91,13 +103,13 @@ class Workload:
                 "metadata": {"name": USER_PREFIX + plan.name}, "spec": {"vmiName": plan.name}})
         # The stand-in refuses while its cache lacks the VMI. It ignores a second stop of one pod.
         for _ in range(WAIT_LIMIT // 5):
-            with self.lock:
-                self.cluster.standin.tell(f"evict {plan.vmi} {POD_GRACE}")
+            self.cluster.tell_standin(f"evict {plan.vmi} {POD_GRACE}", wait=False)
             if self.wait(plan, "prestop-started", "sigterm", *ENDS, seconds=5, required=False):
                 return
 
     def remove(self, plan: Plan) -> None:
         """Deletes the VM and then its objects. The bed runs no garbage collector."""
+        self.deleted[plan.vmi] = time.time()
         self.call("DELETE", vmis(plan.space, plan.name))
         for _ in range(WAIT_LIMIT):
             with contextlib.suppress(*OUTAGE):
