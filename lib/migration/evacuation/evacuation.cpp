@@ -43,9 +43,14 @@ bool Evacuation::is_marked_by_kubevirt() const noexcept {
 }
 
 const MoveFacts* Evacuation::unfinished() const noexcept {
-    const auto found = std::find_if(moves_.begin(), moves_.end(),
-                                    [](const auto& move) { return !move.is_final(); });
-    return found != moves_.end() ? &*found : nullptr;
+    // KubeVirt admits two migrations that are created at the same moment.
+    const MoveFacts* found = nullptr;
+    for (const auto& move : moves_) {
+        if (!move.is_final() && (found == nullptr || move.name == followed_)) {
+            found = &move;
+        }
+    }
+    return found;
 }
 
 bool Evacuation::is_known(const std::string& move) const {

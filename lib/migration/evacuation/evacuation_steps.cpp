@@ -123,6 +123,14 @@ std::optional<EvacuationOrder> Evacuation::due(SteadyTime now) const {
         case EvacuationState::moved:
             break;
         case EvacuationState::moving:
+            // KubeVirt may still act on the mark that was cancelled for our own migration. Its
+            // evacuation would migrate the VM a second time.
+            for (const auto& move : moves_) {
+                if (replaced_ && ours_ && move.backs_off && move.phase == MovePhase::pending &&
+                    move.name != followed_ && !was_deleted(move.name)) {
+                    return EvacuationOrder{EvacuationStep::delete_move, move.name};
+                }
+            }
             return moves_known_ ? escalation()
                                 : std::optional{EvacuationOrder{EvacuationStep::list_moves, {}}};
         case EvacuationState::suspected:
@@ -297,7 +305,7 @@ void Evacuation::take_removal(const EvacuationOrder& order) {
     listed_again_ = false;
     if (order.step == EvacuationStep::delete_move) {
         // What waits in Pending and is replaced is no migration that would have to be aborted.
-        if (!is_replacing() && !cancelled_at_) {
+        if (!is_replacing() && state_ != EvacuationState::moving && !cancelled_at_) {
             cancelled_at_ = ordered_at_;
             cancelled_running_ = launcher_.migrating || is_running();
         }

@@ -63,6 +63,18 @@ TEST_F(EvacuationReplacingTest, MarkIsCancelledTheMigrationDeletedAndOneOfOursMa
     EXPECT_EQ(machine.state(), State::moved);
 }
 
+TEST_F(EvacuationReplacingTest, AnEvacuationThatRacedWithOursIsDeleted) {
+    wait_too_long();
+    make_room();
+    expect(Step::create_move, StepOutcome::done);
+    const MoveFacts ours{.name = "ours", .phase = MovePhase::scheduling};
+    moves({ours});
+    moves({waiting("k-3"), ours});
+    expect(Step::delete_move, StepOutcome::done, "k-3");
+    EXPECT_FALSE(next());
+    EXPECT_EQ(machine.state(), State::moving);
+}
+
 TEST_F(EvacuationReplacingTest, WhatWasTakenBackForItIsTakenBackAnewWhenOursDoesNotEnd) {
     wait_too_long();
     make_room();
