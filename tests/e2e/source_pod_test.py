@@ -107,7 +107,8 @@ class SourcePodTest(ClusterTest):
     def test_1_the_standby_holds_until_the_controller_has_seen_the_new_node(self):
         self.assertNotIn(self.leader(), ("", self.serving))
         self.held_vm("moves")
-        self.assertEqual(self.api.call("DELETE", f"{PODS}/moves-source")[0], 422)
+        self.api.call("DELETE", f"{PODS}/moves-source")  # a second graceful deletion changes nothing
+        self.expect_held("moves")
         self.api.merge(vmis("shop", "moves"), {"status": {"nodeName": "n2"}})
         self.expect_held("moves")
         self.api.merge(vmis("shop", "moves"), {"status": {"conditions": [{"type": "Ready", "status": "True"}]}})

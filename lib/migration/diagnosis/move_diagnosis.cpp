@@ -272,21 +272,21 @@ MaybeDiagnosis lost_connection(const MoveInputs& move) {
     return by_failure(move, MoveCause::network, "the connection between source and target failed");
 }
 
-std::string_view last_wait(const MoveInputs& move) {
+std::string_view awaited_step(const MoveInputs& move) {
     switch (move.stage) {
         case MoveStage::created:
-            return "KubeVirt had not created its target pod";
+            return "KubeVirt created its target pod";
         case MoveStage::pod_created:
         case MoveStage::pod_scheduled:
-            return "its target pod was not ready";
+            return "its target pod was ready";
         case MoveStage::pod_ready:
-            return "virt-controller had not handed it over to virt-handler";
+            return "virt-controller handed it over to virt-handler";
         case MoveStage::handed_over:
-            return "virt-handler had not started the transfer";
+            return "virt-handler started the transfer";
         case MoveStage::transferring:
             break;
     }
-    return "the transfer had not finished";
+    return "the transfer finished";
 }
 
 /// The cause is what the migration was waiting for.
@@ -296,7 +296,7 @@ MoveDiagnosis own_cancellation(const MoveInputs& move) {
     if (!found) {
         return diagnosis_of(
             MoveCause::cancelled_by_scout,
-            "virt-scout cancelled the migration because " + std::string{last_wait(move)},
+            "virt-scout cancelled the migration before " + std::string{awaited_step(move)},
             move.given_up);
     }
     found->summary += ", so virt-scout cancelled the migration";
