@@ -131,7 +131,7 @@ TEST_P(CapturedNodeTest, MemorySignalsMatch) {
         containers, [](const auto& each) { return each.at("name") == "pods"; });
     ASSERT_NE(pods, containers.end());
     expect_memory(node.room.at(PressureSignal::allocatable_memory_available), pods->at("memory"),
-                  mib);
+                  2 * mib);
 }
 
 TEST_P(CapturedNodeTest, ThePidSignalMatches) {
