@@ -71,6 +71,7 @@ class HelmTest(unittest.TestCase):
             "--set", "distribution=kubeadm,evacuation.mode=act")
         say(f"helm install --wait returned after {time.monotonic() - begun:.0f} s")
         say(f"the first findings: {[each['code'] for each in self.findings()]}")
+        self.cluster.apply_kubevirt_fixes()
         self.expect_eventually(self.findings, [])
         say(f"scoutctl doctor had no finding {time.monotonic() - begun:.0f} s after helm install began")
         say(run(self.cluster.bin / "scoutctl", "doctor"))
