@@ -17,7 +17,7 @@ CAUSES = {"deletion": (Scene.delete_pods, "Killing", "Stopping container"),
 
 
 class ApiPauses:
-    """Pauses virt-api from the start of each copy until 2 s after the source launcher has ended."""
+    """Pauses virt-api during each copy, until 2 s after the source launcher has ended."""
 
     def __init__(self, scene):
         self.scene = scene
@@ -33,7 +33,14 @@ class ApiPauses:
             self.covered.add(name)
         return not ended or seconds_since(now(), ended[0]) > -2
 
+    def is_starting(self, name):
+        handed_off = any(one["phase"] == "PreparingTarget" for one in self.scene.told(name, "migration-phase"))
+        return handed_off and not self.scene.told(name, "move-started", *ENDS)
+
     def follow(self):
+        # KubeVirt itself fails a VMI whose migration ends before virt-handler could report its start.
+        if not self.paused and any(map(self.is_starting, self.scene.launchers)):
+            return
         switching = [name for name in self.scene.launchers if self.is_switching(name)]
         if bool(switching) != self.paused:
             self.paused = not self.paused
@@ -155,7 +162,7 @@ class WithPausedApiTest(WithFixesTest):
 
     def play(self, cause):
         pauses = ApiPauses(self.scene)
-        self.expect_all_saved(cause, pauses.follow)
+        self.expect_all_saved(cause, pauses.follow, move_seconds=4)
         self.assertEqual(pauses.covered, set(MOVABLE))
 
 

@@ -28,8 +28,9 @@ KUBELET = {
     "cgroupDriver": "cgroupfs", "failCgroupV1": False, "failSwapOn": False, "oomScoreAdj": 0,
     # Nothing can pull an image again.
     "imageMinimumGCAge": "24h", "imageGCHighThresholdPercent": 100,
-    "evictionSoft": {"memory.available": str(CAPACITY - SOFT_MEMORY), "nodefs.available": str(SOFT_DISK)},
-    "evictionSoftGracePeriod": {"memory.available": "1s", "nodefs.available": "1s"},
+    "evictionSoft": {"memory.available": str(CAPACITY - SOFT_MEMORY), "nodefs.available": str(SOFT_DISK),
+                     "allocatableMemory.available": str(CAPACITY - SOFT_MEMORY)},
+    "evictionSoftGracePeriod": {"memory.available": "1s", "allocatableMemory.available": "1s", "nodefs.available": "1s"},
     "evictionHard": {"memory.available": str(CAPACITY - HARD_MEMORY), "nodefs.available": str(HARD_DISK)},
     "evictionMaxPodGracePeriod": 120, "evictionPressureTransitionPeriod": "1s", "volumeStatsAggPeriod": "5s"}
 
