@@ -68,18 +68,22 @@ std::string pod_fields() {
            under("status.containerStatuses", state) + under("status.initContainerStatuses", state);
 }
 
+std::string kubevirt_fields() {
+    return "spec.configuration spec.synchronizationPort spec.workloadUpdateStrategy "
+           "spec.workloads " +
+           // The text of a patch may hold secrets.
+           under("spec.customizeComponents.patches", "resourceType resourceName type") +
+           under("status",
+                 "phase conditions observedKubeVirtVersion targetKubeVirtVersion "
+                 "operatorVersion defaultArchitecture synchronizationAddresses");
+}
+
 std::vector<List> workload_lists() {
     return {
         {resource_of(Kind::node),
          "spec status.conditions status.allocatable status.capacity status.nodeInfo"},
         {resource_of(Kind::space), "status.phase"},
-        {resource_of(Kind::kubevirt),
-         "spec.configuration spec.synchronizationPort spec.workloadUpdateStrategy spec.workloads " +
-             // The text of a patch may hold secrets.
-             under("spec.customizeComponents.patches", "resourceType resourceName type") +
-             under("status",
-                   "phase conditions observedKubeVirtVersion targetKubeVirtVersion "
-                   "operatorVersion defaultArchitecture synchronizationAddresses")},
+        {resource_of(Kind::kubevirt), kubevirt_fields()},
         {resource_of(Kind::vm),
          "spec.running spec.runStrategy spec.template.metadata.labels status.printableStatus "
          "status.conditions status.startFailure" +

@@ -154,6 +154,15 @@ void check_failed_pods(const Installation& installation, const FailedPods& faile
     }
 }
 
+Finding no_vm_nodes(const Installation& installation) {
+    return {.code = "no-vm-nodes",
+            .status = Severity::warning,
+            .message = "No node has the label kubevirt.io/schedulable, so no agent runs.",
+            .fix = Fix{.text = "Check that KubeVirt's virt-handler runs on the nodes.",
+                       .commands = {installation.commands.kubectl(
+                           "get pods -A -l kubevirt.io=virt-handler -o wide")}}};
+}
+
 Finding agent_missing(const Installation& installation, const std::string& node) {
     Fix fix{.text = "The DaemonSet's Events and node affinity show why it creates no pod.",
             .commands = {installation.kubectl(fmt::format("describe daemonset {}", agent_name))}};
@@ -306,12 +315,7 @@ void check_agents(const Installation& installation, Check& check) {
     check_replacement_pods(installation, pods, check);
     check_failed_pods(installation, failed, check);
     if (has_nodes && installation.vm_nodes.empty()) {
-        check.add({.code = "no-vm-nodes",
-                   .status = Severity::warning,
-                   .message = "No node has the label kubevirt.io/schedulable, so no agent runs.",
-                   .fix = Fix{.text = "Check that KubeVirt's virt-handler runs on the nodes.",
-                              .commands = {installation.commands.kubectl(
-                                  "get pods -A -l kubevirt.io=virt-handler -o wide")}}});
+        check.add(no_vm_nodes(installation));
     }
     check.pass(fmt::format("Every node that takes VMs has a ready agent ({} in all).",
                            installation.vm_nodes.size()));

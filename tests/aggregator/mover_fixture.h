@@ -116,7 +116,7 @@ protected:
     [[nodiscard]] std::vector<std::string> calls() const;
 
     boost::asio::io_context loop{1};
-    test::FakeClock clock;
+    scout::test::FakeClock clock;
     FakeApi api{loop.get_executor()};
     kube::Client client{api, clock, {.rate = {.urgent_per_second = 1e6, .urgent_burst = 1e6}}};
     ClusterObjects objects{
