@@ -123,11 +123,11 @@ std::optional<EvacuationOrder> Evacuation::due(SteadyTime now) const {
         case EvacuationState::moved:
             break;
         case EvacuationState::moving:
-            // KubeVirt may still act on the mark that was cancelled for our own migration. Its
-            // evacuation would migrate the VM a second time.
+            // KubeVirt may have created an evacuation at the same moment as our own migration. The
+            // one that waits would migrate the VM a second time.
             for (const auto& move : moves_) {
-                if (replaced_ && ours_ && move.backs_off && move.phase == MovePhase::pending &&
-                    move.name != followed_ && !was_deleted(move.name)) {
+                if (ours_ && move.phase == MovePhase::pending && move.name != followed_ &&
+                    !was_deleted(move.name)) {
                     return EvacuationOrder{EvacuationStep::delete_move, move.name};
                 }
             }

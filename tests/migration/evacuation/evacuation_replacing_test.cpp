@@ -75,6 +75,17 @@ TEST_F(EvacuationReplacingTest, AnEvacuationThatRacedWithOursIsDeleted) {
     EXPECT_EQ(machine.state(), State::moving);
 }
 
+TEST_F(EvacuationReplacingTest, OursIsDeletedIfKubeVirtsWonTheRace) {
+    wait_too_long();
+    make_room();
+    expect(Step::create_move, StepOutcome::done);
+    const MoveFacts theirs{.name = "k-3", .phase = MovePhase::scheduling, .backs_off = true};
+    moves({theirs});
+    moves({theirs, {.name = "ours", .phase = MovePhase::pending}});
+    expect(Step::delete_move, StepOutcome::done, "ours");
+    EXPECT_EQ(machine.state(), State::moving);
+}
+
 TEST_F(EvacuationReplacingTest, WhatWasTakenBackForItIsTakenBackAnewWhenOursDoesNotEnd) {
     wait_too_long();
     make_room();
