@@ -159,9 +159,10 @@ bool FollowedLauncher::take_dirty_rate_turn(SteadyTime now) {
 }
 
 bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
-    // A released stop is blocked by a migration all the same. One that virt-scout never meant to
-    // hold is left to KubeVirt.
+    // A stop that is released, or undecided for lack of a leader, is blocked by a migration all the
+    // same. One that virt-scout never meant to hold is left to KubeVirt.
     const bool abandoned = machine_.state() == EvacuationState::given_up ||
+                           machine_.state() == EvacuationState::suspected ||
                            (machine_.state() == EvacuationState::released &&
                             machine_.why() != migration::EvacuationWhy::unwanted);
     // Without the pod's grace periods the deadline is a guess, and the migration may have time.

@@ -152,7 +152,7 @@ TEST_F(EvacuationTimeTest, LauncherThatIsToldToStopDuringAShutdownHasWhatIsLeftO
     say("pa", marked("a"));
     settle();
     EXPECT_EQ(allowed("a"), true);
-    EXPECT_THAT(reason_of("pa"), HasSubstr("killed in 11.0 s"));
+    EXPECT_THAT(reason_of("pa"), HasSubstr("grace period of 11.0 s"));
     evacuations->node_stays();
     say("pb", marked("b"));
     settle();

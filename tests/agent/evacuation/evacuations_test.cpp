@@ -264,7 +264,7 @@ TEST_F(EvacuationsTest, RestartDoesNotGiveAGuestsLastSecondsAway) {
     tell("a");
     settle();
     EXPECT_EQ(state_of("p1"), "released");
-    EXPECT_THAT(reason_of("p1"), HasSubstr("needs 2.0 s at best"));
+    EXPECT_THAT(reason_of("p1"), HasSubstr("after 31.0 s"));
     EXPECT_THAT(steps, Contains("touch")) << "virt-handler waits since the last veto";
 
     domains.erase("p1");
