@@ -191,12 +191,9 @@ func (v *vmiController) tell(vmi object, all []object) bool {
 	ready, reason := "False", "PodNotExists"
 	for _, pod := range all {
 		node := textOf(pod, "spec", "nodeName")
-		if node == "" {
-			continue
-		}
-		// KubeVirt lists finished pods too, so the end of a failed target changes nothing in the VMI.
+		// KubeVirt lists unscheduled and finished pods too, so the end of a failed target changes nothing in the VMI.
 		active[textOf(pod, "metadata", "uid")] = node
-		if node != textOf(vmi, "status", "nodeName") {
+		if node == "" || node != textOf(vmi, "status", "nodeName") {
 			continue
 		}
 		if !isDeleting(pod) && !isFinal(textOf(pod, "status", "phase")) {
