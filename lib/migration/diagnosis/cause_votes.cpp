@@ -46,8 +46,14 @@ bool rules_out_eviction(const CauseFacts& facts) {
 std::string cite_pod_status(const CauseFacts& facts) {
     const auto end = std::find_if(facts.ends.begin(), facts.ends.end(),
                                   [](const ContainerEnd& each) { return each.is_launcher(); });
-    return cite("pod status", facts.pod_reason, facts.pod_message,
-                end == facts.ends.end() ? facts.disrupted_at : end->at);
+    auto at = end != facts.ends.end() && is_dated(end->at) ? end->at : facts.disrupted_at;
+    // A container that the kubelet has lost track of has no end time.
+    for (const auto& event : facts.events) {
+        if (!is_dated(at) && event.on == EventOn::pod && event.reason == facts.pod_reason) {
+            at = event.at;
+        }
+    }
+    return cite("pod status", facts.pod_reason, facts.pod_message, at);
 }
 
 /// Asks them one after the other.

@@ -46,6 +46,18 @@ TEST(CauseOwnerTest, DeletionOfAVmiThatIsFinalIsNotItsOwners) {
     EXPECT_EQ(find_cause(evicted).cause, Cause::owner_delete);
 }
 
+TEST(CauseOwnerTest, AnEvictionIsDatedAlthoughItsContainerHasNoEndTime) {
+    auto evicted = launcher("Failed", "Evicted", "The node was low on resource: memory. ");
+    evicted.ends = {{.name = "compute", .exit_code = 137, .reason = "ContainerStatusUnknown"}};
+    evicted.events = {{.reason = "Evicted", .message = evicted.pod_message, .at = noon}};
+    EXPECT_THAT(find_cause(evicted).evidence,
+                Contains(HasSubstr("pod status Evicted at " + rfc3339(noon))));
+
+    evicted.disrupted_at = noon + 22s;
+    EXPECT_THAT(find_cause(evicted).evidence,
+                Contains(HasSubstr("pod status Evicted at " + rfc3339(noon + 22s))));
+}
+
 /// Its VMI was deleted at noon, and its pod with it.
 CauseFacts deleted_at_noon(WallTime ended, std::string phase = "Succeeded") {
     auto facts = launcher(phase);
