@@ -8,6 +8,7 @@
 
 #include "base/async/heartbeat.h"
 #include "base/logging.h"
+#include "migration/evacuation/queue_turns.h"
 
 namespace scout::agent {
 namespace {
@@ -302,9 +303,9 @@ void Evacuations::look_ahead(SteadyTime now) {
             each.look_ahead(now);
         }
     }
-    const auto in_time = migration::queued_in_time(candidates, slots_);
+    const auto turns = migration::queue_turns(candidates, slots_);
     for (std::size_t i = 0; i < open.size(); ++i) {
-        open[i]->set_queued(in_time[i], now);
+        open[i]->set_turn(turns[i], now);
     }
 }
 

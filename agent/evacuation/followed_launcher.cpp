@@ -274,9 +274,9 @@ void FollowedLauncher::look_ahead(SteadyTime now) {
     if (has_leader_facts() || now - followed_since_ >= grace_periods_timeout) {
         grace_allowance_ = {};
     }
-    const bool queued = outlook_.queued_in_time;
+    const auto turn = outlook_.turn;
     outlook_ = migration::outlook_of(subject(now), assumed_);
-    outlook_.queued_in_time = queued;
+    outlook_.turn = turn;
     outlook_.next_evacuation = next_evacuation_;
     outlook_.numbers_due = numbers_due();
     outlook_.extra_grace =
@@ -351,8 +351,8 @@ std::optional<std::chrono::milliseconds> FollowedLauncher::take_abort() {
     return took && !std::exchange(abort_taken_, true) ? took : std::nullopt;
 }
 
-void FollowedLauncher::set_queued(bool in_time, SteadyTime now) {
-    outlook_.queued_in_time = in_time;
+void FollowedLauncher::set_turn(migration::QueueTurn turn, SteadyTime now) {
+    outlook_.turn = turn;
     // What shall be held is only now known to fit.
     const auto held = [this] {
         const auto state = machine_.state();
@@ -438,13 +438,16 @@ migration::MoveSubject FollowedLauncher::subject(SteadyTime now) const {
 
 migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
     const auto& vmi = machine_.vmi();
-    const bool wanted = vmi && vmi->is_to_be_moved();
+    const bool wanted =
+        vmi && vmi->is_to_be_moved() && machine_.state() != EvacuationState::given_up;
     const auto duration = duration_with_escalation(outlook_);
     return {.duration = duration.value_or(std::chrono::milliseconds{0}),
             .left = std::chrono::floor<std::chrono::milliseconds>(machine_.cancel_at() - now),
             .wanted = wanted && duration.has_value(),
             .begun = machine_.is_begun(),
-            .running = machine_.is_running()};
+            .running = machine_.is_running(),
+            .awaits_slot = machine_.awaits_slot(now),
+            .measured_duration = migration::measured_duration(subject(now), assumed_)};
 }
 
 void FollowedLauncher::use(const Made& made, SteadyTime now) {

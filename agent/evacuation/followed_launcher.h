@@ -87,7 +87,7 @@ public:
     void set_slowest_abort(std::chrono::milliseconds slowest) noexcept { slowest_abort_ = slowest; }
     /// How long aborting its migration took; once, after it ended.
     [[nodiscard]] std::optional<std::chrono::milliseconds> take_abort();
-    void set_queued(bool in_time, SteadyTime now);
+    void set_turn(migration::QueueTurn turn, SteadyTime now);
     [[nodiscard]] migration::MoveCandidate candidate(SteadyTime now) const;
     void use(const Made& made, SteadyTime now);
 

@@ -12,7 +12,8 @@ scout_library(migration
         diagnosis/move_advice.cpp diagnosis/move_diagnosis.cpp
         evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_moves.cpp
         evacuation/evacuation_outlook.cpp evacuation/evacuation_reasons.cpp evacuation/evacuation_release.cpp
-        evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/vm_protection.cpp
+        evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/queue_turns.cpp
+        evacuation/vm_protection.cpp
         labels/frozen_selectors.cpp labels/label_check.cpp labels/label_profile.cpp labels/label_rules.cpp
         labels/labels.cpp labels/stock_gate.cpp
         levels/class_rows.cpp levels/matrix.cpp levels/node_class.cpp

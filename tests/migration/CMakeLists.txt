@@ -11,7 +11,7 @@ scout_test(migration
         evacuation/evacuation_escalation_test.cpp evacuation/evacuation_leader_test.cpp
         evacuation/evacuation_model_test.cpp evacuation/evacuation_outlook_test.cpp
         evacuation/evacuation_replacing_test.cpp evacuation/evacuation_story_checks.cpp evacuation/evacuation_test.cpp
-        evacuation/evacuation_blocked_test.cpp evacuation/evacuation_retry_test.cpp
+        evacuation/evacuation_blocked_test.cpp evacuation/evacuation_retry_test.cpp evacuation/queue_turns_test.cpp
         evacuation/eviction_test.cpp evacuation/move_queue_test.cpp evacuation/vm_protection_test.cpp
         labels/captured_nodes_test.cpp labels/frozen_selectors_test.cpp labels/label_check_test.cpp
         labels/labels_test.cpp labels/stock_gate_test.cpp

@@ -63,6 +63,16 @@ bool Evacuation::is_begun() const noexcept {
            unfinished() != nullptr;
 }
 
+bool Evacuation::awaits_slot(SteadyTime now) const noexcept {
+    const auto* const move = unfinished();
+    if (move == nullptr) {
+        // Older KubeVirt versions create no evacuation while the node is at its limit.
+        return is_marked_by_kubevirt() && failures_ == 0;
+    }
+    const bool backs_off = move->backs_off && outlook_.next_evacuation > now;
+    return move->phase == MovePhase::pending && move->obstacle == MoveObstacle::none && !backs_off;
+}
+
 bool Evacuation::is_running() const noexcept {
     const auto* const move = unfinished();
     return move != nullptr && move->phase == MovePhase::running;

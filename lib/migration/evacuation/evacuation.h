@@ -113,6 +113,14 @@ struct MoveFacts {
     [[nodiscard]] bool is_final() const noexcept { return phase >= MovePhase::succeeded; }
 };
 
+/// An evacuation's place among those that share its node's migration slots.
+enum class QueueTurn : std::uint8_t {
+    in_time,    ///< KubeVirt starts its migration soon enough
+    deferred,   ///< its migration is not requested while a more urgent one waits for a slot
+    too_late,   ///< no slot is free soon enough
+    displaced,  ///< its migration is too slow, and another VM waits for the slot
+};
+
 /// What is thought of moving it now. Changes as it goes.
 struct Outlook {
     StopBudget budget;  ///< from the mark on
@@ -126,7 +134,7 @@ struct Outlook {
     std::optional<EscalatedMove> escalated;
     /// That a running migration needs to be aborted, from the order on (abort_time()).
     std::chrono::milliseconds abort_time{3'000};
-    bool queued_in_time = true;  ///< KubeVirt begins it soon enough (moves_that_fit())
+    QueueTurn turn = QueueTurn::in_time;
     /// Evacuations of it failed: before then KubeVirt begins no further one (dossier §6.5). A
     /// migration that is ours begins at once. None: it does not wait.
     std::optional<SteadyTime> next_evacuation;
@@ -144,6 +152,9 @@ struct Outlook {
 
     [[nodiscard]] bool awaits_numbers(SteadyTime now) const noexcept {
         return numbers_due && now < *numbers_due;
+    }
+    [[nodiscard]] bool defers_request(SteadyTime now) const noexcept {
+        return awaits_numbers(now) || turn == QueueTurn::deferred;
     }
 };
 
@@ -260,6 +271,8 @@ public:
     [[nodiscard]] const std::optional<VmiFacts>& vmi() const noexcept { return vmi_; }
     /// A move was asked for, or is under way: what it needs of KubeVirt is taken.
     [[nodiscard]] bool is_begun() const noexcept;
+    /// Its migration is pending, and neither a back-off nor an obstacle explains that.
+    [[nodiscard]] bool awaits_slot(SteadyTime now) const noexcept;
     /// The guest's memory is being copied.
     [[nodiscard]] bool is_running() const noexcept;
     /// How long its migration ran on after it was cancelled, until the launcher said that none

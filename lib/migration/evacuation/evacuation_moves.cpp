@@ -14,8 +14,9 @@ using Why = EvacuationWhy;
 constexpr std::chrono::seconds our_pause{1};
 /// A few calls and what watches lag; KubeVirt may have marked it anew meanwhile.
 constexpr std::chrono::seconds replacing_limit{5};
-/// KubeVirt's evacuation controller needs milliseconds when it reacts at all.
-constexpr std::chrono::seconds kubevirt_retry_timeout{2};
+/// A busy evacuation controller needs over 3 s to react. A migration of ours that is created in
+/// that time can be admitted together with KubeVirt's.
+constexpr milliseconds kubevirt_retry_timeout{5'000};
 constexpr unsigned most_doublings = 10;
 
 /// An evacuation that KubeVirt begins no earlier than Outlook::next_evacuation.
@@ -97,8 +98,10 @@ std::optional<EvacuationOrder> Evacuation::replacement(SteadyTime now) const {
     if (unfinished() != nullptr) {
         return removal();
     }
-    auto order = escalation();
-    return order ? order : std::optional{EvacuationOrder{EvacuationStep::create_move, {}}};
+    if (auto order = escalation(); order || retry_at_ > now) {
+        return order;
+    }
+    return EvacuationOrder{EvacuationStep::create_move, {}};
 }
 
 /// What is replaced is on its way out, also where it began a moment before.
@@ -122,11 +125,23 @@ void Evacuation::note_stall(SteadyTime now) {
     const bool failed = std::any_of(moves_.begin(), moves_.end(), [](const auto& move) {
         return move.phase == MovePhase::failed;
     });
-    const bool stalled = state_ == EvacuationState::held && failed && !ours_ && !is_replacing() &&
-                         is_marked_by_kubevirt() && vmi_->is_to_be_moved() &&
-                         unfinished() == nullptr;
-    retry_at_ =
-        stalled ? std::optional{retry_at_.value_or(now + kubevirt_retry_timeout)} : std::nullopt;
+    // The controller may still act on a cancelled mark, unless it has already created a migration.
+    const bool may_react = is_replacing()
+                               ? (is_marked_by_kubevirt() || mark_cancelled_) && taken_back_.empty()
+                               : is_marked_by_kubevirt();
+    const bool stalled = state_ == EvacuationState::held && failed && !ours_ && may_react &&
+                         vmi_->is_to_be_moved() && unfinished() == nullptr;
+    if (!stalled) {
+        retry_at_.reset();
+    } else if (!retry_at_) {
+        // Saving the VM matters more than the race, so the wait takes at most half the spare time.
+        const auto spare = std::chrono::floor<milliseconds>(cancel_at() - now) -
+                           planned(now).value_or(milliseconds{0});
+        retry_at_ = now + std::clamp(spare / 2, milliseconds{0}, kubevirt_retry_timeout);
+        if (is_replacing()) {
+            replaced_by_ = *retry_at_ + replacing_limit;
+        }
+    }
 }
 
 void Evacuation::note_obstacle(SteadyTime now) {

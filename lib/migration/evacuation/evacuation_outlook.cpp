@@ -72,14 +72,17 @@ std::uint64_t whole_of(const MoveSubject& subject) {
     return std::min(subject.resident.value_or(0), subject.memory);
 }
 
+std::uint64_t bytes_left(const MoveSubject& subject, std::uint64_t remaining) {
+    const bool copies_disks = remaining > subject.memory;
+    return subject.resident && !copies_disks ? std::min(remaining, whole_of(subject)) : remaining;
+}
+
 /// By the assumed link as long as it is not known to be slower. It may be shared with a move that
 /// ends soon, and what the guest writes in a moment says little of the next: so what was seen
 /// counts twice, and for a guest that writes nothing.
 std::optional<milliseconds> rest_of(MoveSubject subject, std::uint64_t remaining,
                                     MoveAssumptions assumed) {
-    const auto whole = whole_of(subject);
-    const bool copies_disks = remaining > subject.memory;
-    const auto rest = subject.resident && !copies_disks ? std::min(remaining, whole) : remaining;
+    const auto rest = bytes_left(subject, remaining);
     const auto speed = subject.copy_speed.value_or(assumed.bandwidth);
     assumed.bandwidth = std::max(assumed.bandwidth, speed);
     // What is left of them is part of the rest.
@@ -135,6 +138,20 @@ std::optional<std::uint64_t> memory_in_use(const MemoryUse& use) {
         least = std::min(least.value_or(used), used);
     }
     return least;
+}
+
+milliseconds measured_duration(const MoveSubject& subject, const MoveAssumptions& assumed) {
+    if (!subject.running || !subject.remaining || !subject.copy_speed || is_careful(subject)) {
+        return {};
+    }
+    auto idle = with_overshoot(subject);
+    idle.dirty_rate.reset();
+    idle.disks.bytes = {};
+    auto link = assumed;
+    link.bandwidth = *subject.copy_speed;
+    constexpr std::chrono::hours never{24};
+    return best_case(idle, link, bytes_left(subject, *subject.remaining), {}, *subject.running)
+        .value_or(never);
 }
 
 MigrationCourse fastest_course(const MoveSubject& subject, const MoveAssumptions& assumed) {

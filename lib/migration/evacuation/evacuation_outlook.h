@@ -68,11 +68,15 @@ struct MemoryUse {
 /// neither. So the guest's own figure counts if it is lower.
 [[nodiscard]] std::optional<std::uint64_t> memory_in_use(const MemoryUse& use);
 
-/// All but Outlook::queued_in_time and next_evacuation. Without what is resident, or the rate of
+/// All but Outlook::turn and next_evacuation. Without what is resident, or the rate of
 /// writing, nothing of it is assumed. Of a migration that runs the duration is the rest: of what
 /// remains, where that is told, else of the forecast. Of memory no more than is resident has to be
 /// copied: QEMU counts pages that were never touched as remaining until it comes by.
 [[nodiscard]] Outlook outlook_of(const MoveSubject& subject, const MoveAssumptions& assumed);
+
+/// The rest of a running migration at its measured speed. Zero while no speed is known.
+[[nodiscard]] std::chrono::milliseconds measured_duration(const MoveSubject& subject,
+                                                          const MoveAssumptions& assumed);
 
 /// A lower bound for a whole migration of a guest whose memory use is not known.
 [[nodiscard]] MigrationCourse fastest_course(const MoveSubject& subject,
@@ -90,6 +94,8 @@ struct MoveCandidate {
     bool wanted = true;    ///< KubeVirt would move it, and that would end; else it takes no place
     bool begun = false;    ///< its place is taken, whatever is decided
     bool running = false;  ///< and in use
+    bool awaits_slot = false;
+    std::chrono::milliseconds measured_duration{0};
 };
 
 /// Which of them KubeVirt begins soon enough, by moves_that_fit(). True for those that are not

@@ -200,7 +200,11 @@ Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
                     in_seconds(left_until(outlook_.next_evacuation.value_or(now), now)) +
                     ", but the time left is " + in_seconds(left_until(cancel_at(), now))};
     }
-    if (!outlook_.queued_in_time && unfinished() == nullptr) {
+    if (outlook_.turn == QueueTurn::displaced) {
+        return {Why::too_late,
+                "its migration is too slow to finish in time, and another VM waits to migrate"};
+    }
+    if (outlook_.turn == QueueTurn::too_late && unfinished() == nullptr) {
         return {Why::too_many, "too many VMs on this node are waiting to migrate"};
     }
     return {};

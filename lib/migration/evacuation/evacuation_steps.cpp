@@ -166,7 +166,7 @@ std::optional<EvacuationOrder> Evacuation::request(SteadyTime now) const {
         return EvacuationOrder{EvacuationStep::list_moves, {}};
     }
     const bool begun = requested_ || is_marked_by_kubevirt();
-    if (!begun && outlook_.awaits_numbers(now)) {
+    if (!begun && outlook_.defers_request(now)) {
         return std::nullopt;
     }
     if (auto order = escalation()) {
@@ -198,7 +198,7 @@ std::optional<EvacuationOrder> Evacuation::request(SteadyTime now) const {
 /// Nobody was told that it is to be moved, and no way to tell is left.
 bool Evacuation::is_unheard(SteadyTime now) const {
     return read_live_ && moves_known_ && !requested_ && !is_marked_by_kubevirt() &&
-           !outlook_.awaits_numbers(now) && !request(now);
+           !outlook_.defers_request(now) && !request(now);
 }
 
 std::optional<SteadyTime> Evacuation::wake(SteadyTime now) const {

@@ -20,13 +20,37 @@ TEST_F(EvacuationRetryTest, AFailedMigrationIsRetriedWhenKubeVirtStaysSilent) {
     on_its_way(MovePhase::running);
     moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
     EXPECT_FALSE(next());
-    EXPECT_EQ(machine.wake(now), now + 2s);
-    pass(2s);
+    EXPECT_EQ(machine.wake(now), now + 5s);
+    pass(4s);
+    EXPECT_FALSE(next()) << "a busy evacuation controller may still react";
+    pass(1s);
     expect(Step::create_move, StepOutcome::done);
     pass(3s);
     EXPECT_FALSE(next()) << "one retry at a time";
     moves({{.name = "k-1", .phase = MovePhase::failed}, {.name = "ours"}});
     EXPECT_EQ(machine.state(), State::moving);
+}
+
+TEST_F(EvacuationRetryTest, AReplacementWaitsForAControllerThatStillSeesTheMark) {
+    on_its_way(MovePhase::running);
+    pass(15s);
+    moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
+    expect(Step::cancel_mark, StepOutcome::done);
+    machine.saw_vmi(movable(), now);
+    pass(4s);
+    EXPECT_FALSE(next());
+    pass(1s);
+    expect(Step::create_move, StepOutcome::done);
+}
+
+TEST_F(EvacuationRetryTest, TheWaitForKubeVirtLeavesTimeToMigrate) {
+    on_its_way(MovePhase::running);
+    pass(25s);
+    moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
+    expect(Step::cancel_mark, StepOutcome::done);
+    machine.saw_vmi(movable(), now);
+    pass(1s);
+    expect(Step::create_move, StepOutcome::done);
 }
 
 TEST_F(EvacuationRetryTest, WithoutEvacuateCancelNoMarkIsSetOrCancelled) {

@@ -300,7 +300,7 @@ TEST_F(EvacuationTest, AHardThresholdLeavesNoTime) {
 
 TEST_F(EvacuationTest, WhatKubeVirtsQueueDoesNotServeIsReleased) {
     auto crowded = outlook();
-    crowded.queued_in_time = false;
+    crowded.turn = QueueTurn::too_late;
     mark(crowded);
     expect_read(movable());
     EXPECT_EQ(machine.state(), State::released);

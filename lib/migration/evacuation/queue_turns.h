@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <vector>
+
+#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_outlook.h"
+
+namespace scout::migration {
+
+/// Shares a node's migration slots between its evacuations, so that none starves. The result is in
+/// the order of `candidates`.
+[[nodiscard]] std::vector<QueueTurn> queue_turns(std::vector<MoveCandidate> candidates,
+                                                 unsigned slots);
+
+}  // namespace scout::migration
