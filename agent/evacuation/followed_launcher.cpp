@@ -488,12 +488,12 @@ bool FollowedLauncher::take_change() {
 }
 
 bool FollowedLauncher::take_deadline_change() {
-    return std::exchange(seen_cancel_at_, machine_.cancel_at()) != machine_.cancel_at();
+    return std::exchange(seen_cancel_at_, machine_.takeover_at()) != machine_.takeover_at();
 }
 
 EvacuationLine FollowedLauncher::line(const Clock& clock) const {
     const auto cancel_in =
-        std::chrono::floor<std::chrono::milliseconds>(machine_.cancel_at() - clock.steady());
+        std::chrono::floor<std::chrono::milliseconds>(machine_.takeover_at() - clock.steady());
     // Without the agent SIGTERM arrives, and the launcher's own limit starts to run.
     const auto kept = outlook_.budget.ends - std::chrono::floor<std::chrono::milliseconds>(
                                                  machine_.cancel_at() - marked_at_);

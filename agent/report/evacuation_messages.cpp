@@ -32,7 +32,11 @@ migration::SourceNode source_from(const v1::VmiFacts& vmi) {
     if (vmi.node_gone()) {
         return migration::SourceNode::gone;
     }
-    return vmi.no_handler() ? migration::SourceNode::no_handler : migration::SourceNode::usable;
+    if (!vmi.no_handler()) {
+        return migration::SourceNode::usable;
+    }
+    return vmi.handler_may_return() ? migration::SourceNode::handler_restarting
+                                    : migration::SourceNode::no_handler;
 }
 
 migration::MoveObstacle obstacle_from(std::string_view word) {

@@ -106,7 +106,8 @@ v1::EvacuationRules to_wire(const cluster::EvacuationRules& rules, bool stamp,
 
 void set_source(v1::VmiFacts& vmi, migration::SourceNode source) {
     vmi.set_node_gone(source == migration::SourceNode::gone);
-    vmi.set_no_handler(source == migration::SourceNode::no_handler);
+    vmi.set_handler_may_return(source == migration::SourceNode::handler_restarting);
+    vmi.set_no_handler(source == migration::SourceNode::no_handler || vmi.handler_may_return());
 }
 
 v1::VmiFacts to_wire(const migration::VmiFacts& facts, std::chrono::seconds grace) {

@@ -38,6 +38,10 @@ SteadyTime Evacuation::cancel_at() const noexcept {
     return stop_by() - outlook_.abort_time;
 }
 
+SteadyTime Evacuation::takeover_at() const noexcept {
+    return launcher_.post_copy || result_due_ ? ends_at() : cancel_at();
+}
+
 bool Evacuation::is_marked_by_kubevirt() const noexcept {
     return vmi_ && vmi_->marked_node == settings_.node;
 }

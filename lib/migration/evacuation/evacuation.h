@@ -59,7 +59,8 @@ struct LauncherFacts {
 enum class SourceNode : std::uint8_t {
     usable,
     gone,        ///< it has no Node object, so KubeVirt cannot cancel an evacuation there either
-    no_handler,  ///< it has no virt-handler, or only one that is terminating
+    no_handler,  ///< a taint or node pressure has removed its virt-handler
+    handler_restarting,  ///< its virt-handler is terminating or missing, and may be replaced soon
 };
 
 /// What a VMI says of itself.
@@ -267,6 +268,9 @@ public:
     [[nodiscard]] SteadyTime stop_by() const noexcept;
     /// Until when a move of it must have ended: later there is no time left to abort it.
     [[nodiscard]] SteadyTime cancel_at() const noexcept;
+    /// When the leader should abort the migration if the agent falls silent. That is cancel_at(),
+    /// except after the switch and in post-copy, where nothing is aborted.
+    [[nodiscard]] SteadyTime takeover_at() const noexcept;
     /// As it was seen last; none: not yet.
     [[nodiscard]] const std::optional<VmiFacts>& vmi() const noexcept { return vmi_; }
     /// A move was asked for, or is under way: what it needs of KubeVirt is taken.
@@ -382,7 +386,7 @@ private:
     unsigned failures_ = 0;
     std::optional<SteadyTime> retry_at_;    ///< when to stop waiting for KubeVirt's own retry
     std::optional<SteadyTime> result_due_;  ///< of a migration during which the guest disappeared
-    std::optional<SteadyTime> blocked_since_;  ///< the unfinished migration has had an obstacle
+    std::optional<SteadyTime> blocked_since_;  ///< of an obstacle or a missing virt-handler
 
     bool replaced_ = false;  ///< a migration that would wait too long, by one of ours
     std::optional<SteadyTime> replaced_by_;  ///< that must be there then; none: nothing is replaced

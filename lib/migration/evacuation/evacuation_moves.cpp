@@ -146,7 +146,8 @@ void Evacuation::note_stall(SteadyTime now) {
 
 void Evacuation::note_obstacle(SteadyTime now) {
     const auto* const move = unfinished();
-    const bool blocked = move != nullptr && move->obstacle != MoveObstacle::none;
+    const bool blocked = (move != nullptr && move->obstacle != MoveObstacle::none) ||
+                         (vmi_ && vmi_->source == SourceNode::handler_restarting);
     blocked_since_ = blocked ? std::optional{blocked_since_.value_or(now)} : std::nullopt;
 }
 

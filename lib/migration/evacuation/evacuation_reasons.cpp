@@ -25,6 +25,9 @@ constexpr const char* no_handler =
 /// The inputs of the first decision arrive within this time. A later one is due to waiting.
 constexpr std::chrono::seconds first_decision_time{5};
 
+/// A rollout replaces a node's virt-handler pod within this time.
+constexpr std::chrono::seconds handler_restart_timeout{10};
+
 /// How long an obstacle may take to clear by itself.
 std::chrono::seconds obstacle_timeout(MoveObstacle obstacle) {
     switch (obstacle) {
@@ -108,6 +111,14 @@ Evacuation::Reason Evacuation::why_no_move() const {
 /// Why the one that is under way does not begin.
 Evacuation::Reason Evacuation::why_in_vain(SteadyTime now) const {
     const auto* const move = unfinished();
+    const auto blocked_for = [this, now](std::chrono::seconds timeout) {
+        return blocked_since_ && now >= *blocked_since_ + timeout &&
+               now >= marked_at_ + outlook_.extra_grace;
+    };
+    if (vmi_ && vmi_->source == SourceNode::handler_restarting && vmi_->is_to_be_moved() &&
+        !is_running() && !launcher_.migrating && blocked_for(handler_restart_timeout)) {
+        return {Why::failed, handler_missing};
+    }
     if (move == nullptr) {
         return {};
     }
@@ -123,8 +134,7 @@ Evacuation::Reason Evacuation::why_in_vain(SteadyTime now) const {
     if (vmi_ && vmi_->source == SourceNode::no_handler) {
         return {Why::failed, handler_missing};
     }
-    if (blocked_since_ && now >= *blocked_since_ + obstacle_timeout(move->obstacle) &&
-        now >= marked_at_ + outlook_.extra_grace) {
+    if (move->obstacle != MoveObstacle::none && blocked_for(obstacle_timeout(move->obstacle))) {
         return {Why::failed, describe_wait(*move)};
     }
     return {};

@@ -27,10 +27,10 @@ protected:
                 .obstacle = obstacle,
                 .obstacle_detail = "0/2 nodes are available"}});
     }
-    void lose_handler() {
+    void lose_handler(SourceNode source = SourceNode::no_handler) {
         auto facts = movable();
         facts.marked_node = "n1";
-        facts.source = SourceNode::no_handler;
+        facts.source = source;
         machine.saw_vmi(facts, now);
     }
     std::chrono::seconds held_for() {
@@ -51,6 +51,23 @@ TEST_F(EvacuationBlockedTest, WithoutVirtHandlerNothingIsRequested) {
     EXPECT_EQ(machine.state(), EvacuationState::released);
     EXPECT_EQ(machine.why(), EvacuationWhy::failed);
     EXPECT_FALSE(next());
+}
+
+TEST_F(EvacuationBlockedTest, ARestartOfVirtHandlerDoesNotEndTheEvacuation) {
+    on_its_way();
+    lose_handler(SourceNode::handler_restarting);
+    pass(9s);
+    EXPECT_TRUE(vetoes());
+    kubevirt_marks();
+    pass(9s);
+    EXPECT_TRUE(vetoes());
+}
+
+TEST_F(EvacuationBlockedTest, AVirtHandlerThatDoesNotReturnEndsTheEvacuation) {
+    on_its_way();
+    lose_handler(SourceNode::handler_restarting);
+    EXPECT_EQ(held_for(), 10s);
+    EXPECT_EQ(machine.why(), EvacuationWhy::failed);
 }
 
 TEST_F(EvacuationBlockedTest, SigtermDoesNotWaitForTheCancellation) {

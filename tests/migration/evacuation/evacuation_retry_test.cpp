@@ -78,6 +78,17 @@ TEST_F(EvacuationRetryTest, AGuestThatVanishesDuringItsMigrationMayHaveMoved) {
     EXPECT_EQ(machine.state(), State::moved);
 }
 
+TEST_F(EvacuationRetryTest, TheLeaderDoesNotTakeOverWhileTheAgentRightlyWaits) {
+    const auto began = now;
+    on_its_way(MovePhase::running);
+    EXPECT_EQ(machine.takeover_at(), began + 32s);
+    auto post_copy = machine;
+    post_copy.saw_launcher({.alive = true, .marked = true, .post_copy = true}, now);
+    EXPECT_EQ(post_copy.takeover_at(), began + 45s);
+    machine.saw_launcher({.alive = false, .marked = true}, now);
+    EXPECT_EQ(machine.takeover_at(), began + 45s);
+}
+
 TEST_F(EvacuationRetryTest, TheWaitForThatResultEnds) {
     on_its_way(MovePhase::running);
     machine.saw_launcher({.alive = false, .marked = true}, now);
