@@ -103,7 +103,7 @@ void EvacuationDesk::heard(SessionId session) {
     }
     found->second.heard_at = clock_.steady();
     for (auto& [uid, entry] : found->second.entries) {
-        entry.missed.reset();
+        entry.missed_deadline = false;
     }
     if (found->second.hook_served && on_agent_) {
         on_agent_(found->second.node, found->second.answers_prestop);
@@ -135,20 +135,21 @@ void EvacuationDesk::close(SessionId session) {
     follow();
 }
 
-bool EvacuationDesk::names(std::string_view vmi_uid) const {
-    return std::any_of(naming_.begin(), naming_.end(), [this, vmi_uid](SessionId id) {
+template <class Predicate>
+bool EvacuationDesk::any_proven(std::string_view vmi_uid, Predicate matches) const {
+    return std::ranges::any_of(naming_, [this, vmi_uid, &matches](SessionId id) {
         const auto& entries = sessions_.at(id).entries;
         const auto found = entries.find(vmi_uid);
-        return found != entries.end() && found->second.proven;
+        return found != entries.end() && found->second.proven && matches(found->second);
     });
 }
 
+bool EvacuationDesk::names(std::string_view vmi_uid) const {
+    return any_proven(vmi_uid, [](const Entry& /*entry*/) { return true; });
+}
+
 bool EvacuationDesk::is_watched_by_agent(std::string_view vmi_uid) const {
-    return std::any_of(naming_.begin(), naming_.end(), [this, vmi_uid](SessionId id) {
-        const auto& entries = sessions_.at(id).entries;
-        const auto found = entries.find(vmi_uid);
-        return found != entries.end() && found->second.proven && !found->second.missed;
-    });
+    return any_proven(vmi_uid, [](const Entry& entry) { return !entry.missed_deadline; });
 }
 
 /// An agent that hangs keeps its stream open for longer than a guest's reserve lasts.
@@ -161,12 +162,13 @@ void EvacuationDesk::take_over_missed_deadlines() {
         auto& session = sessions_.at(id);
         for (auto& [uid, entry] : session.entries) {
             const auto& named = entry.named;
-            if (!entry.proven || entry.missed || !named.cancel_in || !is_held(named.state)) {
+            if (!entry.proven || entry.missed_deadline || !named.cancel_in ||
+                !is_held(named.state)) {
                 continue;
             }
             const auto deadline = entry.named_at + *named.cancel_in;
             if (now >= std::max(deadline, session.heard_at) + deadline_report_timeout) {
-                entry.missed = deadline;
+                entry.missed_deadline = true;
                 abandoned_.add(named, session.node, deadline);
             }
         }
@@ -174,11 +176,8 @@ void EvacuationDesk::take_over_missed_deadlines() {
 }
 
 bool EvacuationDesk::has_given_up(std::string_view vmi_uid) const {
-    return std::any_of(naming_.begin(), naming_.end(), [this, vmi_uid](SessionId id) {
-        const auto& entries = sessions_.at(id).entries;
-        const auto found = entries.find(vmi_uid);
-        return found != entries.end() && found->second.proven &&
-               (!found->second.given_up_for.empty() || found->second.missed);
+    return any_proven(vmi_uid, [](const Entry& entry) {
+        return !entry.given_up_for.empty() || entry.missed_deadline;
     });
 }
 

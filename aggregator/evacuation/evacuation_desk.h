@@ -126,8 +126,8 @@ private:
         std::string told;     ///< the last facts
         SteadyTime told_at{};
         SteadyTime named_at{};
-        /// The deadline that the agent missed. Its next message clears this.
-        std::optional<SteadyTime> missed;
+        /// The agent was silent at its deadline. Its next message clears this.
+        bool missed_deadline = false;
         std::string given_up_for;  ///< the agent's last reason in the state given-up
         bool open_order = false;
         std::optional<SteadyTime> would_mark;  ///< a dry run said so
@@ -171,6 +171,9 @@ private:
     void tell_people(const Session& session, Entry& entry,
                      const std::optional<NamedEvacuation>& before);
     [[nodiscard]] bool is_wanted(const NamedEvacuation& named) const;
+    /// Whether any session has a proven entry for the VMI that matches.
+    template <class Predicate>
+    [[nodiscard]] bool any_proven(std::string_view vmi_uid, Predicate matches) const;
     [[nodiscard]] bool is_watched_by_agent(std::string_view vmi_uid) const;
     void take_over_missed_deadlines();
     void look_again();
