@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "aggregator/runtime/handlers.h"
 #include "aggregator/runtime/kubevirts.h"
 #include "cluster/evacuation/evacuation_facts.h"
 #include "cluster/model/kubevirt_version.h"
@@ -17,6 +16,10 @@ namespace {
 /// "namespace/name"
 std::string key_of(std::string_view space, std::string_view name) {
     return std::string{space} + "/" + std::string{name};
+}
+
+bool is_handler_pod(const kube::Informer<kube::ComponentPod>::Pointer& pod) {
+    return pod && pod->component == kube::Component::handler;
 }
 
 }  // namespace
@@ -44,7 +47,7 @@ EvacuationView::EvacuationView(Sources sources) : sources_(sources) {
             tell({});
         }
     });
-    sources_.components.on_change([this](const auto& /*change*/) { tell({}); });
+    sources_.components.on_change([this](const auto& change) { take_component(change); });
     sources_.migrations.on_synced([this] { tell({}); });
     sources_.nodes.on_synced([this] { tell({}); });
 }
@@ -65,6 +68,26 @@ void EvacuationView::take_policies() {
     sources_.policies.each(
         [this](const auto& policy) { policies_.push_back(cluster::plain_policy(*policy)); });
     tell({});
+}
+
+void EvacuationView::take_component(const kube::Informer<kube::ComponentPod>::Change& change) {
+    if (is_handler_pod(change.before) || is_handler_pod(change.now)) {
+        handlers_.reset();
+        tell({});
+    }
+}
+
+const cluster::KubeVirtComponents& EvacuationView::handlers() const {
+    if (!handlers_) {
+        handlers_ = HandlerIndex{};
+        sources_.components.each([this](const auto& pod) {
+            if (is_handler_pod(pod)) {
+                handlers_->pods.push_back(pod);
+                handlers_->index.add(*pod);
+            }
+        });
+    }
+    return handlers_->index;
 }
 
 void EvacuationView::take_move(const kube::Informer<kube::Migration>::Change& change) {
@@ -136,7 +159,8 @@ migration::SourceNode EvacuationView::source(std::string_view node) const {
     if (is_gone(node)) {
         return migration::SourceNode::gone;
     }
-    return handler_state(sources_.components, node) == cluster::HandlerState::stopped
+    return sources_.components.readable() &&
+                   handlers().handler_on(node) == cluster::HandlerState::stopped
                ? migration::SourceNode::no_handler
                : migration::SourceNode::usable;
 }

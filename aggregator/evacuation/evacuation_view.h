@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 
 #include "aggregator/evacuation/evacuation_messages.h"
 #include "base/result.h"
+#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/policy/move_policy.h"
 #include "kube/kubevirt/component_pod.h"
 #include "kube/kubevirt/kubevirt.h"
@@ -95,7 +97,13 @@ public:
 
 private:
     using Move = kube::Informer<kube::Migration>::Pointer;
+    struct HandlerIndex {
+        std::vector<kube::Informer<kube::ComponentPod>::Pointer> pods;  ///< `index` refers to them
+        cluster::KubeVirtComponents index;
+    };
 
+    void take_component(const kube::Informer<kube::ComponentPod>::Change& change);
+    [[nodiscard]] const cluster::KubeVirtComponents& handlers() const;
     void take_move(const kube::Informer<kube::Migration>::Change& change);
     void take_policies();
     void take_kubevirt();
@@ -117,6 +125,8 @@ private:
     std::map<std::string, Move, std::less<>> running_;  ///< of all VMIs, by uid
     std::vector<migration::MigrationPolicy> policies_;  ///< those of single moves, too
     std::vector<kube::KubeVirt> kubevirts_;
+    /// Built on first use, and dropped when a virt-handler pod changes.
+    mutable std::optional<HandlerIndex> handlers_;
 };
 
 }  // namespace scout::aggregator

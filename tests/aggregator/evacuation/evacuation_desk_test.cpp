@@ -179,6 +179,49 @@ TEST_F(EvacuationDeskTest, FactsReportANodeWithoutVirtHandler) {
     ASSERT_TRUE(run_until([this] { return facts(1).back().vmi().no_handler(); }));
 }
 
+class EvacuationViewTest : public MoverFixture {
+protected:
+    /// Returns when the informer has the pod.
+    void put_component(const std::string& component, const std::string& node) {
+        const auto pod = component + "-" + node;
+        api.put(
+            "pods",
+            {{"metadata",
+              {{"name", pod}, {"namespace", "kubevirt"}, {"labels", {{"kubevirt.io", component}}}}},
+             {"spec", {{"nodeName", node}}},
+             {"status", {{"phase", "Running"}}}});
+        ASSERT_TRUE(run_until([&] { return objects.components.find("kubevirt", pod) != nullptr; }));
+    }
+
+    /// The fake API ignores selectors, so a running launcher informer would report these pods too.
+    ClusterObjects idle{api, clock, [] { return kube::ReflectorSettings{}; }};
+    EvacuationView view{{.kubevirts = idle.kubevirts,
+                         .vmis = idle.vmis,
+                         .migrations = idle.migrations,
+                         .launchers = idle.launchers,
+                         .policies = idle.policies,
+                         .namespaces = idle.namespaces,
+                         .nodes = idle.nodes,
+                         .components = objects.components}};
+    int changes_of_all = 0;
+};
+
+TEST_F(EvacuationViewTest, OfKubeVirtsPodsOnlyVirtHandlerChangesFacts) {
+    start();
+    ASSERT_TRUE(run_until([this] { return objects.components.synced(); }));
+    view.on_change([this](std::string_view uid) { changes_of_all += uid.empty() ? 1 : 0; });
+
+    put_component("virt-api", "n1");
+    put_component("virt-controller", "n1");
+    EXPECT_EQ(changes_of_all, 0);
+    EXPECT_EQ(view.source("n1"), migration::SourceNode::usable);
+
+    put_component("virt-handler", "n2");
+    EXPECT_EQ(changes_of_all, 1);
+    EXPECT_EQ(view.source("n1"), migration::SourceNode::no_handler);
+    EXPECT_EQ(view.source("n2"), migration::SourceNode::usable);
+}
+
 TEST_F(EvacuationDeskTest, FactsTellOfANodeWithoutNodeObject) {
     start();
     open(1, "n1");
