@@ -210,7 +210,8 @@ void MoverFixture::open(SessionId session, const std::string& node, bool hook_se
 }
 
 void MoverFixture::name(SessionId session, const std::string& state,
-                        const std::vector<std::string>& vmis, const std::string& reason) {
+                        const std::vector<std::string>& vmis, const std::string& reason,
+                        CancelDeadlines deadlines) {
     v1::Evacuations message;
     message.set_hook_served(true);
     for (const auto& vmi : vmis) {
@@ -221,6 +222,12 @@ void MoverFixture::name(SessionId session, const std::string& state,
         named.set_pod_uid(pod_uid_of(vmi));
         named.set_state(state);
         named.set_reason(reason);
+        if (deadlines.cancel_in) {
+            named.set_cancel_in_ms(deadlines.cancel_in->count());
+        }
+        if (deadlines.cancel_after_loss) {
+            named.set_cancel_after_loss_ms(deadlines.cancel_after_loss->count());
+        }
     }
     const auto taken = desk->take(session, message);
     ASSERT_TRUE(taken) << taken.error().message;

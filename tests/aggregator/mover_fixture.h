@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -67,6 +68,12 @@ public:
     std::vector<kube::EventRecord> again;  ///< those of before that happened once more
 };
 
+/// When an agent asks the leader to cancel a migration.
+struct CancelDeadlines {
+    std::optional<std::chrono::milliseconds> cancel_in = {};
+    std::optional<std::chrono::milliseconds> cancel_after_loss = {};
+};
+
 /// The leader's side of moving VMs, before an API server of the test: VM shop/web (uid u1) runs on
 /// node n1 by the pod of uid p1, in mode act.
 class MoverFixture : public ::testing::Test {
@@ -103,7 +110,7 @@ protected:
     void open(SessionId session, const std::string& node, bool hook_served = true);
     void name(SessionId session, const std::string& state = "held",
               const std::vector<std::string>& vmis = {"web"},
-              const std::string& reason = "because of a test");
+              const std::string& reason = "because of a test", CancelDeadlines deadlines = {});
     void order(SessionId session, std::uint64_t id, const std::string& step,
                const std::string& object = {}, const std::string& vmi = "web");
     /// The results that were sent to a session, by the orders' ids.

@@ -464,17 +464,7 @@ TEST_F(HookKeeperTest, ANodeIsLeftOutAtOnceWhenAHeldStopReachesItsDeadlineWithou
     open(1, "n1");
     open(2, "n2");
     ASSERT_TRUE(run_until([this] { return condition() == running; }));
-    v1::Evacuations message;
-    message.set_hook_served(true);
-    auto& named = *message.add_evacuations();
-    named.set_namespace_("shop");
-    named.set_vmi("web");
-    named.set_vmi_uid("vmi web");
-    named.set_pod_uid("pod of web");
-    named.set_state("held");
-    named.set_cancel_in_ms(1'000);
-    named.set_cancel_after_loss_ms(32'000);
-    ASSERT_TRUE(desk->take(1, message));
+    name(1, "held", {"web"}, "", {.cancel_in = 1s, .cancel_after_loss = 32s});
     desk->close(1);
 
     clock.advance(1s);

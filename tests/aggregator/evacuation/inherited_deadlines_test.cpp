@@ -88,16 +88,7 @@ protected:
 TEST_F(InheritedDeadlinesTest, TheEventRecordsTheEarlierDeadline) {
     start();
     open(1, "n1");
-    v1::Evacuations message;
-    auto& named = *message.add_evacuations();
-    named.set_namespace_("shop");
-    named.set_vmi("web");
-    named.set_vmi_uid("vmi web");
-    named.set_pod_uid("pod of web");
-    named.set_state("moving");
-    named.set_cancel_in_ms(46'000);
-    named.set_cancel_after_loss_ms(32'000);
-    ASSERT_TRUE(desk->take(1, message));
+    name(1, "moving", {"web"}, "", {.cancel_in = 46s, .cancel_after_loss = 32s});
     ASSERT_TRUE(run_until([this] { return !recorded.records.empty(); }));
     EXPECT_THAT(recorded.records.back().note.note,
                 testing::EndsWith("; if the agent is lost, the migration from pod "
@@ -141,15 +132,7 @@ TEST_F(InheritedDeadlinesTest, TakesOverFromAnAgentThatIsSilentAtItsDeadline) {
     std::string overdue;
     desk->on_overdue([&overdue](const std::string& node) { overdue = node; });
     open(1, "n1");
-    v1::Evacuations message;
-    auto& named = *message.add_evacuations();
-    named.set_namespace_("shop");
-    named.set_vmi("web");
-    named.set_vmi_uid("vmi web");
-    named.set_pod_uid("pod of web");
-    named.set_state("moving");
-    named.set_cancel_in_ms(5'000);
-    ASSERT_TRUE(desk->take(1, message));
+    name(1, "moving", {"web"}, "", {.cancel_in = 5s});
     pass(6s);
     EXPECT_FALSE(is_cancelled());
     EXPECT_EQ(overdue, "");
