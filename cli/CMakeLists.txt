@@ -20,6 +20,7 @@ scout_library(cli
         diagnosis/cause_text.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
+        evacuation/source_webhook.cpp
         listing/listing.cpp
         migrate/cancel_move.cpp migrate/follow_move.cpp migrate/forecast_output.cpp migrate/make_move.cpp
         migrate/move_numbers.cpp migrate/move_output.cpp

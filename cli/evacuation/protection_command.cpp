@@ -10,6 +10,7 @@
 
 #include "cli/evacuation/installation.h"
 #include "cli/evacuation/protection_report.h"
+#include "cli/evacuation/source_webhook.h"
 #include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
@@ -108,6 +109,20 @@ bool has_hook(const cluster::VmProtection& vm) {
            vm.mechanism == cluster::Mechanism::plugin;
 }
 
+/// Only a protected VM depends on the webhook.
+void add_webhook_note(const Session& session, ProtectionListing& answer) {
+    const auto is_protected = [](const cluster::VmProtection& vm) {
+        return vm.answer.verdict == migration::ProtectionVerdict::guarded;
+    };
+    if (session.format() != Format::name && std::ranges::any_of(answer.vms, is_protected) &&
+        source_webhook_is_missing(session)) {
+        answer.notes.insert(answer.notes.begin(),
+                            "the webhook source.virt-scout.io is not installed, so KubeVirt can "
+                            "fail a protected VM after it has migrated: run 'scoutctl doctor' for "
+                            "the fix");
+    }
+}
+
 int show_protection(Session& session, const ProtectionListing& answer, const NameFilter& filter,
                     const std::string& node) {
     const auto scope = scope_text(session, filter, node);
@@ -162,6 +177,7 @@ int run_protection(Session& session, const ProtectionOptions& options) {
         return session.fail_with(filter.error());
     }
     std::erase_if(answer->vms, [&filter](const auto& vm) { return !filter->includes(vm.vmi); });
+    add_webhook_note(session, *answer);
     return show_protection(session, *answer, *filter, *node);
 }
 

@@ -55,11 +55,12 @@ class Handler(BaseHTTPRequestHandler):
             code = 404
         answer = {"kind": "Status", "code": code, "message": "refused"}
         if code == 200:
-            items = [o for o in self.server.objects if plural(o["kind"]) == resource and selects(query, o)]
+            stored = [o for o in self.server.objects if plural(o["kind"]) == resource]
+            items = [o for o in stored if selects(query, o)]
             end = start + min(int(query["limit"]), self.server.page_size)
             metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
             answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
-            answer |= {"apiVersion": items[0]["apiVersion"], "kind": f"{items[0]['kind']}List"} if items else {}
+            answer |= {"apiVersion": stored[0]["apiVersion"], "kind": f"{stored[0]['kind']}List"} if stored else {}
         body = json.dumps(answer).encode()
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))
