@@ -157,8 +157,7 @@ std::vector<std::string> limits_of(const VmProtection& vm) {
     return limits;
 }
 
-std::string protected_group(const std::vector<VmProtection>& vms, const ProtectionContext& context,
-                            const TableStyle& style) {
+std::string protected_group(const std::vector<VmProtection>& vms, const TableStyle& style) {
     std::vector<std::string> names;
     VmsByText limits;
     VmsByText advice;
@@ -167,11 +166,6 @@ std::string protected_group(const std::vector<VmProtection>& vms, const Protecti
             names.push_back(vm.vmi);
             for (const auto& limit : limits_of(vm)) {
                 limits[limit].push_back(vm.vmi);
-            }
-            if (!vm.answer.not_against.empty()) {
-                advice["see the fixes for KubeVirt and the kubelet with: " +
-                       context.commands.query("doctor")]
-                    .push_back(vm.vmi);
             }
             if (!vm.advice.empty()) {
                 advice[vm.advice].push_back(vm.vmi);
@@ -327,7 +321,7 @@ std::string protection_report(const ProtectionListing& answer, const ProtectionC
         return out + prose(context.none_found, style);
     }
     out += protection_verdict(vms, context.scope, style) + unprotected_groups(vms, context, style) +
-           protected_group(vms, context, style) + hook_line(vms, context, style);
+           protected_group(vms, style) + hook_line(vms, context, style);
     if (style.wide) {
         out += "\n" + vm_table(vms, style) +
                legend_lines(

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "cluster/evacuation/protection_advice.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/collection.h"
@@ -53,6 +54,20 @@ cluster::KubeletWords kubelet_words(const std::optional<ToldPressures>& pressure
     return words;
 }
 
+void add_logind_advice(std::vector<cluster::VmProtection>& vms, const ToldPressures& pressures) {
+    for (auto& vm : vms) {
+        const auto told = pressures.find(vm.node);
+        if (told == pressures.end()) {
+            continue;
+        }
+        const auto& report = *told->second.report;
+        if (report.graces && report.shutdown_delay) {
+            vm.advice = cluster::with_logind_advice(std::move(vm.advice), vm.answer, *report.graces,
+                                                    *report.shutdown_delay);
+        }
+    }
+}
+
 }  // namespace
 
 Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& question) {
@@ -82,6 +97,9 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
         return (!wanted.empty() && !wanted.contains(each.vmi)) ||
                (!question.node.empty() && each.node != question.node);
     });
+    if (options_.pressures) {
+        add_logind_advice(answer.vms, *options_.pressures);
+    }
     if (std::any_of(answer.vms.begin(), answer.vms.end(),
                     [&kubelets](const auto& each) { return !kubelets.contains(each.node); })) {
         answer.notes.emplace_back(kubelet_note);

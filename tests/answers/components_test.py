@@ -183,6 +183,23 @@ class ComponentsTest(AnswerTest):
         self.cluster.vmi["status"]["volumeStatus"].append({"name": "data", "hotplugVolume": {"attachPodName": "hp"}})
         self.assertEqual(self.vm()["notAgainst"], ["taint", "shutdown"])
 
+    def test_doctor_is_recommended_only_for_causes_that_it_can_fix(self):
+        def recommends():
+            text = self.scoutctl("protection", "-A", "--from", self.write(), exit_code=0).stdout
+            advice = self.vm()["advice"] or ""
+            words = [word for word in ("doctor", "hotpluggable") if word in text]
+            self.assertEqual([word for word in ("doctor", "hotpluggable") if word in advice], words)
+            return words
+
+        volumes = self.cluster.vmi["spec"]["volumes"]
+        self.assertEqual(recommends(), [])
+        volumes.append({"name": "data", "dataVolume": {"name": "d", "hotpluggable": True}})
+        self.assertEqual(recommends(), ["hotpluggable"])
+        self.stock()
+        self.assertEqual(recommends(), ["doctor", "hotpluggable"])
+        volumes.pop()
+        self.assertEqual(recommends(), ["doctor"])
+
     def test_without_kubevirts_pods_nothing_is_claimed(self):
         self.cluster.objects = [o for o in self.cluster.objects if not name_of(o).startswith("virt-handler")]
         vm = self.vm()

@@ -18,6 +18,11 @@ constexpr const char* speed_advice =
     "MigrationPolicy or the KubeVirt object";
 constexpr const char* escalation_advice =
     ", or set spec.evacuation.escalation in the ScoutConfig to affect only evacuations";
+constexpr const char* doctor_advice =
+    "run 'scoutctl doctor' for the fixes for KubeVirt and the kubelet";
+constexpr const char* hotplug_advice =
+    "migrate the VM before its node is shut down or gets a NoExecute taint, or list its hotplugged "
+    "disk in the VM's template without hotpluggable: true and restart the VM";
 
 /// How it gets the time that it needs.
 std::string raise_advice(migration::StopLimit limit, seconds needed) {
@@ -58,19 +63,29 @@ std::string time_advice(const migration::ProtectionFacts& facts,
                : set + "; that is not enough: " + raise_advice(budget.limit, needed);
 }
 
+bool fits_in_time(const migration::ProtectionAnswer& answer) {
+    return answer.forecast && answer.forecast->expected.moved() &&
+           answer.forecast->expected.duration <= answer.left();
+}
+
+/// Whether a longer time limit would let its migration finish.
+bool needs_more_time(const migration::ProtectionAnswer& answer) {
+    return (answer.verdict == ProtectionVerdict::guarded ||
+            answer.verdict == ProtectionVerdict::too_big) &&
+           !fits_in_time(answer) && answer.needed && *answer.needed > answer.budget.ends;
+}
+
 }  // namespace
 
 std::string protection_advice(const migration::ProtectionFacts& facts,
                               const migration::ProtectionAnswer& answer, bool is_own) {
-    const bool fits = answer.forecast && answer.forecast->expected.moved() &&
-                      answer.forecast->expected.duration <= answer.left();
     switch (answer.verdict) {
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:
-            if (fits) {
+            if (fits_in_time(answer)) {
                 return {};
             }
-            if (answer.needed && *answer.needed > answer.budget.ends) {
+            if (answer.needed && needs_more_time(answer)) {
                 return time_advice(facts, answer.budget, *answer.needed);
             }
             return facts.subject.escalation == migration::Escalation::none
@@ -90,6 +105,34 @@ std::string protection_advice(const migration::ProtectionFacts& facts,
             break;
     }
     return {};
+}
+
+std::string causes_advice(const migration::ProtectionAnswer& answer, bool hotplugged) {
+    if (answer.verdict != ProtectionVerdict::guarded || answer.not_against.empty()) {
+        return {};
+    }
+    if (!hotplugged) {
+        return doctor_advice;
+    }
+    // No setting of KubeVirt or the kubelet keeps the disk's pod under a taint or in a shutdown.
+    const bool doctor_helps = answer.not_against.contains(migration::StopCause::disk) ||
+                              answer.not_against.contains(migration::StopCause::memory);
+    return doctor_helps ? std::string{hotplug_advice} + "; against node pressure, " + doctor_advice
+                        : hotplug_advice;
+}
+
+std::string with_logind_advice(std::string advice, const migration::ProtectionAnswer& answer,
+                               const migration::KubeletGraces& kubelet,
+                               const migration::ShutdownDelay& delay) {
+    const auto warning = logind_warning(delay);
+    if (warning.empty() || answer.budget.limit != migration::StopLimit::kubelet ||
+        !needs_more_time(answer)) {
+        return advice;
+    }
+    // A grace period below logind's limit is the kubelet's own step for VMs.
+    const bool short_step = kubelet.shutdown && *kubelet.shutdown < delay.logind;
+    const bool kubelet_too = kubelet.handler_stops || short_step || delay.kubelet < answer.needed;
+    return "on its node, " + warning + (kubelet_too ? "; also " + advice : "");
 }
 
 }  // namespace scout::cluster

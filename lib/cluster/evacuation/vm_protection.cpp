@@ -291,6 +291,9 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
         case ProtectionVerdict::strategy:
             out.advice = protection_advice(facts, out.answer, !out.strategy_of_cluster);
     }
+    if (const auto more = causes_advice(out.answer, vmi.traits.hotplugged); !more.empty()) {
+        out.advice += (out.advice.empty() ? "" : "; ") + more;
+    }
     return out;
 }
 

@@ -2,6 +2,7 @@
 #include "cluster/evacuation/vm_protection.h"
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 
 #include "cluster/policy/move_policy.h"
 #include "cluster/source/dump.h"
+#include "fleet/dump_fleet.h"
 #include "tests/support/test_data.h"
 
 namespace scout::cluster::vm_protection_test {
@@ -436,6 +438,42 @@ TEST(VmProtectionTest, WhatAgentsToldOfTheirKubeletsCounts) {
     const KubeletWords soft{{"n1", {.soft = 300s, .shutdown = 300s}}};
     EXPECT_EQ(only(objects, soft).answer.verdict, ProtectionVerdict::guarded);
     EXPECT_EQ(only(objects, soft).answer.budget.limit, migration::StopLimit::launcher);
+}
+
+/// The settings that the advice names, for a VM whose kubelet has no soft threshold.
+std::vector<std::string> settings_to_change(const migration::KubeletGraces& graces,
+                                            const migration::ShutdownDelay& delay) {
+    const auto report = std::make_shared<migration::PressureReport>();
+    report->graces = graces;
+    report->shutdown_delay = delay;
+    const fleet::ToldPressures told{{"n1", {.report = report, .freshness = "fresh", .age_ms = 0}}};
+    fleet::DumpFleet asked({.objects = guarded_shop()}, {.pressures = told});
+    const auto advice = asked.protection({}).value().vms.at(0).advice;
+    std::vector<std::string> named;
+    for (const auto* setting : {"InhibitDelayMaxSec", "delay lock", "shutdownGracePeriod"}) {
+        if (advice.find(setting) != std::string::npos) {
+            named.emplace_back(setting);
+        }
+    }
+    return named;
+}
+
+TEST(VmProtectionTest, TheAdviceNamesWhatShortensTheShutdown) {
+    using testing::ElementsAre;
+    const migration::ShutdownDelay cut{.kubelet = 300s, .logind = 15s, .has_lock = true};
+    EXPECT_THAT(settings_to_change({.shutdown = 15s}, cut), ElementsAre("InhibitDelayMaxSec"));
+    EXPECT_THAT(settings_to_change({}, {.kubelet = 300s, .logind = 300s, .has_lock = false}),
+                ElementsAre("delay lock"));
+    EXPECT_THAT(
+        settings_to_change({.shutdown = 15s}, {.kubelet = 20s, .logind = 300s, .has_lock = true}),
+        ElementsAre("shutdownGracePeriod"));
+
+    const auto both = ElementsAre("InhibitDelayMaxSec", "shutdownGracePeriod");
+    EXPECT_THAT(settings_to_change({.shutdown = 10s}, cut), both);
+    EXPECT_THAT(settings_to_change({.shutdown = 15s, .handler_stops = true}, cut), both);
+    EXPECT_THAT(
+        settings_to_change({.shutdown = 15s}, {.kubelet = 20s, .logind = 15s, .has_lock = true}),
+        both);
 }
 
 TEST(VmProtectionTest, ManyOfOneNodeDoNotAllFitAtOnce) {
