@@ -18,6 +18,15 @@ std::string key_of(std::string_view space, std::string_view name) {
     return std::string{space} + "/" + std::string{name};
 }
 
+/// A new virt-handler pod would be removed or rejected on this node.
+bool repels_handler(const kube::Informer<kube::Node>::Pointer& node) {
+    return node && std::ranges::any_of(node->taints, [](const kube::Taint& taint) {
+               const auto key = taint.key.view();
+               return taint.effect == "NoExecute" ||
+                      (key.starts_with("node.kubernetes.io/") && key.ends_with("-pressure"));
+           });
+}
+
 bool is_handler_pod(const kube::Informer<kube::ComponentPod>::Pointer& pod) {
     return pod && pod->component == kube::Component::handler;
 }
@@ -43,7 +52,8 @@ EvacuationView::EvacuationView(Sources sources) : sources_(sources) {
         tell({});
     });
     sources_.nodes.on_change([this](const auto& change) {
-        if (!change.before || !change.now) {
+        if (!change.before || !change.now ||
+            repels_handler(change.before) != repels_handler(change.now)) {
             tell({});
         }
     });
@@ -159,10 +169,13 @@ migration::SourceNode EvacuationView::source(std::string_view node) const {
     if (is_gone(node)) {
         return migration::SourceNode::gone;
     }
-    return sources_.components.readable() &&
-                   handlers().handler_on(node) == cluster::HandlerState::stopped
+    if (!sources_.components.readable() ||
+        handlers().handler_on(node) != cluster::HandlerState::stopped) {
+        return migration::SourceNode::usable;
+    }
+    return repels_handler(sources_.nodes.find({}, node))
                ? migration::SourceNode::no_handler
-               : migration::SourceNode::usable;
+               : migration::SourceNode::handler_restarting;
 }
 
 std::string EvacuationView::strategy() const {

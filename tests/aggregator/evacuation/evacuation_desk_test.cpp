@@ -177,6 +177,17 @@ TEST_F(EvacuationDeskTest, FactsReportANodeWithoutVirtHandler) {
     ASSERT_TRUE(run_until([this] { return !facts(1).back().vmi().no_handler(); }));
     put_handler("n1", "Failed");
     ASSERT_TRUE(run_until([this] { return facts(1).back().vmi().no_handler(); }));
+
+    for (const auto& [key, effect] : {std::pair{"maintenance", "NoExecute"},
+                                      {"node.kubernetes.io/disk-pressure", "NoSchedule"}}) {
+        put_node("n1");
+        ASSERT_TRUE(run_until([this] { return facts(1).back().vmi().handler_may_return(); }));
+        boost::json::array taints;
+        taints.emplace_back(boost::json::object{{"key", key}, {"effect", effect}});
+        api.put("nodes", {{"metadata", {{"name", "n1"}}}, {"spec", {{"taints", taints}}}});
+        ASSERT_TRUE(run_until([this] { return !facts(1).back().vmi().handler_may_return(); }));
+        EXPECT_TRUE(facts(1).back().vmi().no_handler());
+    }
 }
 
 class EvacuationViewTest : public MoverFixture {
@@ -218,7 +229,7 @@ TEST_F(EvacuationViewTest, OfKubeVirtsPodsOnlyVirtHandlerChangesFacts) {
 
     put_component("virt-handler", "n2");
     EXPECT_EQ(changes_of_all, 1);
-    EXPECT_EQ(view.source("n1"), migration::SourceNode::no_handler);
+    EXPECT_EQ(view.source("n1"), migration::SourceNode::handler_restarting);
     EXPECT_EQ(view.source("n2"), migration::SourceNode::usable);
 }
 
