@@ -75,7 +75,8 @@ CauseText describe_node_cause(Cause cause, const cluster::CauseStory& story,
 CauseText describe_failed_migration(const cluster::CauseStory& story,
                                     const migration::PrintedCommands& commands) {
     return {"a failed migration left no running guest",
-            "check the migration network, and whether the VM's policy allows post-copy",
+            "if the guest reached its target, check the load on virt-handler and virt-api; "
+            "otherwise check the migration network, and whether the VM's policy allows post-copy",
             story.vmi_phase.empty() ? "" : commands.query("policy " + shell_word(story.vmi))};
 }
 

@@ -26,6 +26,10 @@ bool history_knows_better(const cluster::CauseStory& story, const cluster::Cause
         return true;
     }
     if (story.pod == history.pod) {
+        // The aggregator records what stopped the pod, which the guest may have left alive.
+        if (seen.cause == migration::Cause::migration_failure) {
+            return false;
+        }
         // The aggregator saw the pod while it existed.
         const bool pod_gone = story.pod_phase.empty();
         return names_cause(kept) &&
@@ -65,6 +69,7 @@ void add_history(cluster::CauseStory& story, const cluster::CauseStory& history,
         story.node = history.node;
         story.ended = history.ended;
         story.answer = history.answer;
+        story.survived = history.survived;
     }
     for (auto& move : story.moves) {
         add_history(move, history);

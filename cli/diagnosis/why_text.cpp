@@ -218,8 +218,8 @@ std::string outcome_text(const CauseStory& story) {
     }
     if (answer.ended) {
         // A Running VMI may have restarted or migrated, or its status may lag.
-        return fmt::format("{}{} ended{}", runs ? "A launcher pod of " : "", story.vmi,
-                           with_prefix(" at ", story.ended));
+        return fmt::format("{}{} ended{}", runs || story.survived ? "A launcher pod of " : "",
+                           story.vmi, with_prefix(" at ", story.ended));
     }
     if (answer.cause == Cause::io_error) {
         return story.vmi + " is paused";

@@ -310,5 +310,86 @@ class KubeVirtReportTest(CauseTest):
         self.expect([node(), vmi("Failed", migrationState=state), pod("Succeeded")], "migration-failure")
 
 
+class LostAfterMigrationTest(CauseTest):
+    """The guest leaves POD on n1 for TARGET on n2, and KubeVirt fails the VMI at noon."""
+
+    TARGET = "virt-launcher-web-ttttt"
+    EARLIER = "virt-launcher-web-eeeee"
+
+    def migration_events(self, failed=0, target=TARGET):
+        kind = VMI + "Migration"
+        return [event(kind, "SuccessfulCreate", f"Created migration target pod {target}", -14, name="m"),
+                event(kind, "FailedMigration", "Migration failed vmi shutdown during migration.", failed, name="m")]
+
+    def migrated(self, seconds, to="n2"):
+        return event(VMI, "Migrated", f"The VirtualMachineInstance migrated to node {to}.", seconds)
+
+    def preempted(self, seconds, name=EARLIER):
+        uid = "Pod" if name == POD else name
+        return [event("Pod", "Preempted", "Preempted by pod x on node n1", seconds, name=name, uid=uid),
+                event("Pod", "Killing", "Stopping container compute", seconds, name=name, uid=uid)]
+
+    def failed(self, **status):
+        """virt-controller records no time for the phase Failed."""
+        failed = vmi("Failed", NO_POD, strategy="LiveMigrate", **status)
+        failed["status"]["phaseTransitionTimestamps"].pop()
+        owner = {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachine", "name": "web", "uid": "VirtualMachine", "controller": True}
+        failed["metadata"] |= {"deletionTimestamp": at(0), "ownerReferences": [owner]}
+        return [node(), vm(), failed]
+
+    def replaced(self, deleted=0):
+        """Only Events remain of the VMI."""
+        return [node(), vm(), vmi("Running", uid="new", created=20), pod("Running", name="virt-launcher-web-fghij", owner="new"),
+                event("VirtualMachine", "SuccessfulDelete",
+                      f"Stopped the virtual machine by deleting the virtual machine instance {VMI}", deleted),
+                event(VMI, "ShuttingDown", "Signaled Graceful Shutdown", deleted),
+                event("Pod", "Killing", "Stopping container compute", deleted + 2, name=self.TARGET, uid="t", host="n2")]
+
+    def test_the_loss_is_reported_with_its_source_pod(self):
+        survived = [*self.preempted(-160), self.migrated(-150, to="n1")]
+        for state, objects in (("failed", self.failed()), ("replaced", self.replaced())):
+            for stop in ([killing(-15)], self.preempted(-15, POD)):
+                with self.subTest(state=state, stop=stop[0]["reason"]):
+                    lost = [*objects, *survived, *stop, self.migrated(-1), *self.migration_events()]
+                    self.assertEqual(self.expect(lost, "migration-failure", at(0), certain=False)["pod"], POD)
+                    earlier = self.expect(lost, "preemption", at(-160), name=self.EARLIER)
+                    self.assertNotEqual(earlier.get("ended"), at(0))
+
+    def test_the_vmi_already_names_the_target(self):
+        lost = [*self.failed(nodeName="n2"), killing(-15), self.migrated(-1), *self.migration_events()]
+        self.expect(lost, "migration-failure", certain=False)
+
+    def test_the_aggregators_record_of_the_source_pod_does_not_decide(self):
+        recorded = event(VMI, "LauncherEnded", f"its launcher {POD} on n1 ended: pod-delete; the pod was deleted", 58)
+        self.expect([*self.replaced(), killing(-15), self.migrated(-1), *self.migration_events(), recorded], "migration-failure")
+
+    def test_a_survived_stop_does_not_explain_a_later_end(self):
+        self.expect([*self.failed(), *self.preempted(-160), self.migrated(-150, to="n1")], "unknown", certain=False)
+
+    def test_an_earlier_vmi_does_not_explain_a_later_end(self):
+        self.expect([*self.failed(), *self.preempted(-9500)], "unknown", certain=False)
+
+    def test_an_old_pod_object_does_not_hide_a_later_stop(self):
+        old = pod("Failed", name=self.EARLIER, owner="old")
+        old["status"] |= {"reason": "Evicted", "message": "The node was low on resource: memory. "}
+        old["status"]["containerStatuses"][0]["state"]["terminated"]["finishedAt"] = at(-9500)
+        self.expect([*self.replaced(), old, *self.preempted(-15, POD), *self.migration_events()], "preemption")
+
+    def test_the_deletion_of_a_failed_vmi_is_not_the_owners(self):
+        self.expect(self.failed(), "unknown", certain=False)
+
+    def test_a_deletion_at_the_handover_is_not_certain(self):
+        self.expect([*self.replaced(), self.migrated(-1)], "owner-delete", certain=False)
+        self.expect([*self.replaced(), self.migrated(-100)], "owner-delete", certain=True)
+
+    def test_an_owner_who_stops_a_migrating_vm(self):
+        started = event("Pod", "Started", "Started container compute", -900)
+        self.expect([*self.replaced(deleted=-3), started, self.migrated(-4), *self.migration_events()], "owner-delete")
+
+    def test_the_migration_of_another_vm_does_not_count(self):
+        other = self.migration_events(target="virt-launcher-db-ttttt")
+        self.expect([*self.replaced(), self.migrated(-1), *other], "owner-delete")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <ranges>
 #include <string_view>
 
+#include "cluster/diagnosis/launcher_names.h"
 #include "migration/diagnosis/cause_order.h"
 
 namespace scout::cluster {
@@ -71,6 +73,61 @@ void append_cause_event(migration::CauseFacts& facts, migration::EventOn on,
                             .first = event.first});
 }
 
+bool is_migration_failure(const kube::SeenEvent& event, const LauncherSeen& launcher) {
+    return event.kind == "VirtualMachineInstanceMigration" && event.space == launcher.space &&
+           event.reason == "FailedMigration";
+}
+
+/// The target pod of the migration that this Event is about; empty if no Event names it.
+std::string_view target_pod_of(const Records& records, const kube::SeenEvent& about) {
+    constexpr std::string_view created = "Created migration target pod ";
+    for (const auto& event : records.events) {
+        if (event.kind == about.kind && event.space == about.space && event.name == about.name &&
+            event.uid == about.uid && event.message.view().starts_with(created)) {
+            return event.message.view().substr(created.size());
+        }
+    }
+    return {};
+}
+
+/// KubeVirt deletes the migrations of a deleted VMI, so their Events may be all that is left.
+bool is_migration_of_vm(const Records& records, const kube::SeenEvent& event,
+                        const LauncherSeen& launcher) {
+    for (const auto& move : records.moves) {
+        if (move.meta.space == event.space && event.name == move.meta.name) {
+            return move.vmi_name == launcher.vmi_name;
+        }
+    }
+    return is_launcher_of(target_pod_of(records, event), launcher.vmi_name);
+}
+
+/// Adds the Event of a migration that failed because this VMI had ended. If virt-controller failed
+/// the VMI, nothing else dates that end. The VMI's Events must be sorted.
+void add_interrupted_migration(migration::CauseFacts& facts, const Records& records,
+                               const LauncherSeen& launcher) {
+    auto of_vmi = facts.events | std::views::filter([](const migration::CauseEvent& event) {
+                      return event.on == migration::EventOn::vmi;
+                  });
+    if (of_vmi.empty() || (facts.vmi_there && facts.vmi_phase != "Failed")) {
+        return;
+    }
+    const auto from = of_vmi.front().at;
+    const auto until = of_vmi.back().at + migration::clocks_differ;
+    const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::CauseEvent::reason) > 0;
+    const auto found = std::ranges::find_if(records.events, [&](const kube::SeenEvent& event) {
+        return is_migration_failure(event, launcher) && event.at >= from && event.at <= until &&
+               event.message.view().find("vmi shutdown during migration") != std::string::npos &&
+               is_migration_of_vm(records, event, launcher);
+    });
+    if (stopped || found == records.events.end()) {
+        return;
+    }
+    append_cause_event(facts, migration::EventOn::vmi, *found);
+    if (!migration::is_dated(facts.vmi_ended_at)) {
+        facts.vmi_ended_at = migration::is_dated(found->first) ? found->first : found->at;
+    }
+}
+
 /// Fills in when the VMI ended and was deleted, and whether its guest ran. KubeVirt deletes a
 /// launcher only after its VMI was deleted (sync() in pkg/virt-controller/watch/vmi/lifecycle.go).
 void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
@@ -129,6 +186,11 @@ bool is_not_last_launcher(const Records& records, const LauncherSeen& gone,
         })) {
         return true;
     }
+    if (std::ranges::any_of(events, [&records, &gone](const kube::SeenEvent& event) {
+            return is_migration_failure(event, gone) && target_pod_of(records, event) == gone.name;
+        })) {
+        return true;
+    }
     std::string last_node;
     if (own && vmi != nullptr && (vmi->phase == "Succeeded" || vmi->phase == "Failed")) {
         last_node = vmi->node.str();
@@ -160,6 +222,7 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
     }
     std::stable_sort(facts.events.begin(), facts.events.end(),
                      [](const auto& a, const auto& b) { return a.at < b.at; });
+    add_interrupted_migration(facts, records, launcher);
     read_vmi_history(facts, uid);
     const auto end = migration::end_of_guest(facts);
     const bool dated = migration::is_dated(end);

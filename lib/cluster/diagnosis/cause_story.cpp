@@ -2,15 +2,19 @@
 #include "cluster/diagnosis/cause_story.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
 #include "base/text/edit_distance.h"
+#include "cluster/diagnosis/cause_events.h"
 #include "cluster/diagnosis/cause_facts.h"
 #include "cluster/diagnosis/launcher_names.h"
 #include "cluster/diagnosis/unseen_end.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
+#include "migration/diagnosis/cause_order.h"
+#include "migration/diagnosis/cause_votes.h"
 
 namespace scout::cluster {
 namespace {
@@ -198,11 +202,44 @@ void add_gone(const Records& records, const Subject& subject, const kube::VmiRec
     }
 }
 
+/// The end of its pod, or the last Event of a pod that is gone.
+WallTime last_seen(const Records& records, const LauncherSeen& launcher) {
+    if (launcher.pod != nullptr) {
+        return end_of(*launcher.pod).value_or(WallTime::max());
+    }
+    WallTime last;
+    for (const auto& event : records.events) {
+        last = is_about_launcher(event, launcher) ? std::max(last, event.at) : last;
+    }
+    return last;
+}
+
+/// The latest first.
 std::vector<LauncherSeen> launchers_of(const Records& records, const Subject& subject,
                                        const kube::VmiRecord* vmi) {
     auto launchers = launchers_there(records, subject, vmi);
     add_gone(records, subject, vmi, launchers);
+    std::ranges::stable_sort(launchers, std::greater{}, [&records](const LauncherSeen& each) {
+        return last_seen(records, each);
+    });
     return launchers;
+}
+
+bool was_survived(const migration::CauseFacts& facts) {
+    return migration::has_left(facts) || migration::migrated_after_stop(facts);
+}
+
+/// Whether the VM ended after this launcher did: its VMI survived it, or a later VMI ended.
+/// `latest_end` is the latest end of a VMI among the later launchers.
+bool is_superseded(const migration::CauseFacts& facts, const kube::VmiRecord* vmi,
+                   WallTime latest_end) {
+    const bool is_final = vmi != nullptr && kube::is_final_phase(vmi->phase.view());
+    if (facts.vmi_ended_at < latest_end || (is_final && !facts.vmi_there)) {
+        return true;
+    }
+    const bool vmi_ended =
+        is_final || facts.vmi_deleting || migration::is_dated(facts.vmi_ended_at);
+    return vmi_ended && was_survived(facts);
 }
 
 const kube::VmiRecord* vmi_of(const Records& records, const Subject& subject) {
@@ -219,7 +256,9 @@ void tell(CauseStory& story, const LauncherSeen& launcher, const migration::Caus
     story.node = facts.node;
     story.pod_phase = launcher.pod == nullptr ? std::string{} : launcher.pod->phase.str();
     story.ended = launcher.pod == nullptr ? std::nullopt : end_of(*launcher.pod);
-    if (launcher.pod == nullptr && answer.cause && facts.vmi_ended_at != WallTime{}) {
+    story.survived = was_survived(facts);
+    if (launcher.pod == nullptr && !story.survived && answer.cause &&
+        facts.vmi_ended_at != WallTime{}) {
         story.ended = facts.vmi_ended_at;
     }
     story.answer = std::move(answer);
@@ -257,8 +296,14 @@ void tell_launcher(CauseStory& story, const Records& records, const Subject& sub
     const LauncherSeen none{
         .space = subject.space, .name = {}, .vmi_name = subject.vmi_name, .pod = nullptr};
     const auto* told = &none;
+    WallTime latest_end;
     for (const auto& launcher : launchers) {
         const auto facts = cause_facts(records, launcher, vmi);
+        const bool superseded = subject.pod.empty() && is_superseded(facts, vmi, latest_end);
+        latest_end = std::max(latest_end, facts.vmi_ended_at);
+        if (superseded) {
+            continue;
+        }
         auto answer = migration::find_cause(facts);
         // Perhaps a target that never ran, unless the VMI ended with it.
         const bool gone =

@@ -45,6 +45,7 @@ struct CauseStory {
     migration::CauseAnswer answer;
     std::vector<PastMove> moves;  ///< the youngest first
     std::vector<OwnAct> acts;     ///< the latest first
+    bool survived = false;        ///< the guest left that launcher by migration
 };
 
 /// Of a VM ("NAMESPACE/NAME", a name that only one has, or a uid) or one of its launcher pods, also

@@ -136,6 +136,30 @@ void add_lost_migration(const CauseFacts& facts, Testimony& out) {
     }
 }
 
+/// virt-controller fails a VMI whose source pod is gone before the VMI names its new node
+/// (updateStatus() in pkg/virt-controller/watch/vmi/lifecycle.go). The guest had survived what
+/// stopped that pod, so the earlier votes remain only as evidence.
+void add_lost_handover(const CauseFacts& facts, Testimony& out) {
+    const auto ended = facts.vmi_ended_at;
+    const auto* failure = last_report(facts, EventOn::vmi, "FailedMigration");
+    const auto* handover = handover_near(facts, ended);
+    const bool deleted_first = facts.vmi_deleting && facts.vmi_deleted_at < ended;
+    const bool guest_stopped =
+        out.guest_ended || last_report(facts, EventOn::vmi, "Stopped") != nullptr;
+    if (failure == nullptr || handover == nullptr || deleted_first || guest_stopped ||
+        migrated_after_stop(facts)) {
+        return;
+    }
+    out.told.clear();
+    out.doubtful = true;  // KubeVirt does not report why it failed the VMI
+    out.tell(Cause::migration_failure,
+             "KubeVirt failed the VMI at " + rfc3339(ended) +
+                 ", after the guest had reached its migration's target; it does so if the source "
+                 "pod disappears before the VMI names the new node");
+    out.say(cite(*handover));
+    out.say(cite("migration event", failure->reason, failure->message, failure->at));
+}
+
 /// Why a guest that never ran does not start, most specific first; empty: nothing says so.
 std::string start_error(const CauseFacts& facts) {
     if (const auto* sync = vmi_problem(facts, "Synchronized")) {
@@ -275,6 +299,7 @@ void add_guest_reports(const CauseFacts& facts, Testimony& out) {
     if (has_left(facts)) {
         return;
     }
+    add_lost_handover(facts, out);
     add_silent_handler(facts, out);
     add_lost_migration(facts, out);
     add_start_failure(facts, out);

@@ -6,6 +6,14 @@
 namespace scout::migration {
 namespace {
 
+/// How long KubeVirt may take to complete a migration after the guest has reached the target.
+constexpr std::chrono::seconds handover_window{15};
+
+bool is_handover(const CauseEvent& event) noexcept {
+    return event.on == EventOn::vmi && event.reason == "Migrated" && is_dated(event.at) &&
+           event.message.find("migrated to node") != std::string::npos;
+}
+
 /// When the launcher began to end. The epoch: not known.
 WallTime begin_of_end(const CauseFacts& facts) noexcept {
     if (const auto* stop = launcher_stop(facts)) {
@@ -73,12 +81,40 @@ std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last
     return last < begin - window ? "too long before " + what : std::string{};
 }
 
+const CauseEvent* handover_near(const CauseFacts& facts, WallTime time) noexcept {
+    const auto found = std::ranges::find_if(facts.events, [time](const CauseEvent& event) {
+        return is_handover(event) && std::chrono::abs(event.at - time) <= handover_window;
+    });
+    return found == facts.events.end() ? nullptr : &*found;
+}
+
+bool migrated_after_stop(const CauseFacts& facts) noexcept {
+    const auto* stop = launcher_stop(facts);
+    const auto ended = is_dated(facts.vmi_ended_at) ? facts.vmi_ended_at : facts.vmi_deleted_at;
+    const auto is_between = [stop, ended](WallTime at) {
+        return at > stop->at && at + handover_window < ended;
+    };
+    return stop != nullptr &&
+           std::ranges::any_of(facts.events, [&is_between](const CauseEvent& event) {
+               return is_handover(event) && (is_between(event.first) || is_between(event.at));
+           });
+}
+
 Deletion deletion_of(const CauseFacts& facts) noexcept {
     const auto ended = end_of_guest(facts);
     const auto deleted = facts.vmi_deleted_at;
     const bool after = is_dated(ended) && ended + clocks_differ < deleted;
     if (!after && was_stopping_at(facts, deleted)) {
         return Deletion::while_stopping;
+    }
+    // virt-controller records no time when it fails a running VMI whose pod is missing.
+    if (facts.vmi_controlled && !is_dated(facts.vmi_ended_at)) {
+        if (facts.vmi_phase == "Failed" && !is_dated(ended)) {
+            return Deletion::perhaps_after;
+        }
+        if (!after && handover_near(facts, deleted) != nullptr) {
+            return Deletion::perhaps_owners;
+        }
     }
     if (deleted == WallTime{} || ended == WallTime{} || ended > deleted + clocks_differ) {
         return Deletion::owners;

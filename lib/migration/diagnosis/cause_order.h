@@ -31,6 +31,12 @@ inline constexpr std::chrono::seconds clocks_differ{5};
 
 [[nodiscard]] bool is_probe_failure(const CauseEvent& event) noexcept;
 
+/// The Event that the guest reached a migration's target within seconds of that time, or null.
+[[nodiscard]] const CauseEvent* handover_near(const CauseFacts& facts, WallTime time) noexcept;
+
+/// Whether Events show that the guest left this launcher after its stop, and ended only later.
+[[nodiscard]] bool migrated_after_stop(const CauseFacts& facts) noexcept;
+
 /// Whose a deletion of the VMI is. KubeVirt deletes what a VirtualMachine or a replica set controls
 /// once it is final, in the same second, and before its launcher has ended (syncRunStrategy() of
 /// its pkg/virt-controller/watch/vm/vm.go, cleanFinishedVmis() of watch/replicaset/replicaset.go),
