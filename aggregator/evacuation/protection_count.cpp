@@ -146,10 +146,10 @@ MomentCounts Moment::count() const {
     for (const auto& each : migrations) {
         finished.push_back(each.get());
     }
-    const cluster::ProtectionRules rules(cluster::kubevirt_in_force(kubevirts), config.get(),
-                                         plugin.get(), policies, true,
+    const auto* const kubevirt = cluster::kubevirt_in_force(kubevirts);
+    const cluster::ProtectionRules rules(kubevirt, config.get(), plugin.get(), policies, true,
                                          cluster::learn_overhead(std::move(finished)));
-    cluster::VmNeighbours neighbours(&kubelets);
+    cluster::VmNeighbours neighbours(&kubelets, {kubevirt, cluster::PodList::complete});
     for (const auto& vmi : vmis) {
         neighbours.add(*vmi);
     }

@@ -2,8 +2,10 @@
 #include "aggregator/runtime/cluster_objects.h"
 
 #include "aggregator/runtime/handlers.h"
+#include "aggregator/runtime/kubevirts.h"
 #include "base/async/lasting_task.h"
 #include "cluster/evacuation/hook_plugin.h"
+#include "cluster/model/objects.h"
 #include "kube/client/resource.h"
 
 namespace scout::aggregator {
@@ -75,7 +77,8 @@ void ClusterObjects::start(TaskScope& scope) {
 }
 
 cluster::HandlerState ClusterObjects::handler_on(std::string_view node) const {
-    return handler_state(components, node);
+    const auto all = kubevirts_of(kubevirts);
+    return handler_state(components, cluster::kubevirt_in_force(all), node);
 }
 
 /// KubeVirt before 1.9 has no plugins, and nothing is amiss: the ScoutConfig's status tells it.

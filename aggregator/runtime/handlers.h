@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <algorithm>
 #include <string_view>
 
 #include "cluster/evacuation/kubevirt_components.h"
@@ -12,14 +11,13 @@ namespace scout::aggregator {
 
 /// Whether virt-handler runs on a node. Unknown while the pods cannot be read. Loop thread.
 [[nodiscard]] inline cluster::HandlerState handler_state(
-    const kube::Informer<kube::ComponentPod>& components, std::string_view node) {
-    auto best = cluster::HandlerState::unknown;
+    const kube::Informer<kube::ComponentPod>& components, const kube::KubeVirt* kubevirt,
+    std::string_view node) {
+    cluster::KubeVirtComponents index(kubevirt, cluster::PodList::complete);
     if (components.readable()) {
-        components.each([&best, node](const auto& pod) {
-            best = std::max(best, cluster::handler_state(*pod, node));
-        });
+        components.each([&index](const auto& pod) { index.add(*pod); });
     }
-    return best;
+    return index.handler_on(node);
 }
 
 }  // namespace scout::aggregator

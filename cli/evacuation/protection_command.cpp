@@ -72,6 +72,7 @@ json::object json_vm(const cluster::VmProtection& vm) {
         causes.push_back(json_text(names_of(cause).code));
     }
     object["kubevirtChecked"] = vm.kubevirt_checked;
+    object["kubeletChecked"] = vm.kubelet_checked;
     return object;
 }
 

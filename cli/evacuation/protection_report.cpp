@@ -251,13 +251,16 @@ std::string causes_clause(const std::vector<VmProtection>& vms) {
         }
     }
     const auto all = vms_with(vms, ProtectionVerdict::guarded);
-    std::vector<std::string> causes;
-    causes.reserve(counts.size());
+    std::string clause = counts.empty() ? "" : ", but not against ";
+    auto left = counts.size();
     for (const auto& [cause, count] : counts) {
-        causes.push_back(std::string{names_of(cause).text} +
-                         (count == all ? "" : fmt::format(" ({})", count_of(count, "VM"))));
+        clause += names_of(cause).text;
+        clause += count == all ? "" : fmt::format(" ({})", count_of(count, "VM"));
+        if (--left > 0) {
+            clause += left == 1 ? " or " : ", ";
+        }
     }
-    return causes.empty() ? "" : fmt::format(", but not against {}", fmt::join(causes, " or "));
+    return clause;
 }
 
 std::string protection_verdict(const std::vector<VmProtection>& vms, std::string_view scope,

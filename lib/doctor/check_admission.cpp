@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/crypto/base64.h"
+#include "cluster/model/kubevirt_version.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
 #include "doctor/helm_release.h"
@@ -23,6 +24,7 @@ struct ExpectedWebhook {
 
 constexpr std::string_view mutating_kind = "MutatingWebhookConfiguration";
 constexpr std::string_view prestop_webhook = "prestop.virt-scout.io";
+constexpr std::string_view source_webhook = "source.virt-scout.io";
 constexpr std::string_view grace_loss = "launcher-grace-seconds has no effect";
 constexpr std::string_view target_loss = "targeted migrations do not work";
 constexpr auto expected_webhooks = std::to_array<ExpectedWebhook>({
@@ -36,7 +38,7 @@ constexpr auto expected_webhooks = std::to_array<ExpectedWebhook>({
     {mutating_kind, "virt-scout-target", "pod.target.virt-scout.io", target_loss},
     {"ValidatingWebhookConfiguration", "virt-scout-policies", "lint.policies.virt-scout.io",
      "MigrationPolicies are not checked"},
-    {"ValidatingWebhookConfiguration", "virt-scout-policies", "source.virt-scout.io",
+    {"ValidatingWebhookConfiguration", "virt-scout-policies", source_webhook,
      "KubeVirt can fail a VM that has migrated away from a deleted pod"},
 });
 
@@ -103,6 +105,35 @@ void check_client(const Installation& installation, const Object& client, const 
     }
 }
 
+bool predates_source_webhook(std::string_view version) {
+    const auto parsed = cluster::parse_kubevirt_version(version);
+    constexpr cluster::KubeVirtVersion first{.major = 0, .minor = 8, .patch = 0};
+    return parsed && *parsed < first;
+}
+
+/// No setting of a release before 0.8.0 adds this webhook.
+Fix add_source_webhook(const Installation& installation) {
+    constexpr std::string_view advice = "Upgrade virt-scout to 0.8.0, which adds this webhook.";
+    const auto& status = installation.input.status;
+    const bool old_aggregator = status && predates_source_webhook(status->version);
+    auto release = helm_release(installation);
+    if (!release) {
+        auto fix = apply_manifests(installation);
+        if (old_aggregator) {
+            fix.text = fmt::format("{} {}", advice, fix.text);
+        }
+        return fix;
+    }
+    constexpr std::string_view prefix = "virt-scout-";
+    const std::string_view chart = release->chart;
+    const bool old_chart =
+        chart.starts_with(prefix)
+            ? predates_source_webhook(chart.substr(prefix.size(), chart.rfind('.') - prefix.size()))
+            : old_aggregator;
+    return old_chart ? release->upgrade_to(advice, "virt-scout-0.8.0.tgz")
+                     : apply_webhooks(installation);
+}
+
 /// Users may leave webhooks out. That is an error only if nothing else protects VMs.
 Finding webhook_missing(const Installation& installation, const ExpectedWebhook& expected) {
     const bool vital = expected.name == prestop_webhook && installation.evacuates() &&
@@ -110,7 +141,8 @@ Finding webhook_missing(const Installation& installation, const ExpectedWebhook&
     return {.code = vital ? "prestop-webhook-missing" : "webhook-missing",
             .status = vital ? Severity::error : Severity::warning,
             .message = fmt::format("A webhook is missing, so {}.", expected.loss),
-            .fix = apply_webhooks(installation)};
+            .fix = expected.name == source_webhook ? add_source_webhook(installation)
+                                                   : apply_webhooks(installation)};
 }
 
 Fix remove_query_api(const Installation& installation) {

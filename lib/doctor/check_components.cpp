@@ -10,6 +10,7 @@
 #include "base/text/shell_word.h"
 #include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/evacuation/vm_protection.h"
+#include "cluster/source/collection.h"
 #include "doctor/checks.h"
 #include "doctor/handler_patch.h"
 
@@ -64,7 +65,11 @@ void check_handlers_stay(const Installation& installation, const KubeVirtCompone
     std::vector<std::string> nodes;
     for (const auto* node : installation.vm_nodes) {
         const auto& name = node->meta.name;
-        const auto found = cluster::causes_that_remove(*components.handler_like(name), nullptr);
+        const auto* const handler = components.handler_like(name);
+        if (handler == nullptr) {
+            continue;
+        }
+        const auto found = cluster::causes_that_remove(*handler, nullptr);
         if (!found.empty()) {
             causes.insert(found.begin(), found.end());
             nodes.push_back(name);
@@ -88,9 +93,9 @@ void check_handlers_stay(const Installation& installation, const KubeVirtCompone
 void check_vm_priorities(const Installation& installation, const KubeVirtComponents& components,
                          Check& check) {
     for (const auto& launcher : installation.input.dump.objects.launchers) {
-        const auto& handler = *components.handler_like(launcher.node.view());
-        if (!launcher.is_final() && launcher.priority > 0 &&
-            cluster::causes_that_remove(handler, &launcher)
+        const auto* const handler = components.handler_like(launcher.node.view());
+        if (handler != nullptr && !launcher.is_final() && launcher.priority > 0 &&
+            cluster::causes_that_remove(*handler, &launcher)
                 .contains(migration::StopCause::shutdown)) {
             check.add(
                 {.code = "vm-outranks-virt-handler",
@@ -145,13 +150,16 @@ void check_components(const Installation& installation, Check& check) {
     if (installation.kubevirt == nullptr) {
         return;
     }
-    KubeVirtComponents components;
-    for (const auto& pod : installation.input.dump.objects.components) {
+    const auto& input = installation.input;
+    const bool complete = input.live || cluster::has_all_pods(input.dump);
+    KubeVirtComponents components(
+        installation.kubevirt, complete ? cluster::PodList::complete : cluster::PodList::partial);
+    for (const auto& pod : input.dump.objects.components) {
         components.add(pod);
     }
     if (!components.known()) {
         // Without any pods, other checks are unknown too. Otherwise the exit code stays as it is.
-        if (!installation.input.all("Pod").empty() || check.has_read("Pod")) {
+        if (!input.all("Pod").empty() || check.has_read("Pod")) {
             check.add({.code = "components-unchecked",
                        .status = Severity::warning,
                        .message = "KubeVirt's own pods were not checked, because no virt-handler "

@@ -21,6 +21,14 @@ Fix HelmRelease::upgrade(std::string_view advice, std::string_view settings) con
                                      settings.empty() ? "" : " --set ", settings)}};
 }
 
+Fix HelmRelease::upgrade_to(std::string_view advice, std::string_view new_chart) const {
+    return {.text = fmt::format("{} See docs/install.md for the CRDs and the image. Run Helm in "
+                                "the folder that has the chart.",
+                                advice),
+            .commands = {fmt::format("helm{} upgrade {} {} -n {} --reset-then-reuse-values", access,
+                                     shell_word(name), shell_word(new_chart), shell_word(ns))}};
+}
+
 bool is_managed_by_helm(const Object* object) {
     return object != nullptr && !helm_annotation(*object, "release-name").empty();
 }

@@ -20,6 +20,8 @@ struct HelmRelease {
 
     /// Changes some values and keeps the others. `settings` is "KEY=VALUE,…", and may be empty.
     [[nodiscard]] Fix upgrade(std::string_view advice, std::string_view settings) const;
+    /// Moves to another chart, with its defaults and the values that the user has set.
+    [[nodiscard]] Fix upgrade_to(std::string_view advice, std::string_view new_chart) const;
 };
 
 [[nodiscard]] bool is_managed_by_helm(const Object* object);

@@ -9,6 +9,7 @@
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/collection.h"
+#include "fleet/collected_kubelets.h"
 #include "fleet/dump_fleet.h"
 #include "fleet/pressure_status.h"
 
@@ -43,9 +44,9 @@ std::string overhead_note(const migration::MigrationOverhead& overhead) {
 }
 
 /// Of agents that are heard now: a kubelet may have been configured anew since.
-cluster::KubeletWords kubelet_words(const std::optional<ToldPressures>& pressures) {
+cluster::KubeletWords kubelet_words(const ToldPressures& pressures) {
     cluster::KubeletWords words;
-    for (const auto& [node, told] : pressures.value_or(ToldPressures{})) {
+    for (const auto& [node, told] : pressures) {
         const auto& graces = told.report->graces;
         if (graces && told.freshness == "fresh") {
             words.emplace(node, *graces);
@@ -89,19 +90,21 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
             return fail(node.error());
         }
     }
-    const auto kubelets = kubelet_words(options_.pressures);
+    const auto pressures = options_.pressures ? *options_.pressures : collected_kubelets(dump_);
+    const auto kubelets = kubelet_words(pressures);
+    const auto pods =
+        cluster::has_all_pods(dump_) ? cluster::PodList::complete : cluster::PodList::partial;
     const bool plugins_known = cluster::has_whole_lists(dump_) || !dump_.objects.plugins.empty();
-    ProtectionListing answer{.vms = cluster::vm_protections(dump_.objects, kubelets, plugins_known),
-                             .notes = {forecast_note, target_note}};
+    ProtectionListing answer{
+        .vms = cluster::vm_protections(dump_.objects, kubelets, plugins_known, pods),
+        .notes = {forecast_note, target_note}};
     std::erase_if(answer.vms, [&wanted, &question](const cluster::VmProtection& each) {
         return (!wanted.empty() && !wanted.contains(each.vmi)) ||
                (!question.node.empty() && each.node != question.node);
     });
-    if (options_.pressures) {
-        add_logind_advice(answer.vms, *options_.pressures);
-    }
+    add_logind_advice(answer.vms, pressures);
     if (std::any_of(answer.vms.begin(), answer.vms.end(),
-                    [&kubelets](const auto& each) { return !kubelets.contains(each.node); })) {
+                    [](const auto& each) { return !each.kubelet_checked; })) {
         answer.notes.emplace_back(kubelet_note);
     }
     if (!answer.vms.empty()) {

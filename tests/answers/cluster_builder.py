@@ -99,6 +99,14 @@ class Cluster:
             namespace["metadata"]["labels"] = {"kubernetes.io/metadata.name": name}
         self.add("storage.k8s.io/v1", "StorageClass", "shared", None, provisioner=DRIVER, volumeBindingMode="Immediate")
 
+    def control_plane(self):
+        """The pods of virt-api and virt-controller, on a node that runs no VMs and has no object here."""
+        for name in ("virt-api", "virt-controller"):
+            spec = {"containers": [{"name": name, "image": name}]}
+            pod = self.add("v1", "Pod", name, "kubevirt", spec=spec, status={})
+            pod["metadata"]["labels"] = {"kubevirt.io": name}
+            self.run(pod, "control-plane", 2 * DAY)
+
     def add(self, api_version, kind, name, namespace=NAMESPACE, age=30 * DAY, owner=None, **body):
         metadata = {"name": name, "creationTimestamp": ago(age), "resourceVersion": str(1000 + len(self.objects))}
         metadata["uid"] = str(uuid.uuid5(uuid.NAMESPACE_OID, f"{kind}/{name}"))

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from api_server import ApiServer
 from cluster_builder import ago, name_of, set_condition, set_phase
-from doctor_test import KINDS, Installed, mark_nodes
+from doctor_test import DEFAULT_KUBELET, KINDS, TUNED_KUBELET, Installed, mark_nodes
 from harness import AnswerTest
 
 ANY_TAINT = {"operator": "Exists", "effect": "NoExecute"}
@@ -58,7 +58,13 @@ class ComponentsTest(AnswerTest):
         for pod in self.handlers:
             make_stock(pod)
 
+    def remove_pods(self, prefix):
+        for pod in self.cluster.all("Pod"):
+            if name_of(pod).startswith(prefix):
+                self.cluster.objects.remove(pod)
+
     def replicas(self, component, *nodes):
+        self.cluster.objects = [o for o in self.cluster.objects if name_of(o) != component]
         pods = []
         for i, node in enumerate(nodes):
             spec = {"containers": [{"name": component, "image": component}]}
@@ -208,6 +214,97 @@ class ComponentsTest(AnswerTest):
             "not checked, because no virt-handler", self.scoutctl("protection", "-A", "--from", self.write()).stdout
         )
         self.assertEqual(list(self.findings()), ["components-unchecked"])
+
+    def complete_sources(self):
+        access = self.serve()
+        self.scoutctl("collect", "-o", "collected.json", *access)
+        return ["--live", *access], ["--from", "collected.json"]
+
+    def state(self, source):
+        """The VM's verdict, whether KubeVirt was checked, and the worst status of each of doctor's codes."""
+        vm = self.answer("protection", "-A", *source)["vms"][0]
+        statuses = {}
+        for each in self.answer("doctor", *source)["findings"]:
+            if each["check"] == "components" and statuses.get(each["code"]) != "error":
+                statuses[each["code"]] = each["status"]
+        return vm["verdict"], vm["kubevirtChecked"], statuses
+
+    def test_a_component_without_a_pod_is_down_only_in_a_complete_list(self):
+        unchecked = ("protected", False, {"components-unchecked": "warning"})
+        fine = ("protected", True, {"components-ok": "ok"})
+        for component, code, partial in (
+            ("virt-api", "kubevirt-component-down", fine),
+            ("virt-controller", "kubevirt-component-down", fine),
+            ("virt-handler", "virt-handler-not-running", unchecked),
+        ):
+            with self.subTest(component):
+                self.reset()
+                self.remove_pods(component)
+                self.assertEqual(self.state(["--from", self.write()]), partial)
+                for source in self.complete_sources():
+                    self.assertEqual(self.state(source), ("kubevirt-down", True, {code: "error"}), source)
+
+    def test_a_collected_dump_that_lost_a_pod_raises_no_alarm(self):
+        self.remove_pods("virt-api")
+        self.complete_sources()
+        items = json.loads((self.folder / "collected.json").read_text())["items"]
+        items.insert(0, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": 7}})
+        verdict, _, findings = self.state(["--from", self.dump(items)])
+        self.assertEqual(verdict, "protected")
+        self.assertNotIn("kubevirt-component-down", findings)
+
+    def test_a_complete_list_without_any_pod_of_kubevirt_is_not_checked(self):
+        self.remove_pods(("virt-handler", "virt-api", "virt-controller"))
+        for source in self.complete_sources():
+            self.assertEqual(self.state(source), ("protected", False, {"components-unchecked": "warning"}), source)
+
+    def test_a_pod_in_another_namespace_is_not_virt_handler(self):
+        self.handlers[0]["metadata"]["namespace"] = "prod"
+        for source in (["--from", self.write()], *self.complete_sources()):
+            self.assertEqual(self.state(source), ("kubevirt-down", True, {"virt-handler-not-running": "error"}), source)
+
+    def test_the_kubelets_settings_come_from_the_dump(self):
+        soft = [each for each in TUNED_KUBELET["softThresholds"] if each != "allocatableMemory.available"]
+        for report, expected in (
+            ({}, ("protected", [], True)),
+            ({"kubelet": TUNED_KUBELET | {"handlerStopsWithVms": True}}, ("protected", ["shutdown"], True)),
+            ({"kubelet": TUNED_KUBELET | {"shutdownGraceSeconds": None}}, ("protected", ["shutdown"], True)),
+            ({"kubelet": TUNED_KUBELET | {"shutdownGraceSeconds": 2**53}}, ("protected", [], True)),
+            ({"kubelet": TUNED_KUBELET | {"softThresholds": soft}}, ("protected", ["memory"], True)),
+            ({"kubelet": DEFAULT_KUBELET}, ("too-big", ["disk", "memory", "shutdown"], True)),
+            ({"kubelet": DEFAULT_KUBELET, "fresh": False}, ("protected", [], False)),
+            ({"kubelet": None}, ("protected", [], False)),
+            ({"kubelet": "unreadable"}, ("protected", [], False)),
+        ):
+            with self.subTest(report):
+                self.reset()
+                self.cluster.reports["n1"] |= report
+                vm = self.vm()
+                self.assertEqual((vm["verdict"], vm["notAgainst"], vm["kubeletChecked"]), expected)
+        self.cluster.objects.remove(self.cluster.status)
+        self.assertFalse(self.vm()["kubeletChecked"])
+
+    def test_the_headline_lists_the_causes_with_commas(self):
+        self.handlers[0]["spec"] |= {"priority": 0, "tolerations": []}
+        headline = self.scoutctl("protection", "-A", "--from", self.write()).stdout.split(".")[0]
+        self.assertRegex(" ".join(headline.split()), "disk[^,]*, [^,]*taints, memory[^,]* or [^,]*shutdown$")
+
+    def test_a_release_without_the_source_webhook_needs_an_upgrade(self):
+        def fix():
+            findings = self.answer("doctor", "--from", self.write())["findings"]
+            return next(each["fix"] for each in findings if each["code"] == "webhook-missing")
+
+        configuration = self.cluster.get("ValidatingWebhookConfiguration", "virt-scout-policies")
+        configuration["webhooks"] = [w for w in configuration["webhooks"] if w["name"] != "source.virt-scout.io"]
+        self.assertIn("0.8.0", fix()["text"])
+        metadata = self.cluster.deployment["metadata"]
+        metadata["annotations"] = {"meta.helm.sh/release-name": "scout", "meta.helm.sh/release-namespace": "ops"}
+        for version, options in (
+            ("0.7.0", "--reset-then-reuse-values"),
+            ("0.8.0", "--reuse-values --set webhooks.enabled=true"),
+        ):
+            metadata["labels"]["helm.sh/chart"] = f"virt-scout-{version}"
+            self.assertEqual(fix()["commands"], [f"helm upgrade scout virt-scout-0.8.0.tgz -n ops {options}"])
 
     def test_the_patch_keeps_what_is_there(self):
         self.stock()
@@ -363,7 +460,11 @@ class RealClusterTest(AnswerTest):
             for path in files:
                 with self.subTest(path.name):
                     for vm in self.answer("protection", "-A", "--from", path)["vms"]:
-                        self.assertEqual(vm["notAgainst"], on_n2 if vm["node"] == "n2" else stock, vm)
+                        # These kubelets have no soft threshold for allocatable memory, and delay no shutdown.
+                        of_kubelet = ["memory", "shutdown"] if vm["kubeletChecked"] else []
+                        self.assertEqual(vm["notAgainst"], (on_n2 if vm["node"] == "n2" else stock) + of_kubelet, vm)
+                        if name == "idle":
+                            self.assertEqual(vm["kubeletChecked"], ".collect." in path.name)
                         if name == "taint-held" and vm["node"] == "n2":
                             self.assertEqual(vm["verdict"], "kubevirt-down")
                         if (name, vm["vmi"]) == ("migration-timeout", "shop/big"):

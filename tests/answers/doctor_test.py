@@ -63,6 +63,7 @@ class Installed(Cluster):
     def __init__(self, folder="base", query_api="query-api"):
         super().__init__("v1.9.0", evictionStrategy="LiveMigrate")
         self.nodes(*NODES)
+        self.control_plane()
         for node in NODES:
             handler = self.get("Pod", f"virt-handler-{node}")["spec"]
             handler["containers"][0]["resources"] = {"requests": {"memory": "325Mi", "ephemeral-storage": "200Mi"}}
@@ -461,6 +462,9 @@ class DoctorTest(DoctorCase):
 
     def test_hyperconverged_is_patched_instead_of_kubevirt(self):
         self.cluster.kubevirt["metadata"] |= {"name": "kubevirt-kubevirt-hyperconverged", "namespace": "openshift-cnv"}
+        for pod in self.cluster.all("Pod"):
+            if pod["metadata"]["namespace"] == "kubevirt":
+                pod["metadata"]["namespace"] = "openshift-cnv"
         self.cluster.kubevirt["spec"] = {}
         del self.cluster.launcher(self.cluster.vmi)["spec"]["containers"][0]["lifecycle"]
         target = "-n openshift-cnv hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged"

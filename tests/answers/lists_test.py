@@ -127,7 +127,9 @@ class LiveListTest(AnswerTest):
     def setUp(self):
         super().setUp()
         self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), ApiServer))
-        self.server.objects = small_cluster().objects
+        cluster = small_cluster()
+        cluster.control_plane()
+        self.server.objects = cluster.objects
         for item in self.server.objects:
             item["metadata"].setdefault("resourceVersion", "1")
         self.server.scout_code = 404

@@ -64,7 +64,13 @@ migration::StopCauses causes_that_remove(const kube::ComponentPod& pod,
     return causes;
 }
 
+KubeVirtComponents::KubeVirtComponents(const kube::KubeVirt* kubevirt, PodList list)
+    : namespace_(kubevirt == nullptr ? std::string{} : kubevirt->meta.space.str()), list_(list) {}
+
 void KubeVirtComponents::add(const kube::ComponentPod& pod) {
+    if (!namespace_.empty() && pod.meta.space.view() != namespace_) {
+        return;
+    }
     if (pod.component == kube::Component::handler) {
         const auto keep_better = [&pod](const kube::ComponentPod*& kept) {
             if (kept == nullptr ||
@@ -89,7 +95,10 @@ const kube::ComponentPod* KubeVirtComponents::handler_like(std::string_view node
 
 HandlerState KubeVirtComponents::handler_on(std::string_view node) const {
     const auto* const pod = handler_like(node);
-    return pod == nullptr ? HandlerState::unknown : handler_state(*pod, node);
+    if (pod == nullptr) {
+        return known() ? HandlerState::stopped : HandlerState::unknown;
+    }
+    return handler_state(*pod, node);
 }
 
 std::vector<kube::Component> KubeVirtComponents::down(std::string_view node) const {
@@ -100,8 +109,9 @@ std::vector<kube::Component> KubeVirtComponents::down(std::string_view node) con
     if (handler_on(node) != HandlerState::running) {
         found.push_back(kube::Component::handler);
     }
-    for (const auto& [component, replicas] : replicas_) {
-        if (replicas.empty()) {
+    for (const auto component : {kube::Component::api, kube::Component::controller}) {
+        const auto replicas = replicas_.find(component);
+        if (replicas == replicas_.end() ? list_ == PodList::complete : replicas->second.empty()) {
             found.push_back(component);
         }
     }

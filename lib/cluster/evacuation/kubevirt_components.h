@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
 #include "kube/kubevirt/component_pod.h"
+#include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "migration/evacuation/stop_cause.h"
 
@@ -16,7 +18,7 @@ namespace scout::cluster {
 
 /// Ordered from worst to best.
 enum class HandlerState : std::uint8_t {
-    unknown,   ///< no virt-handler pod is visible in the whole cluster
+    unknown,   ///< KubeVirt's pods are not visible
     stopped,   ///< the node has no pod, or only ended and terminating ones
     starting,  ///< its pod is pending or not ready
     running,
@@ -30,17 +32,28 @@ enum class HandlerState : std::uint8_t {
 [[nodiscard]] migration::StopCauses causes_that_remove(const kube::ComponentPod& pod,
                                                        const kube::LauncherPod* launcher);
 
+/// Whether the input has every pod of the cluster. Only then is a component without a pod down.
+enum class PodList : std::uint8_t { partial, complete };
+
 /// An index of KubeVirt's pods. Refers to them.
 class KubeVirtComponents {
 public:
     using Pods = std::vector<const kube::ComponentPod*>;
 
+    KubeVirtComponents() = default;
+    /// Ignores pods outside the namespace of `kubevirt`, which may be null.
+    KubeVirtComponents(const kube::KubeVirt* kubevirt, PodList list);
+
     void add(const kube::ComponentPod& pod);
 
-    /// Whether any virt-handler pod is visible. If not, the other members find nothing.
-    [[nodiscard]] bool known() const noexcept { return any_handler_ != nullptr; }
+    /// Whether a virt-handler pod is visible, or any component's pod in a complete list. If not,
+    /// the other members find nothing.
+    [[nodiscard]] bool known() const noexcept {
+        return any_handler_ != nullptr || (list_ == PodList::complete && !replicas_.empty());
+    }
     [[nodiscard]] HandlerState handler_on(std::string_view node) const;
     /// The node's virt-handler pod. If it has none, another node's shows what it would get.
+    /// Null if no node has one.
     [[nodiscard]] const kube::ComponentPod* handler_like(std::string_view node) const;
     /// The components that migrations from this node need, and that do not run now.
     [[nodiscard]] std::vector<kube::Component> down(std::string_view node) const;
@@ -51,6 +64,8 @@ public:
         std::string_view node, const kube::LauncherPod* launcher) const;
 
 private:
+    std::string namespace_;  ///< empty: unknown
+    PodList list_ = PodList::partial;
     const kube::ComponentPod* any_handler_ = nullptr;
     std::unordered_map<std::string_view, const kube::ComponentPod*> handlers_;  ///< by node
     std::map<kube::Component, Pods> replicas_;  ///< running ones; a key for each visible component

@@ -98,7 +98,7 @@ std::string protection_advice(const migration::ProtectionFacts& facts,
                              std::string{is_own ? ", which overrides the cluster default"
                                                 : ", or in the KubeVirt object"};
         case ProtectionVerdict::kubevirt_down:
-            return "run 'scoutctl doctor', which names the pod and its node";
+            return "run 'scoutctl doctor', which shows how to inspect KubeVirt's pods";
         case ProtectionVerdict::not_migratable:
         case ProtectionVerdict::no_hook:
         case ProtectionVerdict::unknown:

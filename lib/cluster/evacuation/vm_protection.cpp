@@ -270,7 +270,8 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
                      .with_others = std::nullopt,
                      .mechanism = holder.mechanism,
                      .needs_hook = holder.needs_hook && could_migrate(vmi, facts.strategy),
-                     .kubevirt_checked = around.components != nullptr};
+                     .kubevirt_checked = around.components != nullptr,
+                     .kubelet_checked = around.kubelet != nullptr};
     out.answer.why += under_way_text(vmi);
     switch (out.answer.verdict) {
         case ProtectionVerdict::no_hook:
@@ -341,12 +342,12 @@ VmSurroundings VmNeighbours::of(const kube::Vmi& vmi) const {
 }
 
 std::vector<VmProtection> vm_protections(const Objects& objects, const KubeletWords& kubelets,
-                                         bool plugins_known) {
+                                         bool plugins_known, PodList pods) {
     const auto* const kubevirt = kubevirt_in_force(objects.kubevirts);
     const ProtectionRules rules(kubevirt, config_in_force(objects.configs), our_plugin(objects),
                                 lasting_policies(objects.policies), plugins_known,
                                 learn_overhead(objects.migrations));
-    VmNeighbours neighbours(&kubelets);
+    VmNeighbours neighbours(&kubelets, {kubevirt, pods});
     const auto add_all = [&neighbours](const auto& all) {
         for (const auto& each : all) {
             neighbours.add(each);

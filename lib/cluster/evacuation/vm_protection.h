@@ -9,6 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "cluster/evacuation/hook_plugin.h"
@@ -41,6 +42,7 @@ struct VmProtection {
     Mechanism mechanism = Mechanism::unknown;
     bool needs_hook = false;        ///< one migration or restart gives it the preStop hook
     bool kubevirt_checked = false;  ///< KubeVirt's own pods were among the objects
+    bool kubelet_checked = false;   ///< the settings of its node's kubelet were known
 };
 
 /// Takes part in this: it runs, and nobody has asked for its end.
@@ -90,7 +92,9 @@ private:
 /// Finds the surroundings of VMIs among the objects of a cluster. Refers to them.
 class VmNeighbours {
 public:
-    explicit VmNeighbours(const KubeletWords* kubelets = nullptr) : kubelets_(kubelets) {}
+    explicit VmNeighbours(const KubeletWords* kubelets = nullptr,
+                          KubeVirtComponents components = {})
+        : kubelets_(kubelets), components_(std::move(components)) {}
 
     void add(const kube::Vmi& vmi);
     void add(const kube::LauncherPod& pod);
@@ -117,6 +121,7 @@ private:
 /// read, also where there is none.
 [[nodiscard]] std::vector<VmProtection> vm_protections(const Objects& objects,
                                                        const KubeletWords& kubelets = {},
-                                                       bool plugins_known = true);
+                                                       bool plugins_known = true,
+                                                       PodList pods = PodList::partial);
 
 }  // namespace scout::cluster

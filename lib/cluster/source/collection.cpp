@@ -39,6 +39,12 @@ std::vector<LeftOut> Collection::losses(std::initializer_list<std::string_view> 
     return out;
 }
 
+bool has_all_pods(const Dump& dump) {
+    return has_whole_lists(dump) && std::ranges::none_of(dump.left_out, [](const LeftOut& each) {
+               return each.loss != Loss::none && (each.kind.empty() || each.kind == "Pod");
+           });
+}
+
 std::string encode_collection(const Collection& collection) {
     boost::json::array kinds;
     for (const auto& each : collection.kinds) {

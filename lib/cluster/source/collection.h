@@ -48,4 +48,7 @@ template <class Input>
     return input.files == 0 || (input.files == 1 && input.kinds.contains(collection_kind));
 }
 
+/// Whether the input has whole lists, and left out nothing that could be a pod.
+[[nodiscard]] bool has_all_pods(const Dump& dump);
+
 }  // namespace scout::cluster

@@ -44,6 +44,8 @@ struct Dump {
     WallTime moment;
     std::size_t other_kinds = 0;  ///< objects of kinds that nothing here asks about
     KindNames kinds = {};         ///< kinds of which the files hold an object or a typed list
+    /// The AggregatorStatus object of `scoutctl collect`, as JSON; empty if there is none.
+    std::string aggregator_status = {};
 };
 
 struct DumpLimits {

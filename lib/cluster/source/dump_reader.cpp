@@ -83,7 +83,8 @@ Dump DumpReader::take() {
             .files = walk_.files(),
             .moment = std::max(moment_, collection().time),
             .other_kinds = walk_.other_kinds(),
-            .kinds = walk_.kinds()};
+            .kinds = walk_.kinds(),
+            .aggregator_status = std::move(aggregator_status_)};
 }
 
 /// A cluster has one KubeVirt; which of several counts must not stay unsaid.
@@ -107,6 +108,14 @@ Result<bool> DumpReader::decode(kube::JsonObject& object, std::string_view group
     }
     if (kind == "Pod" && group.empty()) {
         return decode_pod(object);
+    }
+    if (kind == "AggregatorStatus") {
+        const auto text = object.raw();
+        if (!text) {
+            return fail(text.error());
+        }
+        aggregator_status_ = *text;
+        return false;  // It is not one of the cluster's objects.
     }
     // Entries of typed lists do not say their group: the kinds are ours and KubeVirt's alone.
     if (kind == "CPUProfile" && (group == our_group || group.empty())) {

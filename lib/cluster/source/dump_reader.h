@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -46,6 +47,7 @@ private:
 
     DumpWalk walk_;
     WallTime moment_;
+    std::string aggregator_status_;
     KnownObjects<NodeAndRoom> nodes_;
     KnownObjects<kube::KubeVirt> kubevirts_;
     KnownObjects<VmiAndWishes> vmis_;

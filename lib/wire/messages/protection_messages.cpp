@@ -52,6 +52,7 @@ void add_limits(const cluster::VmProtection& vm, v1::ProtectionResponse::Vm& out
         out.add_not_against(std::string{names_of(cause).code});
     }
     out.set_kubevirt_checked(vm.kubevirt_checked);
+    out.set_kubelet_checked(vm.kubelet_checked);
     out.set_overhead_seconds(static_cast<std::uint64_t>(vm.answer.overhead.typical.count()));
     out.set_overhead_samples(static_cast<std::uint32_t>(vm.answer.overhead.samples));
 }
@@ -63,6 +64,7 @@ void take_limits(const v1::ProtectionResponse::Vm& message, cluster::VmProtectio
         }
     }
     vm.kubevirt_checked = message.kubevirt_checked();
+    vm.kubelet_checked = message.kubelet_checked();
     vm.answer.overhead.typical = seconds{std::min(message.overhead_seconds(), max_budget_ms)};
     vm.answer.overhead.samples = message.overhead_samples();
 }

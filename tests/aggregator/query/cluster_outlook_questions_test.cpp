@@ -117,19 +117,46 @@ TEST_F(ClusterOutlookQuestionsTest, UnprotectedVmsAreCountedByTheLeaderAlone) {
     scout::test::run_to_end(loop, scope.close());
 }
 
-std::string handler_pod(const std::string& node, const char* phase) {
+std::string component_pod(const std::string& component, const std::string& node,
+                          const char* phase) {
     return object_text(
-        {{"name", "virt-handler-" + node},
+        {{"name", component + "-" + node},
          {"namespace", "kubevirt"},
-         {"labels", json::object{{"kubevirt.io", "virt-handler"}}}},
+         {"labels", json::object{{"kubevirt.io", component}}}},
         {{"spec", json::object{{"nodeName", node}}}, {"status", json::object{{"phase", phase}}}});
+}
+
+std::string handler_pod(const std::string& node, const char* phase) {
+    return component_pod("virt-handler", node, phase);
+}
+
+TEST_F(ClusterOutlookQuestionsTest, NoticesThatEveryVirtHandlerIsGone) {
+    shop.store("pods", {component_pod("virt-api", "control", "Running"),
+                        component_pod("virt-controller", "control", "Running")});
+    ProtectionCount count(loop.get_executor(), objects, [] { return true; }, pool, clock);
+    read_all();
+    EXPECT_EQ(objects.handler_on("east"), cluster::HandlerState::stopped);
+
+    FakeServer api(saying(ask({.query = query_named("protections")}).value()));
+    const auto vms = reader_of(api, clock)->protection({}).value().vms;
+    ASSERT_THAT(vms, SizeIs(2));
+    EXPECT_EQ(vms[0].answer.verdict, migration::ProtectionVerdict::kubevirt_down);
+
+    scope.spawn("count", [&count] { return count.run(); });
+    turn_until([&count] { return count.counts().has_value(); });
+    EXPECT_EQ(count.counts().value().at(static_cast<std::size_t>(vms[0].answer.verdict)),
+              static_cast<std::size_t>(std::ranges::count(
+                  vms, vms[0].answer.verdict, [](const auto& vm) { return vm.answer.verdict; })));
+    scout::test::run_to_end(loop, scope.close());
 }
 
 TEST_F(ClusterOutlookQuestionsTest, KnowsWhereVirtHandlerRuns) {
     using cluster::HandlerState;
     using enum migration::StopCause;
-    shop.store("pods", {handler_pod("east", "Running"), handler_pod("west", "Failed"),
-                        handler_pod("north", "Pending")});
+    shop.store("pods",
+               {handler_pod("east", "Running"), handler_pod("west", "Failed"),
+                handler_pod("north", "Pending"), component_pod("virt-api", "control", "Running"),
+                component_pod("virt-controller", "control", "Running")});
     shop.store("virtualmachineinstancemigrations",
                {R"({"metadata":{"name":"m","namespace":"other","uid":"m","resourceVersion":"5",)"
                 R"("creationTimestamp":"2026-01-01T00:00:00Z"},"status":{"phase":"Succeeded",)"

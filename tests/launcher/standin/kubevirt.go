@@ -140,7 +140,7 @@ func startStandin(ctx context.Context, chosen settings, out io.Writer) (*standin
 	return s, s.deploy(ctx)
 }
 
-// deploy gives KubeVirt's components their pods. On simulated kubelets only virt-handler has any.
+// deploy gives KubeVirt's components their pods. On simulated kubelets they are only objects.
 func (s *standin) deploy(ctx context.Context) error {
 	deployer := &operator{cluster: s.cluster, journal: s.journal, loop: newLoop(), components: []string{virtHandlerName}}
 	if s.kubelets.real {
@@ -150,6 +150,9 @@ func (s *standin) deploy(ctx context.Context) error {
 		return deployer.run(ctx)
 	}
 	if err := deployer.run(ctx); err != nil {
+		return err
+	}
+	if err := addControlPlanePods(ctx, s.cluster); err != nil {
 		return err
 	}
 	s.handlerPods = &handlerPods{cluster: s.cluster, loop: newLoop(), handlers: s.handlers, evicted: map[string]bool{}}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "cluster/source/dump.h"
+#include "fleet/answers.h"
+
+namespace scout::fleet {
+
+/// The kubelet settings in a dump's AggregatorStatus, of the agents that were reporting. Empty if
+/// the dump has no readable status.
+[[nodiscard]] ToldPressures collected_kubelets(const cluster::Dump& dump);
+
+}  // namespace scout::fleet
