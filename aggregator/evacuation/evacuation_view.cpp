@@ -70,6 +70,7 @@ void EvacuationView::tell(std::string_view vmi_uid) const {
 
 void EvacuationView::take_kubevirt() {
     kubevirts_ = kubevirts_of(sources_.kubevirts);
+    handlers_.reset();
     tell({});
 }
 
@@ -81,7 +82,9 @@ void EvacuationView::take_policies() {
 }
 
 void EvacuationView::take_component(const kube::Informer<kube::ComponentPod>::Change& change) {
-    if (is_handler_pod(change.before) || is_handler_pod(change.now)) {
+    // Another component's first pod shows that virt-handler is missing, and not just unknown.
+    const bool was_known = handlers_ && handlers_->index.known();
+    if (!was_known || is_handler_pod(change.before) || is_handler_pod(change.now)) {
         handlers_.reset();
         tell({});
     }
@@ -89,12 +92,12 @@ void EvacuationView::take_component(const kube::Informer<kube::ComponentPod>::Ch
 
 const cluster::KubeVirtComponents& EvacuationView::handlers() const {
     if (!handlers_) {
-        handlers_ = HandlerIndex{};
+        handlers_ = HandlerIndex{
+            .pods = {},
+            .index = {cluster::kubevirt_in_force(kubevirts_), cluster::PodList::complete}};
         sources_.components.each([this](const auto& pod) {
-            if (is_handler_pod(pod)) {
-                handlers_->pods.push_back(pod);
-                handlers_->index.add(*pod);
-            }
+            handlers_->pods.push_back(pod);
+            handlers_->index.add(*pod);
         });
     }
     return handlers_->index;

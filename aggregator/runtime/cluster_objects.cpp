@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/runtime/cluster_objects.h"
 
-#include "aggregator/runtime/handlers.h"
-#include "aggregator/runtime/kubevirts.h"
 #include "base/async/lasting_task.h"
 #include "cluster/evacuation/hook_plugin.h"
 #include "cluster/model/objects.h"
@@ -74,11 +72,6 @@ void ClusterObjects::start(TaskScope& scope) {
         run(scope, policies);
         run(scope, plugins);
     }
-}
-
-cluster::HandlerState ClusterObjects::handler_on(std::string_view node) const {
-    const auto all = kubevirts_of(kubevirts);
-    return handler_state(components, cluster::kubevirt_in_force(all), node);
 }
 
 /// KubeVirt before 1.9 has no plugins, and nothing is amiss: the ScoutConfig's status tells it.

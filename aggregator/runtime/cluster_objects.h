@@ -46,8 +46,6 @@ struct ClusterObjects {
     /// Runs what is followed.
     void start(TaskScope& scope);
     [[nodiscard]] std::vector<FollowedKind> kinds() const;
-    /// Whether virt-handler runs on this node.
-    [[nodiscard]] cluster::HandlerState handler_on(std::string_view node) const;
 
     kube::Informer<kube::Node> nodes;
     kube::Informer<kube::KubeVirt> kubevirts;

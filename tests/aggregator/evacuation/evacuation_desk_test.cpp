@@ -217,18 +217,20 @@ protected:
     int changes_of_all = 0;
 };
 
-TEST_F(EvacuationViewTest, OfKubeVirtsPodsOnlyVirtHandlerChangesFacts) {
+TEST_F(EvacuationViewTest, OnlyTheFirstPodAndVirtHandlerChangeFacts) {
     start();
     ASSERT_TRUE(run_until([this] { return objects.components.synced(); }));
     view.on_change([this](std::string_view uid) { changes_of_all += uid.empty() ? 1 : 0; });
 
+    EXPECT_EQ(view.source("n1"), migration::SourceNode::usable) << "no pod is visible";
     put_component("virt-api", "n1");
+    EXPECT_EQ(changes_of_all, 1);
+    EXPECT_EQ(view.source("n1"), migration::SourceNode::handler_restarting);
     put_component("virt-controller", "n1");
-    EXPECT_EQ(changes_of_all, 0);
-    EXPECT_EQ(view.source("n1"), migration::SourceNode::usable);
+    EXPECT_EQ(changes_of_all, 1);
 
     put_component("virt-handler", "n2");
-    EXPECT_EQ(changes_of_all, 1);
+    EXPECT_EQ(changes_of_all, 2);
     EXPECT_EQ(view.source("n1"), migration::SourceNode::handler_restarting);
     EXPECT_EQ(view.source("n2"), migration::SourceNode::usable);
 }

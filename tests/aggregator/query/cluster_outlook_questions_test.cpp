@@ -36,7 +36,14 @@ using testing::Not;
 using testing::SizeIs;
 using namespace std::chrono_literals;
 
-class ClusterOutlookQuestionsTest : public ClusterQuestionsFixture {};
+class ClusterOutlookQuestionsTest : public ClusterQuestionsFixture {
+protected:
+    [[nodiscard]] cluster::HandlerState handler_on(std::string_view node) const {
+        cluster::KubeVirtComponents index(nullptr, cluster::PodList::complete);
+        objects.components.each([&index](const auto& pod) { index.add(*pod); });
+        return index.handler_on(node);
+    }
+};
 
 TEST_F(ClusterOutlookQuestionsTest, TellsWhichVmsWouldBeMoved) {
     read_all();
@@ -62,7 +69,7 @@ TEST_F(ClusterOutlookQuestionsTest, TellsWhichVmsWouldBeMoved) {
     EXPECT_EQ(web.memory, std::uint64_t{1} << 30U);
     EXPECT_EQ(web.with_others, true);
     EXPECT_FALSE(web.kubevirt_checked);
-    EXPECT_EQ(objects.handler_on("east"), cluster::HandlerState::unknown);
+    EXPECT_EQ(handler_on("east"), cluster::HandlerState::unknown);
     EXPECT_EQ(api.requests().at(0).target, "/apis/query.virt-scout.io/v1alpha1/protection");
 }
 
@@ -135,7 +142,7 @@ TEST_F(ClusterOutlookQuestionsTest, NoticesThatEveryVirtHandlerIsGone) {
                         component_pod("virt-controller", "control", "Running")});
     ProtectionCount count(loop.get_executor(), objects, [] { return true; }, pool, clock);
     read_all();
-    EXPECT_EQ(objects.handler_on("east"), cluster::HandlerState::stopped);
+    EXPECT_EQ(handler_on("east"), cluster::HandlerState::stopped);
 
     FakeServer api(saying(ask({.query = query_named("protections")}).value()));
     const auto vms = reader_of(api, clock)->protection({}).value().vms;
@@ -162,12 +169,12 @@ TEST_F(ClusterOutlookQuestionsTest, KnowsWhereVirtHandlerRuns) {
                 R"("creationTimestamp":"2026-01-01T00:00:00Z"},"status":{"phase":"Succeeded",)"
                 R"("migrationState":{"startTimestamp":"2026-01-01T00:00:14Z"}}})"});
     ProtectionCount count(loop.get_executor(), objects, [] { return true; }, pool, clock);
-    EXPECT_EQ(objects.handler_on("east"), HandlerState::unknown);
+    EXPECT_EQ(handler_on("east"), HandlerState::unknown);
     read_all();
-    EXPECT_EQ(objects.handler_on("east"), HandlerState::running);
-    EXPECT_EQ(objects.handler_on("north"), HandlerState::starting);
-    EXPECT_EQ(objects.handler_on("west"), HandlerState::stopped);
-    EXPECT_EQ(objects.handler_on("south"), HandlerState::stopped);
+    EXPECT_EQ(handler_on("east"), HandlerState::running);
+    EXPECT_EQ(handler_on("north"), HandlerState::starting);
+    EXPECT_EQ(handler_on("west"), HandlerState::stopped);
+    EXPECT_EQ(handler_on("south"), HandlerState::stopped);
 
     FakeServer api(saying(ask({.query = query_named("protections")}).value()));
     const auto vms = reader_of(api, clock)->protection({}).value().vms;
