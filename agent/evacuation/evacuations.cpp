@@ -145,10 +145,22 @@ void Evacuations::remember(KeptMarks kept) {
     all_found_at_ = now + finding;
 }
 
+void Evacuations::note_running() {
+    const auto now = clock_.steady();
+    const auto last = std::exchange(running_at_, now).value_or(now);
+    if (now - last > max_turn_gap) {
+        unseen_since_ = std::max(last, now - longest_unseen);
+        all_found_at_ = now + finding;
+    }
+}
+
 SteadyTime Evacuations::marked_at(const std::string& pod_uid, const launcher::Launcher& launcher,
                                   SteadyTime now) {
-    const bool unseen = unseen_since_ && now < all_found_at_ && !launcher.unmarked;
-    const auto since = unseen ? *unseen_since_ : launcher.marked_since.value_or(now);
+    auto since = launcher.marked_since.value_or(now);
+    if (unseen_since_ && now < all_found_at_ && launcher.unmarked < all_found_at_ - finding) {
+        since =
+            std::min(since, std::max(*unseen_since_, launcher.unmarked.value_or(*unseen_since_)));
+    }
     const auto [at, added] = marks_.try_emplace(pod_uid, since);
     marks_revision_ += added ? 1 : 0;
     return at->second;

@@ -91,6 +91,9 @@ public:
     /// seconds from now on, and are not in it, were marked while no agent was there: no earlier
     /// than when the one before was alive, nor than virt-handler would have waited for one.
     void remember(KeptMarks kept);
+    /// Call it at least every 3 s, and before anything else after a wake-up. After a longer gap the
+    /// agent was paused, and the marks that it finds next may be as old as the gap.
+    void note_running();
     /// Since when launchers are told to stop.
     [[nodiscard]] const MarkTimes& marks() const noexcept { return marks_; }
     /// Another number for each change of marks().
@@ -198,6 +201,7 @@ private:
     MarkTimes hook_seen_at_;  ///< when each pod's preStop hook was last seen running
     MarkTimes marks_;
     std::uint64_t marks_revision_ = 0;
+    std::optional<SteadyTime> running_at_;    ///< the last note_running()
     std::optional<SteadyTime> unseen_since_;  ///< until all launchers are found
     SteadyTime all_found_at_{};               ///< then they are
 

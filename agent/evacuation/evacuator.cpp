@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "agent/evacuation/evacuator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -51,11 +52,13 @@ Task<> Evacuator::run() {
     }
     for (;;) {
         turn();
-        co_await pacer_.wait_until(evacuations_.wake());
+        co_await pacer_.wait_until(
+            std::min(evacuations_.wake(), parts_.clock.steady() + alive_every));
     }
 }
 
 void Evacuator::turn() {
+    evacuations_.note_running();
     const auto& launchers = parts_.launchers.launchers();
     if (stop_hooks_) {
         const auto hooks = stop_hooks_->running();
@@ -199,6 +202,7 @@ Task<> Evacuator::measure(std::string pod_uid) {
 }
 
 std::optional<migration::HookAnswer> Evacuator::answer_now(const StopQuestion& question) {
+    evacuations_.note_running();
     return evacuations_.answer(question, parts_.launchers.launchers());
 }
 

@@ -445,7 +445,7 @@ migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
             .left = std::chrono::floor<std::chrono::milliseconds>(machine_.cancel_at() - now),
             .wanted = wanted && duration.has_value(),
             .begun = machine_.is_begun(),
-            .running = machine_.is_running(),
+            .running = machine_.has_slot(),
             .awaits_slot = machine_.awaits_slot(now),
             .measured_duration = migration::measured_duration(subject(now), assumed_)};
 }

@@ -77,6 +77,11 @@ bool Evacuation::awaits_slot(SteadyTime now) const noexcept {
     return move->phase == MovePhase::pending && move->obstacle == MoveObstacle::none && !backs_off;
 }
 
+bool Evacuation::has_slot() const noexcept {
+    const auto* const move = unfinished();
+    return move != nullptr && move->phase >= MovePhase::scheduling;
+}
+
 bool Evacuation::is_running() const noexcept {
     const auto* const move = unfinished();
     return move != nullptr && move->phase == MovePhase::running;
@@ -289,6 +294,9 @@ void Evacuation::decide(SteadyTime now) {
 }
 
 void Evacuation::follow(SteadyTime now) {
+    if (has_replacing_failed(now) && !begins_too_late(now)) {
+        end_replacing();  // KubeVirt's own evacuation is still in time.
+    }
     follow_move(now);
     if (state_ != EvacuationState::held && state_ != EvacuationState::moving) {
         return;
@@ -297,7 +305,7 @@ void Evacuation::follow(SteadyTime now) {
     note_stall(now);
     note_obstacle(now);
     if (waits_too_long(now) && may_replace(now)) {
-        replace(now);
+        replace(now, back_off_reason);
     }
     if (auto reason = why_too_late(now); !reason.text.empty()) {
         give_up(std::move(reason));

@@ -277,6 +277,8 @@ public:
     [[nodiscard]] bool is_begun() const noexcept;
     /// Its migration is pending, and neither a back-off nor an obstacle explains that.
     [[nodiscard]] bool awaits_slot(SteadyTime now) const noexcept;
+    /// Its migration counts against KubeVirt's limits.
+    [[nodiscard]] bool has_slot() const noexcept;
     /// The guest's memory is being copied.
     [[nodiscard]] bool is_running() const noexcept;
     /// How long its migration ran on after it was cancelled, until the launcher said that none
@@ -330,7 +332,8 @@ private:
     [[nodiscard]] bool begins_too_late(SteadyTime now) const;
     [[nodiscard]] bool waits_too_long(SteadyTime now) const;
     [[nodiscard]] bool may_replace(SteadyTime now) const;
-    void replace(SteadyTime now);
+    void replace(SteadyTime now, const char* reason);
+    [[nodiscard]] bool has_replacing_failed(SteadyTime now) const;
     void end_replacing();
     [[nodiscard]] std::optional<EvacuationOrder> replacement(SteadyTime now) const;
     [[nodiscard]] bool is_replacing() const noexcept { return replaced_by_.has_value(); }

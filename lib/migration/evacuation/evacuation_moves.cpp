@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_text.h"
 
 namespace scout::migration {
 namespace {
@@ -14,9 +15,11 @@ using Why = EvacuationWhy;
 constexpr std::chrono::seconds our_pause{1};
 /// A few calls and what watches lag; KubeVirt may have marked it anew meanwhile.
 constexpr std::chrono::seconds replacing_limit{5};
-/// A busy evacuation controller needs over 3 s to react. A migration of ours that is created in
-/// that time can be admitted together with KubeVirt's.
-constexpr milliseconds kubevirt_retry_timeout{5'000};
+/// How long KubeVirt gets to retry by itself after a failure.
+constexpr milliseconds kubevirt_retry_timeout{2'000};
+/// How long its evacuation controller may still act on a cancelled mark. KubeVirt admits two
+/// migrations that are created at the same moment.
+constexpr milliseconds stale_mark_timeout{3'000};
 constexpr unsigned most_doublings = 10;
 
 /// An evacuation that KubeVirt begins no earlier than Outlook::next_evacuation.
@@ -66,14 +69,17 @@ bool Evacuation::may_replace(SteadyTime now) const {
            now + *duration <= cancel_at();
 }
 
-void Evacuation::replace(SteadyTime now) {
+void Evacuation::replace(SteadyTime now, const char* reason) {
     replaced_ = true;
     replaced_by_ = now + replacing_limit;
     followed_.clear();
     requested_ = false;
-    enter(EvacuationState::held, {Why::going_on,
-                                  "KubeVirt would start its next evacuation too late, so "
-                                  "virt-scout replaces it with its own migration"});
+    retry_at_.reset();
+    enter(EvacuationState::held, {Why::going_on, reason});
+}
+
+bool Evacuation::has_replacing_failed(SteadyTime now) const {
+    return replaced_by_ && (mark_stays() || (now >= *replaced_by_ && !is_requesting()));
 }
 
 /// What was taken back for it is no part of what may have to be later.
@@ -121,23 +127,27 @@ void Evacuation::plan_escalation(SteadyTime now) {
 
 /// KubeVirt's evacuation controller skips a VMI while the target pod of a failed migration lives,
 /// and nothing wakes it when that pod ends. A migration of ours needs no wake-up and no back-off.
+/// The controller can wake at any time while the mark is set, so the mark is cancelled first.
 void Evacuation::note_stall(SteadyTime now) {
     const bool failed = std::any_of(moves_.begin(), moves_.end(), [](const auto& move) {
         return move.phase == MovePhase::failed;
     });
-    // The controller may still act on a cancelled mark, unless it has already created a migration.
-    const bool may_react = is_replacing()
-                               ? (is_marked_by_kubevirt() || mark_cancelled_) && taken_back_.empty()
-                               : is_marked_by_kubevirt();
-    const bool stalled = state_ == EvacuationState::held && failed && !ours_ && may_react &&
-                         vmi_->is_to_be_moved() && unfinished() == nullptr;
-    if (!stalled) {
+    const bool idle = state_ == EvacuationState::held && failed && !ours_ && vmi_ &&
+                      vmi_->is_to_be_moved() && unfinished() == nullptr;
+    if (idle && is_marked_by_kubevirt() && retry_at_ && now >= *retry_at_ && may_replace(now)) {
+        replace(now, "KubeVirt does not retry, so virt-scout creates its own migration");
+    }
+    // A controller that has already created its migration creates no other one for the old mark.
+    const bool may_react =
+        is_replacing() ? mark_cancelled_ && taken_back_.empty() : is_marked_by_kubevirt();
+    if (!idle || !may_react) {
         retry_at_.reset();
     } else if (!retry_at_) {
-        // Saving the VM matters more than the race, so the wait takes at most half the spare time.
+        // Saving the VM matters more than the race, so a wait takes at most half the spare time.
         const auto spare = std::chrono::floor<milliseconds>(cancel_at() - now) -
                            planned(now).value_or(milliseconds{0});
-        retry_at_ = now + std::clamp(spare / 2, milliseconds{0}, kubevirt_retry_timeout);
+        retry_at_ = now + std::clamp(spare / 2, milliseconds{0},
+                                     is_replacing() ? stale_mark_timeout : kubevirt_retry_timeout);
         if (is_replacing()) {
             replaced_by_ = *retry_at_ + replacing_limit;
         }
@@ -200,7 +210,7 @@ void Evacuation::take_failure(SteadyTime now) {
     }
     const bool in_time = now + pause + planned(now).value_or(milliseconds{0}) <= cancel_at();
     if (!in_time && may_replace(now)) {
-        replace(now);
+        replace(now, back_off_reason);
         return;
     }
     if (!in_time) {

@@ -199,7 +199,7 @@ Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
                                    " at best, but the time left is " +
                                    in_seconds(left_until(cancel_at(), now))};
     }
-    if (replaced_by_ && (mark_stays() || (now >= *replaced_by_ && !is_requesting()))) {
+    if (has_replacing_failed(now) && begins_too_late(now)) {
         return {Why::too_late,
                 "KubeVirt starts its next evacuation too late, and virt-scout cannot replace it "
                 "with its own migration"};

@@ -10,6 +10,10 @@
 
 namespace scout::migration {
 
+inline constexpr const char* back_off_reason =
+    "KubeVirt would start its next evacuation too late, so virt-scout replaces it with its own "
+    "migration";
+
 /// "12.3 s"; of less than nothing "0.0 s".
 [[nodiscard]] std::string in_seconds(std::chrono::milliseconds time);
 

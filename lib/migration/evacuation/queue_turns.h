@@ -10,7 +10,7 @@ namespace scout::migration {
 
 /// Shares a node's migration slots between its evacuations, so that none starves. The result is in
 /// the order of `candidates`.
-[[nodiscard]] std::vector<QueueTurn> queue_turns(std::vector<MoveCandidate> candidates,
+[[nodiscard]] std::vector<QueueTurn> queue_turns(const std::vector<MoveCandidate>& candidates,
                                                  unsigned slots);
 
 }  // namespace scout::migration

@@ -55,6 +55,25 @@ TEST_F(EvacuationTimeTest, MarkThatIsFoundByALookIsAsOldAsItMayBe) {
     EXPECT_EQ(allowed("a"), true) << "9 s earlier than of a mark that is found at once";
 }
 
+TEST_F(EvacuationTimeTest, MarkThatIsFoundAfterAPauseIsAsOldAsThePause) {
+    const auto left = [this](const std::string& pod) {
+        return evacuations->followed().at(pod).machine().stop_by() - clock.steady();
+    };
+    hear_rules();
+    vm("a");
+    vm("b");
+    evacuations->note_running();
+    pass(24s);
+    evacuations->note_running();
+    say("p1", marked("a"));
+    say("p2", domain_of("b"));
+    turn();
+    EXPECT_EQ(left("p1"), 35s - 24s);
+    say("p2", marked("b"));
+    turn();
+    EXPECT_EQ(left("p2"), 35s) << "it was seen unmarked after the pause";
+}
+
 /// The launcher counts from its SIGTERM on, whether its guest is there yet or not.
 TEST_F(EvacuationTimeTest, MarkOfATargetIsAsOldAsItIsWhenTheGuestArrives) {
     hear_rules();

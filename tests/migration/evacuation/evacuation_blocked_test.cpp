@@ -59,6 +59,7 @@ TEST_F(EvacuationBlockedTest, ARestartOfVirtHandlerDoesNotEndTheEvacuation) {
     pass(9s);
     EXPECT_TRUE(vetoes());
     kubevirt_marks();
+    machine.heard_leader(now);
     pass(9s);
     EXPECT_TRUE(vetoes());
 }

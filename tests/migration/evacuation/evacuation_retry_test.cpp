@@ -20,9 +20,12 @@ TEST_F(EvacuationRetryTest, AFailedMigrationIsRetriedWhenKubeVirtStaysSilent) {
     on_its_way(MovePhase::running);
     moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
     EXPECT_FALSE(next());
-    EXPECT_EQ(machine.wake(now), now + 5s);
-    pass(4s);
-    EXPECT_FALSE(next()) << "a busy evacuation controller may still react";
+    EXPECT_EQ(machine.wake(now), now + 2s);
+    pass(2s);
+    expect(Step::cancel_mark, StepOutcome::done);
+    machine.saw_vmi(movable(), now);
+    pass(2s);
+    EXPECT_FALSE(next()) << "a busy evacuation controller may still see the mark";
     pass(1s);
     expect(Step::create_move, StepOutcome::done);
     pass(3s);
@@ -37,9 +40,19 @@ TEST_F(EvacuationRetryTest, AReplacementWaitsForAControllerThatStillSeesTheMark)
     moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
     expect(Step::cancel_mark, StepOutcome::done);
     machine.saw_vmi(movable(), now);
-    pass(4s);
+    pass(2s);
     EXPECT_FALSE(next());
     pass(1s);
+    expect(Step::create_move, StepOutcome::done);
+}
+
+TEST_F(EvacuationRetryTest, AMarkThatCannotBeCancelledDoesNotEndTheRetry) {
+    on_its_way(MovePhase::running);
+    moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
+    pass(2s);
+    expect(Step::cancel_mark, StepOutcome::refused);
+    EXPECT_TRUE(vetoes());
+    pass(2s);
     expect(Step::create_move, StepOutcome::done);
 }
 

@@ -35,6 +35,11 @@ TEST(QueueTurnsTest, TheSlowestOfMigrationsThatAreAllTooSlowGivesWay) {
                 ElementsAre(in_time, displaced, in_time));
 }
 
+TEST(QueueTurnsTest, ASlowMigrationGivesWayToAVmThatCannotWaitForTheOtherSlot) {
+    EXPECT_THAT(queue_turns({copying(40s, 32s), copying(8s, 40s), pending(19s)}, 2),
+                ElementsAre(displaced, in_time, in_time));
+}
+
 TEST(QueueTurnsTest, NoMigrationGivesWayIfASlotWillBeFreeOrNobodyWaits) {
     EXPECT_THAT(queue_turns({copying(40s, 32s), copying(4s, 27s), pending(32s)}, 2), Each(in_time));
     EXPECT_THAT(queue_turns({copying(40s, 32s), pending(32s)}, 2), Each(in_time));
