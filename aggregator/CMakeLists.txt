@@ -15,6 +15,7 @@ scout_library(aggregator GRPC
         evacuation/evacuation_messages.cpp evacuation/evacuation_orders.cpp evacuation/evacuation_view.cpp
         evacuation/evacuation_view_policies.cpp evacuation/grace_admission.cpp evacuation/hook_keeper.cpp
         evacuation/hook_keeper_releases.cpp evacuation/protection_count.cpp evacuation/source_pod_admission.cpp
+        evacuation/vmi_failure_admission.cpp
         levels/cpu_profiles.cpp levels/level_labels.cpp levels/placement_admission.cpp
         migrate/move_landings.cpp migrate/target_admission.cpp
         policy/policy_admission.cpp policy/policy_drift.cpp policy/tuned_policies.cpp

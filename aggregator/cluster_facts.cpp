@@ -39,6 +39,7 @@ void add_webhook_counters(const auto& parts, ClusterFacts& facts) {
     facts.grace = parts.grace.counters();
     facts.stop_hooks = parts.stop_hooks.counters();
     facts.source_pods = parts.source_pods.counters();
+    facts.vmi_failures = parts.vmi_failures.counters();
     facts.target_moves = parts.targets.moves();
     facts.target_pods = parts.targets.pods();
     facts.policy_lint = parts.policies.counters();

@@ -97,6 +97,7 @@ ClusterSide::Parts::Parts(const asio::any_io_executor& loop, ClusterSettings set
       grace(objects.namespaces),
       stop_hooks(live),
       source_pods(objects, live, review_client, clock),
+      vmi_failures(objects, live, clock),
       targets({.nodes = objects.nodes,
                .vmis = objects.vmis,
                .migrations = objects.migrations,

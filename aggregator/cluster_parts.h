@@ -19,6 +19,7 @@
 #include "aggregator/evacuation/hook_keeper.h"
 #include "aggregator/evacuation/source_pod_admission.h"
 #include "aggregator/evacuation/stop_hook_admission.h"
+#include "aggregator/evacuation/vmi_failure_admission.h"
 #include "aggregator/levels/level_labels.h"
 #include "aggregator/levels/placement_admission.h"
 #include "aggregator/migrate/move_landings.h"
@@ -104,6 +105,7 @@ struct ClusterSide::Parts {
     GraceAdmission grace;
     StopHookAdmission stop_hooks;
     SourcePodAdmission source_pods;
+    VmiFailureAdmission vmi_failures;
     TargetAdmission targets;
     PolicyAdmission policies;
     TunedPolicies tuned;

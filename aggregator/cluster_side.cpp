@@ -205,6 +205,9 @@ Status ClusterSide::serve_https() {
     parts_->https->route("POST", "/source", [this](daemon::HttpRequest request) {
         return parts_->source_pods.serve(std::move(request));
     });
+    parts_->https->route("POST", "/failure", [this](daemon::HttpRequest request) {
+        return parts_->vmi_failures.serve(std::move(request));
+    });
     parts_->https->route("POST", "/target/move", [this](daemon::HttpRequest request) {
         return parts_->targets.serve_move(std::move(request));
     });

@@ -87,6 +87,7 @@ struct ClusterFacts {
     AdmissionCounters grace;
     AdmissionCounters stop_hooks;
     AdmissionCounters source_pods;
+    AdmissionCounters vmi_failures;
     AdmissionCounters target_moves;  ///< migrations that carry a term
     AdmissionCounters target_pods;
     AdmissionCounters policy_lint;  ///< migration policies that are made or changed

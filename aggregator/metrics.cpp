@@ -66,6 +66,9 @@ void add_https(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
                    facts.stop_hooks, out);
     add_admissions("virt_scout_source_pod_admissions_total",
                    "Admission requests to delete finished launcher pods.", facts.source_pods, out);
+    add_admissions("virt_scout_vmi_failure_admissions_total",
+                   "Admission requests to fail a VMI that may have migrated.", facts.vmi_failures,
+                   out);
     add_admissions("virt_scout_target_admissions_total",
                    "Admission requests for targeted migrations.", facts.target_moves, out);
     add_admissions("virt_scout_target_pod_admissions_total",
@@ -73,11 +76,11 @@ void add_https(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
                    facts.target_pods, out);
     add_admissions("virt_scout_policy_admissions_total",
                    "Admission requests for migration policies.", facts.policy_lint, out);
-    out.push_back(counter("virt_scout_admission_warnings_total",
-                          "Admission responses that included a warning.",
-                          facts.placement.warned + facts.grace.warned + facts.stop_hooks.warned +
-                              facts.source_pods.warned + facts.target_moves.warned +
-                              facts.target_pods.warned + facts.policy_lint.warned));
+    out.push_back(counter(
+        "virt_scout_admission_warnings_total", "Admission responses that included a warning.",
+        facts.placement.warned + facts.grace.warned + facts.stop_hooks.warned +
+            facts.source_pods.warned + facts.vmi_failures.warned + facts.target_moves.warned +
+            facts.target_pods.warned + facts.policy_lint.warned));
     out.push_back(family("virt_scout_queries_total",
                          "User queries received through the API server, by result.",
                          MetricType::Counter,

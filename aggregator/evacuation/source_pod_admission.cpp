@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+#include "aggregator/evacuation/last_migration.h"
 #include "aggregator/runtime/pod_admission.h"
 #include "base/async/task.h"
 #include "base/logging.h"
@@ -23,19 +24,12 @@
 #include "kube/json/padded_text.h"
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/vmi.h"
-#include "kube/watch/informer.h"
-#include "kube/watch/reflector.h"
 
 namespace scout::aggregator {
 namespace {
 
 /// Below the webhook's timeoutSeconds.
 constexpr std::chrono::milliseconds source_vmi_read_limit{2000};
-
-template <class T>
-bool is_up_to_date(const kube::Informer<T>& informer) {
-    return informer.synced() && informer.reflector().state() == kube::ReflectorState::watching;
-}
 
 std::string describe_source_hold(cluster::SourcePodHold hold, const kube::Vmi& vmi) {
     return fmt::format(
@@ -87,7 +81,8 @@ Task<Result<std::string>> SourcePodAdmission::refusal_of(kube::AdmissionRequest 
         co_return found.map([](const auto& /*none*/) { return std::string{}; });
     }
     const auto& vmi = **found;
-    const auto hold = cluster::source_pod_hold(*pod, vmi, last_migration(vmi), clock_.wall());
+    const auto hold =
+        cluster::source_pod_hold(*pod, vmi, last_migration(objects_, vmi), clock_.wall());
     if (hold == cluster::SourcePodHold::none) {
         co_return std::string{};
     }
@@ -121,23 +116,6 @@ Task<Result<std::shared_ptr<const kube::Vmi>>> SourcePodAdmission::find_vmi(std:
         co_return fail(std::move(body.error().error));
     }
     co_return cached;
-}
-
-cluster::LastMigration SourcePodAdmission::last_migration(const kube::Vmi& vmi) const {
-    cluster::LastMigration last;
-    if (!vmi.migration) {
-        return last;
-    }
-    if (is_up_to_date(objects_.migrations)) {
-        const auto object = objects_.migrations.find_uid(vmi.migration->uid);
-        last.unfinished = object != nullptr && !object->is_final();
-    }
-    if (is_up_to_date(objects_.launchers) && !vmi.migration->target_pod.empty()) {
-        const auto target =
-            objects_.launchers.find(vmi.meta.space.view(), vmi.migration->target_pod.view());
-        last.target_runs = target != nullptr && !target->is_final();
-    }
-    return last;
 }
 
 }  // namespace scout::aggregator

@@ -10,7 +10,6 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "cluster/evacuation/source_pod.h"
 #include "daemon/server/http_server.h"
 #include "kube/auth/admission_review.h"
 #include "kube/client/client.h"
@@ -37,7 +36,6 @@ private:
     /// Null if there is none.
     [[nodiscard]] Task<Result<std::shared_ptr<const kube::Vmi>>> find_vmi(std::string ns,
                                                                           std::string name);
-    [[nodiscard]] cluster::LastMigration last_migration(const kube::Vmi& vmi) const;
 
     const ClusterObjects& objects_;
     const LiveSettings& settings_;

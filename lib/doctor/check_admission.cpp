@@ -25,6 +25,7 @@ struct ExpectedWebhook {
 constexpr std::string_view mutating_kind = "MutatingWebhookConfiguration";
 constexpr std::string_view prestop_webhook = "prestop.virt-scout.io";
 constexpr std::string_view source_webhook = "source.virt-scout.io";
+constexpr std::string_view failure_webhook = "failure.virt-scout.io";
 constexpr std::string_view grace_loss = "launcher-grace-seconds has no effect";
 constexpr std::string_view target_loss = "targeted migrations do not work";
 constexpr auto expected_webhooks = std::to_array<ExpectedWebhook>({
@@ -40,6 +41,8 @@ constexpr auto expected_webhooks = std::to_array<ExpectedWebhook>({
      "MigrationPolicies are not checked"},
     {"ValidatingWebhookConfiguration", "virt-scout-policies", source_webhook,
      "KubeVirt can fail a VM that has migrated away from a deleted pod"},
+    {"ValidatingWebhookConfiguration", "virt-scout-policies", failure_webhook,
+     "KubeVirt can fail a VM that migrates during an outage of the API server or virt-api"},
 });
 
 /// Each is the end of the name of a policy and of its binding in daemonset/base/fences.yaml.
@@ -138,11 +141,11 @@ Fix add_source_webhook(const Installation& installation) {
 Finding webhook_missing(const Installation& installation, const ExpectedWebhook& expected) {
     const bool vital = expected.name == prestop_webhook && installation.evacuates() &&
                        !installation.plugin_works();
+    const bool since_0_8 = expected.name == source_webhook || expected.name == failure_webhook;
     return {.code = vital ? "prestop-webhook-missing" : "webhook-missing",
             .status = vital ? Severity::error : Severity::warning,
             .message = fmt::format("A webhook is missing, so {}.", expected.loss),
-            .fix = expected.name == source_webhook ? add_source_webhook(installation)
-                                                   : apply_webhooks(installation)};
+            .fix = since_0_8 ? add_source_webhook(installation) : apply_webhooks(installation)};
 }
 
 Fix remove_query_api(const Installation& installation) {

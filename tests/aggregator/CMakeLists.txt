@@ -38,7 +38,7 @@ scout_test(aggregator_evacuations GRPC
         fake_api.cpp mover_fixture.cpp
         evacuation/evacuation_desk_test.cpp evacuation/evacuation_orders_test.cpp evacuation/hook_keeper_test.cpp
         evacuation/inherited_deadlines_test.cpp evacuation/move_policies_test.cpp
-        evacuation/source_pod_admission_test.cpp
+        evacuation/source_pod_admission_test.cpp evacuation/vmi_failure_admission_test.cpp
         pressure/launcher_standings_test.cpp pressure/pressure_events_test.cpp pressure/pressure_relief_test.cpp
         pressure/relief_recall_test.cpp
     LINK scout::aggregator Boost::json)

@@ -40,10 +40,26 @@ class CleanShutdownTest(PreStopStory):
 
     def test_1_without_virt_handler_the_agent_presses_the_button(self):
         self.vm(grace=600)
+        self.kubectl("taint", "nodes", "n1", "node.kubernetes.io/disk-pressure:NoSchedule")
+        self.addCleanup(self.kubectl, "taint", "nodes", "n1", "node.kubernetes.io/disk-pressure-")
         self.remove_handler()
         self.delete_pod()
         self.expect_shutdown_by("agent")
         self.expect_no_request()
+
+    def test_1a_the_agent_waits_for_a_virt_handler_that_can_return(self):
+        self.vm(grace=600)
+        self.remove_handler()
+        self.delete_pod()
+        self.event("vm", "evacuation-marked")
+        self.standin.tell("start-handler n1")
+        self.expect_moved()
+
+    def test_1b_it_presses_the_button_if_virt_handler_does_not_return(self):
+        self.vm(grace=600)
+        self.remove_handler()
+        self.delete_pod()
+        self.expect_shutdown_by("agent")
 
     def test_2_without_virt_api_the_agent_aborts_and_presses_the_button(self):
         self.vm(**{TAKES: LONGER_THAN_ANY})

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The webhook that keeps a migration's source pod, on a real API server.
+"""The webhooks that keep KubeVirt from failing a migrated VM, on a real API server.
 
 usage: source_pod_test.py BIN LAUNCHERS BED [unittest options]
 """
@@ -16,6 +16,8 @@ from stories import TAKES, run_stories
 
 WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/virt-scout-policies"
 NAME = "source.virt-scout.io"
+FAILURE = "failure.virt-scout.io"
+ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 PODS = "/api/v1/namespaces/shop/pods"
 
 
@@ -50,8 +52,8 @@ class SourcePodTest(ClusterTest):
         cls.until(lambda: "caBundle" in cls.webhook_in(cls.api.get(WEBHOOKS))["clientConfig"])
 
     @staticmethod
-    def webhook_in(config):
-        return next(each for each in config["webhooks"] if each["name"] == NAME)
+    def webhook_in(config, name=NAME):
+        return next(each for each in config["webhooks"] if each["name"] == name)
 
     def migrating_vm(self, name):
         """A VMI whose migration from n1 to n2 was handed off, and whose source pod is being deleted."""
@@ -158,9 +160,9 @@ class SourcePodTest(ClusterTest):
 class LateTargetTest(PreStopStory):
     """KubeVirt's stand-in, with a target that reports the new node after the source launcher has ended."""
 
-    def point_webhook_at(self, path):
+    def point_webhook_at(self, path, name=NAME):
         config = self.api.get(WEBHOOKS)
-        SourcePodTest.webhook_in(config)["clientConfig"] = {
+        SourcePodTest.webhook_in(config, name)["clientConfig"] = {
             "url": f"https://127.0.0.1:{self.port}{path}", "caBundle": config["webhooks"][0]["clientConfig"]["caBundle"]}
         self.assertEqual(self.api.call("PUT", WEBHOOKS, config)[0], 200)
 
@@ -190,6 +192,41 @@ class LateTargetTest(PreStopStory):
         self.assertIn(NAME, self.event("vm", "pod-delete-failed")["text"])
         self.assertEqual((self.read()["status"]["phase"], self.read()["status"]["nodeName"]), ("Running", "n2"))
         self.assertEqual(self.told("vm", "vmi-lost-pod"), [])
+
+    def migrate_without_a_recorded_start(self):
+        """A policy stands for an outage in which only the write of the start time fails."""
+        self.point_webhook_at("/source")
+        state = "object.?status.?migrationState"
+        rule = {"apiGroups": ["kubevirt.io"], "apiVersions": ["*"], "operations": ["UPDATE"],
+                "resources": ["virtualmachineinstances"]}
+        for kind, plural, spec in (
+            ("ValidatingAdmissionPolicy", "validatingadmissionpolicies", {
+                "matchConstraints": {"resourceRules": [rule]},
+                "validations": [{"expression": f"!{state}.?startTimestamp.hasValue() || {state}.?endTimestamp.hasValue()"}]}),
+            ("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings",
+             {"policyName": "outage", "validationActions": ["Deny"]}),
+        ):
+            self.api.make(f"{ADMISSION}/{plural}", {"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind,
+                                                    "metadata": {"name": "outage"}, "spec": spec})
+            self.addCleanup(self.api.call, "DELETE", f"{ADMISSION}/{plural}/outage")
+        self.vm(grace=120, **{TAKES: "1", "standin.virt-scout.io/report-seconds": "6"})
+        started = {"status": {"migrationState": {"startTimestamp": "2026-01-01T00:00:00Z"}}}
+        self.until(lambda: "outage" in self.api.call(
+            "PUT", vmis(self.space, "vm") + "?dryRun=All", self.read() | started)[1].get("message", ""))
+        self.delete_pod()
+
+    def test_3_an_unreported_start_loses_the_vm_without_the_webhook(self):
+        self.point_webhook_at("/absent", FAILURE)
+        self.migrate_without_a_recorded_start()
+        self.event("vm", "move-orphaned")
+        self.assertEqual(self.event("vm", "phase")["phase"], "Failed")
+
+    def test_4_the_vm_survives_it_with_the_webhook(self):
+        self.point_webhook_at("/failure", FAILURE)
+        self.migrate_without_a_recorded_start()
+        self.assertIn(FAILURE, self.event("vm", "phase-refused")["text"])
+        self.event("vm", "moved")
+        self.assertEqual((self.read()["status"]["phase"], self.read()["status"]["nodeName"]), ("Running", "n2"))
 
 
 if __name__ == "__main__":

@@ -79,21 +79,21 @@ class Deployment(ClusterTest):
             for port in ("grpc", "https"):
                 cls.link(f"{name}-{port}", lambda name=name, port=port: cls.address_of(name, port))
         cls.link("webhook", lambda: cls.endpoint("https"))
-        cls.connect_webhook(WEBHOOKS, "prestop",
-                            namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": "prestop"}})
-        cls.connect_webhook(VALIDATION, "source")
+        cls.connect_webhooks(WEBHOOKS, "prestop",
+                             namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": "prestop"}})
+        cls.connect_webhooks(VALIDATION, "source", "failure")
         for space in SPACES:
             cls.api.make("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": space}})
             cls.api.make(f"/api/v1/namespaces/{space}/serviceaccounts", {
                 "apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}})
 
     @classmethod
-    def connect_webhook(cls, path, name, **changes):
-        """Leaves only this webhook in its configuration, and leads it through the link."""
+    def connect_webhooks(cls, path, *names, **changes):
+        """Leaves only these webhooks in their configuration, and leads them through the link."""
         config = cls.api.get(path)
-        hook = next(each for each in config["webhooks"] if each["name"] == f"{name}.virt-scout.io") | changes
-        hook["clientConfig"] = {"url": f"https://{cls.links['webhook'].address}/{name}"}
-        assert cls.api.call("PUT", path, config | {"webhooks": [hook]})[0] == 200
+        hooks = [next(each for each in config["webhooks"] if each["name"] == f"{name}.virt-scout.io") | changes
+                 | {"clientConfig": {"url": f"https://{cls.links['webhook'].address}/{name}"}} for name in names]
+        assert cls.api.call("PUT", path, config | {"webhooks": hooks})[0] == 200
 
     @classmethod
     def tell_standin(cls, line, wait=True):

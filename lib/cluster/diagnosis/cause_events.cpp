@@ -114,7 +114,8 @@ void add_interrupted_migration(migration::CauseFacts& facts, const Records& reco
     const auto from = of_vmi.front().at;
     const auto until = of_vmi.back().at + migration::clocks_differ;
     const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::CauseEvent::reason) > 0;
-    const auto found = std::ranges::find_if(records.events, [&](const kube::SeenEvent& event) {
+    const auto found = std::ranges::find_if(records.events, [&records, &launcher, from,
+                                                             until](const kube::SeenEvent& event) {
         return is_migration_failure(event, launcher) && event.at >= from && event.at <= until &&
                event.message.view().find("vmi shutdown during migration") != std::string::npos &&
                is_migration_of_vm(records, event, launcher);

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
 const (
@@ -213,8 +215,9 @@ func (h *handler) tell(ctx context.Context, vmi, domain object, failure error) e
 		return nil
 	}
 	uid := textOf(vmi, "metadata", "uid")
-	return h.cluster.change(ctx, h.cluster.handler, vmis, keyOf(vmi), "", func(vmi object) bool {
-		if textOf(vmi, "metadata", "uid") != uid || textOf(vmi, "status", "nodeName") != h.node {
+	entered := false
+	err := h.cluster.change(ctx, h.cluster.handler, vmis, keyOf(vmi), "", func(vmi object) bool {
+		if entered = false; textOf(vmi, "metadata", "uid") != uid || textOf(vmi, "status", "nodeName") != h.node {
 			return false
 		}
 		changed := false
@@ -225,11 +228,17 @@ func (h *handler) tell(ctx context.Context, vmi, domain object, failure error) e
 		}
 		if had := textOf(vmi, "status", "phase"); phase != had && !isFinal(had) {
 			setPhase(vmi, phase)
-			h.journal.tell(happening{Event: "phase", VMI: keyOf(vmi), Node: h.node, Phase: phase})
-			changed = true
+			changed, entered = true, true
 		}
 		return changed
 	})
+	switch {
+	case entered && (apierrors.IsBadRequest(err) || apierrors.IsForbidden(err)):
+		h.journal.tell(happening{Event: "phase-refused", VMI: keyOf(vmi), Node: h.node, Phase: phase, Text: err.Error()})
+	case entered && err == nil:
+		h.journal.tell(happening{Event: "phase", VMI: keyOf(vmi), Node: h.node, Phase: phase})
+	}
+	return err
 }
 
 // phaseOf is how a VMI ends by its domain (dossier §9.2).

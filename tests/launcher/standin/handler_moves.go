@@ -151,7 +151,12 @@ func (h *handler) transfer(ctx context.Context, cancel context.CancelCauseFunc, 
 	started := make(chan struct{})
 	go func() {
 		defer close(started)
-		h.service.persist(func(ctx context.Context) error { return h.reportStart(ctx, vmi) })
+		h.service.persist(func(ctx context.Context) error {
+			if launcher.departed.Load() && launcher.one.text() == "" {
+				return nil // the start time went with the domain
+			}
+			return h.reportStart(ctx, vmi)
+		})
 		h.journal.tell(happening{Event: "move-started", VMI: keyOf(vmi), Node: h.node, Object: peer.node})
 	}()
 	err := h.carry(ctx, vmi, launcher, takes)
