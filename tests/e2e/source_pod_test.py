@@ -202,7 +202,8 @@ class LateTargetTest(PreStopStory):
         for kind, plural, spec in (
             ("ValidatingAdmissionPolicy", "validatingadmissionpolicies", {
                 "matchConstraints": {"resourceRules": [rule]},
-                "validations": [{"expression": f"!{state}.?startTimestamp.hasValue() || {state}.?endTimestamp.hasValue()"}]}),
+                "validations": [{"expression": f"!{state}.?startTimestamp.hasValue() || {state}.?endTimestamp.hasValue()"},
+                                {"expression": "!request.dryRun"}]}),  # shows when the policy is in force
             ("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings",
              {"policyName": "outage", "validationActions": ["Deny"]}),
         ):
@@ -210,9 +211,8 @@ class LateTargetTest(PreStopStory):
                                                     "metadata": {"name": "outage"}, "spec": spec})
             self.addCleanup(self.api.call, "DELETE", f"{ADMISSION}/{plural}/outage")
         self.vm(grace=120, **{TAKES: "1", "standin.virt-scout.io/report-seconds": "6"})
-        started = {"status": {"migrationState": {"startTimestamp": "2026-01-01T00:00:00Z"}}}
         self.until(lambda: "outage" in self.api.call(
-            "PUT", vmis(self.space, "vm") + "?dryRun=All", self.read() | started)[1].get("message", ""))
+            "PUT", vmis(self.space, "vm") + "?dryRun=All", self.read())[1].get("message", ""))
         self.delete_pod()
 
     def test_3_an_unreported_start_loses_the_vm_without_the_webhook(self):

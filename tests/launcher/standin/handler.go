@@ -233,7 +233,7 @@ func (h *handler) tell(ctx context.Context, vmi, domain object, failure error) e
 		return changed
 	})
 	switch {
-	case entered && (apierrors.IsBadRequest(err) || apierrors.IsForbidden(err)):
+	case entered && apierrors.IsInvalid(err):
 		h.journal.tell(happening{Event: "phase-refused", VMI: keyOf(vmi), Node: h.node, Phase: phase, Text: err.Error()})
 	case entered && err == nil:
 		h.journal.tell(happening{Event: "phase", VMI: keyOf(vmi), Node: h.node, Phase: phase})

@@ -152,7 +152,7 @@ func (h *handler) transfer(ctx context.Context, cancel context.CancelCauseFunc, 
 	go func() {
 		defer close(started)
 		h.service.persist(func(ctx context.Context) error {
-			if launcher.departed.Load() && launcher.one.text() == "" {
+			if launcher.departed.Load() && (launcher.one.text() == "" || h.source(vmi) == nil) {
 				return nil // the start time went with the domain
 			}
 			return h.reportStart(ctx, vmi)
