@@ -153,6 +153,7 @@ class EvacuationTest(StoryTest):
         code, _ = self.api.call("PATCH", vmis(self.space, "vm"), {"metadata": {"annotations": {FAILS: None}}},
                                 "application/merge-patch+json")
         self.assertEqual(code, 200)
+        self.until(lambda: self.our_calls().count("create events") == 2)  # its start and its failure are recorded
         before = len(self.our_calls())
         self.tell("mark")
         self.assertEqual(self.end_of()["event"], "moved")
