@@ -2,5 +2,5 @@
 scout_library(rehearsal
     SOURCES
         blockers.cpp failover.cpp model.cpp node_fits.cpp other_choices.cpp rehearsal.cpp rolling_drain.cpp scores.cpp
-        state.cpp
+        node_ranks.cpp pod_checks.cpp schedule.cpp state.cpp
     PUBLIC scout::base scout::migration scout::cluster Boost::json)

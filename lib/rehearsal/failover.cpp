@@ -4,6 +4,7 @@
 
 #include "migration/scheduler/packing.h"
 #include "rehearsal/blockers.h"
+#include "rehearsal/pod_checks.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/state.h"
 
@@ -86,9 +87,10 @@ private:
                 if (out[i].fit != Fit::no || (!last && !plan.empty() && planned == no_node)) {
                     continue;
                 }
-                const auto all = state_.candidates(vms[i]);
-                const auto found = std::ranges::find(all, planned, &Candidate::node);
-                out[i] = found == all.end() ? best_scored(state_, vms[i], all) : *found;
+                const auto fit =
+                    planned == no_node ? Fit::no : PodChecks(state_, vms[i]).fit(planned);
+                out[i] = fit == Fit::no ? schedule(state_, vms[i])
+                                        : Candidate{.node = planned, .fit = fit};
                 state_.move(vms[i], out[i].node);
             }
         }

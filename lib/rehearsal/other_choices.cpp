@@ -10,6 +10,7 @@
 #include <numeric>
 #include <set>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -35,7 +36,14 @@ struct Cohort {
     bool unbounded = false;  ///< the bound does not cover its constraints
     Shares requests;
     double least_weight = 0;
-    std::vector<std::size_t> members;
+    std::vector<std::size_t> members;  ///< in the order of their first steps
+    std::size_t at_risk = 0;           ///< so many of the first members are reported already
+    std::size_t may_fail = 0;
+
+    // By node, in the present step.
+    std::vector<Fit> fit = {};
+    /// The weight that it can take besides the pod; negative if it has no capacity for the pod.
+    std::vector<double> slack = {};
 };
 
 /// Where other pods go can close any number of nodes to such a pod.
@@ -73,19 +81,35 @@ public:
         }
         measure_nodes();
         form_cohorts();
+        for (auto& [key, cohort] : cohorts_) {
+            std::ranges::sort(cohort.members, {},
+                              [this](std::size_t each) { return first_step(all_[each]); });
+        }
     }
 
     [[nodiscard]] std::vector<Warning> warnings() {
-        for (std::size_t step = 0; step < steps_.size(); ++step) {
-            for (const auto& one : all_) {
-                if (one.fits != nullptr && first_step(one) == step) {
-                    displace(one);
-                }
+        std::vector<std::vector<const Workload*>> leaving(steps_.size() + 1);
+        for (const auto& one : all_) {
+            if (one.fits != nullptr) {
+                leaving[first_step(one)].push_back(&one);
             }
-            for (const auto& [key, cohort] : cohorts_) {
+        }
+        for (std::size_t step = 0; step < steps_.size(); ++step) {
+            for (const auto* one : leaving[step]) {
+                displace(*one);
+            }
+            for (auto& [key, cohort] : cohorts_) {
+                advance(cohort, step);
                 check(cohort, step);
             }
         }
+        return describe();
+    }
+
+private:
+    static constexpr std::string_view volumes = "attached volumes";
+
+    [[nodiscard]] std::vector<Warning> describe() const {
         std::vector<Warning> out;
         if (!at_risk_.empty()) {
             const std::vector<std::string> names(at_risk_.begin(), at_risk_.end());
@@ -97,19 +121,21 @@ public:
         }
         if (!may_fail_.empty()) {
             const std::vector<std::string> names(may_fail_.begin(), may_fail_.end());
-            out.push_back(
-                {.code = "may-fail",
-                 .subjects = names,
-                 .text = fmt::format(
-                     "KubeVirt may migrate {} to a node where the migration fails: {}",
-                     cluster::first_names(names, 3),
-                     cluster::first_names({failing_nodes_.begin(), failing_nodes_.end()}, 3))});
+            std::vector<std::string> nodes;
+            for (std::size_t i = 0; i < fails_on_.size(); ++i) {
+                if (fails_on_[i]) {
+                    nodes.push_back(model_.node_name(i));
+                }
+            }
+            std::ranges::sort(nodes);
+            out.push_back({.code = "may-fail",
+                           .subjects = names,
+                           .text = fmt::format(
+                               "KubeVirt may migrate {} to a node where the migration fails: {}",
+                               cluster::first_names(names, 3), cluster::first_names(nodes, 3))});
         }
         return out;
     }
-
-private:
-    static constexpr std::string_view volumes = "attached volumes";
 
     [[nodiscard]] std::size_t first_step(const Workload& one) const {
         return one.home == no_node ? 0 : step_of_[one.home];
@@ -178,15 +204,15 @@ private:
             }
         };
         for (const auto& term : pod.anti_affinity) {
-            for (const auto& other : start_.pods().pods_for(term)) {
-                if (model_.selects(term, pod, *other.pod)) {
-                    add(term.topology, other.pod);
+            for (const auto* other : start_.pods().pods_for(term, pod)) {
+                if (model_.selects(term, pod, *other->pod)) {
+                    add(term.topology, other->pod);
                 }
             }
         }
         for (const auto& [owner, term] : start_.pods().terms_against(pod)) {
-            if (model_.selects(*term, *owner.pod, pod)) {
-                add(term->topology, owner.pod);
+            if (model_.selects(*term, *owner->pod, pod)) {
+                add(term->topology, owner->pod);
             }
         }
         for (const auto& own : pod.ports) {
@@ -257,53 +283,67 @@ private:
         cohort.members.push_back(index);
     }
 
-    [[nodiscard]] Fit fit_in_step(const Cohort& cohort, std::size_t node, std::size_t step) const {
-        return step_of_[node] == step ? Fit::no
-                                      : cohort.fits->at(step_of_[node] < step ? 1 : 0)[node];
-    }
-
-    /// For each node that has capacity for the pod, the weight that it can take besides.
-    [[nodiscard]] std::vector<std::pair<std::size_t, double>> slack(const Cohort& cohort,
-                                                                    std::size_t step) const {
-        std::vector<std::pair<std::size_t, double>> out;
-        for (std::size_t node = 0; node < free_.size(); ++node) {
-            double least = fit_in_step(cohort, node, step) == Fit::can ? 1 : -1;
-            for (std::size_t i = 0; least >= 0 && i < cohort.requests.size(); ++i) {
-                if (cohort.requests[i] > 0) {
-                    least = std::min(least, free_[node][i] - cohort.requests[i]);
-                }
-            }
-            if (least >= 0) {
-                out.emplace_back(node, least);
+    void measure(Cohort& cohort, std::size_t node, std::size_t step) const {
+        const auto fit =
+            step_of_[node] == step ? Fit::no : cohort.fits->at(step_of_[node] < step ? 1 : 0)[node];
+        double least = fit == Fit::can ? 1 : -1;
+        for (std::size_t i = 0; least >= 0 && i < cohort.requests.size(); ++i) {
+            if (cohort.requests[i] > 0) {
+                least = std::min(least, free_[node][i] - cohort.requests[i]);
             }
         }
-        return out;
+        cohort.fit[node] = fit;
+        cohort.slack[node] = least;
     }
 
-    [[nodiscard]] bool has_certain_target(const Cohort& cohort, std::size_t step) {
-        const auto nodes = slack(cohort, step);
-        auto open = std::ssize(nodes);
+    /// Only the nodes of this step and of the one before have changed.
+    void advance(Cohort& cohort, std::size_t step) const {
+        if (step == 0) {
+            cohort.fit.resize(free_.size());
+            cohort.slack.resize(free_.size());
+            for (std::size_t node = 0; node < free_.size(); ++node) {
+                measure(cohort, node, step);
+            }
+            return;
+        }
+        for (const auto each : {step - 1, step}) {
+            for (const auto node : steps_[each]) {
+                measure(cohort, node, step);
+            }
+        }
+    }
+
+    /// The most slack, and the most nodes with capacity, that so many pods can close.
+    [[nodiscard]] std::pair<double, std::ptrdiff_t> closed_by(const Cohort& cohort,
+                                                              std::string_view key,
+                                                              std::size_t pods) const {
+        const auto& topology = start_.topologies().of(key);
+        // A node without the label is a domain of its own.
+        std::vector<double> weights(topology.nodes.size() + topology.nodes[0].size());
+        std::vector<std::ptrdiff_t> counts(weights.size());
+        auto spare = topology.nodes.size();
+        for (std::size_t node = 0; node < cohort.slack.size(); ++node) {
+            if (cohort.slack[node] >= 0) {
+                const auto domain =
+                    topology.domain_of[node] == 0 ? spare++ : topology.domain_of[node];
+                weights[domain] += cohort.slack[node];
+                ++counts[domain];
+            }
+        }
+        return {sum_of_largest(std::move(weights), pods), sum_of_largest(std::move(counts), pods)};
+    }
+
+    [[nodiscard]] bool has_certain_target(const Cohort& cohort) const {
+        std::ptrdiff_t open = 0;
         double capacity = 0;
-        for (const auto& each : nodes) {
-            capacity += each.second;
+        for (const auto slack : cohort.slack) {
+            open += slack >= 0 ? 1 : 0;
+            capacity += std::max(slack, 0.0);
         }
         for (const auto& [topology, pods] : cohort.conflicts) {
-            std::map<std::string_view, std::pair<double, std::ptrdiff_t>> domains;
-            for (const auto& [at, weight] : nodes) {
-                const auto& node = model_.cluster().nodes[at];
-                auto& domain = domains[node.labels.find(topology).value_or(node.name)];
-                domain = {domain.first + weight, domain.second + 1};
-            }
-            std::vector<double> weights;
-            std::vector<std::ptrdiff_t> counts;
-            weights.reserve(domains.size());
-            counts.reserve(domains.size());
-            for (const auto& each : domains) {
-                weights.push_back(each.second.first);
-                counts.push_back(each.second.second);
-            }
-            capacity -= sum_of_largest(std::move(weights), pods);
-            open -= sum_of_largest(std::move(counts), pods);
+            const auto [weight, nodes] = closed_by(cohort, topology, pods);
+            capacity -= weight;
+            open -= nodes;
         }
         double rivals = -cohort.least_weight;
         for (const auto& [fits, weight] : displaced_) {
@@ -314,39 +354,39 @@ private:
 
     template <class Number>
     static Number sum_of_largest(std::vector<Number> all, std::size_t count) {
-        std::ranges::sort(all, std::greater{});
-        all.resize(std::min(all.size(), count));
-        return std::accumulate(all.begin(), all.end(), Number{});
+        const auto end = all.begin() + static_cast<std::ptrdiff_t>(std::min(all.size(), count));
+        std::ranges::partial_sort(all, end, std::greater{});
+        return std::accumulate(all.begin(), end, Number{});
     }
 
-    void check(const Cohort& cohort, std::size_t step) {
+    void check(Cohort& cohort, std::size_t step) {
         const bool may_have_come = std::ranges::any_of(steps_[step], [&cohort](std::size_t node) {
             return (*cohort.fits)[0][node] <= Fit::unknown;
         });
-        auto leaving = cohort.members;
-        std::erase_if(leaving, [this, step, may_have_come](std::size_t each) {
-            const auto first = first_step(all_[each]);
-            return first > step || (first < step && !may_have_come);
-        });
-        if (leaving.empty()) {
+        const auto& members = cohort.members;
+        const auto now = std::ranges::equal_range(
+            members, step, {}, [this](std::size_t each) { return first_step(all_[each]); });
+        const auto begin =
+            may_have_come ? 0 : static_cast<std::size_t>(now.begin() - members.begin());
+        const auto end = static_cast<std::size_t>(now.end() - members.begin());
+        if (begin == end) {
             return;
         }
-        bool fails = false;
-        bool risky = cohort.unbounded || !has_certain_target(cohort, step);
-        for (std::size_t node = 0; node < free_.size(); ++node) {
-            const auto fit = fit_in_step(cohort, node, step);
-            risky = risky || fit == Fit::unknown;
-            if (fit == Fit::fails) {
-                fails = true;
-                failing_nodes_.insert(model_.node_name(node));
+        const auto report = [this, &members, begin, end](std::size_t& done, auto& names) {
+            for (auto i = std::max(begin, done); i < end; ++i) {
+                names.insert(all_[members[i]].name);
             }
+            done = begin <= done ? end : done;
+        };
+        if (cohort.at_risk < end &&
+            (cohort.unbounded || std::ranges::count(cohort.fit, Fit::unknown) > 0 ||
+             !has_certain_target(cohort))) {
+            report(cohort.at_risk, at_risk_);
         }
-        for (const auto each : leaving) {
-            if (risky) {
-                at_risk_.insert(all_[each].name);
-            }
-            if (fails) {
-                may_fail_.insert(all_[each].name);
+        if (std::ranges::count(cohort.fit, Fit::fails) > 0) {
+            report(cohort.may_fail, may_fail_);
+            for (std::size_t node = 0; node < cohort.fit.size(); ++node) {
+                fails_on_[node] = fails_on_[node] || cohort.fit[node] == Fit::fails;
             }
         }
     }
@@ -356,7 +396,7 @@ private:
     const Steps& steps_;
     State start_;
     std::vector<std::size_t> step_of_;  ///< by node; the number of steps if it is not drained
-    std::map<const scheduling::Pod*, std::size_t> owners_;
+    std::unordered_map<const scheduling::Pod*, std::size_t> owners_;
     std::vector<std::size_t> with_ports_;
     scheduling::Resources largest_;
     std::vector<Shares> free_;                 ///< by node, without the displaced pods
@@ -364,7 +404,7 @@ private:
     std::map<std::tuple<const Fits*, Conflicts, bool, std::vector<int>>, Cohort> cohorts_;
     std::set<std::string> at_risk_;
     std::set<std::string> may_fail_;
-    std::set<std::string> failing_nodes_;
+    std::vector<bool> fails_on_ = std::vector<bool>(model_.node_count());
 };
 
 }  // namespace

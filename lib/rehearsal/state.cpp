@@ -6,55 +6,32 @@
 
 #include "migration/scheduler/node_filters.h"
 #include "migration/scheduler/pod_affinity.h"
-#include "migration/scheduler/topology_spread.h"
 #include "migration/scheduler/volumes.h"
+#include "rehearsal/pod_checks.h"
 
 namespace scout::rehearsal {
+namespace {
 
-/// The scheduler's filters that depend on other pods.
-class State::PodChecks {
-public:
-    PodChecks(const State& state, const scheduling::Pod& pod)
-        : state_(state),
-          pod_(pod),
-          affinity_(state.model_.cluster(), state.index_, state.open_, pod),
-          spread_(state.placed_, pod) {}
-
-    [[nodiscard]] scheduling::Findings check(std::size_t at) {
-        const auto& node = state_.placed_[at];
-        scheduling::Findings out;
-        scheduling::judge_resources(pod_, node, out);
-        scheduling::judge_ports(pod_, node, out);
-        spread_.judge(*node.node, out);
-        affinity_.judge(*node.node, out);
-        const auto most = node.use.claims + node.node->attached.size() + pod_.claims.size();
-        const auto may_exceed = [most](const auto& limit) {
-            return std::cmp_greater(most, limit.second);
-        };
-        if (!pod_.claims.empty() && std::ranges::any_of(node.node->volume_limits, may_exceed)) {
-            if (!volumes_) {
-                volumes_.emplace(state_.model_.cluster(), state_.placed_, pod_);
-            }
-            volumes_->judge(node, out);
-        }
-        return out;
+std::vector<scheduling::PlacedPod> present_and_next_pods(const std::vector<Workload>& workloads) {
+    std::vector<scheduling::PlacedPod> out;
+    out.reserve(2 * workloads.size());
+    for (const auto& one : workloads) {
+        out.push_back({.pod = one.pod});
+        out.push_back({.pod = one.next == one.pod ? nullptr : one.next});
     }
+    return out;
+}
 
-private:
-    const State& state_;
-    const scheduling::Pod& pod_;
-    scheduling::PodAffinity affinity_;
-    scheduling::TopologySpread spread_;
-    std::optional<scheduling::PodVolumes> volumes_;
-};
+}  // namespace
 
 State::State(const Model& model)
     : model_(model),
       nodes_(model.cluster().nodes),
       placed_(nodes_.size()),
-      markers_(2 * model.workloads().size()),
-      index_(marked_pods()),
+      index_(present_and_next_pods(model.workloads())),
       open_(scheduling::open_by_others(model.cluster())),
+      ranks_(nodes_.size(), model.workloads().size()),
+      free_volumes_(nodes_.size()),
       node_of_(model.workloads().size(), no_node),
       is_next_(model.workloads().size()),
       on_(nodes_.size()),
@@ -66,23 +43,34 @@ State::State(const Model& model)
     for (std::size_t i = 0; i < node_of_.size(); ++i) {
         restore(i);
         const auto& one = model.workloads()[i];
-        if (!one.next->affinity.empty() ||
-            (one.preferences != nullptr && !one.preferences->pods.empty())) {
-            attracting_.push_back(i);
+        for (const auto& term : one.next->affinity) {
+            add_attraction({.workload = i, .term = &term, .weight = 1});
+        }
+        if (one.preferences != nullptr) {
+            for (const auto& [weight, term] : one.preferences->pods) {
+                add_attraction({.workload = i, .term = &term, .weight = weight});
+            }
         }
     }
 }
 
-std::vector<scheduling::PlacedNode> State::marked_pods() const {
-    std::vector<scheduling::PlacedNode> out(markers_.size());
-    for (std::size_t i = 0; i < out.size(); ++i) {
-        const auto& one = model_.workloads()[i / 2];
-        out[i].node = &markers_[i];
-        if (i % 2 == 0 || one.next != one.pod) {
-            out[i].use.pods.push_back(i % 2 == 0 ? one.pod : one.next);
-        }
-    }
+void State::add_attraction(const Attraction& attraction) {
+    const auto& owner = *model_.workloads()[attraction.workload].next;
+    attraction_index_.add(*attraction.term, owner, index_, attractions_.size());
+    attractions_.push_back(attraction);
+}
+
+std::vector<Attraction> State::attractions(const scheduling::Pod& pod) const {
+    const auto numbers = attraction_index_.candidates_for(pod);
+    std::vector<Attraction> out(numbers.size());
+    std::ranges::transform(numbers, out.begin(),
+                           [this](std::size_t each) { return attractions_[each]; });
     return out;
+}
+
+void State::note_change(std::size_t node) {
+    ranks_.note_change(node);
+    free_volumes_[node].reset();
 }
 
 void State::put(std::size_t workload, std::size_t node, bool is_next) {
@@ -99,7 +87,8 @@ void State::put(std::size_t workload, std::size_t node, bool is_next) {
             use.ports.erase(std::ranges::find(use.ports, port));
         }
         use.claims -= pod->claims.size();
-        markers_[2 * workload].labels = markers_[(2 * workload) + 1].labels = SharedMap{};
+        index_.place((2 * workload) + (pod == one.pod ? 0 : 1), nullptr, 0);
+        note_change(from);
     }
     node_of_[workload] = node;
     is_next_[workload] = is_next;
@@ -111,7 +100,8 @@ void State::put(std::size_t workload, std::size_t node, bool is_next) {
         scheduling::add(use.requested, pod->requests);
         use.ports.insert(use.ports.end(), pod->ports.begin(), pod->ports.end());
         use.claims += pod->claims.size();
-        markers_[(2 * workload) + (pod == one.pod ? 0 : 1)].labels = nodes_[node].labels;
+        index_.place((2 * workload) + (pod == one.pod ? 0 : 1), &nodes_[node], node);
+        note_change(node);
     }
 }
 
@@ -127,30 +117,48 @@ void State::cordon(std::size_t node) {
     closed_[node] = true;
     nodes_[node].taints.push_back(
         {.key = "node.kubernetes.io/unschedulable", .value = {}, .effect = "NoSchedule"});
+    topologies_.update(node);
+    note_change(node);
 }
 
 void State::reopen(std::size_t node, bool drained) {
     closed_[node] = false;
     drained_[node] = drained;
     nodes_[node] = drained ? model_.node_fits().node(node, true) : model_.cluster().nodes[node];
+    topologies_.update(node);
+    note_change(node);
+}
+
+Fit State::fit_alone(const Workload& one, std::size_t node) const {
+    if (closed_[node] && (one.role == Role::vm || !scheduling::tolerates_cordon(*one.next))) {
+        return Fit::no;
+    }
+    return one.fits->at(drained_[node] ? 1 : 0)[node];
+}
+
+bool State::is_near_volume_limit(std::size_t node, const scheduling::Pod& pod) const {
+    const auto most = placed_[node].use.claims + nodes_[node].attached.size() + pod.claims.size();
+    const auto may_exceed = [most](const auto& limit) {
+        return std::cmp_greater(most, limit.second);
+    };
+    if (pod.claims.empty() || std::ranges::none_of(nodes_[node].volume_limits, may_exceed)) {
+        return false;
+    }
+    auto& free = free_volumes_[node];
+    if (!free) {
+        const scheduling::Pod nobody;
+        free = scheduling::PodVolumes(model_.cluster(), placed_, nobody).free_slots(placed_[node]);
+    }
+    return *free < std::ssize(pod.claims);
 }
 
 std::vector<Candidate> State::candidates(std::size_t workload) const {
-    const auto& one = model_.workloads()[workload];
-    const bool ignores_cordon = one.role != Role::vm && scheduling::tolerates_cordon(*one.next);
-    PodChecks checks(*this, *one.next);
+    const auto& scores = ranking(workload).scores;
+    PodChecks checks(*this, workload);
     std::vector<Candidate> out;
-    out.reserve(nodes_.size());
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        auto fit = one.fits->at(drained_[i] ? 1 : 0)[i];
-        if (fit == Fit::no || (closed_[i] && !ignores_cordon)) {
-            continue;
-        }
-        for (const auto& finding : checks.check(i)) {
-            fit = std::max(fit,
-                           finding.verdict == migration::Verdict::cannot ? Fit::no : Fit::unknown);
-        }
-        if (fit != Fit::no) {
+        if (const auto fit = scores[i] == Ranking::refused ? Fit::no : checks.fit(i);
+            fit != Fit::no) {
             out.push_back({.node = i, .fit = fit});
         }
     }
@@ -161,7 +169,7 @@ std::vector<migration::Comparison> State::answers(std::size_t workload) const {
     const auto& one = model_.workloads()[workload];
     auto out = model_.answers(one, false);
     auto after = model_.answers(one, true);
-    PodChecks checks(*this, *one.next);
+    PodChecks checks(*this, workload);
     for (std::size_t i = 0; i < out.size(); ++i) {
         if (drained_[i]) {
             out[i] = std::move(after[i]);

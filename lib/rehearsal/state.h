@@ -2,13 +2,16 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "migration/scheduler/findings.h"
 #include "migration/scheduler/node_use.h"
 #include "migration/scheduler/pod_index.h"
+#include "migration/scheduler/topologies.h"
 #include "rehearsal/model.h"
+#include "rehearsal/node_ranks.h"
 
 namespace scout::rehearsal {
 
@@ -16,6 +19,13 @@ namespace scout::rehearsal {
 struct Candidate {
     std::size_t node = no_node;
     Fit fit = Fit::no;
+};
+
+/// An affinity term of a workload that affects the scores of other pods.
+struct Attraction {
+    std::size_t workload = 0;
+    const scheduling::PodTerm* term = nullptr;
+    std::int64_t weight = 1;
 };
 
 /// Where each workload runs at one moment of a simulation. Workloads are indexes in
@@ -31,10 +41,12 @@ public:
 
     [[nodiscard]] const Model& model() const { return model_; }
     [[nodiscard]] const std::vector<scheduling::PlacedNode>& nodes() const { return placed_; }
-    /// Its pods' nodes have only labels, and none while the pod does not run.
+    /// It has each workload's present and next pod, of which at most one runs.
     [[nodiscard]] const scheduling::PodIndex& pods() const { return index_; }
-    /// Workloads whose affinity affects the scores of other pods.
-    [[nodiscard]] const std::vector<std::size_t>& attracting() const { return attracting_; }
+    [[nodiscard]] const scheduling::Topologies& topologies() const { return topologies_; }
+    [[nodiscard]] const scheduling::Findings& unreadable_terms() const { return open_; }
+    /// Includes all that select the pod.
+    [[nodiscard]] std::vector<Attraction> attractions(const scheduling::Pod& pod) const;
     [[nodiscard]] std::size_t node_of(std::size_t workload) const { return node_of_[workload]; }
     [[nodiscard]] const std::vector<std::size_t>& on(std::size_t node) const { return on_[node]; }
     [[nodiscard]] bool is_closed(std::size_t node) const { return closed_[node]; }
@@ -47,25 +59,33 @@ public:
     /// Ends the cordon. A node that was not drained is as it was before.
     void reopen(std::size_t node, bool drained);
 
+    /// The fit of the workload's next pod, apart from other pods.
+    [[nodiscard]] Fit fit_alone(const Workload& one, std::size_t node) const;
+    /// Whether the pod's claims may exceed the limit of one of the node's CSI drivers.
+    [[nodiscard]] bool is_near_volume_limit(std::size_t node, const scheduling::Pod& pod) const;
+    [[nodiscard]] const Ranking& ranking(std::size_t workload) const {
+        return ranks_.of(*this, workload);
+    }
     /// The nodes on which the workload's next pod can be scheduled.
     [[nodiscard]] std::vector<Candidate> candidates(std::size_t workload) const;
     /// For each node, with the reasons. It ignores the cordons of cordon().
     [[nodiscard]] std::vector<migration::Comparison> answers(std::size_t workload) const;
 
 private:
-    class PodChecks;
-    [[nodiscard]] std::vector<scheduling::PlacedNode> marked_pods() const;
+    void add_attraction(const Attraction& attraction);
+    void note_change(std::size_t node);
     void put(std::size_t workload, std::size_t node, bool is_next);
 
     const Model& model_;
     std::vector<scheduling::Node> nodes_;
     std::vector<scheduling::PlacedNode> placed_;
-    /// Two for each workload, for its present and its next pod. Each has the labels of the node on
-    /// which that pod runs, so that a move leaves the index valid.
-    std::vector<scheduling::Node> markers_;
-    scheduling::PodIndex index_;
+    scheduling::PodIndex index_;  ///< two entries for each workload
+    scheduling::Topologies topologies_{placed_};
     scheduling::Findings open_;
-    std::vector<std::size_t> attracting_;
+    std::vector<Attraction> attractions_;
+    scheduling::TermIndex attraction_index_;
+    mutable NodeRanks ranks_;
+    mutable std::vector<std::optional<std::int64_t>> free_volumes_;  ///< by node, once needed
     std::vector<std::size_t> node_of_;
     std::vector<bool> is_next_;
     std::vector<std::vector<std::size_t>> on_;
@@ -73,14 +93,8 @@ private:
     std::vector<bool> drained_;
 };
 
-/// The candidate with the highest score of kube-scheduler's default plugins. A tie goes to the
-/// better fit, then to the first node. Fit::no if there is no candidate.
-[[nodiscard]] Candidate best_scored(const State& state, std::size_t workload,
-                                    const std::vector<Candidate>& candidates);
-
-/// Where the scheduler puts the workload's next pod now.
-[[nodiscard]] inline Candidate schedule(const State& state, std::size_t workload) {
-    return best_scored(state, workload, state.candidates(workload));
-}
+/// Where the scheduler puts the workload's next pod now: on the candidate with the highest score. A
+/// tie goes to the better fit, then to the first node. Fit::no if there is no candidate.
+[[nodiscard]] Candidate schedule(const State& state, std::size_t workload);
 
 }  // namespace scout::rehearsal

@@ -14,6 +14,7 @@ struct Filters::Index {
     PodIndex pods{nodes};
     Findings open = open_by_others(cluster);
     NodeTables tables{cluster, nodes};
+    Topologies topologies{nodes};
 
     explicit Index(const Cluster& of) : cluster(of) {}
 };
@@ -38,18 +39,19 @@ PodFilters Filters::prepare(const Pod& pod) const {
 struct PodFilters::Prepared {
     const std::vector<PlacedNode>& nodes;
     const NodeTables& tables;
+    const Topologies& topologies;
     const Pod& pod;
     PodAffinity affinity;
     PodVolumes volumes;
-    /// It looks at every pod, so it is made only when a node is judged.
-    mutable std::optional<TopologySpread> spread = std::nullopt;
+    TopologySpread spread;
 };
 
 PodFilters::PodFilters(const Filters& filters, const Pod& pod)
     : prepared_(std::make_unique<const Prepared>(Prepared{
-          filters.index_->nodes, filters.index_->tables, pod,
+          filters.index_->nodes, filters.index_->tables, filters.index_->topologies, pod,
           PodAffinity(filters.index_->cluster, filters.index_->pods, filters.index_->open, pod),
-          PodVolumes(filters.index_->cluster, filters.index_->nodes, pod)})) {}
+          PodVolumes(filters.index_->cluster, filters.index_->nodes, pod),
+          TopologySpread(filters.index_->topologies, filters.index_->pods, pod)})) {}
 PodFilters::~PodFilters() = default;
 
 Findings PodFilters::judge(std::size_t node, NodeSelector selector) const {
@@ -64,8 +66,7 @@ Findings PodFilters::judge(std::size_t node, NodeSelector selector) const {
     judge_ports(pod, placed, out);
     judge_resources(pod, placed, out);
     prepared_->volumes.judge(placed, out);
-    auto& spread = prepared_->spread;
-    (spread ? *spread : spread.emplace(prepared_->nodes, pod)).judge(*placed.node, out);
+    prepared_->spread.judge(*placed.node, out);
     prepared_->affinity.judge(*placed.node, out);
     for (const auto& field : pod.not_judged) {
         leave_open(out, "the pod uses a feature that is not checked: " + field, {field});
@@ -84,7 +85,7 @@ std::string PodFilters::shape() const {
     }
     out += ';';
     prepared_->volumes.add_shape(out);
-    TopologySpread::add_shape(pod, out);
+    prepared_->spread.add_shape(out);
     prepared_->affinity.add_shape(out);
     return out;
 }
@@ -94,7 +95,8 @@ NodeMarks PodFilters::marks() const {
     NodeMarks out(prepared_->nodes.size());
     tables.mark_short(prepared_->pod.requests, mark::no_room, out);
     tables.mark_volume_limits(prepared_->pod.claims.size(), out);
-    prepared_->affinity.add_marks(tables, out);
+    prepared_->affinity.add_marks(prepared_->topologies, out);
+    prepared_->spread.add_marks(prepared_->topologies, out);
     return out;
 }
 

@@ -98,17 +98,4 @@ void NodeTables::mark_volume_limits(std::size_t volumes, NodeMarks& marks) const
     mark_below(free_volumes_, static_cast<std::int64_t>(volumes), mark::individual, marks);
 }
 
-const std::vector<std::size_t>& NodeTables::nodes_with(std::string_view key,
-                                                       std::string_view value) const {
-    const auto [entry, is_new] = by_label_.try_emplace(std::string{key});
-    for (std::size_t i = 0; is_new && i < nodes_.size(); ++i) {
-        if (const auto found = nodes_[i].node->labels.find(key)) {
-            entry->second[*found].push_back(i);
-        }
-    }
-    static const std::vector<std::size_t> none;
-    const auto found = entry->second.find(value);
-    return found == entry->second.end() ? none : found->second;
-}
-
 }  // namespace scout::migration::scheduling

@@ -6,7 +6,6 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "migration/scheduler/node_use.h"
@@ -24,7 +23,8 @@ inline constexpr std::uint8_t no_room = 1;
 inline constexpr std::uint8_t avoided = 2;      ///< by pod anti-affinity, either way
 inline constexpr std::uint8_t unwanted = 4;     ///< by pod affinity
 inline constexpr std::uint8_t of_caller = 8;    ///< not set by the filters
-inline constexpr std::uint8_t individual = 16;  ///< the filters must run for this pod and node
+inline constexpr std::uint8_t skewed = 16;      ///< by a topology spread constraint
+inline constexpr std::uint8_t individual = 32;  ///< the filters must run for this pod and node
 }  // namespace mark
 
 /// Appends to a shape so that different sequences give different shapes.
@@ -44,17 +44,12 @@ public:
     void mark_short(const Resources& requests, std::uint8_t bit, NodeMarks& marks) const;
     /// Marks the nodes that may reach a CSI driver's limit with so many more volumes.
     void mark_volume_limits(std::size_t volumes, NodeMarks& marks) const;
-    [[nodiscard]] const std::vector<std::size_t>& nodes_with(std::string_view key,
-                                                             std::string_view value) const;
 
 private:
-    using ByValue = std::unordered_map<std::string_view, std::vector<std::size_t>>;
-
     const Cluster& cluster_;
     const std::vector<PlacedNode>& nodes_;
     mutable std::map<std::string, std::vector<std::int64_t>, std::less<>> free_;
     mutable std::vector<std::int64_t> free_volumes_;
-    mutable std::map<std::string, ByValue, std::less<>> by_label_;
 };
 
 }  // namespace scout::migration::scheduling

@@ -55,8 +55,8 @@ PodAffinity::PodAffinity(const Cluster& cluster, const PodIndex& pods, const Fin
     count(pods);
 }
 
-void PodAffinity::count_in(Places& places, const Node& node, const PodTerm& term) {
-    if (const auto value = node.labels.find(term.topology)) {
+void PodAffinity::count_in(Places& places, const Node* node, const PodTerm& term) {
+    if (const auto value = node == nullptr ? std::nullopt : node->labels.find(term.topology)) {
         ++places[term.topology][*value];
     }
 }
@@ -104,24 +104,24 @@ bool PodAffinity::chosen_by_all(const Pod& other) const {
 
 void PodAffinity::count(const PodIndex& pods) {
     for (const auto& [owner, term] : pods.terms_against(pod_)) {
-        if (chooses(*term, *owner.pod, pod_)) {
-            count_in(avoiding_, *owner.node, *term);
+        if (chooses(*term, *owner->pod, pod_)) {
+            count_in(avoiding_, owner->node, *term);
         }
     }
     for (const auto& term : pod_.anti_affinity) {
-        for (const auto& [other, node] : pods.pods_for(term)) {
-            if (chooses(term, pod_, *other)) {
-                count_in(avoided_, *node, term);
+        for (const auto* other : pods.pods_for(term, pod_)) {
+            if (chooses(term, pod_, *other->pod)) {
+                count_in(avoided_, other->node, term);
             }
         }
     }
     if (pod_.affinity.empty()) {
         return;
     }
-    for (const auto& [other, node] : pods.pods_for(pod_.affinity.front())) {
-        if (chosen_by_all(*other)) {
+    for (const auto* other : pods.pods_for(pod_.affinity.front(), pod_)) {
+        if (chosen_by_all(*other->pod)) {
             for (const auto& term : pod_.affinity) {
-                count_in(wanted_, *node, term);
+                count_in(wanted_, other->node, term);
             }
         }
     }
@@ -157,11 +157,24 @@ void PodAffinity::add_shape(std::string& shape) const {
     shape += open_.empty() ? '-' : 'o';
 }
 
-void PodAffinity::add_marks(const NodeTables& tables, NodeMarks& marks) const {
+void PodAffinity::add_domains(std::vector<Domain>& out) const {
+    for (const auto* places : {&wanted_, &avoided_, &avoiding_}) {
+        for (const auto& [key, values] : *places) {
+            for (const auto& each : values) {
+                out.push_back({.key = key, .value = each.first});
+            }
+        }
+    }
+    for (const auto& term : pod_.affinity) {
+        out.push_back({.key = term.topology, .value = std::nullopt});
+    }
+}
+
+void PodAffinity::add_marks(const Topologies& topologies, NodeMarks& marks) const {
     for (const auto* places : {&avoided_, &avoiding_}) {
         for (const auto& [key, values] : *places) {
             for (const auto& each : values) {
-                for (const auto node : tables.nodes_with(key, each.first)) {
+                for (const auto node : topologies.nodes_in({key, each.first})) {
                     marks[node] |= mark::avoided;
                 }
             }
@@ -171,7 +184,7 @@ void PodAffinity::add_marks(const NodeTables& tables, NodeMarks& marks) const {
         NodeMarks unwanted(marks.size(), mark::unwanted);
         if (const auto values = wanted_.find(term.topology); values != wanted_.end()) {
             for (const auto& each : values->second) {
-                for (const auto node : tables.nodes_with(term.topology, each.first)) {
+                for (const auto node : topologies.nodes_in({term.topology, each.first})) {
                     unwanted[node] = 0;
                 }
             }

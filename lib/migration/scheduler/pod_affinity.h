@@ -9,6 +9,7 @@
 #include "migration/scheduler/findings.h"
 #include "migration/scheduler/node_marks.h"
 #include "migration/scheduler/pod_index.h"
+#include "migration/scheduler/topologies.h"
 
 namespace scout::migration::scheduling {
 
@@ -28,13 +29,15 @@ public:
 
     /// See node_marks.h.
     void add_shape(std::string& shape) const;
-    void add_marks(const NodeTables& tables, NodeMarks& marks) const;
+    void add_marks(const Topologies& topologies, NodeMarks& marks) const;
+    /// Two nodes that are in the same ones of these domains pass or fail together.
+    void add_domains(std::vector<Domain>& out) const;
 
 private:
     /// How many pods, by key and value of a label of their nodes.
     using Places = std::map<std::string_view, std::map<std::string_view, std::int64_t>>;
 
-    static void count_in(Places& places, const Node& node, const PodTerm& term);
+    static void count_in(Places& places, const Node* node, const PodTerm& term);
     [[nodiscard]] static std::int64_t pods_at(const Places& places, const Node& node,
                                               std::string_view topology);
 

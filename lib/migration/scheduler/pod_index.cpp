@@ -1,75 +1,143 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migration/scheduler/pod_index.h"
 
-#include <optional>
+#include <algorithm>
+#include <functional>
 
 namespace scout::migration::scheduling {
 namespace {
 
-/// A label without which the term chooses no pod.
-std::optional<std::pair<std::string_view, std::string_view>> needed_label(const PodTerm& term) {
-    if (!term.pods) {
-        return std::nullopt;
-    }
-    if (!term.pods->labels.empty()) {
-        return *term.pods->labels.begin();
-    }
-    for (const auto& asked : term.pods->expressions) {
-        if (asked.op == "In" && asked.values.size() == 1) {
-            return {{asked.key, asked.values.front()}};
+/// The one namespace in which the term selects pods; empty if there may be several.
+std::string_view only_space(const PodTerm& term, const Pod& owner) {
+    return term.spaces.empty() && !term.space_labels ? std::string_view{owner.space} : "";
+}
+
+std::size_t hash_in_space(PodIndex::Label label, std::string_view space) {
+    constexpr std::size_t prime = 1'000'003;
+    const std::hash<std::string_view> hash;
+    return (((hash(label.first) * prime) + hash(label.second)) * prime) + hash(space);
+}
+
+std::vector<PlacedPod> placed_pods(const std::vector<PlacedNode>& nodes) {
+    std::vector<PlacedPod> out;
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+        for (const auto* pod : nodes[i].use.pods) {
+            out.push_back({.pod = pod, .node = nodes[i].node, .node_index = i});
         }
     }
-    return std::nullopt;
+    return out;
 }
 
 }  // namespace
 
-PodIndex::PodIndex(const std::vector<PlacedNode>& nodes) {
-    for (const auto& [node, use] : nodes) {
-        for (const auto* pod : use.pods) {
-            pods_.push_back({.pod = pod, .node = node});
-        }
+void TermIndex::add(const PodTerm& term, const Pod& owner, const PodIndex& pods,
+                    std::size_t number) {
+    if (term.pods) {
+        const auto space = only_space(term, owner);
+        numbers_.emplace(hash_in_space(pods.rarest_label(*term.pods, space), space), number);
     }
+}
+
+std::vector<std::size_t> TermIndex::candidates_for(const Pod& pod) const {
+    std::vector<std::size_t> out;
+    if (numbers_.empty()) {
+        return out;
+    }
+    const auto add = [this, &pod, &out](PodIndex::Label label) {
+        for (const auto space : {std::string_view{pod.space}, std::string_view{}}) {
+            const auto [begin, end] = numbers_.equal_range(hash_in_space(label, space));
+            std::for_each(begin, end, [&out](const auto& each) { out.push_back(each.second); });
+        }
+    };
+    add({});
+    std::ranges::for_each(pod.labels, add);
+    std::ranges::sort(out);
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    return out;
+}
+
+PodIndex::PodIndex(const std::vector<PlacedNode>& nodes) : PodIndex(placed_pods(nodes)) {}
+
+PodIndex::PodIndex(std::vector<PlacedPod> pods) : pods_(std::move(pods)) {
     for (const auto& owner : pods_) {
+        if (owner.pod == nullptr) {
+            continue;
+        }
         for (const auto& term : owner.pod->anti_affinity) {
-            const PlacedTerm placed{.owner = owner, .term = &term};
-            if (const auto label = needed_label(term)) {
-                terms_by_label_.emplace(*label, placed);
-            } else {
-                other_terms_.push_back(placed);
-            }
+            term_index_.add(term, *owner.pod, *this, terms_.size());
+            terms_.push_back({.owner = &owner, .term = &term});
         }
     }
 }
 
-const std::vector<PlacedPod>& PodIndex::pods_for(const PodTerm& term) const {
-    const auto label = needed_label(term);
-    if (!label) {
-        return pods_;
-    }
-    const auto [entry, is_new] = pods_by_key_.try_emplace(std::string{label->first});
-    auto& by_value = entry->second;
-    if (is_new) {
-        for (const auto& placed : pods_) {
-            const auto& labels = placed.pod->labels;
-            if (const auto found = labels.find(label->first); found != labels.end()) {
-                by_value[found->second].push_back(placed);
-            }
+void PodIndex::place(std::size_t entry, const Node* node, std::size_t node_index) {
+    pods_[entry].node = node;
+    pods_[entry].node_index = node_index;
+}
+
+PodIndex::Sorted PodIndex::sort_by(std::string_view key) const {
+    std::vector<std::pair<Label, const PlacedPod*>> all;
+    for (const auto& placed : pods_) {
+        if (placed.pod == nullptr) {
+            continue;
+        }
+        const auto& pod = *placed.pod;
+        if (key.empty()) {
+            all.emplace_back(Label{"", pod.space}, &placed);
+        } else if (const auto found = pod.labels.find(key); found != pod.labels.end()) {
+            all.emplace_back(Label{found->second, pod.space}, &placed);
         }
     }
-    static const std::vector<PlacedPod> none;
-    const auto found = by_value.find(label->second);
-    return found == by_value.end() ? none : found->second;
+    std::ranges::sort(all);
+    Sorted out;
+    out.keys.reserve(all.size());
+    out.pods.reserve(all.size());
+    for (const auto& [value_and_space, pod] : all) {
+        out.keys.push_back(value_and_space);
+        out.pods.push_back(pod);
+    }
+    return out;
+}
+
+PodIndex::Pods PodIndex::pods_with(Label label, std::string_view space) const {
+    auto found = by_key_.find(label.first);
+    if (found == by_key_.end()) {
+        found = by_key_.emplace(label.first, sort_by(label.first)).first;
+    }
+    const auto& [keys, pods] = found->second;
+    const auto range = space.empty()
+                           ? std::ranges::equal_range(keys, label.second, {}, &Label::first)
+                           : std::ranges::equal_range(keys, Label{label.second, space});
+    return Pods{pods}.subspan(static_cast<std::size_t>(range.begin() - keys.begin()), range.size());
+}
+
+PodIndex::Label PodIndex::rarest_label(const LabelSelector& selector,
+                                       std::string_view space) const {
+    std::vector<Label> required(selector.labels.begin(), selector.labels.end());
+    for (const auto& each : selector.expressions) {
+        if (each.op == "In" && each.values.size() == 1) {
+            required.emplace_back(each.key, each.values.front());
+        }
+    }
+    if (required.size() < 2) {
+        return required.empty() ? Label{} : required.front();
+    }
+    return std::ranges::min(required, {},
+                            [this, space](Label label) { return pods_with(label, space).size(); });
+}
+
+PodIndex::Pods PodIndex::pods_for(const LabelSelector& selector, std::string_view space) const {
+    return pods_with(rarest_label(selector, space), space);
+}
+
+PodIndex::Pods PodIndex::pods_for(const PodTerm& term, const Pod& owner) const {
+    return term.pods ? pods_for(*term.pods, only_space(term, owner)) : Pods{};
 }
 
 std::vector<PlacedTerm> PodIndex::terms_against(const Pod& pod) const {
-    auto out = other_terms_;
-    for (const auto& label : pod.labels) {
-        const auto [begin, end] = terms_by_label_.equal_range(label);
-        for (auto each = begin; each != end; ++each) {
-            out.push_back(each->second);
-        }
-    }
+    const auto numbers = term_index_.candidates_for(pod);
+    std::vector<PlacedTerm> out(numbers.size());
+    std::ranges::transform(numbers, out.begin(), [this](std::size_t each) { return terms_[each]; });
     return out;
 }
 

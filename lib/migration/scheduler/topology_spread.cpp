@@ -3,9 +3,7 @@
 
 #include <algorithm>
 #include <limits>
-
-#include "migration/scheduler/node_filters.h"
-#include "migration/scheduler/node_marks.h"
+#include <utility>
 
 namespace scout::migration::scheduling {
 namespace {
@@ -21,86 +19,81 @@ LabelSelector selector_of(const SpreadConstraint& constraint, const Pod& pod) {
     return selector;
 }
 
+/// An empty selector counts no pod in the scheduler, though it matches the pod itself.
+std::map<std::string_view, std::int64_t> count_matching(const PodIndex& pods, const Pod& pod,
+                                                        const LabelSelector& selector,
+                                                        std::string_view topology,
+                                                        const EligibleNodes& eligible) {
+    std::map<std::string_view, std::int64_t> counts;
+    if (selector.empty()) {
+        return counts;
+    }
+    for (const auto* each : pods.pods_for(selector, pod.space)) {
+        const auto& other = *each->pod;
+        if (each->node != nullptr && eligible.contains[each->node_index] && !other.deleting &&
+            other.space == pod.space && matches(selector, other.labels)) {
+            ++counts[each->node->labels.find(topology).value_or("")];
+        }
+    }
+    return counts;
+}
+
 }  // namespace
 
-TopologySpread::TopologySpread(const std::vector<PlacedNode>& nodes, const Pod& pod) : pod_(pod) {
+TopologySpread::TopologySpread(const Topologies& topologies, const PodIndex& pods, const Pod& pod) {
     for (const auto& constraint : pod.spread) {
         auto& domains = domains_.emplace_back();
         domains.constraint = &constraint;
-        domains.pods = selector_of(constraint, pod);
-        domains.none = !constraint.pods;
-        if (const auto fault = fault_of(domains.pods)) {
+        const auto selector = selector_of(constraint, pod);
+        if (const auto fault = fault_of(selector)) {
             leave_open(open_, "a topology spread constraint cannot be read: " + *fault,
                        {"topologySpreadConstraints"});
         }
-    }
-    if (domains_.empty()) {
-        return;
-    }
-    for (const auto& node : nodes) {
-        count(node);
-    }
-    for (auto& domains : domains_) {
-        // Without a domain that counts nothing is too many.
-        domains.least = std::numeric_limits<std::int32_t>::max();
-        for (const auto& [value, pods] : domains.counts) {
-            domains.least = std::min(domains.least, pods);
+        const auto& eligible = topologies.eligible(pod, constraint);
+        if (constraint.pods) {
+            domains.self = matches(selector, pod.labels) ? 1 : 0;
+            domains.counts = count_matching(pods, pod, selector, constraint.topology, eligible);
         }
-        const auto number = static_cast<std::int64_t>(domains.counts.size());
-        if (number < domains.constraint->min_domains) {
-            domains.least = 0;
+        if (domains.counts.size() == eligible.domains &&
+            std::cmp_greater_equal(eligible.domains, constraint.min_domains)) {
+            // Without a domain that counts nothing is too many.
+            domains.least = std::numeric_limits<std::int32_t>::max();
+            for (const auto& [value, count] : domains.counts) {
+                domains.least = std::min(domains.least, count);
+            }
         }
     }
 }
 
-void TopologySpread::add_shape(const Pod& pod, std::string& shape) {
-    for (const auto& constraint : pod.spread) {
-        const auto selector = selector_of(constraint, pod);
-        add_to_shape(shape, pod.space);
-        add_to_shape(shape, constraint.topology);
-        add_to_shape(shape, std::to_string(constraint.max_skew));
-        add_to_shape(shape, std::to_string(constraint.min_domains));
-        add_to_shape(shape, selector.labels);
-        add_to_shape(shape, selector.expressions);
-        for (const bool flag : {constraint.pods.has_value(), constraint.honors_affinity,
-                                constraint.honors_taints, matches(selector, pod.labels)}) {
-            shape += flag ? 'y' : 'n';
+void TopologySpread::add_shape(std::string& shape) const {
+    for (const auto& domains : domains_) {
+        add_to_shape(shape, domains.constraint->topology);
+        shape += domains.is_too_many(0) ? 'y' : 'n';
+    }
+    shape += open_.empty() ? ';' : 'o';
+}
+
+void TopologySpread::add_marks(const Topologies& topologies, NodeMarks& marks) const {
+    for (const auto& domains : domains_) {
+        for (const auto& [value, count] : domains.counts) {
+            if (!domains.is_too_many(count)) {
+                continue;
+            }
+            for (const auto node : topologies.nodes_in({domains.constraint->topology, value})) {
+                marks[node] |= mark::skewed;
+            }
         }
     }
-    shape += ';';
 }
 
-bool TopologySpread::has_all_keys(const Node& node) const {
-    return std::all_of(domains_.begin(), domains_.end(), [&node](const Domains& domains) {
-        return node.labels.contains(domains.constraint->topology);
-    });
-}
-
-bool TopologySpread::counts_for(const Domains& domains, const Node& node) const {
-    return (!domains.constraint->honors_affinity || meets_affinity(pod_, node)) &&
-           (!domains.constraint->honors_taints || tolerates_all(pod_, node));
-}
-
-/// None of a selector that asks for nothing: so it is in the scheduler, though such a selector
-/// chooses the pod itself.
-std::int64_t TopologySpread::chosen(const Domains& domains, const NodeUse& use) const {
-    if (domains.none || domains.pods.empty()) {
-        return 0;
-    }
-    return std::count_if(use.pods.begin(), use.pods.end(), [this, &domains](const Pod* pod) {
-        return !pod->deleting && pod->space == pod_.space && matches(domains.pods, pod->labels);
-    });
-}
-
-void TopologySpread::count(const PlacedNode& placed) {
-    const auto& node = *placed.node;
-    if (!has_all_keys(node)) {
-        return;
-    }
-    for (auto& domains : domains_) {
-        if (counts_for(domains, node)) {
-            domains.counts[node.labels.find(domains.constraint->topology).value_or("")] +=
-                chosen(domains, placed.use);
+void TopologySpread::add_domains(std::vector<Domain>& out) const {
+    for (const auto& domains : domains_) {
+        const auto& key = domains.constraint->topology;
+        out.push_back({.key = key, .value = std::nullopt});
+        for (const auto& [value, count] : domains.counts) {
+            if (domains.is_too_many(count)) {
+                out.push_back({.key = key, .value = value});
+            }
         }
     }
 }
@@ -121,9 +114,7 @@ void TopologySpread::judge(const Node& node, Findings& out) const {
         }
         const auto found = domains.counts.find(*label);
         const auto there = found == domains.counts.end() ? 0 : found->second;
-        const std::int64_t self = !domains.none && matches(domains.pods, pod_.labels) ? 1 : 0;
-        const auto skew = there + self - domains.least;
-        if (skew > constraint.max_skew) {
+        if (domains.is_too_many(there)) {
             refuse(out, ReasonCode::topology_spread,
                    std::to_string(there) + " matching pods run in " +
                        pair_text(constraint.topology, *label) + " and " +

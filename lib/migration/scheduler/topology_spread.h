@@ -7,35 +7,38 @@
 #include <vector>
 
 #include "migration/scheduler/findings.h"
-#include "migration/scheduler/node_use.h"
+#include "migration/scheduler/node_marks.h"
+#include "migration/scheduler/pod_index.h"
+#include "migration/scheduler/topologies.h"
 
 namespace scout::migration::scheduling {
 
 /// PodTopologySpread for one pod. Refers to all that it is given.
 class TopologySpread {
 public:
-    TopologySpread(const std::vector<PlacedNode>& nodes, const Pod& pod);
+    TopologySpread(const Topologies& topologies, const PodIndex& pods, const Pod& pod);
 
     void judge(const Node& node, Findings& out) const;
 
     /// See node_marks.h.
-    static void add_shape(const Pod& pod, std::string& shape);
+    void add_shape(std::string& shape) const;
+    void add_marks(const Topologies& topologies, NodeMarks& marks) const;
+    /// Two nodes that are in the same ones of these domains pass or fail together.
+    void add_domains(std::vector<Domain>& out) const;
 
 private:
     struct Domains {
         const SpreadConstraint* constraint = nullptr;
-        LabelSelector pods;
-        bool none = false;                                ///< its selector chooses no pod
-        std::map<std::string_view, std::int64_t> counts;  ///< of pods, by the topology's values
+        std::int64_t self = 0;  ///< 1 if its selector matches the pod itself
+        /// Of matching pods, by the topology's values. Domains without any are left out.
+        std::map<std::string_view, std::int64_t> counts;
         std::int64_t least = 0;
+
+        [[nodiscard]] bool is_too_many(std::int64_t there) const {
+            return there + self - least > constraint->max_skew;
+        }
     };
 
-    [[nodiscard]] bool has_all_keys(const Node& node) const;
-    [[nodiscard]] bool counts_for(const Domains& domains, const Node& node) const;
-    [[nodiscard]] std::int64_t chosen(const Domains& domains, const NodeUse& use) const;
-    void count(const PlacedNode& node);
-
-    const Pod& pod_;
     std::vector<Domains> domains_;
     Findings open_;  ///< of every node
 };
