@@ -4,7 +4,8 @@
 usage: dump_numbers.py BIN SAMPLES
 
 The dump has 200 nodes and 4,000 copies of the VMI and the launcher pod in dump_objects.json, which
-were captured from KubeVirt 1.9. Times are CPU seconds of whole processes, the best of several runs.
+were captured from KubeVirt 1.9. growth_dump.py describes the dumps of the growth rows.
+Times are CPU seconds of whole processes, the best of several runs.
 """
 
 import json
@@ -21,13 +22,16 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools/lib"))
 
+from growth_dump import write_growth_dump
 from process_numbers import row
 
 NODES = 200
 VMS_PER_NODE = 20
 RUNS = 7
 PEAK_MIB = 165
-REHEARSAL_SECONDS = 10
+GROWTH_NODES = (20, 200, 2000)
+GROWTH_LIMITS = (15, 20)
+CHECK_SECONDS, CHECK_MIB = 60, 1024
 
 
 def yaml_scalar(value: object) -> str:
@@ -130,19 +134,20 @@ def reading_rows(binaries: Path, dump: Path, name: str, peer: str, limit: float)
         f"{peak / size:.1f} x", f"<= {PEAK_MIB} MiB", peak <= PEAK_MIB)
 
 
-def growth_row(binaries: Path, small: Path, large: Path) -> None:
-    where: list[str | Path] = [binaries / "scoutctl", "where", "--all", "--from"]
-    (few, _), (many, _) = measure([*where, small], [*where, large])
-    row(f"where --all, {NODES} nodes, {NODES * VMS_PER_NODE} VMs", f"{many:.2f} s", f"a tenth of both: {few:.3f} s",
-        f"{many / few:.1f} x", "<= 15 x", many <= 15 * few)
-
-
-def rehearsal_row(binaries: Path, dump: Path) -> None:
-    scoutctl = binaries / "scoutctl"
-    (seconds, _), (peer, _) = measure([scoutctl, "drain-plan", "--all", "--from", dump],
-                                      [scoutctl, "where", "--all", "--from", dump])
-    row(f"drain-plan --all, {NODES} nodes, {NODES * VMS_PER_NODE} VMs", f"{seconds:.2f} s", f"where --all: {peer:.2f} s",
-        f"{seconds / peer:.1f} x", f"<= {REHEARSAL_SECONDS} s", seconds <= REHEARSAL_SECONDS)
+def growth_rows(scoutctl: Path, folder: Path, hosts: list[dict[str, Any]]) -> None:
+    dumps = [write_growth_dump(folder / f"growth-{nodes}", hosts, nodes) for nodes in GROWTH_NODES]
+    for words in ("where --all", "drain-plan --all", "drain-plan --fail any", "check"):
+        command: list[str | Path] = [scoutctl, *words.split(), "--from"]
+        small, medium, large = ([*command, dump] for dump in dumps)
+        # One run is enough for the largest dump, which takes long.
+        runs = [*measure(small, medium), run_once(large)]
+        for nodes, (before, _), (seconds, _), limit in zip(GROWTH_NODES[1:], runs, runs[1:], GROWTH_LIMITS, strict=False):
+            row(f"{words}, {nodes} nodes", f"{seconds:.2f} s", f"{nodes // 10} nodes: {before:.2f} s",
+                f"{seconds / before:.1f} x", f"<= {limit} x", seconds <= limit * before)
+        if words == "check":
+            seconds, peak = runs[-1]
+            row(f"check, {GROWTH_NODES[-1]} nodes: time and peak memory", f"{seconds:.0f} s, {peak:.0f} MiB", "", "",
+                f"<= {CHECK_SECONDS} s, {CHECK_MIB} MiB", seconds <= CHECK_SECONDS and peak <= CHECK_MIB)
 
 
 def main() -> None:
@@ -156,8 +161,8 @@ def main() -> None:
         reading_rows(binaries, write_dump(folder / "a.json", JSON, hosts, NODES), "JSON", "simdjson-parse", 3)
         compact = write_dump(folder / "b.json", COMPACT, hosts, NODES)
         reading_rows(binaries, compact, "compact JSON", "simdjson-parse", 3)
-        growth_row(binaries, write_dump(folder / "c.json", COMPACT, hosts, NODES // 10), compact)
-        rehearsal_row(binaries, compact)
+        growth_rows(binaries / "scoutctl", folder, [node_template(binaries / "scoutctl", samples / host)
+                                                    for host in ("intel-skylake.xml", "intel-icelake.xml")])
 
 
 if __name__ == "__main__":

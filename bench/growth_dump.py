@@ -113,22 +113,23 @@ def tenant_objects(space: str, nodes: list[str], draw: random.Random) -> Iterato
 
 
 def cluster_objects(hosts: list[Object], nodes: int) -> Iterator[Object]:
-    """`hosts` are Nodes named @NODE@. The first half of the cluster gets the first one, and the rest the last."""
-    draw = random.Random(1)
     yield make("kubevirt.io/v1", "KubeVirt", "kubevirt", "kubevirt", status={"phase": "Deployed", "observedKubeVirtVersion": "v1.9.0"})
     yield make("virt-scout.io/v1alpha1", "ScoutConfig", "default", spec={"evacuation": {"mode": "act"}})
     yield make("storage.k8s.io/v1", "StorageClass", "block", provisioner=DRIVER)
     for number in range(nodes):
-        yield from node_objects(hosts[0 if 2 * number < nodes else -1], number)
+        yield from node_objects(hosts[number * len(hosts) // nodes], number)
+
+
+def write_list(file: Path, objects: Iterator[Object]) -> None:
+    file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": list(objects)}, separators=(",", ":")))
+
+
+def write_growth_dump(folder: Path, hosts: list[Object], nodes: int) -> Path:
+    """`hosts` are Nodes named @NODE@, and each gets an equal share of the cluster. `nodes` is a multiple of ten."""
+    folder.mkdir()
+    draw = random.Random(1)
+    write_list(folder / "cluster.json", cluster_objects(hosts, nodes))
     for first in range(0, nodes, 10):
-        yield from tenant_objects(f"tenant-{first // 10}", [f"node-{each}" for each in range(first, first + 10)], draw)
-
-
-def write_growth_dump(file: Path, hosts: list[Object], nodes: int) -> Path:
-    """`nodes` is a multiple of ten."""
-    with file.open("w") as out:
-        out.write('{"apiVersion":"v1","kind":"List","items":[')
-        for number, each in enumerate(cluster_objects(hosts, nodes)):
-            out.write(("," if number else "") + json.dumps(each, separators=(",", ":")))
-        out.write("]}\n")
-    return file
+        space = f"tenant-{first // 10}"
+        write_list(folder / f"{space}.json", tenant_objects(space, [f"node-{each}" for each in range(first, first + 10)], draw))
+    return folder
