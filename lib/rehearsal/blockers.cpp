@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "cluster/model/name_list.h"
+#include "cluster/model/node_state.h"
 #include "migration/placement/cheapest_change.h"
 
 namespace scout::rehearsal {
@@ -76,13 +77,14 @@ std::string capacity_fix(const State& state, const scheduling::Pod& pod,
 /// KubeVirt or Kubernetes sets describe the node, so adding them is no fix.
 std::string label_fix(const State& state, const scheduling::Pod& pod,
                       const migration::Placement& placement) {
+    const auto wanted = cluster::plain_labels(pod.node_selector);
     for (const auto& [name, answer] : placement.nodes) {
         const auto& labels = state.nodes()[state.model().node_index(name)].node->labels;
         bool helps = std::ranges::all_of(answer.reasons, [](const auto& reason) {
             return reason.code == migration::ReasonCode::selector;
         });
         std::vector<std::string> lacking;
-        for (const auto& [key, value] : pod.node_selector) {
+        for (const auto& [key, value] : wanted) {
             if (labels.find(key) != value) {
                 helps = helps && !migration::is_of_kubevirt(key) &&
                         key.find("kubernetes.io/") == std::string::npos;

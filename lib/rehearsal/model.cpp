@@ -15,6 +15,7 @@
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
 #include "cluster/scheduler/target_quota.h"
+#include "migration/scheduler/node_marks.h"
 
 namespace scout::rehearsal {
 namespace {
@@ -105,7 +106,9 @@ void Model::add_pods() {
             read.try_emplace({object.pod.space, object.pod.name}, &object);
         }
     }
-    for (const auto& pod : cluster().pods) {
+    workloads_.reserve(cluster().pods.size());
+    for (const auto& each : cluster().pods) {
+        const auto& pod = *each;
         Workload one{.name = fmt::format("{}/{}", pod.space, pod.name),
                      .home = node_index(pod.node),
                      .pod = &pod,
@@ -205,8 +208,12 @@ void Model::render(Workload& vm) {
                            : cluster::render_restart(view_, *vm.vmi);
     vm.may_need_less = target.least != target.pod.requests || !target.perhaps_tolerated.empty() ||
                        !target.perhaps_asked.empty();
-    target.pod.node_selector.merge(target.also_asked);
-    target.pod.node_selector.merge(target.perhaps_asked);
+    cluster::require_labels(target.pod, std::move(target.also_asked));
+    cluster::require_labels(target.pod, std::move(target.perhaps_asked));
+    std::string selector;
+    scheduling::add_to_shape(selector, target.pod.node_selector);
+    target.pod.node_selector =
+        selectors_.try_emplace(std::move(selector), target.pod.node_selector).first->second;
     std::ranges::move(target.open, std::back_inserter(vm.doubts));
     if (target.pod.requests.empty()) {
         vm.doubts.emplace_back("its resource requests are not known");

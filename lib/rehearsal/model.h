@@ -60,6 +60,7 @@ private:
     cluster::Obstacles obstacles_;
     std::unordered_map<std::string_view, std::size_t> nodes_;
     std::deque<scheduling::Pod> rendered_;
+    std::unordered_map<std::string, SharedMap> selectors_;  ///< rendered pods share equal ones
     std::vector<Workload> workloads_;
 };
 

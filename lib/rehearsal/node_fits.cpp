@@ -51,7 +51,7 @@ cluster::Objects drained_nodes(const cluster::Objects& all,
 }
 
 scheduling::Cluster without_pods(const cluster::Objects& nodes, const cluster::Objects& all) {
-    auto out = cluster::scheduling_cluster(*all.scheduling, nodes.nodes, all.namespaces);
+    auto out = cluster::scheduling_cluster(all.scheduling, nodes.nodes, all.namespaces);
     out.pods.clear();
     for (auto& node : out.nodes) {
         node.attached.clear();

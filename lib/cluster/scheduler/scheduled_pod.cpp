@@ -332,7 +332,6 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     std::string phase;
     std::vector<PodOwner> owners;
     PlainLabels labels{pod.labels};
-    PlainLabels node_selector{pod.node_selector};
     AffinityOf affinity{pod, out.preferences};
     SpreadOf spread{pod, out.preferences};
     TolerationsOf tolerations{pod};
@@ -342,7 +341,7 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
         metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion},
                  Field{"ownerReferences", owners}),
         Nested{
-            "spec", Field{"nodeName", pod.node}, Field{"nodeSelector", node_selector},
+            "spec", Field{"nodeName", pod.node}, Field{"nodeSelector", pod.node_selector},
             Field{"affinity", affinity}, Field{"tolerations", tolerations},
             Field{"topologySpreadConstraints", spread}, Field{"volumes", spec.volumes},
             Field{"schedulerName", spec.scheduler}, Field{"priorityClassName", out.priority_class},

@@ -270,9 +270,10 @@ auto claims_of(const SchedulingObjects& objects) {
 
 }  // namespace
 
-scheduling::Cluster scheduling_cluster(const SchedulingObjects& objects,
+scheduling::Cluster scheduling_cluster(const std::shared_ptr<const SchedulingObjects>& shared,
                                        const std::vector<kube::Node>& nodes,
                                        const std::vector<kube::LabelledObject>& namespaces) {
+    const auto& objects = *shared;
     scheduling::Cluster cluster;
     cluster.nodes.reserve(nodes.size());
     cluster.pods.reserve(objects.pods.size());
@@ -296,7 +297,7 @@ scheduling::Cluster scheduling_cluster(const SchedulingObjects& objects,
     }
     for (const auto& pod : objects.pods) {
         if (!pod.final) {
-            cluster.pods.push_back(pod.pod);
+            cluster.pods.emplace_back(shared, &pod.pod);
         }
     }
     cluster.spaces = map_of<migration::Labels>(

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -153,9 +154,9 @@ struct SchedulingObjects {
     bool knows_budgets = false;  ///< they were listed, even if there are none
 };
 
-/// The same as the scheduler's view. Its nodes are in the order of `nodes`.
+/// The same as the scheduler's view. Its nodes are in the order of `nodes`. It shares the pods.
 [[nodiscard]] migration::scheduling::Cluster scheduling_cluster(
-    const SchedulingObjects& objects, const std::vector<kube::Node>& nodes,
+    const std::shared_ptr<const SchedulingObjects>& shared, const std::vector<kube::Node>& nodes,
     const std::vector<kube::LabelledObject>& namespaces);
 
 }  // namespace scout::cluster

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/model/kubevirt_version.h"
+#include "cluster/model/node_state.h"
 #include "cluster/scheduler/launcher_amounts.h"
 #include "cluster/scheduler/missing_launchers.h"
 #include "cluster/scheduler/scheduling_objects.h"
@@ -193,8 +194,8 @@ void drop_untold_claims(const scheduling::Cluster& cluster, RenderedTarget& out)
 void take_selectors(const ScheduledPod& launcher, RenderedTarget& out) {
     constexpr std::array<std::string_view, 3> of_others{"kubernetes.io/arch", "kubernetes.io/os",
                                                         "kubevirt.io/schedulable"};
-    for (const auto& [key, value] : launcher.pod.node_selector) {
-        const bool rendered = out.pod.node_selector.find(key) != out.pod.node_selector.end();
+    for (const auto& [key, value] : plain_labels(launcher.pod.node_selector)) {
+        const bool rendered = out.pod.node_selector.contains(key);
         const bool of_kubevirt =
             key.find("kubevirt.io/") != std::string::npos ||
             std::find(of_others.begin(), of_others.end(), key) != of_others.end();
@@ -316,7 +317,7 @@ RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
     auto& pod = out.pod;
     pod.space = vmi.meta.space.str();
     pod.name = vmi.meta.name;
-    pod.node_selector = migration::selectors_of(selectors);
+    pod.node_selector = SharedMap{migration::selectors_of(selectors)};
     render_labels(running, vmi, pod);
     render_affinity(selectors, vmi, out);
     auto amounts = launcher_amounts(index, vmi, launcher);
@@ -356,8 +357,16 @@ RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& 
                                      const migration::TargetPod& selectors) {
     auto out = render_launcher(index, vmi, nullptr, selectors);
     out.pod.labels.erase("kubevirt.io/migrationJobUID");
-    out.pod.node_selector.merge(out.also_asked);
+    require_labels(out.pod, std::exchange(out.also_asked, {}));
     return out;
+}
+
+void require_labels(migration::scheduling::Pod& pod, migration::Labels more) {
+    if (!more.empty()) {
+        auto all = plain_labels(pod.node_selector);
+        all.merge(more);
+        pod.node_selector = SharedMap{all};
+    }
 }
 
 }  // namespace scout::cluster

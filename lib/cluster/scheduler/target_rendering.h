@@ -42,4 +42,7 @@ struct RenderedTarget {
 [[nodiscard]] RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
                                                    const migration::TargetPod& selectors);
 
+/// Adds the labels whose keys the node selector lacks.
+void require_labels(migration::scheduling::Pod& pod, migration::Labels more);
+
 }  // namespace scout::cluster

@@ -2,7 +2,7 @@
 #include "cluster/scheduler/vm_scheduling.h"
 
 #include <algorithm>
-#include <iterator>
+#include <memory>
 #include <utility>
 
 #include "cluster/model/name_list.h"
@@ -71,15 +71,15 @@ SchedulingView::SchedulingView(const Objects& objects, const kube::Vmi& vmi)
 SchedulingView::SchedulingView(const Objects& objects, const kube::Vmi* without)
     : index_(objects), cluster_(make_cluster(without)), filters_(cluster_) {
     for (const auto& pod : cluster_.pods) {
-        if (const auto owner = label_of(pod, "kubevirt.io/created-by"); !owner.empty()) {
-            launchers_.emplace(owner, &pod);
+        if (const auto owner = label_of(*pod, "kubevirt.io/created-by"); !owner.empty()) {
+            launchers_.emplace(owner, pod.get());
         }
     }
 }
 
 scheduling::Cluster SchedulingView::make_cluster(const kube::Vmi* without) {
     const auto& all = objects();
-    auto cluster = scheduling_cluster(*all.scheduling, all.nodes, all.namespaces);
+    auto cluster = scheduling_cluster(all.scheduling, all.nodes, all.namespaces);
     auto missing = missing_launchers(index_);
     if (index_.knows_room() && !missing.pods.empty()) {
         std::set<std::string> names;
@@ -90,9 +90,12 @@ scheduling::Cluster SchedulingView::make_cluster(const kube::Vmi* without) {
                 " are missing: their requests are computed from the VMIs";
         unmeasured_nodes_ = std::move(missing.unmeasured_nodes);
     }
-    std::ranges::move(missing.pods, std::back_inserter(cluster.pods));
+    for (auto& pod : missing.pods) {
+        cluster.pods.push_back(std::make_shared<const scheduling::Pod>(std::move(pod)));
+    }
     if (without != nullptr) {
-        std::erase_if(cluster.pods, [without, &all](const scheduling::Pod& pod) {
+        std::erase_if(cluster.pods, [without, &all](const auto& each) {
+            const auto& pod = *each;
             const auto& uid = without->meta.uid;
             return without->node.empty() && !uid.empty()
                        ? label_of(pod, "kubevirt.io/created-by") == uid

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -85,7 +86,7 @@ struct Pod {
     std::vector<PodTerm> affinity;
     std::vector<PodTerm> anti_affinity;
 
-    Labels node_selector;
+    SharedMap node_selector;
     std::optional<std::vector<NodeSelectorTerm>> node_terms;  ///< one of them must match
     std::vector<Toleration> tolerations;
     std::vector<SpreadConstraint> spread;
@@ -129,7 +130,7 @@ struct Volume {
 /// not there is not.
 struct Cluster {
     std::vector<Node> nodes;
-    std::vector<Pod> pods;  ///< those that have not ended
+    std::vector<std::shared_ptr<const Pod>> pods;  ///< those that have not ended
     std::optional<std::map<std::string, Labels, std::less<>>> spaces;   ///< namespaces by name
     std::optional<std::map<std::string, Claim, std::less<>>> claims;    ///< by "NAMESPACE/NAME"
     std::optional<std::map<std::string, Volume, std::less<>>> volumes;  ///< by name

@@ -38,9 +38,10 @@ bool meets_terms(const Pod& pod, const Node& node) {
 }
 
 bool meets_selector(const Pod& pod, const Node& node) {
-    return std::all_of(
-        pod.node_selector.begin(), pod.node_selector.end(),
-        [&node](const auto& wanted) { return node.labels.find(wanted.first) == wanted.second; });
+    return std::all_of(pod.node_selector.begin(), pod.node_selector.end(),
+                       [&node](const auto& wanted) {
+                           return node.labels.find(wanted.first.view()) == wanted.second.view();
+                       });
 }
 
 /// Names of labels that the terms ask about, each once.
@@ -118,13 +119,15 @@ bool meets_affinity(const Pod& pod, const Node& node) {
 }
 
 void judge_selector(const Pod& pod, const Node& node, Findings& out) {
-    for (const auto& [key, value] : pod.node_selector) {
+    for (const auto& wanted : pod.node_selector) {
+        const auto key = wanted.first.view();
+        const auto value = wanted.second.view();
         if (const auto found = node.labels.find(key); found != value) {
             refuse(out, ReasonCode::selector,
                    !found ? "the node lacks the label " + pair_text(key, value)
                           : "the node has " + pair_text(key, *found) + " instead of " +
                                 pair_text(key, value),
-                   {key});
+                   {std::string{key}});
         }
     }
 }

@@ -54,6 +54,14 @@ void add_to_shape(std::string& shape, const Labels& labels) {
     shape += ';';
 }
 
+void add_to_shape(std::string& shape, const SharedMap& labels) {
+    for (const auto& [key, value] : labels) {
+        add_to_shape(shape, key.view());
+        add_to_shape(shape, value.view());
+    }
+    shape += ';';
+}
+
 namespace {
 
 void mark_below(const std::vector<std::int64_t>& free, std::int64_t needed, std::uint8_t bit,

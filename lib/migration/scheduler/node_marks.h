@@ -33,6 +33,7 @@ void add_to_shape(std::string& shape, const std::vector<NodeRequirement>& requir
 void add_to_shape(std::string& shape, const std::optional<std::vector<NodeSelectorTerm>>& terms);
 void add_to_shape(std::string& shape, const std::vector<Toleration>& tolerations);
 void add_to_shape(std::string& shape, const Labels& labels);
+void add_to_shape(std::string& shape, const SharedMap& labels);
 
 /// Per-node figures, each computed when it is first needed. Refers to its arguments. One thread.
 class NodeTables {

@@ -27,7 +27,8 @@ std::vector<PlacedNode> place(const Cluster& cluster) {
         nodes[i].node = &cluster.nodes[i];
         by_name.emplace(cluster.nodes[i].name, i);
     }
-    for (const auto& pod : cluster.pods) {
+    for (const auto& each : cluster.pods) {
+        const auto& pod = *each;
         const auto found = by_name.find(pod.node);
         if (found == by_name.end()) {
             continue;

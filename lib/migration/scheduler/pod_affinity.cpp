@@ -32,9 +32,9 @@ void check(const Cluster& cluster, const PodTerm& term, const Pod& owner, Findin
 Findings open_by_others(const Cluster& cluster) {
     Findings out;
     for (const auto& pod : cluster.pods) {
-        for (const auto& term : pod.anti_affinity) {
+        for (const auto& term : pod->anti_affinity) {
             if (out.empty()) {
-                check(cluster, term, pod, out);
+                check(cluster, term, *pod, out);
             }
         }
     }

@@ -74,7 +74,7 @@ migration::Packing pack_together(const std::vector<Comer>& comers,
     }
     std::map<std::string_view, std::int64_t> pods;
     for (const auto& pod : view.cluster().pods) {
-        ++pods[pod.node];
+        ++pods[pod->node];
     }
     Numbering domains;
     std::vector<migration::PackingNode> nodes;

@@ -121,7 +121,7 @@ protected:
         auto text = json::serialize(pod);
         const auto wanted = kube::decode_text(text, &decode_scheduled_pod);
         EXPECT_TRUE(wanted) << text;
-        const auto cluster = scheduling_cluster(*dump->objects.scheduling, dump->objects.nodes,
+        const auto cluster = scheduling_cluster(dump->objects.scheduling, dump->objects.nodes,
                                                 dump->objects.namespaces);
         const scheduling::Filters filters(cluster);
         const auto ready = filters.prepare(wanted->pod);

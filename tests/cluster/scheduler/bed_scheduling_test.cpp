@@ -115,7 +115,8 @@ scheduling::Cluster cluster_of(const json::object& document) {
         .volumes = read(document, "persistentVolumes", &decode_persistent_volume),
         .classes = read(document, "storageClasses", &decode_storage_class),
         .attachments = read(document, "volumeAttachments", &decode_volume_attachment)};
-    return scheduling_cluster(objects, read(document, "nodes", &kube::decode_node),
+    return scheduling_cluster(std::make_shared<const SchedulingObjects>(std::move(objects)),
+                              read(document, "nodes", &kube::decode_node),
                               read(document, "namespaces", &kube::decode_labelled));
 }
 

@@ -195,7 +195,8 @@ TEST(SchedulingClusterTest, KeepsTheOrderOfNodesAndLeavesOutPodsThatEnded) {
     nodes[0].meta.name = "c";
     nodes[1].meta.name = "b";
 
-    const auto cluster = scheduling_cluster(objects, nodes, {});
+    const auto cluster =
+        scheduling_cluster(std::make_shared<const SchedulingObjects>(objects), nodes, {});
 
     EXPECT_THAT(cluster.nodes, ElementsAre(Field(&scheduling::Node::name, "c"),
                                            Field(&scheduling::Node::name, "b")));

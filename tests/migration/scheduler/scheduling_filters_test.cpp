@@ -51,7 +51,9 @@ protected:
         pod.labels = {{"app", "web"}};
     }
     Pod& add(const std::string& name, const std::string& node, const std::string& label = "web") {
-        auto& one = cluster.pods.emplace_back();
+        const auto made = std::make_shared<Pod>();
+        cluster.pods.push_back(made);
+        auto& one = *made;
         one.space = "shop";
         one.name = name;
         one.node = node;
