@@ -1,16 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs scoutctl on dumps. The environment variable SCOUTCTL names the program."""
+"""Runs scoutctl on dumps. The environment variable SCOUTCTL names the program.
 
+If SCOUTCTL_BEFORE names another build, each call runs both, and DIFFERENCES collects the results. See compare.py.
+"""
+
+import difflib
+import functools
 import json
 import os
+import re
 import subprocess
 import tempfile
 import unittest
+from datetime import UTC, datetime
 from pathlib import Path
 
 import yaml
 
 DATA = Path(__file__).resolve().parent / "data"
+DIFFERENCES = []  # (test and arguments, changed lines) of each compared call
 
 
 def load(name):
@@ -53,10 +61,25 @@ class AnswerTest(unittest.TestCase):
         environment |= {"HOME": str(self.folder), "PATH": os.environ["PATH"]}
         command = [os.path.abspath(os.environ["SCOUTCTL"]), *map(str, arguments)]
         feed = stdin.encode() if isinstance(stdin, str) else stdin
-        run = subprocess.run(command, input=feed, capture_output=True, cwd=self.folder, env=environment, check=False)
+        call = functools.partial(
+            subprocess.run, command, input=feed, capture_output=True, cwd=self.folder, env=environment, check=False
+        )
+        run = call()
+        if before := os.environ.get("SCOUTCTL_BEFORE"):
+            old = functools.partial(call, executable=os.path.abspath(before))
+            # An age can change between two runs, so a difference must show twice.
+            changes = self.changes(old(), run) and self.changes(old(), call())
+            DIFFERENCES.append((f"{self.id()}: {' '.join(command[1:])}".replace(str(self.folder), "."), changes))
         run.stdout, run.stderr = run.stdout.decode(), run.stderr.decode()
         self.assertIn(run.returncode, range(4) if exit_code is None else [exit_code], run.stdout + run.stderr)
         return run
+
+    def changes(self, *runs):
+        """The lines that differ between two runs, without the temporary folder and the present time."""
+        present = rf"{datetime.now(UTC):%Y-%m-%d}[T ]\d\d:\d\d(:[\d.]+)?"
+        texts = (f"exit code {run.returncode}\n{run.stdout.decode()}".replace(str(self.folder), ".") for run in runs)
+        old, new = (re.sub(present, "NOW", text).split("\n") for text in texts)
+        return [line for line in list(difflib.unified_diff(old, new, n=0))[2:] if not line.startswith("@@")]
 
     def answer(self, *arguments, **options):
         """Runs the program with -o json and returns the parsed answer."""
