@@ -79,5 +79,24 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(summarise(entry("a"), entry("b", NO_IPV6), data="data")[0], 0)
 
 
+class SlowestTest(unittest.TestCase):
+    def slowest(self, *reports):
+        """Each report is a list of seconds. Returns the words of each row."""
+        with tempfile.TemporaryDirectory() as folder:
+            paths = [Path(folder, f"{number}.xml") for number in range(len(reports))]
+            for path, times in zip(paths, reports, strict=True):
+                cases = "".join(f'<testcase name="t{time}" time="{time}" status="fail"/>' for time in times)
+                path.write_text(f"<testsuite>{cases}</testsuite>")
+            output = subprocess.check_output([sys.executable, test_summary.__file__, "--slowest", *paths], text=True)
+        return [line.split() for line in output.splitlines()[1:]]
+
+    def test_the_twenty_slowest_of_all_reports_are_listed_in_order(self):
+        self.assertEqual(self.slowest(range(1, 26, 2), range(2, 26, 2)),
+                         [[str(time), "s", f"t{time}"] for time in range(25, 5, -1)])
+
+    def test_quick_suites_are_left_out(self):
+        self.assertEqual(self.slowest([0.9, 2]), [["2", "s", "t2"]])
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -68,6 +68,11 @@ run_ctest() {
     test_reports+=("$report.xml")
 }
 
+# show_results [--slowest]: prints the totals so far, or the slowest suites. Failed tests do not make it fail.
+show_results() {
+    ((${#test_reports[@]} == 0)) || python3 -B "$root/tools/lib/test_summary.py" "$@" "${test_reports[@]}" || true
+}
+
 # Prints the totals and the reasons for skips. Fails if a test failed.
 summarise_tests() {
     local reports=("${test_reports[@]}")

@@ -75,11 +75,23 @@ tidy_groups() {
     done
 }
 
+# number_steps TOTAL: replaces each line "finished" with "[COUNT/TOTAL]". Other lines pass.
+number_steps() {
+    local line count=0
+    while IFS= read -r line; do
+        [[ $line != finished ]] || line="[$((++count))/$1]"
+        printf '%s\n' "$line"
+    done
+}
+
 lint_cpp() {
-    clang-format-19 --dry-run --Werror "$@" || return
+    local groups
     build tidy scout_proto_sources || return
     export -f tidy_files
-    tidy_groups "$@" | xargs -L 1 -P "$(jobs_for_build)" bash -c 'tidy_files "$@"' tidy_files
+    mapfile -t groups < <(tidy_groups "$@")
+    printf '%s\n' "${groups[@]}" |
+        xargs -L 1 -P "$(jobs_for_build)" bash -c 'trap "echo finished" EXIT; tidy_files "$@"' tidy_files |
+        number_steps "${#groups[@]}" | show_progress "clang-tidy runs" '^\[([0-9]+)/([0-9]+)\]$' '^$'
 }
 
 # go vet checks whole packages.
@@ -104,8 +116,12 @@ run_linter() {
     (cd "$root" && "${words[@]}" "$@") || failed+=("$name")
 }
 
+# The C++ files that lint_new_files found, for tidy_new_files.
+new_cpp_files=()
+
+# Runs every linter except clang-tidy, which takes minutes.
 lint_new_files() {
-    local files file cpp=() python=() typed=() shell=() go=() web=() failed=()
+    local files file python=() typed=() shell=() go=() web=() failed=()
     if ! git -C "$root" cat-file -e "$lint_base^{commit}" 2>/dev/null; then
         [[ -z ${CI:-} ]] || die "the linters need commit $lint_base to find new files: run 'git fetch --unshallow'"
         note "skipped: new files are unknown, because this copy lacks commit $lint_base"
@@ -115,7 +131,7 @@ lint_new_files() {
     while IFS= read -r file; do
         case $file in
             "") ;;
-            *.cpp | *.h) cpp+=("$file") ;;
+            *.cpp | *.h) new_cpp_files+=("$file") ;;
             tests/*.py) python+=("$file") ;;
             *.py) python+=("$file") typed+=("$file") ;;
             *.js | *.css) web+=("$file") ;;
@@ -131,6 +147,12 @@ lint_new_files() {
     run_linter shellcheck shellcheck --external-sources -- "${shell[@]}"
     run_linter biome "$biome" check --error-on-warnings -- "${web[@]}"
     run_linter "go vet" lint_go -- "${go[@]}"
-    run_linter clang-tidy lint_cpp -- "${cpp[@]}"
+    run_linter clang-format clang-format-19 --dry-run --Werror -- "${new_cpp_files[@]}"
     ((${#failed[@]} == 0)) || die "these linters have findings, printed above: ${failed[*]}"
+}
+
+tidy_new_files() {
+    local failed=()
+    run_linter clang-tidy lint_cpp -- "${new_cpp_files[@]}"
+    ((${#failed[@]} == 0)) || die "clang-tidy has findings, printed above"
 }

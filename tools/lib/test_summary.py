@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Prints the totals of ctest's JUnit reports, and why tests were skipped.
 
-usage: test_summary.py REPORT…
+usage: test_summary.py [--slowest] REPORT…
 
 Exits with 1 if a test failed or no test was selected. If SCOUT_TEST_DATA is set, a test that was
 skipped for lack of data or of the control plane counts as failed. If CI is set, so does a skipped test
 on two hosts.
+
+With --slowest, it prints only the 20 slowest suites that took a second or more, and exits with 0.
 """
 
 import os
@@ -75,11 +77,21 @@ def has_failure(output: str) -> bool:
     return "[  FAILED  ]" in output
 
 
-def main(reports: list[str]) -> int:
+def slowest(cases: list[ElementTree.Element]) -> list[str]:
+    times = sorted(((float(case.get("time", "0")), case.get("name")) for case in cases), reverse=True)
+    return [f"{seconds:7.0f} s  {name}" for seconds, name in times[:20] if seconds >= 1]
+
+
+def main(arguments: list[str]) -> int:
+    reports = [argument for argument in arguments if argument != "--slowest"]
+    cases = [case for report in reports for case in ElementTree.parse(report).iter("testcase")]
+    if "--slowest" in arguments:
+        if lines := slowest(cases):
+            print("slowest test suites:", *lines, sep="\n")
+        return 0
     summary = Summary()
-    for report in reports:
-        for case in ElementTree.parse(report).iter("testcase"):
-            summary.add(case)
+    for case in cases:
+        summary.add(case)
     print("\n".join(summary.lines()))
     return 1 if summary.failed or not (summary.passed or summary.skipped) else 0
 
