@@ -11,6 +11,7 @@ from rules import RULES
 
 HEAD = "// SPDX-License-Identifier: Apache-2.0\n"
 ONCE = HEAD + "#pragma once\n"
+EXEMPT = HEAD + "// NOLINTNEXTLINE(readability-function-size): a table\nRows f(int x) {\n"
 
 # rule -> (wrong: [(path, text)], right: [(path, text)])
 CASES = {
@@ -62,6 +63,17 @@ CASES = {
         [("agent/a.cpp", HEAD + "std::this_thread::sleep_for(1s);\n"),
          ("agent/b.cpp", HEAD + "usleep(5);\n")],
         [("tests/agent/a.cpp", HEAD + "std::this_thread::sleep_for(1ms);\n")]),
+    "long-function": (
+        [("cli/a.cpp", EXEMPT + "    step();\n    switch (x) {\n    }\n}\n"),
+         ("cli/b.cpp", EXEMPT + "    switch (x) {\n    }\n    switch (x) {\n    }\n}\n"),
+         ("cli/c.cpp", EXEMPT + "    Rows rows{1};\n    rows.add(x);\n    return rows;\n}\n"),
+         ("cli/d.cpp", EXEMPT + "    return [x] {\n        step();\n    };\n}\n"),
+         ("cli/e.cpp", HEAD + "// NOLINTBEGIN(readability-function-size)\nRows f() {\n    return {};\n}\n")],
+        [("cli/f.cpp", EXEMPT + "    switch (g(x)) {\n        case 1: {\n            return '}';\n        }\n    }\n"
+          "    return {};\n}\nvoid next() {\n    step();\n}\n"),
+         ("cli/g.cpp", EXEMPT + "    using enum Kind;\n    static const Rows all{{1, 2}};\n    return all;\n}\n"),
+         ("cli/h.cpp", EXEMPT + "    static const auto all = std::to_array<Row>({{1, 2}});\n    return all;\n}\n"),
+         ("cli/i.cpp", EXEMPT + "    return {\n        {1, x},\n    };\n}\n")]),
     "licence-line": (
         [("lib/base/a.cpp", "int x;\n"), ("tools/run", "#!/bin/bash\n"),
          ("lib/base/CMakeLists.txt", "scout_library(x)\n")],

@@ -77,6 +77,32 @@ def awaits_without_variable(path: str, text: str) -> Iterator[int]:
             yield hit.start()
 
 
+def exempts_more_than_a_table(path: str, text: str) -> Iterator[int]:
+    """Only a function that is one switch, or one table, may be exempt from the limit on its length."""
+    code = without_comments_and_strings(text)
+    for hit in re.finditer(r"(NOLINT\w*)\([^)\n]*function-size", text):
+        function = re.match(r"[^;{]*\{\n", code[hit.end():])
+        outline = outline_of_block(code[hit.end() + function.end():]) if function else ""
+        constants = r"(?:(?:namespace|using|constexpr|static const|static constexpr) [^;]*; )*"
+        switch = r"switch \(\) \{\} (?:return[^;]*; )?"
+        table = r"(?:return [\w:<>, ]*\{\}; |(?<=[})]; )return \w+; )"
+        if hit[1] != "NOLINTNEXTLINE" or not re.fullmatch(f"{constants}(?:{switch}|{table})", outline):
+            yield hit.start()
+
+
+def outline_of_block(code: str) -> str:
+    """The code up to the brace that closes its block, without the contents of brackets."""
+    depth, kept = 0, []
+    for character in code:
+        depth -= character in ")}"
+        if depth < 0:
+            break
+        if depth == 0:
+            kept.append(character)
+        depth += character in "({"
+    return " ".join("".join(kept).split()) + " "
+
+
 def misses_licence(path: str, text: str) -> Iterator[int]:
     if not any(SPDX in line for line in text.splitlines()[:2]):
         yield 0
@@ -122,6 +148,8 @@ RULES = [
     Rule("sleep", "wait on a timer of the loop, never sleep",
          lambda p: is_cpp(p) and not in_folder(p, "tests", "bench"),
          pattern(r"\bsleep_(for|until)\b|\b(u|nano)?sleep\s*\(")),
+    Rule("long-function", "split the function: only one switch or one table may have "
+         "NOLINTNEXTLINE(readability-function-size)", is_cpp, exempts_more_than_a_table),
     Rule("licence-line", f"the first line says {SPDX}", has_licence_line, misses_licence),
     Rule("pragma-once", "a header starts with #pragma once", lambda p: p.endswith(".h"),
          lambda _, text: iter([] if "#pragma once" in text else [0])),
