@@ -55,12 +55,34 @@ target_compile_options(scout_test_flags INTERFACE -O0)
 target_compile_definitions(scout_test_flags INTERFACE
     $<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:SIMDJSON_DEVELOPMENT_CHECKS=0>)
 
+# The tests start thousands of sanitized programs. See docs/decisions/0017-build-time.md.
+option(SCOUT_QUICK_PROGRAMS "link programs at a fixed address, and with optimised string functions" OFF)
+if(SCOUT_QUICK_PROGRAMS)
+    file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/strings.cpp" CONTENT [[
+#include <string>
+#include <string_view>
+#include <vector>
+template class std::basic_string<char>;
+template class std::basic_string_view<char>;
+template class std::vector<std::string>;
+]])
+    add_library(scout_strings OBJECT "${CMAKE_BINARY_DIR}/strings.cpp")
+    target_link_libraries(scout_strings PRIVATE scout_flags)
+    target_compile_options(scout_strings PRIVATE -O2 -fno-omit-frame-pointer)
+endif()
+
 # scout_compile(TARGET HEADERS SOURCE…): gives TARGET its sources, the flags and a set of precompiled headers.
 function(scout_compile target headers)
     scout_unity(units ${target} ${ARGN})
     target_sources(${target} PRIVATE ${units})
     target_link_libraries(${target} PRIVATE scout_flags)
     scout_use_headers(${target} ${headers})
+    get_target_property(type ${target} TYPE)
+    if(SCOUT_QUICK_PROGRAMS AND type STREQUAL "EXECUTABLE")
+        # This object comes first on the command line, and the linker keeps the first copy of a template function.
+        target_sources(${target} PRIVATE $<TARGET_OBJECTS:scout_strings>)
+        target_link_options(${target} PRIVATE -no-pie)
+    endif()
 endfunction()
 
 # In the functions below, GRPC selects the precompiled headers that include gRPC and protobuf.

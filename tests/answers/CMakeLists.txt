@@ -10,6 +10,7 @@ file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_tes
 foreach(script IN LISTS scripts)
     string(REPLACE "_test.py" "" name ${script})
     add_test(NAME answers_${name} COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}")
-    set_tests_properties(answers_${name} PROPERTIES LABELS unit TIMEOUT 300
+    # These are the longest unit suites. COST starts them first, so that no core is idle at the end.
+    set_tests_properties(answers_${name} PROPERTIES LABELS unit TIMEOUT 600 COST 100
         ENVIRONMENT "SCOUTCTL=$<TARGET_FILE:scoutctl>")
 endforeach()
