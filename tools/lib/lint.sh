@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Runs each language's linter on the files added since 0.6.0. Needs common.sh, packages.sh and build.sh.
-: "${root:?}"
+: "${root:?}" "${tidy_packages:?}"
 
 readonly lint_base=96bd070
 readonly lint_tools=$root/build/lint-tools
@@ -33,10 +33,19 @@ need_web_linter() {
     }
 }
 
+# Builds the plugin that makes clang-tidy skip the system's headers, unless it is current.
+need_tidy_plugin() {
+    local source=$root/tests/lint/tidy/own_code.cpp plugin=$root/build/tidy/own_code.so
+    sha256sum --check --status "$plugin.sums" 2>/dev/null && return
+    need_packages "${tidy_packages[@]}"
+    clang++-19 -std=c++20 -fPIC -shared -fno-rtti -isystem /usr/lib/llvm-19/include "$source" -o "$plugin" &&
+        sha256sum "$source" "$plugin" "$(command -v clang-tidy-19)" >"$plugin.sums"
+}
+
 # tidy_files FILE…: runs clang-tidy on the files as one translation unit, with the flags of the first. It does nothing
 # if they passed before and nothing that the check reads has changed.
 tidy_files() {
-    local sums file option options=() filter
+    local sums file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
     sums=build/tidy/passed/$(sha256sum <<<"$*" | cut -c 1-16)
     sha256sum --check --status "$sums" 2>/dev/null && return
     mkdir -p "$(dirname "$sums")"
@@ -51,7 +60,7 @@ tidy_files() {
     clang-tidy-19 --quiet -p build/tidy --header-filter="$filter" --extra-arg=-fno-caret-diagnostics "${options[@]}" "$1" ||
         return 1
     sort -u "$sums.read" | xargs -d '\n' sha256sum "$@" {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
-        "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
+        tests/lint/tidy/own_code.cpp "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
 }
 
 # Prints one line of files for each run of clang-tidy. Most of its time goes into library headers, so the files of a
@@ -87,6 +96,7 @@ number_steps() {
 lint_cpp() {
     local groups
     build tidy scout_proto_sources || return
+    need_tidy_plugin || return
     export -f tidy_files
     mapfile -t groups < <(tidy_groups "$@")
     printf '%s\n' "${groups[@]}" |

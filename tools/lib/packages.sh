@@ -39,7 +39,8 @@ readonly test_packages=(
     libclang-rt-19-dev llvm-19 clang-tidy-19 clang-format-19 shellcheck python3-venv python3-yaml
     chromium chromium-driver python3-selenium python3-grpcio python3-protobuf
 )
-readonly full_packages=(libclang-19-dev llvm-19-dev)
+# The headers for the plugin of clang-tidy.
+readonly tidy_packages=(libclang-19-dev llvm-19-dev)
 
 readonly free_kib_needed=$((6 * 1024 * 1024))
 

@@ -8,7 +8,7 @@
 #include <clang/ASTMatchers/ASTMatchers.h>
 #include <clang/Basic/SourceManager.h>
 
-/// A plugin of clang-tidy 19 (tools/full builds and loads it). Each check of that version walks
+/// A plugin of clang-tidy 19 (tools/lib/lint.sh builds it). Each check of that version walks
 /// over all headers of the system, and what it finds there is thrown away afterwards: more than
 /// half of the time that clang-tidy takes. Later versions leave them out by themselves.
 namespace scout {
