@@ -65,14 +65,19 @@ class AnswerTest(unittest.TestCase):
             subprocess.run, command, input=feed, capture_output=True, cwd=self.folder, env=environment, check=False
         )
         run = call()
-        if before := os.environ.get("SCOUTCTL_BEFORE"):
-            old = functools.partial(call, executable=os.path.abspath(before))
+        if (before := os.environ.get("SCOUTCTL_BEFORE")) and self.can_repeat(command):
+            old = functools.partial(call, executable=os.path.abspath(before), timeout=120)
             # An age can change between two runs, so a difference must show twice.
             changes = self.changes(old(), run) and self.changes(old(), call())
             DIFFERENCES.append((f"{self.id()}: {' '.join(command[1:])}".replace(str(self.folder), "."), changes))
         run.stdout, run.stderr = run.stdout.decode(), run.stderr.decode()
         self.assertIn(run.returncode, range(4) if exit_code is None else [exit_code], run.stdout + run.stderr)
         return run
+
+    def can_repeat(self, command):
+        """A FIFO can be read only once, and a test's own copy of the program has no counterpart."""
+        fifos = {path.name for path in self.folder.iterdir() if path.is_fifo()}
+        return Path(command[0]).parent != self.folder and fifos.isdisjoint(map(os.path.basename, command))
 
     def changes(self, *runs):
         """The lines that differ between two runs, without the temporary folder and the present time."""
