@@ -42,7 +42,7 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t classes = 40;
 constexpr std::size_t registry_limit_kib = std::size_t{64} * 1024;
-constexpr std::size_t agent_limit_kib = 64;
+constexpr double most_times_a_connection = 1.5;
 constexpr std::size_t idle_connections = 500;
 constexpr std::size_t in_flight = 64;
 
@@ -178,12 +178,12 @@ int measure(std::size_t agents) {
     }
     const auto connection = measure_connections(Run{authority, folder.path()});
     const auto agent = measure_agents(Run{authority, folder.path()}, profiles, agents);
+    const auto times = static_cast<double>(agent) / static_cast<double>(connection);
     char ratio[32];
-    std::snprintf(ratio, sizeof ratio, "%.2f",
-                  static_cast<double>(agent) / static_cast<double>(connection));
+    std::snprintf(ratio, sizeof ratio, "%.2f", times);
     row("each of " + std::to_string(agents) + " agents, TLS stream", kib(agent),
-        kib(connection) + " idle TLS connection", ratio, "<= 64 KiB",
-        agent / 1024 <= agent_limit_kib);
+        kib(connection) + " idle TLS connection", ratio, "<= 1.5 x",
+        times <= most_times_a_connection);
     return 0;
 }
 

@@ -44,7 +44,7 @@ namespace v1 = virt_scout::v1;
 
 constexpr std::size_t classes = 40;
 constexpr std::size_t handshakes = 500;
-constexpr double cpu_limit = 15;
+constexpr double most_times_the_handshakes = 1.5;
 constexpr auto patience = 300s;
 
 /// What users are answered.
@@ -188,7 +188,8 @@ void measure(std::size_t agents) {
     char ratio[32];
     std::snprintf(ratio, sizeof ratio, "%.2f", all / tls);
     row(std::to_string(agents) + " agents report at once, CPU", duration(all),
-        duration(tls) + " their TLS handshakes alone", ratio, "< 15 s", all < cpu_limit);
+        duration(tls) + " their TLS handshakes alone", ratio, "<= 1.5 x",
+        all <= most_times_the_handshakes * tls);
     row("where guests can go, meanwhile", found.flapped ? "changed" : "as before", "", "",
         "as before", !found.flapped);
 }
