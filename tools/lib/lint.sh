@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Runs each language's linter on the files added since 0.6.0. Needs common.sh, packages.sh and build.sh.
-: "${root:?}"
+: "${root:?}" "${tidy_packages:?}"
 
 readonly lint_base=96bd070
 readonly lint_tools=$root/build/lint-tools
@@ -33,10 +33,19 @@ need_web_linter() {
     }
 }
 
+# Builds the plugin that makes clang-tidy skip the system's headers, unless it is current.
+need_tidy_plugin() {
+    local source=$root/tests/lint/tidy/own_code.cpp plugin=$root/build/tidy/own_code.so
+    sha256sum --check --status "$plugin.sums" 2>/dev/null && return
+    need_packages "${tidy_packages[@]}"
+    clang++-19 -std=c++20 -fPIC -shared -fno-rtti -isystem /usr/lib/llvm-19/include "$source" -o "$plugin" &&
+        sha256sum "$source" "$plugin" "$(command -v clang-tidy-19)" >"$plugin.sums"
+}
+
 # tidy_files FILE…: runs clang-tidy on the files as one translation unit, with the flags of the first. It does nothing
 # if they passed before and nothing that the check reads has changed.
 tidy_files() {
-    local sums file option options=() filter
+    local sums file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
     sums=build/tidy/passed/$(sha256sum <<<"$*" | cut -c 1-16)
     sha256sum --check --status "$sums" 2>/dev/null && return
     mkdir -p "$(dirname "$sums")"
@@ -51,7 +60,7 @@ tidy_files() {
     clang-tidy-19 --quiet -p build/tidy --header-filter="$filter" --extra-arg=-fno-caret-diagnostics "${options[@]}" "$1" ||
         return 1
     sort -u "$sums.read" | xargs -d '\n' sha256sum "$@" {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
-        "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
+        tests/lint/tidy/own_code.cpp "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
 }
 
 # Prints one line of files for each run of clang-tidy. Most of its time goes into library headers, so the files of a
@@ -75,11 +84,24 @@ tidy_groups() {
     done
 }
 
+# number_steps TOTAL: replaces each line "finished" with "[COUNT/TOTAL]". Other lines pass.
+number_steps() {
+    local line count=0
+    while IFS= read -r line; do
+        [[ $line != finished ]] || line="[$((++count))/$1]"
+        printf '%s\n' "$line"
+    done
+}
+
 lint_cpp() {
-    clang-format-19 --dry-run --Werror "$@" || return
+    local groups
     build tidy scout_proto_sources || return
+    need_tidy_plugin || return
     export -f tidy_files
-    tidy_groups "$@" | xargs -L 1 -P "$(jobs_for_build)" bash -c 'tidy_files "$@"' tidy_files
+    mapfile -t groups < <(tidy_groups "$@")
+    printf '%s\n' "${groups[@]}" |
+        xargs -L 1 -P "$(jobs_for_build)" bash -c 'trap "echo finished" EXIT; tidy_files "$@"' tidy_files |
+        number_steps "${#groups[@]}" | show_progress "clang-tidy runs" '^\[([0-9]+)/([0-9]+)\]$' '^$'
 }
 
 # go vet checks whole packages.
@@ -104,8 +126,12 @@ run_linter() {
     (cd "$root" && "${words[@]}" "$@") || failed+=("$name")
 }
 
+# The C++ files that lint_new_files found, for tidy_new_files.
+new_cpp_files=()
+
+# Runs every linter except clang-tidy, which takes minutes.
 lint_new_files() {
-    local files file cpp=() python=() typed=() shell=() go=() web=() failed=()
+    local files file python=() typed=() shell=() go=() web=() failed=()
     if ! git -C "$root" cat-file -e "$lint_base^{commit}" 2>/dev/null; then
         [[ -z ${CI:-} ]] || die "the linters need commit $lint_base to find new files: run 'git fetch --unshallow'"
         note "skipped: new files are unknown, because this copy lacks commit $lint_base"
@@ -115,7 +141,7 @@ lint_new_files() {
     while IFS= read -r file; do
         case $file in
             "") ;;
-            *.cpp | *.h) cpp+=("$file") ;;
+            *.cpp | *.h) new_cpp_files+=("$file") ;;
             tests/*.py) python+=("$file") ;;
             *.py) python+=("$file") typed+=("$file") ;;
             *.js | *.css) web+=("$file") ;;
@@ -131,6 +157,12 @@ lint_new_files() {
     run_linter shellcheck shellcheck --external-sources -- "${shell[@]}"
     run_linter biome "$biome" check --error-on-warnings -- "${web[@]}"
     run_linter "go vet" lint_go -- "${go[@]}"
-    run_linter clang-tidy lint_cpp -- "${cpp[@]}"
+    run_linter clang-format clang-format-19 --dry-run --Werror -- "${new_cpp_files[@]}"
     ((${#failed[@]} == 0)) || die "these linters have findings, printed above: ${failed[*]}"
+}
+
+tidy_new_files() {
+    local failed=()
+    run_linter clang-tidy lint_cpp -- "${new_cpp_files[@]}"
+    ((${#failed[@]} == 0)) || die "clang-tidy has findings, printed above"
 }
