@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "cluster/manifest/yaml_events.h"
+#include "base/yaml/yaml_events.h"
 
 namespace scout::cluster {
 

@@ -13,9 +13,9 @@
 #include <boost/json/value.hpp>
 #include <yaml.h>
 
+#include "base/yaml/yaml_events.h"
 #include "cluster/manifest/block_yaml.h"
 #include "cluster/manifest/support_bundle.h"
-#include "cluster/manifest/yaml_events.h"
 #include "cluster/manifest/yaml_scalar.h"
 
 namespace scout::cluster {

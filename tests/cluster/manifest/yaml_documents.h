@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/manifest/yaml_events.h"
+#include "base/yaml/yaml_events.h"
 
 namespace scout::cluster::yaml_test {
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/manifest/yaml_events.h"
+#include "base/yaml/yaml_events.h"
 
 #include <algorithm>
 #include <memory>
 #include <string>
 
-namespace scout::cluster {
+namespace scout {
 namespace {
 
 tl::unexpected<Error> parser_fault(const yaml_parser_t& parser, std::string_view text,
@@ -48,4 +48,4 @@ Status parse_yaml_events(std::string_view text, std::size_t first_line, const Ya
     return {};
 }
 
-}  // namespace scout::cluster
+}  // namespace scout

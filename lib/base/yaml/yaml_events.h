@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 
-namespace scout::cluster {
+namespace scout {
 
 /// Takes one event, which is valid during the call. False stops the parser.
 using YamlEventSink = std::function<bool(const yaml_event_t&)>;
@@ -18,4 +18,4 @@ using YamlEventSink = std::function<bool(const yaml_event_t&)>;
 [[nodiscard]] Status parse_yaml_events(std::string_view text, std::size_t first_line,
                                        const YamlEventSink& sink);
 
-}  // namespace scout::cluster
+}  // namespace scout
