@@ -36,7 +36,7 @@ scout_library(cli
         setup/doctor_input.cpp setup/leftovers.cpp
         ${commands}
     PUBLIC scout::base scout::migration scout::documents scout::fleet scout::check scout::rehearsal Boost::json
-    PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 yaml-cpp Threads::Threads)
+    PRIVATE scout::collect scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES
         backend/api_client.cpp backend/fleet_client.cpp

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include <yaml-cpp/yaml.h>
-
 #include "base/os/files.h"
 #include "base/text/duration.h"
+#include "base/yaml/yaml_tree.h"
+#include "base/yaml/yaml_words.h"
 #include "cli/output/text.h"
 
 namespace scout::cli {
@@ -48,21 +48,18 @@ std::string known_keys() {
 
 using Faults = std::vector<std::string>;
 
-std::string at_line(const YAML::Node& node) {
-    return "line " + std::to_string(node.Mark().line + 1) + ": ";
+std::string at_line(const YamlNode& node) {
+    return "line " + std::to_string(node.line()) + ": ";
 }
 
-void take_plaintext(const YAML::Node& value, Settings& settings, Faults& faults) {
-    const bool scalar = value.IsScalar();
-    if (!scalar || (value.Scalar() != "true" && value.Scalar() != "false")) {
+void take_plaintext(const YamlNode& value, Settings& settings, Faults& faults) {
+    settings.plaintext = yaml_boolean(value.text());
+    if (!settings.plaintext) {
         faults.push_back(at_line(value) + "plaintext: expected true or false");
-        return;
     }
-    settings.plaintext = value.Scalar() == "true";
 }
 
-void take_entry(const std::string& key, const YAML::Node& value, Settings& settings,
-                Faults& faults) {
+void take_entry(const std::string& key, const YamlNode& value, Settings& settings, Faults& faults) {
     if (key == "plaintext") {
         take_plaintext(value, settings, faults);
         return;
@@ -74,11 +71,11 @@ void take_entry(const std::string& key, const YAML::Node& value, Settings& setti
                          known_keys());
         return;
     }
-    if (!value.IsScalar() || value.Scalar().empty()) {
+    if (!value.is_scalar() || value.text().empty()) {
         faults.push_back(at_line(value) + key + ": expected a string");
         return;
     }
-    settings.*(known->member) = value.Scalar();
+    settings.*(known->member) = value.text();
 }
 
 /// Values that flags check too, so that a fault names the key.
@@ -95,18 +92,18 @@ void check_values(const Settings& settings, Faults& faults) {
     }
 }
 
-Result<Settings> take_map(const YAML::Node& root) {
+Result<Settings> take_map(const YamlNode& root) {
     Settings settings;
-    if (root.IsNull()) {
+    if (root.is_null()) {
         return settings;
     }
-    if (!root.IsMap()) {
+    if (!root.is_map()) {
         return fail(Errc::invalid, "expected a map of keys to values");
     }
     Faults faults;
     std::set<std::string> seen;
-    for (const auto& entry : root) {
-        const auto key = entry.first.IsScalar() ? entry.first.Scalar() : std::string("?");
+    for (const auto& entry : root.entries()) {
+        const auto key = entry.first.is_scalar() ? entry.first.text() : std::string("?");
         if (!seen.insert(key).second) {
             faults.push_back(at_line(entry.first) + "key '" + shown(key) + "' appears twice");
             continue;
@@ -140,12 +137,12 @@ std::filesystem::path default_file() {
 }  // namespace
 
 Result<Settings> parse_settings(std::string_view yaml) {
-    try {
-        return take_map(YAML::Load(std::string(yaml)));
-    } catch (const YAML::Exception& error) {
-        return fail(Errc::invalid,
-                    "line " + std::to_string(error.mark.line + 1) + ": not YAML: " + error.msg);
+    const auto tree = parse_yaml_tree(yaml);
+    if (!tree) {
+        return fail(Errc::invalid, "line " + std::to_string(tree.error().line) +
+                                       ": not YAML: " + tree.error().problem);
     }
+    return take_map(tree->root);
 }
 
 Result<Settings> read_settings(const std::optional<std::string>& file) {

@@ -2,15 +2,18 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstddef>
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
-#include <yaml-cpp/emitter.h>
-#include <yaml-cpp/emittermanip.h>
+#include <fmt/format.h>
 
+#include "base/utf8.h"
 #include "cli/output/json_text.h"
 
 namespace scout::cli {
@@ -41,67 +44,73 @@ bool is_plain(std::string_view text) {
            !is_reserved(text);
 }
 
-void emit_string(YAML::Emitter& out, std::string_view text) {
-    if (!is_plain(text)) {
-        out << YAML::DoubleQuoted;
+std::string yaml_string(std::string_view text) {
+    if (is_plain(text)) {
+        return std::string{text};
     }
-    out << std::string(text);
+    constexpr std::string_view escaped = "\"\\\n\t\r\b\f";
+    constexpr std::string_view letters = "\"\\ntrbf";
+    std::string out = "\"";
+    while (!text.empty()) {
+        const auto [point, length] = first_character(text);
+        const auto number = static_cast<std::uint32_t>(point);
+        if (const auto at = escaped.find(text.front()); at != std::string_view::npos) {
+            out += {'\\', letters[at]};
+        } else if (length == 0) {
+            out += "\xEF\xBF\xBD";
+        } else if (is_control(point) || point == 0xA0 || point == 0xFFFE || point == 0xFFFF) {
+            out +=
+                point <= 0xFF ? fmt::format("\\x{:02x}", number) : fmt::format("\\u{:04x}", number);
+        } else {
+            out += text.substr(0, length);
+        }
+        text.remove_prefix(std::max<std::size_t>(length, 1));
+    }
+    return out + '"';
 }
 
-void emit_number(YAML::Emitter& out, const json::value& value) {
-    if (const auto* number = value.if_int64()) {
-        out << *number;
-    } else if (const auto* large = value.if_uint64()) {
-        out << *large;
-    } else {
-        out << value.as_double();
-    }
+/// Whether the value takes lines of its own.
+bool is_yaml_block(const json::value& value) {
+    return (value.is_object() && !value.get_object().empty()) ||
+           (value.is_array() && !value.get_array().empty());
 }
 
-void emit(YAML::Emitter& out, const json::value& value) {
-    if (const auto* object = value.if_object()) {
-        out << YAML::BeginMap;
-        for (const auto& member : *object) {
-            out << YAML::Key;
-            emit_string(out, {member.key().data(), member.key().size()});
-            out << YAML::Value;
-            emit(out, member.value());
-        }
-        out << YAML::EndMap;
-        return;
+std::string inline_yaml(const json::value& value) {
+    if (value.is_string()) {
+        return yaml_string(value.get_string());
     }
-    if (const auto* array = value.if_array()) {
-        // An empty block sequence would be a line of its own.
-        if (array->empty()) {
-            out << YAML::Flow;
+    return value.is_double() ? fmt::format("{}", value.get_double()) : json::serialize(value);
+}
+
+/// Writes the value and a line end. The caller has indented its first line.
+void emit_yaml(std::string& out, const json::value& value, std::size_t indent) {
+    // YAML limits a key without "? " to 1024 characters.
+    constexpr std::size_t longest_key = 1000;
+    const auto begin = out.size();
+    if (!is_yaml_block(value)) {
+        out += inline_yaml(value) + '\n';
+    } else if (value.is_array()) {
+        for (const auto& item : value.get_array()) {
+            out.append(out.size() == begin ? 0 : indent, ' ').append("- ");
+            emit_yaml(out, item, indent + 2);
         }
-        out << YAML::BeginSeq;
-        for (const auto& item : *array) {
-            emit(out, item);
-        }
-        out << YAML::EndSeq;
-        return;
-    }
-    if (const auto* text = value.if_string()) {
-        emit_string(out, {text->data(), text->size()});
-        return;
-    }
-    if (value.is_null()) {
-        out << YAML::Null;
-    } else if (const auto* truth = value.if_bool()) {
-        out << *truth;
     } else {
-        emit_number(out, value);
+        for (const auto& member : value.get_object()) {
+            const auto key = yaml_string(member.key());
+            out.append(out.size() == begin ? 0 : indent, ' ');
+            out += key.size() > longest_key ? "? " + key + '\n' + std::string(indent, ' ') : key;
+            out += is_yaml_block(member.value()) ? ":\n" + std::string(indent + 2, ' ') : ": ";
+            emit_yaml(out, member.value(), indent + 2);
+        }
     }
 }
 
 }  // namespace
 
 std::string to_yaml_text(const json::value& value) {
-    YAML::Emitter out;
-    out.SetNullFormat(YAML::LowerNull);
-    emit(out, value);
-    return std::string(out.c_str(), out.size()) + "\n";
+    std::string out;
+    emit_yaml(out, value, 0);
+    return out;
 }
 
 }  // namespace scout::cli

@@ -17,7 +17,7 @@ scout_library(base
         os/child_process.cpp os/file_lock.cpp os/files.cpp os/folder_watch.cpp os/system_text.cpp
         text/byte_text.cpp text/duration.cpp text/edit_distance.cpp text/go_duration.cpp text/node_name.cpp
         text/percent.cpp text/shared_map.cpp text/shared_text.cpp
-        yaml/yaml_events.cpp
+        yaml/lenient_yaml.cpp yaml/yaml_events.cpp yaml/yaml_tree.cpp
     PUBLIC Threads::Threads Boost::headers spdlog::spdlog tl::expected OpenSSL::SSL
     PRIVATE Boost::json PkgConfig::LIBYAML)
 target_include_directories(scout_base PUBLIC "${CMAKE_BINARY_DIR}")

@@ -5,7 +5,7 @@ scout_library(daemon
         state_folder.cpp stop_signals.cpp systemd.cpp
         server/health.cpp server/http_connection.cpp server/http_server.cpp server/listener.cpp server/server_tls.cpp
     PUBLIC scout::base prometheus-cpp::core
-    PRIVATE yaml-cpp CLI11::CLI11 PkgConfig::SYSTEMD)
+    PRIVATE CLI11::CLI11 PkgConfig::SYSTEMD)
 # Apart, so that who serves no gRPC does without.
 scout_library(daemon_grpc GRPC
     SOURCES

@@ -4,44 +4,41 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <utility>
 
-#include <yaml-cpp/eventhandler.h>
-#include <yaml-cpp/yaml.h>
-
 #include "base/text/edit_distance.h"
+#include "base/yaml/yaml_tree.h"
+#include "base/yaml/yaml_words.h"
 
 namespace scout::daemon {
 namespace {
 
-std::string place(std::string_view file, const YAML::Mark& mark) {
-    std::string text{file};
-    if (!mark.is_null()) {
-        text += ":" + std::to_string(mark.line + 1);
-    }
-    return text;
+std::string place(std::string_view file, std::size_t line) {
+    return std::string{file} + ":" + std::to_string(line);
 }
 
 /// Text of the value, or what is wrong with its shape.
-Result<std::vector<std::string>> entries_of(const YAML::Node& value, SettingKind kind) {
-    if (value.IsScalar()) {
-        return std::vector{value.Scalar()};
+Result<std::vector<std::string>> entries_of(const YamlNode& value, SettingKind kind) {
+    if (const auto truth = yaml_boolean(value.text()); truth && kind == SettingKind::toggle) {
+        return std::vector{std::string{*truth ? "true" : "false"}};
+    }
+    if (value.is_scalar()) {
+        return std::vector{value.text()};
     }
     if (kind != SettingKind::list) {
-        return fail(Errc::invalid, value.IsNull() ? "expected a value, found nothing; remove the "
-                                                    "key to keep the default"
-                                                  : "expected one value, found a list or mapping");
+        return fail(Errc::invalid, value.is_null() ? "expected a value, found nothing; remove the "
+                                                     "key to keep the default"
+                                                   : "expected one value, found a list or mapping");
     }
     std::vector<std::string> entries;
-    if (!value.IsSequence()) {
+    if (!value.is_list()) {
         return fail(Errc::invalid, "expected a list of values");
     }
-    for (const auto& entry : value) {
-        if (!entry.IsScalar()) {
+    for (const auto& entry : value.items()) {
+        if (!entry.is_scalar()) {
             return fail(Errc::invalid, "expected a list of plain values");
         }
-        entries.push_back(entry.Scalar());
+        entries.push_back(entry.text());
     }
     return entries;
 }
@@ -52,18 +49,18 @@ public:
     MappingReader(std::string_view file, const SettingList& list, Origins& origins)
         : file_(file), list_(list), origins_(origins) {}
 
-    void read(const YAML::Node& key, const YAML::Node& value) {
-        const std::string where = place(file_, key.Mark());
-        if (!key.IsScalar()) {
+    void read(const YamlNode& key, const YamlNode& value) {
+        const std::string where = place(file_, key.line());
+        if (!key.is_scalar()) {
             faults_.push_back({"", where + ": expected a key, found a list or mapping"});
             return;
         }
-        const std::string name = log_value(key.Scalar());
+        const std::string name = log_value(key.text());
         const auto setting = std::find_if(list_.begin(), list_.end(), [&key](const auto& known) {
-            return known.key == key.Scalar();
+            return known.key == key.text();
         });
         if (setting == list_.end()) {
-            const auto near = nearest_key(key.Scalar(), list_);
+            const auto near = nearest_key(key.text(), list_);
             faults_.push_back(
                 {"", where + ": unknown key '" + name + "'" +
                          (near.empty() ? "" : "; the closest match is '" + near + "'")});
@@ -91,47 +88,22 @@ private:
     Faults faults_;
 };
 
-struct IgnoreEvents final : YAML::EventHandler {
-    using Mark = const YAML::Mark&;
-    using Text = const std::string&;
-    using Anchor = YAML::anchor_t;
-    using Style = YAML::EmitterStyle::value;
-
-    void OnDocumentStart(Mark) override {}
-    void OnDocumentEnd() override {}
-    void OnNull(Mark, Anchor) override {}
-    void OnAlias(Mark, Anchor) override {}
-    void OnScalar(Mark, Text, Anchor, Text) override {}
-    void OnSequenceStart(Mark, Text, Anchor, Style) override {}
-    void OnSequenceEnd() override {}
-    void OnMapStart(Mark, Text, Anchor, Style) override {}
-    void OnMapEnd() override {}
-};
-
-/// Whether anything follows the first document. YAML::LoadAll() cannot tell: it never gets past a
-/// stray comma, and allocates until memory runs out.
-bool has_more_than_one_document(std::string_view text) {
-    std::istringstream input{std::string{text}};
-    YAML::Parser parser{input};
-    IgnoreEvents handler;
-    return parser.HandleNextDocument(handler) && parser.HandleNextDocument(handler);
-}
-
-/// The one document of the text. yaml-cpp bounds the nesting itself and throws.
-Result<YAML::Node> load_mapping(std::string_view text, std::string_view file) {
-    try {
-        if (has_more_than_one_document(text)) {
-            return fail(Errc::invalid,
-                        std::string{file} + ": expected one YAML document, found more after it");
-        }
-        YAML::Node root = YAML::Load(std::string{text});
-        if (!root.IsMap() && !root.IsNull()) {
-            return fail(Errc::invalid, place(file, root.Mark()) + ": expected lines 'key: value'");
-        }
-        return root;
-    } catch (const YAML::Exception& error) {
-        return fail(Errc::invalid, place(file, error.mark) + ": invalid YAML: " + error.msg);
+/// The one document of the text.
+Result<YamlNode> load_mapping(std::string_view text, std::string_view file) {
+    const auto tree = parse_yaml_tree(text);
+    if (!tree) {
+        return fail(Errc::invalid,
+                    place(file, tree.error().line) + ": invalid YAML: " + tree.error().problem);
     }
+    if (tree->has_more) {
+        return fail(Errc::invalid,
+                    std::string{file} + ": expected one YAML document, found more after it");
+    }
+    if (!tree->root.is_map() && !tree->root.is_null()) {
+        return fail(Errc::invalid,
+                    place(file, tree->root.line()) + ": expected lines 'key: value'");
+    }
+    return tree->root;
 }
 
 }  // namespace
@@ -157,7 +129,7 @@ Faults read_config_text(std::string_view text, std::string_view file_name, const
         return {{"", root.error().message, true}};
     }
     MappingReader reader(file_name, list, origins);
-    for (const auto& pair : *root) {
+    for (const auto& pair : root->entries()) {
         reader.read(pair.first, pair.second);
     }
     return reader.take();

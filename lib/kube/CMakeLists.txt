@@ -20,4 +20,4 @@ scout_library(kube
         watch/bare_object.cpp watch/object_store.cpp watch/reflector.cpp watch/reflector_list.cpp
         watch/watch_event.cpp
     PUBLIC scout::base
-    PRIVATE Boost::json simdjson::simdjson yaml-cpp OpenSSL::SSL)
+    PRIVATE Boost::json simdjson::simdjson OpenSSL::SSL)

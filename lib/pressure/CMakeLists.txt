@@ -3,5 +3,4 @@
 scout_library(pressure
     SOURCES kernel_texts.cpp kubelet_config.cpp kubelet_fields.cpp node_sample.cpp pod_cgroups.cpp
         pod_storage.cpp pod_uid.cpp
-    PUBLIC scout::base scout::migration
-    PRIVATE yaml-cpp)
+    PUBLIC scout::base scout::migration)

@@ -7,9 +7,9 @@
 #include <system_error>
 #include <utility>
 
-#include <yaml-cpp/yaml.h>
-
 #include "base/logging.h"
+#include "base/yaml/yaml_tree.h"
+#include "base/yaml/yaml_words.h"
 
 namespace scout::pressure {
 namespace {
@@ -20,16 +20,16 @@ constexpr std::size_t signals_limit = 64;
 constexpr std::size_t priorities_limit = 64;
 constexpr std::size_t words_limit = 64;
 
-std::string shown_yaml(const YAML::Node& node) {
-    if (node.IsScalar()) {
-        return "found '" + log_value(node.Scalar().substr(0, 60)) + "'";
+std::string shown_yaml(const YamlNode& node) {
+    if (node.is_scalar()) {
+        return "found '" + log_value(node.text().substr(0, 60)) + "'";
     }
-    return node.IsSequence() ? "found a list" : node.IsMap() ? "found a mapping" : "found nothing";
+    return node.is_list() ? "found a list" : node.is_map() ? "found a mapping" : "found nothing";
 }
 
-Result<std::int64_t> whole(const YAML::Node& node) {
-    if (node.IsScalar()) {
-        const auto& text = node.Scalar();
+Result<std::int64_t> whole(const YamlNode& node) {
+    if (node.is_scalar()) {
+        const auto& text = node.text();
         std::int64_t value = 0;
         const auto* const last = text.data() + text.size();
         const auto [end, error] = std::from_chars(text.data(), last, value);
@@ -43,12 +43,12 @@ Result<std::int64_t> whole(const YAML::Node& node) {
 /// Reads the keys of one mapping, and keeps the first thing that is wrong.
 class FieldReader {
 public:
-    explicit FieldReader(const YAML::Node& mapping) {
-        for (const auto& pair : mapping) {
-            if (!pair.first.IsScalar()) {
+    explicit FieldReader(const YamlNode& mapping) {
+        for (const auto& pair : mapping.entries()) {
+            if (!pair.first.is_scalar()) {
                 fault("", "expected a key, " + shown_yaml(pair.first));
-            } else if (!values_.emplace(pair.first.Scalar(), pair.second).second) {
-                fault(pair.first.Scalar(), "is given twice");
+            } else if (!values_.emplace(pair.first.text(), pair.second).second) {
+                fault(pair.first.text(), "is given twice");
             }
         }
     }
@@ -59,18 +59,18 @@ public:
         if (node == nullptr) {
             return;
         }
-        if (!node->IsMap() || node->size() > signals_limit) {
+        if (!node->is_map() || node->entries().size() > signals_limit) {
             fault(key, "expected a mapping of at most " + std::to_string(signals_limit) +
                            " signals, " + shown_yaml(*node));
             return;
         }
-        for (const auto& pair : *node) {
-            if (!pair.first.IsScalar() || !(pair.second.IsScalar() || pair.second.IsNull())) {
+        for (const auto& pair : node->entries()) {
+            if (!pair.first.is_scalar() || !(pair.second.is_scalar() || pair.second.is_null())) {
                 fault(key, "expected lines 'signal: value', " + shown_yaml(pair.second));
-            } else if (pair.second.IsNull()) {
-                into.erase(pair.first.Scalar());
+            } else if (pair.second.is_null()) {
+                into.erase(pair.first.text());
             } else {
-                into[pair.first.Scalar()] = pair.second.Scalar();
+                into[pair.first.text()] = pair.second.text();
             }
         }
     }
@@ -89,11 +89,11 @@ public:
         if (node == nullptr) {
             return;
         }
-        if (!node->IsScalar()) {
+        if (!node->is_scalar()) {
             fault(key, "expected a value, " + shown_yaml(*node));
             return;
         }
-        into = node->Scalar();
+        into = node->text();
     }
 
     void read(const char* key, std::optional<std::int64_t>& into) {
@@ -115,8 +115,8 @@ public:
         if (node == nullptr) {
             return;
         }
-        bool value = false;
-        if (!YAML::convert<bool>::decode(*node, value)) {
+        const auto value = yaml_boolean(node->text());
+        if (!value) {
             fault(key, "expected true or false, " + shown_yaml(*node));
             return;
         }
@@ -134,7 +134,7 @@ public:
         if (node == nullptr) {
             return;
         }
-        if (!node->IsMap()) {
+        if (!node->is_map()) {
             fault("featureGates", "expected a mapping, " + shown_yaml(*node));
             return;
         }
@@ -151,15 +151,15 @@ public:
             return;
         }
         into.clear();
-        if (!node->IsSequence() || node->size() > priorities_limit) {
+        if (!node->is_list() || node->items().size() > priorities_limit) {
             fault(key, "expected a list of at most " + std::to_string(priorities_limit) +
                            " priorities, " + shown_yaml(*node));
             return;
         }
-        for (const auto& entry : *node) {
-            const auto priority = entry.IsMap() ? whole(entry["priority"]) : whole(entry);
+        for (const auto& entry : node->items()) {
+            const auto priority = entry.is_map() ? whole(entry["priority"]) : whole(entry);
             const auto grace =
-                entry.IsMap() ? whole(entry["shutdownGracePeriodSeconds"]) : whole(entry);
+                entry.is_map() ? whole(entry["shutdownGracePeriodSeconds"]) : whole(entry);
             if (!priority || !grace || *grace < 0) {
                 fault(key,
                       "expected entries of a priority and shutdownGracePeriodSeconds, both whole "
@@ -177,17 +177,17 @@ public:
             return;
         }
         auto& words = into.emplace();
-        if (!node->IsSequence() || node->size() > words_limit) {
+        if (!node->is_list() || node->items().size() > words_limit) {
             fault(key, "expected a list of at most " + std::to_string(words_limit) + " words, " +
                            shown_yaml(*node));
             return;
         }
-        for (const auto& entry : *node) {
-            if (!entry.IsScalar()) {
+        for (const auto& entry : node->items()) {
+            if (!entry.is_scalar()) {
                 fault(key, "expected words, " + shown_yaml(entry));
                 return;
             }
-            words.push_back(entry.Scalar());
+            words.push_back(entry.text());
         }
     }
 
@@ -207,12 +207,12 @@ public:
 private:
     /// Of a key that is there and not null; null takes back what was read before.
     template <class T>
-    [[nodiscard]] const YAML::Node* value_of(const char* key, T& into) const {
+    [[nodiscard]] const YamlNode* value_of(const char* key, T& into) const {
         const auto found = values_.find(std::string_view{key});
         if (found == values_.end()) {
             return nullptr;
         }
-        if (found->second.IsNull()) {
+        if (found->second.is_null()) {
             into = T{};
             return nullptr;
         }
@@ -225,7 +225,7 @@ private:
         }
     }
 
-    std::map<std::string, YAML::Node, std::less<>> values_;
+    std::map<std::string, YamlNode, std::less<>> values_;
     std::optional<Error> error_;
 };
 
@@ -248,7 +248,7 @@ Status read_fields(FieldReader reader, KubeletFields& fields) {
     return std::move(reader).outcome();
 }
 
-Status read_file_root(const YAML::Node& root, KubeletFields& fields) {
+Status read_file_root(const YamlNode& root, KubeletFields& fields) {
     FieldReader reader(root);
     reader.expect("kind", "KubeletConfiguration");
     reader.expect("apiVersion", "kubelet.config.k8s.io/v1beta1");
@@ -256,33 +256,33 @@ Status read_file_root(const YAML::Node& root, KubeletFields& fields) {
 }
 
 /// Older kubelets serve neither kind nor apiVersion.
-Status read_configz_root(const YAML::Node& root, KubeletFields& fields) {
+Status read_configz_root(const YamlNode& root, KubeletFields& fields) {
     const auto config = root["kubeletconfig"];
-    if (!config.IsDefined() || !config.IsMap() || config.size() == 0) {
+    if (config.entries().empty()) {
         return fail(Errc::invalid, "expected settings in 'kubeletconfig', found none");
     }
     return read_fields(FieldReader{config}, fields);
 }
 
 Status apply_document(const KubeletFile& file, KubeletFields& fields,
-                      Status (*read_root)(const YAML::Node&, KubeletFields&)) {
+                      Status (*read_root)(const YamlNode&, KubeletFields&)) {
     if (file.text.size() > kubelet_file_limit) {
         return fail(Errc::invalid, file.name + ": expected at most " +
                                        std::to_string(kubelet_file_limit) + " bytes, found " +
                                        std::to_string(file.text.size()));
     }
-    try {
-        const auto root = YAML::Load(file.text);
-        if (!root.IsMap()) {
-            return fail(Errc::invalid,
-                        file.name + ": expected a KubeletConfiguration, " + shown_yaml(root));
-        }
-        auto read = read_root(root, fields);
-        return read ? read : fail(std::move(read.error()).within(file.name));
-    } catch (const YAML::Exception& error) {
+    const auto tree = parse_yaml_tree(file.text);
+    if (!tree) {
         return fail(Errc::invalid, file.name + ": invalid YAML, line " +
-                                       std::to_string(error.mark.line + 1) + ": " + error.msg);
+                                       std::to_string(tree.error().line) + ": " +
+                                       tree.error().problem);
     }
+    if (!tree->root.is_map()) {
+        return fail(Errc::invalid,
+                    file.name + ": expected a KubeletConfiguration, " + shown_yaml(tree->root));
+    }
+    auto read = read_root(tree->root, fields);
+    return read ? read : fail(std::move(read.error()).within(file.name));
 }
 
 }  // namespace

@@ -27,20 +27,51 @@ class EmptyCluster(BaseHTTPRequestHandler):
 
 
 class KubeconfigTest(AnswerTest):
-    def stuck(self, user, exit_code=3):
+    def serve(self):
         self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), EmptyCluster))
         self.server.credentials = set()
         self.server.handle_error = lambda *_: None
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.addCleanup(self.server.shutdown)
+        return f"http://127.0.0.1:{self.server.server_port}"
+
+    def stuck(self, user, exit_code=3):
         config = {
             "current-context": "c",
             "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.server.server_port}"}}],
+            "clusters": [{"name": "c", "cluster": {"server": self.serve()}}],
             "users": [{"name": "u", "user": user}],
         }
         (self.folder / "config").write_text(json.dumps(config))
         return self.scoutctl("stuck", "--live", "--kubeconfig", "config", exit_code=exit_code)
+
+    def stuck_with_yaml(self, *flags, cluster="", user="<<: *admin", exit_code=3):
+        (self.folder / "config").write_text(f"""current-context: 0755
+clusters: [{{name: no, cluster: {{server: "{self.serve()}", {cluster}}}}}]
+contexts:
+- {{name: base, context: &base {{cluster: no, user: admin}}}}
+- {{name: 0755, context: {{<<: *base, user: 1e3}}}}
+users:
+- {{name: admin, user: &admin {{token: 0123}}}}
+- {{name: 1e3, user: {{{user}}}}}
+""")
+        return self.scoutctl("stuck", "--live", "--kubeconfig", "config", *flags, exit_code=exit_code)
+
+    def test_merge_keys_are_expanded_and_scalars_keep_their_spelling(self):
+        for user, token in {"<<: *admin": "0123", "<<: *admin, token: own": "own"}.items():
+            self.stuck_with_yaml(user=user)
+            self.assertEqual(self.server.credentials, {f"Bearer {token}"})
+
+    def test_a_merge_of_something_else_is_refused(self):
+        self.assertIn("user 1e3: <<", self.stuck_with_yaml(user="<<: admin", exit_code=2).stderr)
+
+    def test_booleans_in_every_spelling(self):
+        for word in ("False", "no", "OFF", '"false"'):
+            self.stuck_with_yaml(cluster=f"insecure-skip-tls-verify: {word}")
+        for word in ("true", "Yes"):
+            run = self.stuck_with_yaml(cluster=f"insecure-skip-tls-verify: {word}", exit_code=2)
+            self.assertIn("--insecure-skip-tls-verify", run.stderr)
+        self.stuck_with_yaml("--insecure-skip-tls-verify", cluster="insecure-skip-tls-verify: on")
 
     def test_a_forbidden_kind_gives_no_all_clear(self):
         run = self.stuck({"token": "t"})

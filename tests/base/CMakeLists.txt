@@ -8,4 +8,5 @@ scout_test(base
         os/child_process_test.cpp os/file_lock_test.cpp os/files_test.cpp os/folder_watch_test.cpp
         text/byte_text_test.cpp text/duration_test.cpp text/edit_distance_test.cpp text/go_duration_test.cpp
         text/node_name_test.cpp text/percent_test.cpp text/text_test.cpp
+        yaml/yaml_tree_test.cpp
     LINK scout::base Boost::json)

@@ -8,7 +8,7 @@ scout_test(cli GRPC
         output/object_stream_test.cpp output/settings_test.cpp output/style_test.cpp output/text_test.cpp
         output/why_text_test.cpp
         session/selection_test.cpp
-    LINK scout::cli_fleet yaml-cpp)
+    LINK scout::cli_fleet)
 
 # The real program, run as a process.
 scout_test(scoutctl
@@ -20,7 +20,7 @@ scout_test(scoutctl
         evacuation/protection_command_test.cpp
         migrate/migrate_command_test.cpp
         policy/policy_command_test.cpp policy/tune_command_test.cpp
-    LINK scout::cluster Boost::json yaml-cpp)
+    LINK scout::cluster Boost::json)
 foreach(program cli_test scoutctl_test)
     target_compile_definitions(${program} PRIVATE SCOUT_JSON_CONTRACT="${CMAKE_SOURCE_DIR}/docs/json.md")
 endforeach()

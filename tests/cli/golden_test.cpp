@@ -12,8 +12,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
-#include <yaml-cpp/yaml.h>
 
+#include "base/yaml/yaml_tree.h"
 #include "tests/cli/documented_fields.h"
 #include "tests/cli/program.h"
 
@@ -128,24 +128,24 @@ INSTANTIATE_TEST_SUITE_P(
     });
 
 /// Every leaf of the JSON is the same leaf of the YAML.
-void expect_same(const boost::json::value& json, const YAML::Node& yaml, const std::string& where) {
+void expect_same(const boost::json::value& json, const YamlNode& yaml, const std::string& where) {
     if (const auto* object = json.if_object()) {
-        ASSERT_TRUE(yaml.IsMap() && yaml.size() == object->size()) << where;
+        ASSERT_TRUE(yaml.is_map() && yaml.entries().size() == object->size()) << where;
         for (const auto& member : *object) {
             const std::string key(member.key());
             expect_same(member.value(), yaml[key], where + "." + key);
         }
     } else if (const auto* array = json.if_array()) {
-        ASSERT_TRUE(yaml.IsSequence() && yaml.size() == array->size()) << where;
+        ASSERT_TRUE(yaml.is_list() && yaml.items().size() == array->size()) << where;
         for (std::size_t at = 0; at < array->size(); ++at) {
-            expect_same((*array)[at], yaml[at], where + "[]");
+            expect_same((*array)[at], yaml.items()[at], where + "[]");
         }
     } else if (const auto* text = json.if_string()) {
-        EXPECT_EQ(yaml.Scalar(), std::string(*text)) << where;
+        EXPECT_EQ(yaml.text(), std::string(*text)) << where;
     } else if (json.is_null()) {
-        EXPECT_TRUE(yaml.IsNull()) << where;
+        EXPECT_TRUE(yaml.is_null()) << where;
     } else {
-        EXPECT_EQ(yaml.Scalar(), boost::json::serialize(json)) << where;
+        EXPECT_EQ(yaml.text(), boost::json::serialize(json)) << where;
     }
 }
 
@@ -156,7 +156,8 @@ TEST_P(GoldenTest, YamlSaysTheSame) {
     const auto outcome = test::scoutctl(words);
 
     EXPECT_EQ(outcome.code, GetParam().code) << outcome.err;
-    expect_same(boost::json::parse(golden_text(GetParam().name)), YAML::Load(outcome.out), "");
+    expect_same(boost::json::parse(golden_text(GetParam().name)),
+                parse_yaml_tree(outcome.out).value().root, "");
 }
 
 TEST_P(GoldenTest, TablesSaySomethingAndNeverColourAPipe) {

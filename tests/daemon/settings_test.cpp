@@ -92,9 +92,10 @@ TEST_F(SettingsTest, TellsWhatIsWrongWithTextThatIsNoMapping) {
 }
 
 TEST_F(SettingsTest, RejectsAStrayComma) {
-    for (const auto* text : {",", ",\ncount: 1\n", "{count: 1},"}) {
-        EXPECT_THAT(read(text).at(0).text, HasSubstr("one YAML document")) << text;
+    for (const auto* text : {",", ",\ncount: 1\n"}) {
+        EXPECT_THAT(read(text).at(0).text, HasSubstr("agent.yaml:1: invalid YAML")) << text;
     }
+    EXPECT_THAT(read("{count: 1},").at(0).text, HasSubstr("one YAML document"));
 }
 
 TEST_F(SettingsTest, SurvivesHostileText) {

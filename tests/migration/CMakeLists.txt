@@ -26,7 +26,7 @@ scout_test(migration
         pressure/pressure_report_test.cpp pressure/pressure_trend_test.cpp
         pressure/image_cleanup_test.cpp
         scheduler/packing_test.cpp scheduler/scheduling_filters_test.cpp
-    LINK scout::migration scout::documents yaml-cpp)
+    LINK scout::migration scout::documents)
 
 # Against the scheduler's own code: tests/bed/README.md.
 scout_test(migration_bed

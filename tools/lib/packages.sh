@@ -6,7 +6,7 @@ readonly build_packages=(
     build-essential clang-19 lld-19 cmake ninja-build ccache pkg-config git
     libboost1.81-dev libboost-json1.81-dev
     libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc
-    libspdlog-dev libfmt-dev libexpected-dev libyaml-cpp-dev libpugixml-dev libsimdjson-dev libxxhash-dev libcli11-dev
+    libspdlog-dev libfmt-dev libexpected-dev libpugixml-dev libsimdjson-dev libxxhash-dev libcli11-dev
     prometheus-cpp-dev libsystemd-dev libvirt-dev libssl-dev zlib1g-dev libyaml-dev libarchive-dev
 )
 
@@ -15,7 +15,7 @@ readonly build_packages=(
 readonly runtime_packages=(
     libboost-container1.81.0
     libboost-json1.81.0 libfmt9 libgrpc++1.51 libprometheus-cpp-core1.0 libprotobuf32 libpugixml1v5 libsimdjson14
-    libspdlog1.10 libssl3 libsystemd0 libvirt0 libyaml-cpp0.7 zlib1g libyaml-0-2 libarchive13
+    libspdlog1.10 libssl3 libsystemd0 libvirt0 zlib1g libyaml-0-2 libarchive13
 )
 
 # The embedded driver of libvirt and the QEMU that it asks.

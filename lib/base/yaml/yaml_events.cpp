@@ -8,30 +8,28 @@
 namespace scout {
 namespace {
 
-tl::unexpected<Error> parser_fault(const yaml_parser_t& parser, std::string_view text,
-                                   std::size_t first_line) {
+YamlFault parser_fault(const yaml_parser_t& parser, std::string_view text) {
     // The reader, which checks the characters, gives an offset instead of a line.
     const auto line = parser.error == YAML_READER_ERROR
                           ? static_cast<std::size_t>(
                                 std::ranges::count(text.substr(0, parser.problem_offset), '\n'))
                           : parser.problem_mark.line;
-    std::string why = "expected YAML: ";
-    why += parser.problem == nullptr ? "out of memory" : parser.problem;
+    std::string why = parser.problem == nullptr ? "out of memory" : parser.problem;
     if (parser.context != nullptr) {
         why.append(" ").append(parser.context);
     }
-    return fail(Errc::invalid, "line " + std::to_string(line + first_line) + ": " + why);
+    return {.line = line + 1, .column = parser.problem_mark.column, .problem = why};
 }
 
 }  // namespace
 
-Status parse_yaml_events(std::string_view text, std::size_t first_line, const YamlEventSink& sink) {
+std::optional<YamlFault> find_yaml_fault(std::string_view text, const YamlEventSink& sink) {
     if (text.empty()) {
-        return {};
+        return std::nullopt;
     }
     yaml_parser_t parser;
     if (yaml_parser_initialize(&parser) == 0) {
-        return fail(Errc::unavailable, "out of memory while reading YAML");
+        return YamlFault{.problem = "out of memory"};
     }
     const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> owner{&parser,
                                                                               &yaml_parser_delete};
@@ -40,10 +38,18 @@ Status parse_yaml_events(std::string_view text, std::size_t first_line, const Ya
     for (bool goes_on = true; goes_on;) {
         yaml_event_t event;
         if (yaml_parser_parse(&parser, &event) == 0) {
-            return parser_fault(parser, text, first_line);
+            return parser_fault(parser, text);
         }
         goes_on = sink(event) && event.type != YAML_STREAM_END_EVENT;
         yaml_event_delete(&event);
+    }
+    return std::nullopt;
+}
+
+Status parse_yaml_events(std::string_view text, std::size_t first_line, const YamlEventSink& sink) {
+    if (const auto fault = find_yaml_fault(text, sink)) {
+        return fail(Errc::invalid, "line " + std::to_string(fault->line - 1 + first_line) +
+                                       ": expected YAML: " + fault->problem);
     }
     return {};
 }

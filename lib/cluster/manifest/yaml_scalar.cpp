@@ -13,6 +13,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "base/yaml/yaml_words.h"
+
 namespace scout::cluster {
 namespace {
 
@@ -20,22 +22,14 @@ bool is_digit(char c) {
     return c >= '0' && c <= '9';
 }
 
-/// The words of go-yaml v2 (resolve.go), which kubectl uses.
 std::string_view resolve_word(std::string_view text) {
-    static constexpr std::array<std::string_view, 11> yes{
-        "y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"};
-    static constexpr std::array<std::string_view, 11> no{
-        "n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"};
     if (text.size() > 5) {
         return {};
     }
-    if (text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL") {
-        return "null";
+    if (const auto truth = yaml_boolean(text)) {
+        return *truth ? "true" : "false";
     }
-    if (std::ranges::find(yes, text) != yes.end()) {
-        return "true";
-    }
-    return std::ranges::find(no, text) != no.end() ? "false" : "";
+    return is_yaml_null(text) ? "null" : "";
 }
 
 /// All of the text, or none.

@@ -8,10 +8,9 @@
 #include <system_error>
 #include <utility>
 
-#include <yaml-cpp/yaml.h>
-
 #include "base/logging.h"
 #include "base/os/files.h"
+#include "base/yaml/yaml_tree.h"
 #include "kube/config/kubeconfig_entry.h"
 #include "kube/config/kubeconfig_user.h"
 
@@ -20,7 +19,7 @@ namespace {
 
 struct Place {
     std::filesystem::path file;
-    YAML::Node node;
+    YamlNode node;
 };
 using Places = std::map<std::string, Place, std::less<>>;
 
@@ -32,21 +31,18 @@ struct Merged {
     Places contexts;
 };
 
-std::optional<YAML::Node> load(const KubeconfigFile& file, FaultList& faults) {
+std::optional<YamlNode> load(const KubeconfigFile& file, FaultList& faults) {
     std::string what;
-    try {
-        if (file.text.size() <= kubeconfig_limit) {
-            auto root = YAML::Load(file.text);
-            if (root.IsMap() || root.IsNull()) {
-                return root;
-            }
-            what = "expected a kubeconfig, found a plain value or list";
-        } else {
-            what = "expected at most " + std::to_string(kubeconfig_limit) + " bytes, found " +
-                   std::to_string(file.text.size());
-        }
-    } catch (const YAML::Exception& error) {
-        what = "invalid YAML at line " + std::to_string(error.mark.line + 1) + ": " + error.msg;
+    if (file.text.size() > kubeconfig_limit) {
+        what = "expected at most " + std::to_string(kubeconfig_limit) + " bytes, found " +
+               std::to_string(file.text.size());
+    } else if (const auto tree = parse_yaml_tree(file.text); !tree) {
+        what = "invalid YAML at line " + std::to_string(tree.error().line) + ": " +
+               tree.error().problem;
+    } else if (tree->root.is_map() || tree->root.is_null()) {
+        return tree->root;
+    } else {
+        what = "expected a kubeconfig, found a plain value or list";
     }
     faults.add(file.path.string() + ": " + what);
     return std::nullopt;
@@ -129,7 +125,7 @@ void read_cluster(const KubeconfigEntry& cluster, bool allow_insecure, ClusterAc
     if (access.insecure && !allow_insecure) {
         cluster.fault("insecure-skip-tls-verify",
                       "the server's certificate would not be checked; set certificate-authority "
-                      "instead, or also allow an insecure connection with a flag");
+                      "instead, or allow it with scoutctl's flag --insecure-skip-tls-verify");
     }
     auto server = parse_server_url(cluster.text("server"), access.insecure && allow_insecure);
     if (server) {

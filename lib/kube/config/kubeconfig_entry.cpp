@@ -6,14 +6,15 @@
 #include "base/crypto/base64.h"
 #include "base/logging.h"
 #include "base/os/files.h"
+#include "base/yaml/yaml_words.h"
 
 namespace scout::kube {
 namespace {
 
 constexpr std::size_t most_faults = 20;
 
-std::string_view shape_of(const YAML::Node& node) {
-    return node.IsSequence() ? "a list" : node.IsMap() ? "a mapping" : "one value";
+std::string_view shape_of(const YamlNode& node) {
+    return node.is_list() ? "a list" : node.is_map() ? "a mapping" : "one value";
 }
 
 }  // namespace
@@ -30,12 +31,14 @@ std::string FaultList::text() const {
                : lines_ + "\nand " + std::to_string(count_ - most_faults) + " more";
 }
 
-KubeconfigEntry::KubeconfigEntry(std::filesystem::path file, std::string name, YAML::Node node,
+KubeconfigEntry::KubeconfigEntry(std::filesystem::path file, std::string name, YamlNode node,
                                  FaultList& faults)
-    : file_(std::move(file)), name_(std::move(name)), node_(node), faults_(&faults) {
-    if (!node_.IsMap() && !node_.IsNull()) {
+    : file_(std::move(file)), name_(std::move(name)), node_(std::move(node)), faults_(&faults) {
+    if (!node_.is_map() && !node_.is_null()) {
         fault("", "expected 'key: value' lines");
-        node_.reset(YAML::Node{});
+        node_ = {};
+    } else if (has("<<")) {
+        fault("<<", "expected a mapping or a list of mappings to merge, as in '<<: *name'");
     }
 }
 
@@ -47,41 +50,39 @@ void KubeconfigEntry::fault(std::string_view key, std::string_view what) const {
     faults_->add(line + std::string{what});
 }
 
-YAML::Node KubeconfigEntry::node(const std::string& key) const {
-    // A const node does not grow keys that are asked for.
-    const YAML::Node& mapping = node_;
-    const YAML::Node value = mapping.IsMap() ? mapping[key] : YAML::Node{};
-    return value.IsDefined() ? value : YAML::Node{};
+YamlNode KubeconfigEntry::node(const std::string& key) const {
+    return node_[key];
 }
 
 bool KubeconfigEntry::has(const std::string& key) const {
-    return !node(key).IsNull();
+    return !node(key).is_null();
 }
 
 std::string KubeconfigEntry::text(const std::string& key) const {
     const auto value = node(key);
-    if (value.IsNull()) {
+    if (value.is_null()) {
         return {};
     }
-    if (!value.IsScalar()) {
+    if (!value.is_scalar()) {
         fault(key, "expected one value, found " + std::string{shape_of(value)});
         return {};
     }
-    for (const char c : value.Scalar()) {
+    for (const char c : value.text()) {
         if (static_cast<unsigned char>(c) < 0x20 && c != '\n' && c != '\r' && c != '\t') {
             fault(key, "expected plain text, found a control character");
             return {};
         }
     }
-    return value.Scalar();
+    return value.text();
 }
 
 bool KubeconfigEntry::flag(const std::string& key) const {
     const auto value = text(key);
-    if (!value.empty() && value != "true" && value != "false") {
+    const auto truth = yaml_boolean(value);
+    if (!value.empty() && !truth) {
         fault(key, "expected true or false, found " + log_value(value));
     }
-    return value == "true";
+    return truth.value_or(false);
 }
 
 std::filesystem::path KubeconfigEntry::path(const std::string& key) const {
@@ -111,22 +112,22 @@ std::string KubeconfigEntry::base64(const std::string& key) const {
 std::vector<std::string> KubeconfigEntry::list(const std::string& key) const {
     const auto value = node(key);
     std::vector<std::string> entries;
-    if (value.IsNull()) {
+    if (value.is_null()) {
         return entries;
     }
-    if (!value.IsSequence()) {
+    if (!value.is_list()) {
         // A scalar has no entries to go through: what it says would be lost without a word.
         fault(key, "expected a list of plain values, found " + std::string{shape_of(value)} +
                        "; write [a, b], or one '- value' per line");
         return entries;
     }
-    for (const auto& entry : value) {
-        if (!entry.IsScalar()) {
+    for (const auto& entry : value.items()) {
+        if (!entry.is_scalar()) {
             fault(key, "expected a list of plain values, found " +
-                           std::string{entry.IsNull() ? "nothing" : shape_of(entry)} + " in it");
+                           std::string{entry.is_null() ? "nothing" : shape_of(entry)} + " in it");
             return {};
         }
-        entries.push_back(entry.Scalar());
+        entries.push_back(entry.text());
     }
     return entries;
 }
@@ -138,11 +139,11 @@ KubeconfigEntry KubeconfigEntry::part(const std::string& key) const {
 std::vector<KubeconfigEntry> KubeconfigEntry::parts(const std::string& key) const {
     const auto value = node(key);
     std::vector<KubeconfigEntry> entries;
-    if (!value.IsNull() && !value.IsSequence()) {
+    if (!value.is_null() && !value.is_list()) {
         fault(key, "expected a list, found " + std::string{shape_of(value)});
         return entries;
     }
-    for (const auto& entry : value) {
+    for (const auto& entry : value.items()) {
         entries.emplace_back(file_, name_ + ": " + key, entry, *faults_);
     }
     return entries;
@@ -150,12 +151,12 @@ std::vector<KubeconfigEntry> KubeconfigEntry::parts(const std::string& key) cons
 
 std::vector<std::string> KubeconfigEntry::keys() const {
     std::vector<std::string> names;
-    for (const auto& pair : node_) {
-        if (pair.first.IsScalar()) {
-            names.push_back(pair.first.Scalar());
+    for (const auto& pair : node_.entries()) {
+        if (pair.first.is_scalar()) {
+            names.push_back(pair.first.text());
         } else {
             fault("", "expected plain text for a key, found " +
-                          std::string{pair.first.IsNull() ? "nothing" : shape_of(pair.first)});
+                          std::string{pair.first.is_null() ? "nothing" : shape_of(pair.first)});
         }
     }
     return names;

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include <yaml-cpp/yaml.h>
+#include "base/yaml/yaml_tree.h"
 
 namespace scout::kube {
 
@@ -28,8 +28,7 @@ private:
 class KubeconfigEntry {
 public:
     /// `name` is how messages call it: "user 'admin'". The fault list must outlive the entry.
-    KubeconfigEntry(std::filesystem::path file, std::string name, YAML::Node node,
-                    FaultList& faults);
+    KubeconfigEntry(std::filesystem::path file, std::string name, YamlNode node, FaultList& faults);
 
     [[nodiscard]] std::string text(const std::string& key) const;
     [[nodiscard]] bool flag(const std::string& key) const;
@@ -41,7 +40,7 @@ public:
     [[nodiscard]] std::vector<std::string> list(const std::string& key) const;
     [[nodiscard]] bool has(const std::string& key) const;
     /// What is under a key as it stands, or a null node.
-    [[nodiscard]] YAML::Node node(const std::string& key) const;
+    [[nodiscard]] YamlNode node(const std::string& key) const;
     /// The mapping under a key, or an empty one.
     [[nodiscard]] KubeconfigEntry part(const std::string& key) const;
     [[nodiscard]] std::vector<KubeconfigEntry> parts(const std::string& key) const;
@@ -54,7 +53,7 @@ public:
 private:
     std::filesystem::path file_;
     std::string name_;
-    YAML::Node node_;
+    YamlNode node_;
     FaultList* faults_;
 };
 

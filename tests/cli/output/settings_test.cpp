@@ -30,6 +30,12 @@ TEST(SettingsTest, ReadsEveryKey) {
                                    .output = "wide"}));
 }
 
+TEST(SettingsTest, ReadsBooleansOnlyWhereItExpectsThem) {
+    EXPECT_EQ(parse_settings("plaintext: True\ntls-server-name: no\ncpu-map: 0755\n").value(),
+              (Settings{.cpu_map = "0755", .server_name = "no", .plaintext = true}));
+    EXPECT_EQ(parse_settings("plaintext: off").value().plaintext, false);
+}
+
 TEST(SettingsTest, TakesAnEmptyFile) {
     EXPECT_EQ(parse_settings("").value(), Settings{});
     EXPECT_EQ(parse_settings("# nothing\n").value(), Settings{});

@@ -7,8 +7,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
-#include <yaml-cpp/yaml.h>
 
+#include "base/yaml/yaml_tree.h"
 #include "cli/output/json_text.h"
 #include "cli/output/style.h"
 
@@ -87,7 +87,7 @@ TEST(YamlTextTest, KeepsStringsStringsAndNullsNull) {
         "no":"off","z":null,"i":7,"b":false,"l":[],"s":"a: b # c","c":"\u001b[0m\n"})");
 
     const auto text = to_yaml_text(value);
-    const auto read = YAML::Load(text);
+    const auto read = parse_yaml_tree(text).value().root;
 
     EXPECT_NE(text.find("model: EPYC-Rome\n"), std::string::npos);
     EXPECT_NE(text.find("t: \"true\"\n"), std::string::npos);
@@ -96,9 +96,25 @@ TEST(YamlTextTest, KeepsStringsStringsAndNullsNull) {
     EXPECT_NE(text.find("i: 7\n"), std::string::npos);
     EXPECT_NE(text.find("b: false\n"), std::string::npos);
     EXPECT_EQ(text.find('\x1b'), std::string::npos);
-    EXPECT_EQ(read["c"].Scalar(), "\x1b[0m\n");
-    EXPECT_EQ(read["s"].Scalar(), "a: b # c");
-    EXPECT_TRUE(read["l"].IsSequence());
+    EXPECT_EQ(read["c"].text(), "\x1b[0m\n");
+    EXPECT_EQ(read["s"].text(), "a: b # c");
+    EXPECT_TRUE(read["l"].is_list());
+}
+
+TEST(YamlTextTest, WritesNestedAndEmptyValues) {
+    const auto value = json::parse(R"({"a":{},"b":[{},[],[1,2],{"c":0.5,"d":["\u2028\"é"]}]})");
+
+    EXPECT_EQ(to_yaml_text(value),
+              "a: {}\nb:\n  - {}\n  - []\n  - - 1\n    - 2\n  - c: 0.5\n    d:\n"
+              "      - \"\\u2028\\\"é\"\n");
+}
+
+TEST(YamlTextTest, WritesALongKey) {
+    const std::string key(2000, 'k');
+
+    const auto text = to_yaml_text(json::object{{"a", json::object{{key, "v"}}}});
+
+    EXPECT_EQ(parse_yaml_tree(text).value().root["a"][key].text(), "v");
 }
 
 }  // namespace

@@ -10,8 +10,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <yaml-cpp/yaml.h>
 
+#include "base/os/files.h"
+#include "base/yaml/yaml_tree.h"
 #include "migration/cpu/cpu_truth.h"
 #include "migration/labels/label_profile.h"
 #include "migration/labels/labels.h"
@@ -34,8 +35,9 @@ constexpr std::uint64_t pinned_hz = 2'294'787'000;
 /// JSON is YAML, so one reader takes both.
 Labels node_labels(const fs::path& file) {
     Labels labels;
-    for (const auto& entry : YAML::LoadFile(file.string())["metadata"]["labels"]) {
-        labels.emplace(entry.first.as<std::string>(), entry.second.as<std::string>());
+    const auto node = parse_yaml_tree(read_file(file).value()).value().root["metadata"]["labels"];
+    for (const auto& entry : node.entries()) {
+        labels.emplace(entry.first.text(), entry.second.text());
     }
     return labels;
 }
