@@ -61,6 +61,13 @@ TEST_F(SettingsTest, ReadsEveryKindAndRemembersTheLine) {
     EXPECT_EQ(origins.at("count"), "agent.yaml:6");
 }
 
+TEST_F(SettingsTest, ReadsBooleansOnlyForToggles) {
+    EXPECT_THAT(read("plaintext: Yes\nnode-name: no\n<<: {host-root: /merged}\n"), IsEmpty());
+    EXPECT_TRUE(config.plain);
+    EXPECT_EQ(config.name, "no");
+    EXPECT_EQ(config.folder, "/merged");
+}
+
 TEST_F(SettingsTest, ListsEveryFaultWithItsLineAtOnce) {
     const auto faults = read(
         "node-nam: a\nplaintext: yes please\nprobe-interval: 90\ncount: 11\nlog-level: loud\n"
