@@ -300,6 +300,30 @@ class TextTest(FormTest):
         find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]["failureReason"] = reason
         self.assert_all_same({"a.yaml": text, "a.md": f"```\n{text}```\n"})
 
+    def test_no_break_spaces_within_strings_are_kept(self):
+        state = find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]
+        for reason in ("\u00a0a\nb", "a\n\u00a0\u00a0b", "\u00a0\u00a0a: b\n\u00a0\u00a0c: d"):
+            state["failureReason"] = "REASON"
+            block = "|-\n" + "\n".join(" " * 8 + line for line in reason.split("\n"))
+            text = as_yaml(as_list(self.objects)).replace("REASON", block)
+            state["failureReason"] = reason
+            for name, content in {"a.yaml": text, "a.md": f"Look:\n```\n{text}```\n"}.items():
+                self.assert_same(self.write(name, content), questions=QUESTIONS[1:3])
+
+    def test_indentation_of_no_break_spaces_is_repaired(self):
+        def copied(text, pair):
+            return re.sub(r"(?m)^ +", lambda spaces: pair * (len(spaces[0]) // 2), text)
+
+        # Without lists, the copy is valid YAML as it is.
+        node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n9", "labels": {"a": "b"}}}
+        self.objects.append(node)
+        for pair in ("\u00a0\u00a0", "\u00a0 ", " \u00a0"):
+            self.assert_all_same({
+                "a.yaml": "Here it is\n" + copied("---\n".join(map(as_yaml, self.objects)), pair),
+                "a.json": copied("\n".join(json.dumps(o, indent=2) for o in self.objects), pair),
+                "a.md": f"```\n{self.text}```\n```\n{copied(as_yaml(node), pair)}```\n",
+            })
+
     def test_errors_name_the_line_of_the_file_and_the_item(self):
         self.assert_left_out(self.write("a.md", "Hello\n```\nkind: Node\na: b: c\n```\n"), "a.md: line 4")
         self.assert_left_out(self.write("b.md", "```\nNAME  AGE\n```\n"), "pasted text without any")

@@ -5,12 +5,12 @@
 #include <initializer_list>
 #include <utility>
 
+#include "cluster/manifest/no_break_spaces.h"
+
 namespace scout::cluster {
 namespace {
 
 constexpr auto nowhere = std::string_view::npos;
-/// Browsers copy indentation as no-break spaces.
-constexpr std::string_view no_break_space = "\xC2\xA0";
 
 bool starts_with_any(std::string_view text, std::initializer_list<std::string_view> prefixes) {
     return std::ranges::any_of(prefixes, [text](auto prefix) { return text.starts_with(prefix); });
@@ -21,19 +21,27 @@ bool contains_any(std::string_view text, std::initializer_list<std::string_view>
 }
 
 struct PastedLine {
-    std::size_t indent = 0;
-    std::string_view text;  ///< without the indentation and the line end
-    bool has_no_break_space = false;
+    std::size_t indent = 0;   ///< in spaces and no-break spaces
+    std::string_view blanks;  ///< the indentation
+    std::string_view text;    ///< without the indentation and the line end
 };
 
-PastedLine take_line(std::string_view& rest) {
-    PastedLine line{.text = rest.substr(0, rest.find('\n'))};
-    rest.remove_prefix(std::min(line.text.size() + 1, rest.size()));
-    line.text = line.text.substr(0, line.text.find_last_not_of('\r') + 1);
-    for (; line.text.starts_with(' ') || line.text.starts_with(no_break_space); ++line.indent) {
-        line.has_no_break_space |= line.text.front() != ' ';
-        line.text.remove_prefix(line.text.front() == ' ' ? 1 : no_break_space.size());
+std::size_t blank_bytes(std::string_view text) {
+    if (text.starts_with(no_break_space)) {
+        return no_break_space.size();
     }
+    return text.starts_with(' ') ? 1 : 0;
+}
+
+PastedLine take_line(std::string_view& rest) {
+    auto whole = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(whole.size() + 1, rest.size()));
+    whole = whole.substr(0, whole.find_last_not_of('\r') + 1);
+    PastedLine line{.blanks = {}, .text = whole};
+    for (; blank_bytes(line.text) > 0; ++line.indent) {
+        line.text.remove_prefix(blank_bytes(line.text));
+    }
+    line.blanks = whole.substr(0, whole.size() - line.text.size());
     return line;
 }
 
@@ -109,8 +117,11 @@ public:
             object_indent_ = std::min(object_indent_, line.indent);
         }
         indent_ = line.text.empty() ? indent_ : std::min(indent_, line.indent);
-        block_.text.append(line.indent - std::min(indent_, line.indent), ' ');
-        block_.text.append(line.text).append("\n");
+        auto blanks = line.blanks;
+        for (auto count = std::min(indent_, line.indent); count > 0; --count) {
+            blanks.remove_prefix(blank_bytes(blanks));
+        }
+        block_.text.append(blanks).append(line.text).append("\n");
     }
 
     std::vector<PastedBlock> take() {
@@ -121,6 +132,9 @@ public:
 private:
     void end_block() {
         if (object_indent_ != nowhere) {
+            if (auto repaired = with_plain_indentation(block_.text)) {
+                block_.text = *std::move(repaired);
+            }
             blocks_.push_back(std::move(block_));
         }
         block_ = {};
@@ -135,34 +149,41 @@ private:
     bool after_root_prompt_ = false;
 };
 
+struct PasteMarks {
+    bool separators = false;  ///< fences or prompts
+    bool no_break_spaces = false;
+};
+
 /// `in_object`: the text starts within an object, so that indented fences belong to strings.
-bool has_paste_marks(std::string_view text, bool in_object) {
-    while (!text.empty()) {
+void add_paste_marks(std::string_view text, bool in_object, PasteMarks& marks) {
+    while (!text.empty() && !marks.separators) {
         const auto line = take_line(text);
-        if (line.has_no_break_space || is_prompt(line) ||
-            (is_fence(line.text) && (line.indent == 0 || !in_object))) {
-            return true;
-        }
+        marks.separators =
+            is_prompt(line) || (is_fence(line.text) && (line.indent == 0 || !in_object));
+        marks.no_break_spaces = marks.no_break_spaces || line.blanks.size() > line.indent;
         in_object = in_object || names_an_object(line.text);
     }
-    return false;
 }
 
 /// Of a large text only both ends are searched, which keeps dumps fast.
-bool is_pasted(std::string_view text) {
+PasteMarks paste_marks(std::string_view text) {
     constexpr std::size_t searched = std::size_t{256} << 10U;
+    PasteMarks marks;
     if (text.size() <= 2 * searched) {
-        return has_paste_marks(text, false);
+        add_paste_marks(text, false, marks);
+        return marks;
     }
     const auto tail = text.substr(text.size() - searched);
-    return has_paste_marks(text.substr(0, searched), false) ||
-           has_paste_marks(tail.substr(std::min(tail.find('\n'), tail.size())), true);
+    add_paste_marks(text.substr(0, searched), false, marks);
+    add_paste_marks(tail.substr(std::min(tail.find('\n'), tail.size())), true, marks);
+    return marks;
 }
 
 }  // namespace
 
 std::optional<std::vector<PastedBlock>> pasted_blocks(std::string_view text) {
-    if (!is_pasted(text)) {
+    const auto marks = paste_marks(text);
+    if (!marks.separators && !(marks.no_break_spaces && !parses_with_no_break_spaces(text))) {
         return std::nullopt;
     }
     BlockCutter cutter;
