@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import tarfile
+import textwrap
 import threading
 import unittest
 import zipfile
@@ -291,6 +292,23 @@ class TextTest(FormTest):
         })
         session = "{0}kubectl get no -o yaml\n{1}{0}kubectl get all -o json\n{2}\n{0}oc get vm\nNAME  AGE\n{0}\n"
         self.assert_all_same({f"{n}.txt": session.format(prompt, first, rest) for n, prompt in enumerate(prompts)})
+
+    def test_objects_on_the_line_of_a_fence_and_in_quotes(self):
+        node = find(self.objects, "Node", "n3")
+        rest = as_yaml(as_list([o for o in self.objects if o is not node]))
+        line, lines, text = json.dumps(node), json.dumps(node, indent=2), as_yaml(node)
+        forms = (f"```{line}```", f"```json {line}\n```", f"{{code:json}}{line}{{code}}", f"```{lines}```",
+                 f"```{text.rstrip()}```", f"```yaml\n{text.rstrip()}```", f"> {line}\n", textwrap.indent(text, "> "),
+                 textwrap.indent(f"```\n{text}```", "> > "), textwrap.indent(text, ">> "))
+        self.assert_all_same({f"{n}.md": f"```\n{rest}```\nAnd the node:\n{form}\nThanks!\n" for n, form in enumerate(forms)})
+        self.assert_all_same({"mail.txt": "You wrote:\n" + textwrap.indent(self.text, "> ") + "\nThanks!\n"})
+
+    def test_an_object_that_is_skipped_makes_the_answer_incomplete(self):
+        line = json.dumps(find(self.objects, "Node", "n3"))
+        for form in (f"See `{line}`", f"note: {line}", f"$ echo '{line}'", "| apiVersion: v1", f"```c {line}```"):
+            ticket = self.write("a.md", f"```\n{self.text}```\n{form}\n")
+            run = self.scoutctl("where", "prod/app", "--from", ticket, exit_code=3)
+            self.assertIn(f"a.md: line {len(self.text.splitlines()) + 3}: ", run.stderr)
 
     def test_fences_and_prompts_within_strings_are_kept(self):
         reason = "see:\n```\n$ kubectl get pods\n```\n"

@@ -24,6 +24,7 @@ struct PastedLine {
     std::size_t indent = 0;   ///< in spaces and no-break spaces
     std::string_view blanks;  ///< the indentation
     std::string_view text;    ///< without the indentation and the line end
+    std::size_t quotes = 0;   ///< the number of ">" before the indentation
 };
 
 std::size_t blank_bytes(std::string_view text) {
@@ -37,7 +38,12 @@ PastedLine take_line(std::string_view& rest) {
     auto whole = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(whole.size() + 1, rest.size()));
     whole = whole.substr(0, whole.find_last_not_of('\r') + 1);
-    PastedLine line{.blanks = {}, .text = whole};
+    std::size_t quotes = 0;
+    for (; whole.starts_with('>'); ++quotes) {
+        whole.remove_prefix(1);
+        whole.remove_prefix(blank_bytes(whole));
+    }
+    PastedLine line{.blanks = {}, .text = whole, .quotes = quotes};
     for (; blank_bytes(line.text) > 0; ++line.indent) {
         line.text.remove_prefix(blank_bytes(line.text));
     }
@@ -69,7 +75,8 @@ bool is_prompt(const PastedLine& line) {
 }
 
 bool names_an_object(std::string_view text) {
-    return starts_with_any(text, {"apiVersion:", "kind:", "metadata:", "- apiVersion:"}) ||
+    return starts_with_any(text,
+                           {"apiVersion:", "kind:", "metadata:", "- apiVersion:", "- kind:"}) ||
            (starts_with_any(text, {"{", "[", "\""}) &&
             contains_any(text, {"apiVersion", "\"kind\""}));
 }
@@ -77,41 +84,98 @@ bool names_an_object(std::string_view text) {
 /// False for prose, and for kubectl's warnings before its output.
 bool can_start_block(std::string_view text) {
     const auto key_end = text.find_first_of(": ");
-    return starts_with_any(text, {"{", "---", "- apiVersion:"}) ||
+    return text == "[" || starts_with_any(text, {"{", "[{", "---", "- apiVersion:", "- kind:"}) ||
            (key_end != nowhere && text[key_end] == ':' && text.front() >= 'a' &&
             text.front() <= 'z');
 }
 
 bool continues_yaml(const PastedLine& line) {
     return line.indent > 0 || starts_with_any(line.text, {"- ", "#"}) ||
-           (can_start_block(line.text) && !line.text.starts_with('{'));
+           (can_start_block(line.text) && !starts_with_any(line.text, {"{", "["}));
+}
+
+bool mentions_api_version(std::string_view text) {
+    return contains_any(text,
+                        {"apiVersion:", "apiVersion\":", "apiVersion\\\":", "apiVersion\" :"});
+}
+
+/// The text without a fence that closes it, as in "phase: Running```".
+std::string_view without_closing_fence(std::string_view text) {
+    const auto trimmed = text.substr(0, text.find_last_not_of(" \t") + 1);
+    for (const std::string_view fence : {"```", "~~~", "{code}", "{noformat}"}) {
+        // With two fences, the line holds inline code.
+        if (trimmed.ends_with(fence) && trimmed.find(fence) == trimmed.size() - fence.size()) {
+            return trimmed.substr(0, trimmed.size() - fence.size());
+        }
+    }
+    return text;
+}
+
+/// The start of an object that follows the fence on its line; empty for a language or a title.
+std::string_view object_after_fence(std::string_view text) {
+    const auto end = text.starts_with('{') ? text.find('}') + 1 : text.find_first_not_of("`~");
+    text.remove_prefix(std::min(end, text.size()));
+    for (const std::string_view prefix : {"yaml", "yml", "json", " "}) {
+        text.remove_prefix(text.starts_with(prefix) ? prefix.size() : 0);
+    }
+    const bool starts = names_an_object(text) || text == "{" || text == "[" || text == "items:";
+    return starts ? text : std::string_view{};
 }
 
 class BlockCutter {
 public:
-    void add(const PastedLine& line) {
+    void add(PastedLine line) {
         ++lines_;
         // "# kubectl get" within YAML may be a comment. The next line decides.
-        if (line.text.starts_with('#') && is_prompt(line) && !block_.text.starts_with('{')) {
-            after_root_prompt_ = true;
+        if (line.text.starts_with('#') && is_prompt(line) &&
+            !starts_with_any(block_.text, {"{", "["})) {
+            may_have_ended_ = true;
             block_.text += block_.text.empty() ? "" : "\n";
             return;
         }
-        if (!line.text.empty() && std::exchange(after_root_prompt_, false) &&
-            !continues_yaml(line)) {
+        if (ends_before(line)) {
             end_block();
         }
+        after_blank_ = line.text.empty();
         // A fence that is indented more than the object belongs to one of its strings.
-        if ((is_fence(line.text) && line.indent <= object_indent_) || is_prompt(line)) {
+        if (is_fence(line.text) && line.indent <= object_indent_) {
             end_block();
-            return;
-        }
-        if (block_.text.empty()) {
-            if (!can_start_block(line.text)) {
-                return;
+            has_fences_ = true;
+            const auto object = object_after_fence(line.text);
+            if (object.empty()) {
+                return skip(line);
             }
+            line.text = object;
+        } else if (is_prompt(line)) {
+            end_block();
+            return skip(line);
+        }
+        if (block_.text.empty() && !can_start_block(line.text)) {
+            return skip(line);
+        }
+        append(line);
+    }
+
+    std::vector<PastedBlock> take() {
+        end_block();
+        return std::move(blocks_);
+    }
+
+private:
+    bool ends_before(const PastedLine& line) {
+        if (line.text.empty()) {
+            return false;
+        }
+        // A mail program may wrap a quoted line, and leave the rest unquoted.
+        const bool other_quote = line.quotes > quotes_ || (line.quotes < quotes_ && after_blank_);
+        return (std::exchange(may_have_ended_, false) && !continues_yaml(line)) || other_quote;
+    }
+
+    void append(const PastedLine& line) {
+        if (block_.text.empty()) {
             block_.line = lines_;
             indent_ = line.indent;
+            quotes_ = line.quotes;
         }
         if (names_an_object(line.text)) {
             object_indent_ = std::min(object_indent_, line.indent);
@@ -121,17 +185,24 @@ public:
         for (auto count = std::min(indent_, line.indent); count > 0; --count) {
             blanks.remove_prefix(blank_bytes(blanks));
         }
+        if (!line.text.empty()) {
+            const auto kept = without_closing_fence(line.text).size();
+            may_have_ended_ = has_fences_ && kept < line.text.size();
+            fence_at_ = may_have_ended_ ? block_.text.size() + blanks.size() + kept : nowhere;
+        }
         block_.text.append(blanks).append(line.text).append("\n");
     }
 
-    std::vector<PastedBlock> take() {
-        end_block();
-        return std::move(blocks_);
+    void skip(const PastedLine& line) {
+        if (mentions_api_version(line.text) && !line.text.starts_with('#')) {
+            blocks_.push_back({.line = lines_, .text = std::string{line.text}, .skipped = true});
+        }
     }
 
-private:
     void end_block() {
-        if (object_indent_ != nowhere) {
+        block_.text.resize(std::min(fence_at_, block_.text.size()));
+        block_.skipped = object_indent_ == nowhere;
+        if (!block_.skipped || mentions_api_version(block_.text)) {
             if (auto repaired = with_plain_indentation(block_.text)) {
                 block_.text = *std::move(repaired);
             }
@@ -139,18 +210,23 @@ private:
         }
         block_ = {};
         object_indent_ = nowhere;
+        fence_at_ = nowhere;
     }
 
     std::vector<PastedBlock> blocks_;
     PastedBlock block_;
     std::size_t lines_ = 0;
     std::size_t indent_ = 0;               ///< that is removed from the block's lines
+    std::size_t quotes_ = 0;               ///< of the block's first line
     std::size_t object_indent_ = nowhere;  ///< until the block names an object
-    bool after_root_prompt_ = false;
+    std::size_t fence_at_ = nowhere;       ///< in the block's text, if a fence ends its last line
+    bool may_have_ended_ = false;          ///< at a root prompt, or at a fence that ends a line
+    bool after_blank_ = false;
+    bool has_fences_ = false;
 };
 
 struct PasteMarks {
-    bool separators = false;  ///< fences or prompts
+    bool separators = false;  ///< fences, prompts or quotes
     bool no_break_spaces = false;
 };
 
@@ -158,8 +234,8 @@ struct PasteMarks {
 void add_paste_marks(std::string_view text, bool in_object, PasteMarks& marks) {
     while (!text.empty() && !marks.separators) {
         const auto line = take_line(text);
-        marks.separators =
-            is_prompt(line) || (is_fence(line.text) && (line.indent == 0 || !in_object));
+        marks.separators = line.quotes > 0 || is_prompt(line) ||
+                           (is_fence(line.text) && (line.indent == 0 || !in_object));
         marks.no_break_spaces = marks.no_break_spaces || line.blanks.size() > line.indent;
         in_object = in_object || names_an_object(line.text);
     }

@@ -13,10 +13,12 @@ namespace scout::cluster {
 struct PastedBlock {
     std::size_t line = 0;  ///< where it begins, from 1
     std::string text;
+    bool skipped = false;  ///< it names `apiVersion`, but no object starts in it
 };
 
 /// Cuts text from a ticket or a terminal at its Markdown fences, Jira code tags and shell prompts,
-/// and returns the blocks that hold Kubernetes objects. Nothing if the text has no such line.
+/// removes "> " quoting, and returns the blocks that hold Kubernetes objects. Nothing if the text
+/// can be read as it is.
 [[nodiscard]] std::optional<std::vector<PastedBlock>> pasted_blocks(std::string_view text);
 
 }  // namespace scout::cluster

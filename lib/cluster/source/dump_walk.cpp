@@ -95,6 +95,12 @@ void DumpWalk::read_file(const DumpFile& file) {
         read_text(file, *file.text, 1);
     } else if (!blocks->empty()) {
         for (auto& block : *blocks) {
+            if (block.skipped) {
+                leave_out(file.place + ": line " + std::to_string(block.line),
+                          "the text names apiVersion, but is not an object; put each object on "
+                          "lines of its own");
+                continue;
+            }
             read_text(file, kube::PaddedText::of(block.text), block.line);
         }
     } else if (!is_foreign(file.text->view())) {
