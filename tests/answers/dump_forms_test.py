@@ -293,6 +293,21 @@ class TextTest(FormTest):
         session = "{0}kubectl get no -o yaml\n{1}{0}kubectl get all -o json\n{2}\n{0}oc get vm\nNAME  AGE\n{0}\n"
         self.assert_all_same({f"{n}.txt": session.format(prompt, first, rest) for n, prompt in enumerate(prompts)})
 
+    def test_notices_of_the_tools_are_skipped(self):
+        before = ("Warning: kubevirt.io/v1alpha3 is now deprecated\n",
+                  "E0102 10:00:00.000001  7 memcache.go:287] couldn't get resource list for a/v1: no: such\n")
+        after = ("Connection to n1 closed.\r\n", "logout\nShared connection to n1 closed.\n", "\nRemoving debug pod ...\n")
+        for text in (self.text, json.dumps(as_list(self.objects), indent=4) + "\n"):
+            self.assert_all_same({f"before{n}": line + text for n, line in enumerate(before)})
+            self.assert_all_same({f"after{n}": text + line for n, line in enumerate(after)})
+
+    def test_a_notice_hides_no_loss(self):
+        forbidden = 'Error from server (Forbidden): pods is forbidden: User "a" cannot list\n'
+        cut = self.text.split("kind: List")[0]
+        for text in (f"Warning: old\n{forbidden}{self.text}", f"Warning: old\n{json.dumps(as_list(self.objects))}\n{forbidden}",
+                     f"{cut}Connection to n1 closed.\n", f"{self.text}Connection to n1 closed by remote host.\n", "Warning: old\n"):
+            self.assert_left_out(self.write("a.txt", text), "a.txt")
+
     def test_objects_on_the_line_of_a_fence_and_in_quotes(self):
         node = find(self.objects, "Node", "n3")
         rest = as_yaml(as_list([o for o in self.objects if o is not node]))

@@ -74,6 +74,34 @@ bool is_prompt(const PastedLine& line) {
              starts_with_any(before, {" PS ", " bash-", " sh-"})));
 }
 
+/// A line that kubectl, oc, ssh or a shell prints beside complete output. "Error from server" is
+/// not one, because objects are missing then.
+bool is_notice(const PastedLine& line) {
+    const auto text = line.text;
+    if (line.indent > 0 || text.empty()) {
+        return false;
+    }
+    const bool klog = starts_with_any(text, {"I", "W", "E"}) &&
+                      text.find_first_not_of("0123456789", 1) == 5 && contains_any(text, {".go:"});
+    return klog || text == "logout" || text == "exit" ||
+           starts_with_any(text, {"Warning: ", "Starting pod/", "To use host binaries, ",
+                                  "Removing debug pod "}) ||
+           (starts_with_any(text, {"Connection to ", "Shared connection to "}) &&
+            text.ends_with(" closed."));
+}
+
+/// Empty lines replace the notices, so that line numbers stay.
+std::string without_notices(std::string_view text) {
+    std::string out;
+    out.reserve(text.size());
+    while (!text.empty()) {
+        const auto before = text;
+        const bool notice = is_notice(take_line(text));
+        out += notice ? "\n" : before.substr(0, before.size() - text.size());
+    }
+    return out;
+}
+
 bool names_an_object(std::string_view text) {
     return starts_with_any(text,
                            {"apiVersion:", "kind:", "metadata:", "- apiVersion:", "- kind:"}) ||
@@ -228,6 +256,7 @@ private:
 struct PasteMarks {
     bool separators = false;  ///< fences, prompts or quotes
     bool no_break_spaces = false;
+    bool notices = false;
 };
 
 /// `in_object`: the text starts within an object, so that indented fences belong to strings.
@@ -237,6 +266,7 @@ void add_paste_marks(std::string_view text, bool in_object, PasteMarks& marks) {
         marks.separators = line.quotes > 0 || is_prompt(line) ||
                            (is_fence(line.text) && (line.indent == 0 || !in_object));
         marks.no_break_spaces = marks.no_break_spaces || line.blanks.size() > line.indent;
+        marks.notices = marks.notices || is_notice(line);
         in_object = in_object || names_an_object(line.text);
     }
 }
@@ -259,8 +289,16 @@ PasteMarks paste_marks(std::string_view text) {
 
 std::optional<std::vector<PastedBlock>> pasted_blocks(std::string_view text) {
     const auto marks = paste_marks(text);
+    auto output = marks.notices ? without_notices(text) : std::string{};
+    const bool has_output = output.find_first_not_of(" \t\r\n") != nowhere;
+    text = has_output ? std::string_view{output} : text;
     if (!marks.separators && !(marks.no_break_spaces && !parses_with_no_break_spaces(text))) {
-        return std::nullopt;
+        if (!has_output) {
+            return std::nullopt;
+        }
+        std::vector<PastedBlock> whole;
+        whole.push_back({.line = 1, .text = std::move(output)});
+        return whole;
     }
     BlockCutter cutter;
     while (!text.empty()) {
