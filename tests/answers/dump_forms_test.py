@@ -276,6 +276,17 @@ class TextTest(FormTest):
             "lists.yaml": as_yaml(as_list(self.objects[:3])) + as_yaml(as_list(self.objects[3:])),
         })
 
+    def test_the_items_of_a_list_alone(self):
+        items = json.dumps(self.objects, indent=2)
+        self.assert_all_same({
+            "a.json": items, "a.yaml": as_yaml(self.objects), "a.md": f"$ jq .items a.json\n{items}\n$ \n",
+            "two.json": json.dumps(self.objects[:3]) + "\n" + json.dumps(self.objects[3:]),
+        })
+        self.write("tree/items.json", items)
+        self.assert_same("tree", questions=QUESTIONS[:1])
+        for text in (items[:-1], items[:-1] + ",", items[:-200], "[1]"):
+            self.assert_left_out(self.write("b.json", text), "b.json")
+
     def test_pasted_text(self):
         first, rest = as_yaml(as_list(self.objects[:3])), json.dumps(as_list(self.objects[3:]), indent=2)
         indented = "".join(f"   {line}\n" for line in f"```yaml\n{self.text}```".splitlines())

@@ -191,6 +191,12 @@ void DumpWalk::read_values(const std::string& place, kube::PaddedText text) {
 }
 
 void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std::string_view kind) {
+    // `jq .items` prints a list's items alone.
+    if (lists_ == 0 && text.view().starts_with('[') && !is_foreign(text.view())) {
+        auto list = fmt::format(R"({{"kind":"List","items":{}}})", text.view());
+        read_list(place, kube::split_list(kube::PaddedText::of(list)), {});
+        return;
+    }
     auto renamed = with_upstream_names(text.view());
     if (renamed) {
         text = kube::PaddedText::of(*renamed);
