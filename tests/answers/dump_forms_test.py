@@ -5,6 +5,7 @@ import codecs
 import gzip
 import io
 import json
+import lzma
 import os
 import re
 import shutil
@@ -196,6 +197,18 @@ class TreeTest(FormTest):
         self.assert_left_out(self.write("b.tgz", packed), "damaged")
         stored = zipped({"a.yaml": self.text}, zipfile.ZIP_STORED)
         self.assert_left_out(self.write("b.zip", stored.replace(b"name: n2", b"name: n9")), "CRC")
+
+    def test_a_tar_that_ends_between_two_files(self):
+        whole = tarred({"a.yaml": self.text, "b.json": json.dumps(as_list([]))}, "")
+        cut = whole[: whole.index(b"b.json\0")]
+        for name, content in {"a.tar": cut, "a.tgz": gzip.compress(cut), "a.tar.xz": lzma.compress(cut),
+                              "a.zip": zipped({"a.tar": cut}), "b.tar": whole + cut}.items():
+            run = self.scoutctl("where", "prod/app", "--from", self.write(name, content), exit_code=3)
+            self.assertIn(name, run.stderr)
+
+    def test_tars_in_a_row(self):
+        parts = [tarred({"a.json": json.dumps(as_list(part))}, "") for part in (self.objects[:3], self.objects[3:])]
+        self.assert_all_same({"a.tar": b"".join(parts), "a.tgz": b"".join(map(gzip.compress, parts))})
 
     def test_limits(self):
         entry = tarfile.TarInfo("huge.log")

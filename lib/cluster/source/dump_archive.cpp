@@ -40,11 +40,15 @@ public:
     SCOUT_ARCHIVE(entry_size);
     SCOUT_ARCHIVE(entry_size_is_set);
     SCOUT_ARCHIVE(error_string);
+    SCOUT_ARCHIVE(filter_bytes);
+    SCOUT_ARCHIVE(format);
     SCOUT_ARCHIVE(read_data);
     SCOUT_ARCHIVE(read_free);
+    SCOUT_ARCHIVE(read_header_position);
     SCOUT_ARCHIVE(read_new);
     SCOUT_ARCHIVE(read_next_header);
     SCOUT_ARCHIVE(read_open);
+    SCOUT_ARCHIVE(read_set_options);
     SCOUT_ARCHIVE(read_support_filter_bzip2);
     SCOUT_ARCHIVE(read_support_filter_xz);
     SCOUT_ARCHIVE(read_support_filter_zstd);
@@ -67,6 +71,7 @@ public:
         library_.read_support_filter_zstd(archive_.get());
         library_.read_support_format_tar(archive_.get());
         library_.read_support_format_zip_streamable(archive_.get());
+        library_.read_set_options(archive_.get(), "tar:read_concatenated_archives");
         if (library_.read_open(archive_.get(), this, nullptr, &feed, nullptr) != ARCHIVE_OK) {
             return damaged();
         }
@@ -74,7 +79,7 @@ public:
             archive_entry* entry = nullptr;
             const int code = next_header(entry);
             if (code == ARCHIVE_EOF && !source_fault_) {
-                return {};
+                return check_end();
             }
             if (code != ARCHIVE_OK && code != ARCHIVE_WARN) {
                 return damaged();
@@ -106,6 +111,19 @@ private:
         name_ = name == nullptr ? "" : name;
         ::uselocale(before);
         return code;
+    }
+
+    [[nodiscard]] bool has_format(int format) const {
+        return (library_.format(archive_.get()) & ARCHIVE_FORMAT_BASE_MASK) == format;
+    }
+
+    /// libarchive accepts a tar file that ends without the blocks of zeros that POSIX requires.
+    [[nodiscard]] Status check_end() const {
+        if (has_format(ARCHIVE_FORMAT_TAR) && library_.filter_bytes(archive_.get(), 0) ==
+                                                  library_.read_header_position(archive_.get())) {
+            return fail(Errc::invalid, "the tar archive is truncated: its end marker is missing");
+        }
+        return {};
     }
 
     ArchiveEntry describe(archive_entry* entry) {
