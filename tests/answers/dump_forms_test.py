@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The same objects give the same answers in every form in which users have them."""
 
+import bz2
 import codecs
 import gzip
 import io
@@ -66,6 +67,12 @@ def tarred(files, compression="gz"):
             entry.size = len(data)
             archive.addfile(entry, io.BytesIO(data))
     return out.getvalue()
+
+
+def zstd_frames(data):
+    """A skippable frame, as pzstd writes it, and a frame of one raw block (RFC 8878)."""
+    frame = b"\x28\xb5\x2f\xfd\xa0" + len(data).to_bytes(4, "little") + (len(data) << 3 | 1).to_bytes(3, "little") + data
+    return b"\x50\x2a\x4d\x18\4\0\0\0" + len(frame).to_bytes(4, "little") + frame
 
 
 def support_bundle_yaml(objects):
@@ -182,6 +189,19 @@ class TreeTest(FormTest):
         })
         self.write("case/a.tgz", tarred(files))
         self.assert_same("case")
+
+    def test_xz_zstd_and_bzip2(self):
+        for suffix, compress in {"xz": lzma.compress, "zst": zstd_frames, "bz2": bz2.compress}.items():
+            single = compress(self.text.encode())
+            self.assert_all_same({f"single.{suffix}": single, f"a.tar.{suffix}": compress(tarred({"a.yaml": self.text}, ""))})
+            self.assert_same(self.write(f"{suffix}/a.yaml.{suffix}", single).parent, questions=QUESTIONS[:1])
+            self.assert_left_out(self.write("cut", single[:-20]), "cut: cannot be unpacked")
+
+    def test_unsupported_formats_are_named(self):
+        for name, content in {"7z": b"7z\xbc\xaf\x27\x1c\0\4", "RAR": b"Rar!\x1a\7\1\0",
+                              "gzip within gzip": gzip.compress(tarred({"a.yaml": self.text}))}.items():
+            self.assert_left_out(self.write("attachment", content), f"{name} is not supported")
+            self.assertIn(f"{name} is not supported", self.scoutctl("stuck", "--from", "-", stdin=content).stderr)
 
     def test_damaged_objects_are_reported_with_their_place(self):
         self.assert_left_out(self.write("a.zip", zipped({"x/a.yaml": "apiVersion: v1\nkind: [\n"})), "a.zip/x/a.yaml: line")

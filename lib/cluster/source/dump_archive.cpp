@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/source/dump_archive.h"
 
+#include <array>
 #include <clocale>
 #include <memory>
 #include <utility>
@@ -52,6 +53,7 @@ public:
     SCOUT_ARCHIVE(read_support_filter_bzip2);
     SCOUT_ARCHIVE(read_support_filter_xz);
     SCOUT_ARCHIVE(read_support_filter_zstd);
+    SCOUT_ARCHIVE(read_support_format_raw);
     SCOUT_ARCHIVE(read_support_format_tar);
     SCOUT_ARCHIVE(read_support_format_zip_streamable);
 #undef SCOUT_ARCHIVE
@@ -62,7 +64,7 @@ public:
     ArchiveReader(const Libarchive& library, const ByteSource& source)
         : library_(library), source_(source), archive_(library.read_new(), library.read_free) {}
 
-    Status read(const std::function<Status(ArchiveEntry)>& visit) {
+    Status read(bool compressed, const std::function<Status(ArchiveEntry)>& visit) {
         if (!archive_) {
             return fail(Errc::unavailable, "not enough memory to read an archive");
         }
@@ -71,6 +73,9 @@ public:
         library_.read_support_filter_zstd(archive_.get());
         library_.read_support_format_tar(archive_.get());
         library_.read_support_format_zip_streamable(archive_.get());
+        if (compressed) {
+            library_.read_support_format_raw(archive_.get());
+        }
         library_.read_set_options(archive_.get(), "tar:read_concatenated_archives");
         if (library_.read_open(archive_.get(), this, nullptr, &feed, nullptr) != ARCHIVE_OK) {
             return damaged();
@@ -132,6 +137,7 @@ private:
         return {.name = name_,
                 .is_file = library_.entry_filetype(entry) == S_IFREG &&
                            library_.entry_hardlink(entry) == nullptr,
+                .is_whole = has_format(ARCHIVE_FORMAT_RAW),
                 .size = has_size ? std::optional{static_cast<std::size_t>(size)} : std::nullopt,
                 .data = [this] { return next_data(); }};
     }
@@ -161,16 +167,37 @@ private:
     std::unique_ptr<archive, int (*)(archive*)> archive_;
 };
 
+bool is_compressed(std::string_view head) {
+    // pzstd starts with a skippable frame (RFC 8878, 3.1.2).
+    const bool skippable = head.size() > 3 && head[0] >= 0x50 && head[0] <= 0x5F &&
+                           head.substr(1, 3) == "\x2A\x4D\x18";
+    return skippable || head.starts_with("\3757zXZ") || head.starts_with("\x28\xB5\x2F\xFD") ||
+           head.starts_with("BZh");
+}
+
 }  // namespace
+
+std::string_view unsupported_format(std::string_view head) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> formats{
+        {{"7z\xBC\xAF\x27\x1C", "7z"},
+         {"Rar!\x1A\x07", "RAR"},
+         {"\x04\x22\x4D\x18", "LZ4"},
+         {"LZIP\x01", "lzip"},
+         {"\x1F\x9D", "compress (.Z)"}}};
+    for (const auto& [magic, name] : formats) {
+        if (head.starts_with(magic)) {
+            return name;
+        }
+    }
+    return {};
+}
 
 bool is_archive(std::string_view head) {
     constexpr std::size_t tar_magic_at = 257;
     // A tar header has zero bytes, which tells it from text with "ustar" at that place.
     const bool tar = head.size() > tar_magic_at && head.substr(tar_magic_at).starts_with("ustar") &&
                      head.find('\0') != std::string_view::npos;
-    return tar || head.starts_with("PK\3\4") || head.starts_with("PK\5\6") ||
-           head.starts_with("\3757zXZ") || head.starts_with("\x28\xB5\x2F\xFD") ||
-           head.starts_with("BZh");
+    return tar || head.starts_with("PK\3\4") || head.starts_with("PK\5\6") || is_compressed(head);
 }
 
 Status read_archive(const ByteSource& source, const std::function<Status(ArchiveEntry)>& visit) {
@@ -180,7 +207,12 @@ Status read_archive(const ByteSource& source, const std::function<Status(Archive
                     "reading an archive needs libarchive.so.13: install it (Debian: libarchive13) "
                     "or unpack the archive");
     }
-    return ArchiveReader(library, source).read(visit);
+    ByteSource bytes = std::cref(source);
+    const auto head = peek_bytes(bytes, archive_head_bytes);
+    if (!head) {
+        return fail(head.error());
+    }
+    return ArchiveReader(library, bytes).read(is_compressed(*head), visit);
 }
 
 }  // namespace scout::cluster

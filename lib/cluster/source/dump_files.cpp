@@ -35,12 +35,11 @@ bool is_dump_name(std::string file) {
     if (name.starts_with("._")) {
         return false;
     }
-    if (name.ends_with(".gz")) {
-        name.remove_suffix(3);
+    for (const std::string_view suffix : {".gz", ".xz", ".zst", ".bz2"}) {
+        name.remove_suffix(name.ends_with(suffix) ? suffix.size() : 0);
     }
     return name.ends_with(".yaml") || name.ends_with(".yml") || name.ends_with(".json") ||
-           name.ends_with(".zip") || name.ends_with(".tar") || name.ends_with(".tgz") ||
-           name.ends_with(".tar.xz") || name.ends_with(".tar.zst") || name.ends_with(".tar.bz2");
+           name.ends_with(".zip") || name.ends_with(".tar") || name.ends_with(".tgz");
 }
 
 tl::unexpected<Error> unreadable(const fs::path& path, const std::error_code& error) {
@@ -149,7 +148,7 @@ private:
             return fail(bytes.error());
         }
         const auto head = std::string_view{*bytes}.substr(0, archive_head_bytes);
-        if (is_gzip(head) || is_archive(head)) {
+        if (is_gzip(head) || is_archive(head) || !unsupported_format(head).empty()) {
             return read_stream(memory_source(*bytes), origin);
         }
         visit_text(origin, *bytes);
@@ -182,6 +181,11 @@ private:
         if (is_archive(*head)) {
             return read_entries(source, origin);
         }
+        const auto format = is_gzip(*head) ? "gzip within gzip" : unsupported_format(*head);
+        if (!format.empty()) {
+            return fail(Errc::invalid, "the format " + std::string{format} +
+                                           " is not supported: unpack the file first");
+        }
         const bool counts = packed && origin.archives > 0;
         const auto bytes = read_all_bytes(counts ? counted(std::move(source)) : std::move(source),
                                           origin.size, limits_.file_bytes);
@@ -213,11 +217,14 @@ private:
             return;
         }
         const auto name = std::string_view{entry.name}.substr(entry.name.starts_with("./") ? 2 : 0);
-        const StreamOrigin origin{.place = archive.place + "/" + std::string{name},
-                                  .size = entry.size.value_or(0),
-                                  .archives = archive.archives + 1};
+        const StreamOrigin origin{
+            .place = entry.is_whole ? archive.place : archive.place + "/" + std::string{name},
+            .named = entry.is_whole && archive.named,
+            .size = entry.size.value_or(0),
+            .archives = archive.archives + 1};
         const auto data = entry.size ? entry.data : counted(entry.data);
-        if (entry.is_file && (name.empty() || is_dump_name(fs::path{name}.filename().string()))) {
+        if (entry.is_file &&
+            (entry.is_whole || name.empty() || is_dump_name(fs::path{name}.filename().string()))) {
             visit_fault(origin, read_stream(data, origin));
         } else {
             done_ += origin.size;

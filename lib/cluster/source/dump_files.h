@@ -24,7 +24,7 @@ struct DumpFile {
 
 /// Visits the files behind these paths, in their order. A path is a file of any name, a folder, an
 /// archive, a pipe, or "-" for standard input. Folders and archives are searched at any depth for
-/// .yaml, .yml and .json, each perhaps with .gz, and for .zip, .tar, .tar.gz and .tgz. Links are
+/// .yaml, .yml, .json, .zip, .tar and .tgz, each perhaps compressed. Links are
 /// followed to files only, and not within archives. Blocking.
 /// Errors: not_found and unavailable for a path; invalid (too many files, archives too large).
 [[nodiscard]] Status read_dump_files(const std::vector<std::filesystem::path>& paths,
