@@ -33,7 +33,7 @@ scout_library(cluster
         scheduler/read_guest_spec.cpp
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
-        source/byte_source.cpp source/collection.cpp source/dump_archive.cpp
+        source/byte_source.cpp source/collection.cpp source/dump_archive.cpp source/zip_links.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp
         source/live_placing.cpp source/live_records.cpp source/records.cpp source/twofold.cpp
         source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp

@@ -190,6 +190,17 @@ class TreeTest(FormTest):
         self.write("case/a.tgz", tarred(files))
         self.assert_same("case")
 
+    def test_links_in_a_zip_are_ignored(self):
+        def link():
+            entry = zipfile.ZipInfo("core/pods.yaml")
+            entry.external_attr = 0o120777 << 16
+            return entry
+
+        padding = {f"logs/{n:0200}.log": "a\n" for n in range(1000)}  # a directory of several chunks
+        for files in ({link(): "../a.yaml", "a.yaml": self.text} | padding, padding | {"a.yaml": self.text, link(): "../a.yaml"}):
+            self.assert_all_same({"a.zip": zipped(files), "streamed.zip": zipped(files, seekable=False)})
+        self.assert_left_out(self.write("b.zip", zipped({"a.yaml": self.text, "pods.yaml": "Unauthorized"})), "pods.yaml")
+
     def test_xz_zstd_and_bzip2(self):
         for suffix, compress in {"xz": lzma.compress, "zst": zstd_frames, "bz2": bz2.compress}.items():
             single = compress(self.text.encode())

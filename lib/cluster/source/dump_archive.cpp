@@ -12,6 +12,8 @@
 #include <dlfcn.h>
 #include <sys/stat.h>
 
+#include "cluster/source/zip_links.h"
+
 namespace scout::cluster {
 namespace {
 
@@ -212,7 +214,15 @@ Status read_archive(const ByteSource& source, const std::function<Status(Archive
     if (!head) {
         return fail(head.error());
     }
-    return ArchiveReader(library, bytes).read(is_compressed(*head), visit);
+    if (!head->starts_with("PK\3\4")) {
+        return ArchiveReader(library, bytes).read(is_compressed(*head), visit);
+    }
+    ZipLinks links(bytes, visit);
+    const ByteSource zip = [&links] { return links.next_bytes(); };
+    const auto read = ArchiveReader(library, zip).read(false, [&links](ArchiveEntry entry) {
+        return links.add(std::move(entry));
+    });
+    return read ? links.finish() : read;
 }
 
 }  // namespace scout::cluster

@@ -29,7 +29,7 @@ struct ArchiveEntry {
     ByteSource data;                  ///< need not be read
 };
 
-/// Visits the entries in their order, in one pass and in memory. Loads libarchive on first use.
+/// Visits the entries in one pass and in memory. Loads libarchive on first use.
 /// Errors: those of `visit`, which end the reading; invalid (damaged); unavailable (no libarchive).
 [[nodiscard]] Status read_archive(const ByteSource& source,
                                   const std::function<Status(ArchiveEntry)>& visit);
