@@ -27,7 +27,7 @@ scout_library(cluster
         placement/failed_migrations.cpp placement/migration_history.cpp placement/pending_vmi.cpp
         policy/migration_numbers.cpp policy/move_policy.cpp policy/policy_answer.cpp policy/policy_body.cpp
         policy/policy_lint.cpp policy/policy_manifest.cpp policy/policy_review.cpp policy/tune_calls.cpp
-        policy/tune_plan.cpp policy/tuned_policy.cpp
+        policy/tune_plan.cpp policy/tuned_policy.cpp policy/kustomizations.cpp
         pressure/launcher_standing.cpp pressure/relief_facts.cpp pressure/relief_rules.cpp
         scheduler/launcher_amounts.cpp scheduler/missing_launchers.cpp scheduler/object_index.cpp
         scheduler/read_guest_spec.cpp

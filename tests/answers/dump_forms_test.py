@@ -443,6 +443,35 @@ class LintTest(FormTest):
         self.write("r/templates/bad.yaml", POLICY + "a: [\n")
         self.assertEqual([f["code"] for f in self.answer("policy", "lint", "r", exit_code=1)], ["yaml"])
 
+    def lint_overlay(self, spec, kustomization="patches: [{path: a/patch.yaml}]", base=POLICY):
+        """The severity and code of each finding. A folder and an archive must agree."""
+        files = {"base/policy.yaml": base, "base/kustomization.yaml": "resources: [policy.yaml]",
+                 "prod/a/patch.yaml": POLICY.split("spec:")[0] + spec,
+                 "prod/kustomization.yaml": f"resources: [../base]\n{kustomization}\n"}
+        for name, content in files.items():
+            self.write(f"k/{name}", content)
+        in_folder, in_archive = ([(f["severity"], f["code"]) for f in self.answer("policy", "lint", path)]
+                                 for path in ("k", self.write("k.tgz", tarred(files))))
+        self.assertEqual(in_folder, in_archive)
+        return in_folder
+
+    def test_a_kustomize_patch_is_not_a_whole_policy(self):
+        for spec in ("", "$patch: delete", "spec: {allowAutoConverge: null}",
+                     "spec: {selectors: {namespaceSelector: {team: null, tier: a}}}"):
+            self.assertEqual(self.lint_overlay(spec), [], spec)
+        for listing in ("patchesStrategicMerge: [./a/patch.yaml]", "patches: [a/patch.yaml]"):
+            self.assertEqual(self.lint_overlay("spec: {completionTimeoutPerGiB: 600}", listing), [])
+        for path in ("k", "k/prod/a/patch.yaml"):
+            self.assertEqual(self.scoutctl("policy", "lint", path, exit_code=0).stdout, "No problems found in 1 policy.\n")
+
+    def test_faults_in_a_patch_and_in_its_base_are_found(self):
+        for spec, finding in {"spec: {allowPostCopy: 1}": ("refused", "type"), "spec: {selectors: null}": ("refused", "type"),
+                              "spec: {$patch: replace}": ("refused", "no-selectors"), "spec: {network: a}": ("warn", "pruned"),
+                              "spec: {selectors: {namespaceSelector: {a: b c}}}": ("warn", "unreachable")}.items():
+            self.assertEqual(self.lint_overlay(spec), [finding], spec)
+        self.assertEqual(self.lint_overlay("spec: {}", base=POLICY.replace("True", "1")), [("refused", "type")])
+        self.assertEqual(self.lint_overlay("spec: {}", kustomization=""), [("refused", "no-selectors")])
+
     def test_a_rendered_chart_on_standard_input(self):
         definition = "kind: CustomResourceDefinition\nspec: " + "{a: " * 40 + "1" + "}" * 40
         rule = "kind: PrometheusRule\nspec:\n  summary: |\n    {{ $labels.name }} is down\n"

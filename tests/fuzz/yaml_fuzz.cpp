@@ -25,6 +25,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (const auto& [line, reason] : manifests.faults) {
         fuzz::expect(!reason.empty());
     }
-    static_cast<void>(cluster::read_policy_manifests("policies.yaml", text));
+    for (const auto role : {cluster::ManifestRole::object, cluster::ManifestRole::patch}) {
+        static_cast<void>(cluster::read_policy_manifests("policies.yaml", text, role));
+    }
     return 0;
 }

@@ -12,6 +12,7 @@
 
 #include "cluster/model/name_list.h"
 #include "cluster/model/node_state.h"
+#include "cluster/policy/kustomizations.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/policy/move_policy.h"
 #include "cluster/policy/policy_answer.h"
@@ -183,35 +184,63 @@ public:
     void read(const DumpFile& file) {
         ++lint_.files;
         if (!file.text) {
-            lint_.findings.push_back(PolicyPlace{.file = file.place, .policy = {}}.finding(
-                "unreadable", LintSeverity::refused, file.text.error().message));
+            files_.emplace_back().as_object.findings.push_back(
+                PolicyPlace{.file = file.place, .policy = {}}.finding(
+                    "unreadable", LintSeverity::refused, file.text.error().message));
             return;
         }
         const auto text = file.text->view();
+        kustomizations_.add(file.place, text);
         const bool has_policy = text.find("MigrationPolicy") != std::string_view::npos;
-        auto manifests =
-            has_policy || file.named ? read_policy_manifests(file.place, text) : PolicyManifests{};
+        auto manifests = has_policy || file.named
+                             ? read_policy_manifests(file.place, text, ManifestRole::object)
+                             : PolicyManifests{};
         if (is_helm_template(file.place, text, manifests)) {
             ++lint_.templates;
             lint_.chart = lint_.chart.empty() ? chart_of(file.place) : lint_.chart;
             return;
         }
-        lint_.policies += manifests.policies;
-        std::move(manifests.findings.begin(), manifests.findings.end(),
-                  std::back_inserter(lint_.findings));
-        for (auto& [place, selectors] : manifests.usable) {
-            placed_.push_back({.place = std::move(place), .selectors = std::move(selectors)});
-        }
+        auto as_patch = manifests.policies == 0
+                            ? PolicyManifests{}
+                            : read_policy_manifests(file.place, text, ManifestRole::patch);
+        files_.push_back({.place = file.place,
+                          .as_object = std::move(manifests),
+                          .as_patch = std::move(as_patch)});
     }
     [[nodiscard]] PolicyLint take() {
-        find_impossible(placed_, lint_.findings);
-        compare_selectors(placed_, lint_.findings);
+        std::vector<Placed> policies;
+        std::vector<Placed> patches;
+        std::size_t patched = 0;
+        for (auto& file : files_) {
+            const bool is_patch =
+                file.as_patch.policies > 0 && kustomizations_.is_patch(file.place);
+            auto& manifests = is_patch ? file.as_patch : file.as_object;
+            (is_patch ? patched : lint_.policies) += manifests.policies;
+            std::ranges::move(manifests.findings, std::back_inserter(lint_.findings));
+            for (auto& [place, selectors] : manifests.usable) {
+                (is_patch ? patches : policies)
+                    .push_back({.place = std::move(place), .selectors = std::move(selectors)});
+            }
+        }
+        // A patch counts as a policy only if it is checked without its base.
+        lint_.policies = lint_.policies == 0 ? patched : lint_.policies;
+        find_impossible(policies, lint_.findings);
+        find_impossible(patches, lint_.findings);
+        compare_selectors(policies, lint_.findings);
         return std::move(lint_);
     }
 
 private:
+    /// Both readings are kept, because a later file may list this one as a patch.
+    struct File {
+        std::string place;
+        PolicyManifests as_object;
+        PolicyManifests as_patch;
+    };
+
     PolicyLint lint_;
-    std::vector<Placed> placed_;
+    std::vector<File> files_;
+    Kustomizations kustomizations_;
 };
 
 /// One with an expiry: others do not hold until then, or for ever.

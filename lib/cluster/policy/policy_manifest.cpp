@@ -324,20 +324,49 @@ std::string downtime_gate_warning(const kube::MigrationSettings& settings,
                                            : ""};
 }
 
+/// Drops a patch's directives, such as `$patch`, and the nulls with which it deletes fields.
+json::value fields_set_by(const json::value& patch) {
+    if (!patch.is_object()) {
+        return patch;
+    }
+    json::object fields;
+    for (const auto& [key, value] : patch.get_object()) {
+        if (!key.starts_with('$') && (!value.is_null() || key == "selectors" || key == "spec")) {
+            fields[key] = fields_set_by(value);
+        }
+    }
+    return fields;
+}
+
+/// The patch as a policy. Empty selectors stand for those of the base, unless it replaces them.
+json::value policy_of_patch(const json::value& patch) {
+    const auto replaces = [](const json::value* map) {
+        return map != nullptr && text_of(member(*map, "$patch")) == "replace";
+    };
+    auto policy = fields_set_by(patch);
+    if (!replaces(&patch) && !replaces(member(patch, "spec"))) {
+        auto& spec = policy.get_object().emplace("spec", json::object{}).first->value();
+        if (spec.is_object()) {
+            spec.get_object().emplace("selectors", json::object{});
+        }
+    }
+    return policy;
+}
+
 void judge_document(const std::string& file, std::size_t line, const json::value& value,
-                    PolicyManifests& out) {
+                    ManifestRole role, PolicyManifests& out) {
     const auto of_kind = text_of(member(value, "kind"));
     const auto* items = member(value, "items");
     if (of_kind.ends_with("List") && items != nullptr && items->is_array()) {
         for (const auto& item : items->get_array()) {
-            judge_document(file, line, item, out);
+            judge_document(file, line, item, role, out);
         }
         return;
     }
     if (of_kind != kind) {
         return;
     }
-    judge_policy(file, line, value, out);
+    judge_policy(file, line, role == ManifestRole::patch ? policy_of_patch(value) : value, out);
 }
 
 }  // namespace
@@ -353,12 +382,13 @@ void judge_policy(const std::string& file, std::size_t line, const json::value& 
     Judge(std::move(place), out).judge(document);
 }
 
-PolicyManifests read_policy_manifests(const std::string& file, std::string_view text) {
+PolicyManifests read_policy_manifests(const std::string& file, std::string_view text,
+                                      ManifestRole role) {
     PolicyManifests out;
     auto manifests =
         read_manifests(text, {.alias_bytes = std::size_t{8} << 20U, .mentioning = kind});
     for (const auto& [line, value] : manifests.documents) {
-        judge_document(file, line, value, out);
+        judge_document(file, line, value, role, out);
     }
     for (auto& [line, why] : manifests.faults) {
         const PolicyPlace place{.file = file, .line = line, .policy = std::string{}};

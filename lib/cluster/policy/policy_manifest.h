@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -49,8 +50,14 @@ struct PolicyManifests {
 void judge_policy(const std::string& file, std::size_t line, const boost::json::value& document,
                   PolicyManifests& out);
 
+enum class ManifestRole : std::uint8_t {
+    object,
+    patch,  ///< a strategic merge patch, which has only the fields that it changes
+};
+
 /// Those of one file.
-[[nodiscard]] PolicyManifests read_policy_manifests(const std::string& file, std::string_view text);
+[[nodiscard]] PolicyManifests read_policy_manifests(const std::string& file, std::string_view text,
+                                                    ManifestRole role);
 
 /// Numbers that are taken and mean something else than they seem to. `kubevirt` may be null: its
 /// gates are not known then.
