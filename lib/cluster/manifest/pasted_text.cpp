@@ -209,16 +209,16 @@ private:
             object_indent_ = std::min(object_indent_, line.indent);
         }
         indent_ = line.text.empty() ? indent_ : std::min(indent_, line.indent);
-        auto blanks = line.blanks;
+        auto leading = line.blanks;
         for (auto count = std::min(indent_, line.indent); count > 0; --count) {
-            blanks.remove_prefix(blank_bytes(blanks));
+            leading.remove_prefix(blank_bytes(leading));
         }
         if (!line.text.empty()) {
             const auto kept = without_closing_fence(line.text).size();
             may_have_ended_ = has_fences_ && kept < line.text.size();
-            fence_at_ = may_have_ended_ ? block_.text.size() + blanks.size() + kept : nowhere;
+            fence_at_ = may_have_ended_ ? block_.text.size() + leading.size() + kept : nowhere;
         }
-        block_.text.append(blanks).append(line.text).append("\n");
+        block_.text.append(leading).append(line.text).append("\n");
     }
 
     void skip(const PastedLine& line) {
