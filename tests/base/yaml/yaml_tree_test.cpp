@@ -68,13 +68,16 @@ TEST(YamlTreeTest, ReadsWhatEarlierReleasesAccepted) {
 
 TEST(YamlTreeTest, LimitsNestingAndMerges) {
     std::string chain = "- &a []\n";
-    std::string merges = "- &a {k: v}\n";
+    std::string keys;
+    std::string merges;
     for (int i = 0; i < 1500; ++i) {
         chain += "- &a [*a]\n";
-        merges += "- &a {<<: *a, k" + std::to_string(i) + ": v}\n";
+        keys += "  k" + std::to_string(i) + ": v\n";
+        merges += "- <<: *a\n";
     }
     EXPECT_FALSE(parse_yaml_tree(chain));
-    EXPECT_NE(parse_yaml_tree(merges).error().problem.find("merged keys"), std::string::npos);
+    EXPECT_TRUE(parse_yaml_tree("- &a\n" + keys + "- <<: *a\n"));
+    EXPECT_FALSE(parse_yaml_tree("- &a\n" + keys + merges));
     EXPECT_FALSE(parse_yaml_tree(std::string(100'000, '[')));
 }
 
