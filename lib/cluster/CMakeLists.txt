@@ -13,7 +13,7 @@ scout_library(cluster
         evacuation/kubevirt_components.cpp evacuation/migration_overhead.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
-        manifest/block_yaml.cpp manifest/yaml_events.cpp
+        manifest/block_yaml.cpp manifest/no_break_spaces.cpp
         manifest/json_stream.cpp manifest/manifest_values.cpp manifest/manifests.cpp manifest/pasted_text.cpp
         manifest/support_bundle.cpp manifest/text_encoding.cpp manifest/yaml_json.cpp manifest/yaml_scalar.cpp
         migrate/affinity_patch.cpp migrate/first_placement.cpp migrate/move_calls.cpp migrate/move_forecast.cpp
@@ -27,13 +27,13 @@ scout_library(cluster
         placement/failed_migrations.cpp placement/migration_history.cpp placement/pending_vmi.cpp
         policy/migration_numbers.cpp policy/move_policy.cpp policy/policy_answer.cpp policy/policy_body.cpp
         policy/policy_lint.cpp policy/policy_manifest.cpp policy/policy_review.cpp policy/tune_calls.cpp
-        policy/tune_plan.cpp policy/tuned_policy.cpp
+        policy/tune_plan.cpp policy/tuned_policy.cpp policy/kustomizations.cpp
         pressure/launcher_standing.cpp pressure/relief_facts.cpp pressure/relief_rules.cpp
         scheduler/launcher_amounts.cpp scheduler/missing_launchers.cpp scheduler/object_index.cpp
         scheduler/read_guest_spec.cpp
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
-        source/byte_source.cpp source/collection.cpp source/dump_archive.cpp
+        source/byte_source.cpp source/collection.cpp source/dump_archive.cpp source/zip_links.cpp
         source/dump.cpp source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/live.cpp
         source/live_placing.cpp source/live_records.cpp source/records.cpp source/twofold.cpp
         source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp

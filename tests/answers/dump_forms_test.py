@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """The same objects give the same answers in every form in which users have them."""
 
+import bz2
 import codecs
 import gzip
 import io
 import json
+import lzma
 import os
 import re
 import shutil
 import subprocess
 import tarfile
+import textwrap
 import threading
 import unittest
 import zipfile
@@ -64,6 +67,12 @@ def tarred(files, compression="gz"):
             entry.size = len(data)
             archive.addfile(entry, io.BytesIO(data))
     return out.getvalue()
+
+
+def zstd_frames(data):
+    """A skippable frame, as pzstd writes it, and a frame of one raw block (RFC 8878)."""
+    frame = b"\x28\xb5\x2f\xfd\xa0" + len(data).to_bytes(4, "little") + (len(data) << 3 | 1).to_bytes(3, "little") + data
+    return b"\x50\x2a\x4d\x18\4\0\0\0" + len(frame).to_bytes(4, "little") + frame
 
 
 def support_bundle_yaml(objects):
@@ -181,6 +190,30 @@ class TreeTest(FormTest):
         self.write("case/a.tgz", tarred(files))
         self.assert_same("case")
 
+    def test_links_in_a_zip_are_ignored(self):
+        def link():
+            entry = zipfile.ZipInfo("core/pods.yaml")
+            entry.external_attr = 0o120777 << 16
+            return entry
+
+        padding = {f"logs/{n:0200}.log": "a\n" for n in range(1000)}  # a directory of several chunks
+        for files in ({link(): "../a.yaml", "a.yaml": self.text} | padding, padding | {"a.yaml": self.text, link(): "../a.yaml"}):
+            self.assert_all_same({"a.zip": zipped(files), "streamed.zip": zipped(files, seekable=False)})
+        self.assert_left_out(self.write("b.zip", zipped({"a.yaml": self.text, "pods.yaml": "Unauthorized"})), "pods.yaml")
+
+    def test_xz_zstd_and_bzip2(self):
+        for suffix, compress in {"xz": lzma.compress, "zst": zstd_frames, "bz2": bz2.compress}.items():
+            single = compress(self.text.encode())
+            self.assert_all_same({f"single.{suffix}": single, f"a.tar.{suffix}": compress(tarred({"a.yaml": self.text}, ""))})
+            self.assert_same(self.write(f"{suffix}/a.yaml.{suffix}", single).parent, questions=QUESTIONS[:1])
+            self.assert_left_out(self.write("cut", single[:-20]), "cut: cannot be unpacked")
+
+    def test_unsupported_formats_are_named(self):
+        for name, content in {"7z": b"7z\xbc\xaf\x27\x1c\0\4", "RAR": b"Rar!\x1a\7\1\0",
+                              "gzip within gzip": gzip.compress(tarred({"a.yaml": self.text}))}.items():
+            self.assert_left_out(self.write("attachment", content), f"{name} is not supported")
+            self.assertIn(f"{name} is not supported", self.scoutctl("stuck", "--from", "-", stdin=content).stderr)
+
     def test_damaged_objects_are_reported_with_their_place(self):
         self.assert_left_out(self.write("a.zip", zipped({"x/a.yaml": "apiVersion: v1\nkind: [\n"})), "a.zip/x/a.yaml: line")
         self.assert_left_out(self.write("b.zip", zipped({"vmis.yaml": "Error from server (Forbidden): no\n"})), "vmis.yaml")
@@ -195,6 +228,18 @@ class TreeTest(FormTest):
         self.assert_left_out(self.write("b.tgz", packed), "damaged")
         stored = zipped({"a.yaml": self.text}, zipfile.ZIP_STORED)
         self.assert_left_out(self.write("b.zip", stored.replace(b"name: n2", b"name: n9")), "CRC")
+
+    def test_a_tar_that_ends_between_two_files(self):
+        whole = tarred({"a.yaml": self.text, "b.json": json.dumps(as_list([]))}, "")
+        cut = whole[: whole.index(b"b.json\0")]
+        for name, content in {"a.tar": cut, "a.tgz": gzip.compress(cut), "a.tar.xz": lzma.compress(cut),
+                              "a.zip": zipped({"a.tar": cut}), "b.tar": whole + cut}.items():
+            run = self.scoutctl("where", "prod/app", "--from", self.write(name, content), exit_code=3)
+            self.assertIn(name, run.stderr)
+
+    def test_tars_in_a_row(self):
+        parts = [tarred({"a.json": json.dumps(as_list(part))}, "") for part in (self.objects[:3], self.objects[3:])]
+        self.assert_all_same({"a.tar": b"".join(parts), "a.tgz": b"".join(map(gzip.compress, parts))})
 
     def test_limits(self):
         entry = tarfile.TarInfo("huge.log")
@@ -275,6 +320,17 @@ class TextTest(FormTest):
             "lists.yaml": as_yaml(as_list(self.objects[:3])) + as_yaml(as_list(self.objects[3:])),
         })
 
+    def test_the_items_of_a_list_alone(self):
+        items = json.dumps(self.objects, indent=2)
+        self.assert_all_same({
+            "a.json": items, "a.yaml": as_yaml(self.objects), "a.md": f"$ jq .items a.json\n{items}\n$ \n",
+            "two.json": json.dumps(self.objects[:3]) + "\n" + json.dumps(self.objects[3:]),
+        })
+        self.write("tree/items.json", items)
+        self.assert_same("tree", questions=QUESTIONS[:1])
+        for text in (items[:-1], items[:-1] + ",", items[:-200], "[1]"):
+            self.assert_left_out(self.write("b.json", text), "b.json")
+
     def test_pasted_text(self):
         first, rest = as_yaml(as_list(self.objects[:3])), json.dumps(as_list(self.objects[3:]), indent=2)
         indented = "".join(f"   {line}\n" for line in f"```yaml\n{self.text}```".splitlines())
@@ -292,6 +348,38 @@ class TextTest(FormTest):
         session = "{0}kubectl get no -o yaml\n{1}{0}kubectl get all -o json\n{2}\n{0}oc get vm\nNAME  AGE\n{0}\n"
         self.assert_all_same({f"{n}.txt": session.format(prompt, first, rest) for n, prompt in enumerate(prompts)})
 
+    def test_notices_of_the_tools_are_skipped(self):
+        before = ("Warning: kubevirt.io/v1alpha3 is now deprecated\n",
+                  "E0102 10:00:00.000001  7 memcache.go:287] couldn't get resource list for a/v1: no: such\n")
+        after = ("Connection to n1 closed.\r\n", "logout\nShared connection to n1 closed.\n", "\nRemoving debug pod ...\n")
+        for text in (self.text, json.dumps(as_list(self.objects), indent=4) + "\n"):
+            self.assert_all_same({f"before{n}": line + text for n, line in enumerate(before)})
+            self.assert_all_same({f"after{n}": text + line for n, line in enumerate(after)})
+
+    def test_a_notice_hides_no_loss(self):
+        forbidden = 'Error from server (Forbidden): pods is forbidden: User "a" cannot list\n'
+        cut = self.text.split("kind: List")[0]
+        for text in (f"Warning: old\n{forbidden}{self.text}", f"Warning: old\n{json.dumps(as_list(self.objects))}\n{forbidden}",
+                     f"{cut}Connection to n1 closed.\n", f"{self.text}Connection to n1 closed by remote host.\n", "Warning: old\n"):
+            self.assert_left_out(self.write("a.txt", text), "a.txt")
+
+    def test_objects_on_the_line_of_a_fence_and_in_quotes(self):
+        node = find(self.objects, "Node", "n3")
+        rest = as_yaml(as_list([o for o in self.objects if o is not node]))
+        line, lines, text = json.dumps(node), json.dumps(node, indent=2), as_yaml(node)
+        forms = (f"```{line}```", f"```json {line}\n```", f"{{code:json}}{line}{{code}}", f"```{lines}```",
+                 f"```{text.rstrip()}```", f"```yaml\n{text.rstrip()}```", f"> {line}\n", textwrap.indent(text, "> "),
+                 textwrap.indent(f"```\n{text}```", "> > "), textwrap.indent(text, ">> "))
+        self.assert_all_same({f"{n}.md": f"```\n{rest}```\nAnd the node:\n{form}\nThanks!\n" for n, form in enumerate(forms)})
+        self.assert_all_same({"mail.txt": "You wrote:\n" + textwrap.indent(self.text, "> ") + "\nThanks!\n"})
+
+    def test_an_object_that_is_skipped_makes_the_answer_incomplete(self):
+        line = json.dumps(find(self.objects, "Node", "n3"))
+        for form in (f"See `{line}`", f"note: {line}", f"$ echo '{line}'", "| apiVersion: v1", f"```c {line}```"):
+            ticket = self.write("a.md", f"```\n{self.text}```\n{form}\n")
+            run = self.scoutctl("where", "prod/app", "--from", ticket, exit_code=3)
+            self.assertIn(f"a.md: line {len(self.text.splitlines()) + 3}: ", run.stderr)
+
     def test_fences_and_prompts_within_strings_are_kept(self):
         reason = "see:\n```\n$ kubectl get pods\n```\n"
         find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]["failureReason"] = "REASON"
@@ -299,6 +387,30 @@ class TextTest(FormTest):
         text = as_yaml(as_list(self.objects)).replace("REASON", block)
         find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]["failureReason"] = reason
         self.assert_all_same({"a.yaml": text, "a.md": f"```\n{text}```\n"})
+
+    def test_no_break_spaces_within_strings_are_kept(self):
+        state = find(self.objects, "VirtualMachineInstance")["status"]["migrationState"]
+        for reason in ("\u00a0a\nb", "a\n\u00a0\u00a0b", "\u00a0\u00a0a: b\n\u00a0\u00a0c: d"):
+            state["failureReason"] = "REASON"
+            block = "|-\n" + "\n".join(" " * 8 + line for line in reason.split("\n"))
+            text = as_yaml(as_list(self.objects)).replace("REASON", block)
+            state["failureReason"] = reason
+            for name, content in {"a.yaml": text, "a.md": f"Look:\n```\n{text}```\n"}.items():
+                self.assert_same(self.write(name, content), questions=QUESTIONS[1:3])
+
+    def test_indentation_of_no_break_spaces_is_repaired(self):
+        def copied(text, pair):
+            return re.sub(r"(?m)^ +", lambda spaces: pair * (len(spaces[0]) // 2), text)
+
+        # Without lists, the copy is valid YAML as it is.
+        node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n9", "labels": {"a": "b"}}}
+        self.objects.append(node)
+        for pair in ("\u00a0\u00a0", "\u00a0 ", " \u00a0"):
+            self.assert_all_same({
+                "a.yaml": "Here it is\n" + copied("---\n".join(map(as_yaml, self.objects)), pair),
+                "a.json": copied("\n".join(json.dumps(o, indent=2) for o in self.objects), pair),
+                "a.md": f"```\n{self.text}```\n```\n{copied(as_yaml(node), pair)}```\n",
+            })
 
     def test_errors_name_the_line_of_the_file_and_the_item(self):
         self.assert_left_out(self.write("a.md", "Hello\n```\nkind: Node\na: b: c\n```\n"), "a.md: line 4")
@@ -330,6 +442,35 @@ class LintTest(FormTest):
         self.assertEqual(self.scoutctl("policy", "lint", "r", exit_code=0).stdout, "No problems found in 1 policy.\n")
         self.write("r/templates/bad.yaml", POLICY + "a: [\n")
         self.assertEqual([f["code"] for f in self.answer("policy", "lint", "r", exit_code=1)], ["yaml"])
+
+    def lint_overlay(self, spec, kustomization="patches: [{path: a/patch.yaml}]", base=POLICY):
+        """The severity and code of each finding. A folder and an archive must agree."""
+        files = {"base/policy.yaml": base, "base/kustomization.yaml": "resources: [policy.yaml]",
+                 "prod/a/patch.yaml": POLICY.split("spec:")[0] + spec,
+                 "prod/kustomization.yaml": f"resources: [../base]\n{kustomization}\n"}
+        for name, content in files.items():
+            self.write(f"k/{name}", content)
+        in_folder, in_archive = ([(f["severity"], f["code"]) for f in self.answer("policy", "lint", path)]
+                                 for path in ("k", self.write("k.tgz", tarred(files))))
+        self.assertEqual(in_folder, in_archive)
+        return in_folder
+
+    def test_a_kustomize_patch_is_not_a_whole_policy(self):
+        for spec in ("", "$patch: delete", "spec: {allowAutoConverge: null}",
+                     "spec: {selectors: {namespaceSelector: {team: null, tier: a}}}"):
+            self.assertEqual(self.lint_overlay(spec), [], spec)
+        for listing in ("patchesStrategicMerge: [./a/patch.yaml]", "patches: [a/patch.yaml]"):
+            self.assertEqual(self.lint_overlay("spec: {completionTimeoutPerGiB: 600}", listing), [])
+        for path in ("k", "k/prod/a/patch.yaml"):
+            self.assertEqual(self.scoutctl("policy", "lint", path, exit_code=0).stdout, "No problems found in 1 policy.\n")
+
+    def test_faults_in_a_patch_and_in_its_base_are_found(self):
+        for spec, finding in {"spec: {allowPostCopy: 1}": ("refused", "type"), "spec: {selectors: null}": ("refused", "type"),
+                              "spec: {$patch: replace}": ("refused", "no-selectors"), "spec: {network: a}": ("warn", "pruned"),
+                              "spec: {selectors: {namespaceSelector: {a: b c}}}": ("warn", "unreachable")}.items():
+            self.assertEqual(self.lint_overlay(spec), [finding], spec)
+        self.assertEqual(self.lint_overlay("spec: {}", base=POLICY.replace("True", "1")), [("refused", "type")])
+        self.assertEqual(self.lint_overlay("spec: {}", kustomization=""), [("refused", "no-selectors")])
 
     def test_a_rendered_chart_on_standard_input(self):
         definition = "kind: CustomResourceDefinition\nspec: " + "{a: " * 40 + "1" + "}" * 40

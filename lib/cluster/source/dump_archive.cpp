@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/source/dump_archive.h"
 
+#include <array>
 #include <clocale>
 #include <memory>
 #include <utility>
@@ -10,6 +11,8 @@
 #include <archive_entry.h>
 #include <dlfcn.h>
 #include <sys/stat.h>
+
+#include "cluster/source/zip_links.h"
 
 namespace scout::cluster {
 namespace {
@@ -40,14 +43,19 @@ public:
     SCOUT_ARCHIVE(entry_size);
     SCOUT_ARCHIVE(entry_size_is_set);
     SCOUT_ARCHIVE(error_string);
+    SCOUT_ARCHIVE(filter_bytes);
+    SCOUT_ARCHIVE(format);
     SCOUT_ARCHIVE(read_data);
     SCOUT_ARCHIVE(read_free);
+    SCOUT_ARCHIVE(read_header_position);
     SCOUT_ARCHIVE(read_new);
     SCOUT_ARCHIVE(read_next_header);
     SCOUT_ARCHIVE(read_open);
+    SCOUT_ARCHIVE(read_set_options);
     SCOUT_ARCHIVE(read_support_filter_bzip2);
     SCOUT_ARCHIVE(read_support_filter_xz);
     SCOUT_ARCHIVE(read_support_filter_zstd);
+    SCOUT_ARCHIVE(read_support_format_raw);
     SCOUT_ARCHIVE(read_support_format_tar);
     SCOUT_ARCHIVE(read_support_format_zip_streamable);
 #undef SCOUT_ARCHIVE
@@ -58,7 +66,7 @@ public:
     ArchiveReader(const Libarchive& library, const ByteSource& source)
         : library_(library), source_(source), archive_(library.read_new(), library.read_free) {}
 
-    Status read(const std::function<Status(ArchiveEntry)>& visit) {
+    Status read(bool compressed, const std::function<Status(ArchiveEntry)>& visit) {
         if (!archive_) {
             return fail(Errc::unavailable, "not enough memory to read an archive");
         }
@@ -67,6 +75,10 @@ public:
         library_.read_support_filter_zstd(archive_.get());
         library_.read_support_format_tar(archive_.get());
         library_.read_support_format_zip_streamable(archive_.get());
+        if (compressed) {
+            library_.read_support_format_raw(archive_.get());
+        }
+        library_.read_set_options(archive_.get(), "tar:read_concatenated_archives");
         if (library_.read_open(archive_.get(), this, nullptr, &feed, nullptr) != ARCHIVE_OK) {
             return damaged();
         }
@@ -74,7 +86,7 @@ public:
             archive_entry* entry = nullptr;
             const int code = next_header(entry);
             if (code == ARCHIVE_EOF && !source_fault_) {
-                return {};
+                return check_end();
             }
             if (code != ARCHIVE_OK && code != ARCHIVE_WARN) {
                 return damaged();
@@ -108,12 +120,26 @@ private:
         return code;
     }
 
+    [[nodiscard]] bool has_format(int format) const {
+        return (library_.format(archive_.get()) & ARCHIVE_FORMAT_BASE_MASK) == format;
+    }
+
+    /// libarchive accepts a tar file that ends without the blocks of zeros that POSIX requires.
+    [[nodiscard]] Status check_end() const {
+        if (has_format(ARCHIVE_FORMAT_TAR) && library_.filter_bytes(archive_.get(), 0) ==
+                                                  library_.read_header_position(archive_.get())) {
+            return fail(Errc::invalid, "the tar archive is truncated: its end marker is missing");
+        }
+        return {};
+    }
+
     ArchiveEntry describe(archive_entry* entry) {
         const auto size = library_.entry_size(entry);
         const bool has_size = library_.entry_size_is_set(entry) != 0 && size >= 0;
         return {.name = name_,
                 .is_file = library_.entry_filetype(entry) == S_IFREG &&
                            library_.entry_hardlink(entry) == nullptr,
+                .is_whole = has_format(ARCHIVE_FORMAT_RAW),
                 .size = has_size ? std::optional{static_cast<std::size_t>(size)} : std::nullopt,
                 .data = [this] { return next_data(); }};
     }
@@ -143,16 +169,37 @@ private:
     std::unique_ptr<archive, int (*)(archive*)> archive_;
 };
 
+bool is_compressed(std::string_view head) {
+    // pzstd starts with a skippable frame (RFC 8878, 3.1.2).
+    const bool skippable = head.size() > 3 && head[0] >= 0x50 && head[0] <= 0x5F &&
+                           head.substr(1, 3) == "\x2A\x4D\x18";
+    return skippable || head.starts_with("\3757zXZ") || head.starts_with("\x28\xB5\x2F\xFD") ||
+           head.starts_with("BZh");
+}
+
 }  // namespace
+
+std::string_view unsupported_format(std::string_view head) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 5> formats{
+        {{"7z\xBC\xAF\x27\x1C", "7z"},
+         {"Rar!\x1A\x07", "RAR"},
+         {"\x04\x22\x4D\x18", "LZ4"},
+         {"LZIP\x01", "lzip"},
+         {"\x1F\x9D", "compress (.Z)"}}};
+    for (const auto& [magic, name] : formats) {
+        if (head.starts_with(magic)) {
+            return name;
+        }
+    }
+    return {};
+}
 
 bool is_archive(std::string_view head) {
     constexpr std::size_t tar_magic_at = 257;
     // A tar header has zero bytes, which tells it from text with "ustar" at that place.
     const bool tar = head.size() > tar_magic_at && head.substr(tar_magic_at).starts_with("ustar") &&
                      head.find('\0') != std::string_view::npos;
-    return tar || head.starts_with("PK\3\4") || head.starts_with("PK\5\6") ||
-           head.starts_with("\3757zXZ") || head.starts_with("\x28\xB5\x2F\xFD") ||
-           head.starts_with("BZh");
+    return tar || head.starts_with("PK\3\4") || head.starts_with("PK\5\6") || is_compressed(head);
 }
 
 Status read_archive(const ByteSource& source, const std::function<Status(ArchiveEntry)>& visit) {
@@ -162,7 +209,20 @@ Status read_archive(const ByteSource& source, const std::function<Status(Archive
                     "reading an archive needs libarchive.so.13: install it (Debian: libarchive13) "
                     "or unpack the archive");
     }
-    return ArchiveReader(library, source).read(visit);
+    ByteSource bytes = std::cref(source);
+    const auto head = peek_bytes(bytes, archive_head_bytes);
+    if (!head) {
+        return fail(head.error());
+    }
+    if (!head->starts_with("PK\3\4")) {
+        return ArchiveReader(library, bytes).read(is_compressed(*head), visit);
+    }
+    ZipLinks links(bytes, visit);
+    const ByteSource zip = [&links] { return links.next_bytes(); };
+    const auto read = ArchiveReader(library, zip).read(false, [&links](ArchiveEntry entry) {
+        return links.add(std::move(entry));
+    });
+    return read ? links.finish() : read;
 }
 
 }  // namespace scout::cluster

@@ -95,6 +95,12 @@ void DumpWalk::read_file(const DumpFile& file) {
         read_text(file, *file.text, 1);
     } else if (!blocks->empty()) {
         for (auto& block : *blocks) {
+            if (block.skipped) {
+                leave_out(file.place + ": line " + std::to_string(block.line),
+                          "the text names apiVersion, but is not an object; put each object on "
+                          "lines of its own");
+                continue;
+            }
             read_text(file, kube::PaddedText::of(block.text), block.line);
         }
     } else if (!is_foreign(file.text->view())) {
@@ -185,6 +191,12 @@ void DumpWalk::read_values(const std::string& place, kube::PaddedText text) {
 }
 
 void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std::string_view kind) {
+    // `jq .items` prints a list's items alone.
+    if (lists_ == 0 && text.view().starts_with('[') && !is_foreign(text.view())) {
+        auto list = fmt::format(R"({{"kind":"List","items":{}}})", text.view());
+        read_list(place, kube::split_list(kube::PaddedText::of(list)), {});
+        return;
+    }
     auto renamed = with_upstream_names(text.view());
     if (renamed) {
         text = kube::PaddedText::of(*renamed);
