@@ -4,7 +4,7 @@ scout_library(kube
         auth/admission_review.cpp auth/published_keys.cpp auth/reviews.cpp auth/service_account_token.cpp
         auth/signing_keys.cpp
         client/api_error.cpp client/client.cpp client/query.cpp client/rate_limit.cpp client/resource.cpp
-        client/resource_version.cpp client/schema.cpp
+        client/resource_version.cpp
         config/access.cpp config/credentials.cpp config/environment_proxy.cpp config/exec_plugin.cpp config/find_access.cpp config/kubeconfig.cpp
         config/kubeconfig_entry.cpp config/kubeconfig_user.cpp config/tls_source.cpp config/url.cpp
         events/event_client.cpp events/event_recorder.cpp events/events.cpp

@@ -8,7 +8,7 @@ scout_test(kube_transport
     SOURCES
         auth/published_keys_test.cpp auth/reviews_test.cpp auth/service_account_token_test.cpp
         client/api_error_test.cpp client/client_server_test.cpp client/client_test.cpp client/rate_limit_test.cpp
-        client/resource_test.cpp client/schema_test.cpp
+        client/resource_test.cpp
         config/access_test.cpp config/credentials_test.cpp config/kubeconfig_test.cpp
         http/http_answer_test.cpp http/http_transport_test.cpp http/line_stream_test.cpp http/tls_test.cpp
     LINK scout::test_kube)
@@ -37,7 +37,7 @@ scout_test(kube_bed
     SOURCES
         bed_self_test.cpp
         auth/bed_rights_test.cpp
-        client/bed_client_test.cpp client/bed_schema_test.cpp
+        client/bed_client_test.cpp
         lease/bed_lease_test.cpp
         watch/bed_informer_test.cpp
     LINK scout::test_kube_bed scout::test_kube
