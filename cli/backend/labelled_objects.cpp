@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "cluster/source/decoded_objects.h"
 #include "cluster/source/dump_walk.h"
 #include "kube/client/decode_text.h"
 
@@ -33,20 +34,27 @@ Result<LabelledObjects> list_labelled(ApiServer& server, const kube::Resource& r
 Result<LabelledObjects> read_labelled(const std::vector<std::string>& paths,
                                       const kube::Resource& resource,
                                       const cluster::DumpLimits& limits) {
-    cluster::KnownObjects<kube::LabelledObject> objects;
+    LabelledObjects labelled;
+    cluster::DumpDraft draft;
+    cluster::DecodedAs<kube::LabelledObject> objects(
+        {.decode = &kube::decode_labelled,
+         .target = [&labelled](cluster::DumpDraft& /*draft*/) -> LabelledObjects& {
+             return labelled;
+         }});
     cluster::DumpWalk walk(
         limits,
-        [&walk, &objects, &resource](kube::JsonObject& object, std::string_view group,
-                                     std::string_view kind) -> Result<bool> {
+        [&draft, &objects, &resource](kube::JsonObject& object, std::string_view group,
+                                      std::string_view kind) -> Result<bool> {
             if (kind != resource.kind || (!group.empty() && group != resource.group)) {
                 return false;
             }
-            return objects.put(walk, kube::decode_labelled(object));
+            return objects.add(object, draft).map([] { return true; });
         });
     if (auto read = walk.read({paths.begin(), paths.end()}, {}); !read) {
         return fail(std::move(read.error()));
     }
-    return objects.take();
+    objects.move_to(draft);
+    return labelled;
 }
 
 }  // namespace scout::cli

@@ -5,8 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/source/live_kinds.h"
+#include "cluster/source/api_reader.h"
 #include "fleet/dump_fleet.h"
+#include "kube/http/http_transport.h"
+#include "kube/watch/informer.h"
 
 namespace scout::cli {
 namespace {
@@ -57,7 +59,7 @@ Status watch_vmis(const kube::ClusterAccess& access, const Clock& clock, const s
     VmiInformer vmis(transport, clock,
                      {.resource = kube::resources::virtual_machine_instances(),
                       .selection = {.space = ns, .labels = {}, .fields = {}}},
-                     &kube::decode_vmi, cluster::reading());
+                     &kube::decode_vmi, cluster::reflector_settings());
     bool wanted = true;
     vmis.on_change([&wanted, &node, &clock, &sink](const VmiInformer::Change& change) {
         if (const auto event = guest_event(change, node, clock.wall()); event && wanted) {
@@ -71,7 +73,7 @@ Status watch_vmis(const kube::ClusterAccess& access, const Clock& clock, const s
         loop.run_for(std::chrono::milliseconds{250});
         status = check_vmi_watch(vmis);
     }
-    cluster::close(loop, scope);
+    cluster::close_scope(loop, scope);
     return status;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/check/check_input.h"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -55,48 +54,34 @@ AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
     return answers;
 }
 
-void add_missing_input(const Gaps& gaps, CheckInput& input) {
-    for (const auto& gap : gaps) {
-        if (std::ranges::count(input.missing, gap.text) == 0) {
-            input.missing.push_back(gap.text);
-        }
-    }
-}
-
 /// Reads the objects that decide placement, and the records of what happened.
 Status read_check_objects(Session& session, CheckInput& input, bool needs_plugins) {
-    auto dump = session.objects_of_places();
-    auto records = dump ? session.records() : fail(dump.error());
-    if (!records) {
-        return fail(std::move(records.error()));
+    cluster::Parts parts{cluster::Part::records};
+    if (needs_plugins) {
+        parts.add(cluster::Part::plugins);
+    }
+    if (needs_plugins && session.asks_live()) {
+        auto wanted = check_needs();
+        wanted.objects.kinds.push_back({.kind = "Plugin"});
+        session.expect(std::move(wanted));
+    }
+    auto dump = session.objects_of_places(parts);
+    if (!dump) {
+        return fail(std::move(dump.error()));
     }
     input.dump = std::move(*dump);
-    input.records = std::move(*records);
-    // A dump has its Plugins already; the placement objects of a cluster do not include them.
-    if (needs_plugins && session.asks_live()) {
-        auto protecting = session.objects_and_gaps();
-        if (!protecting) {
-            return fail(std::move(protecting.error()));
-        }
-        add_missing_input(
-            cluster::find_gaps(*protecting, needs::question({{.kind = "Plugin"}}).objects), input);
-        input.dump.objects.plugins = std::move(protecting->objects.plugins);
+    for (auto& gap : session.input_gaps()) {
+        input.missing.push_back(std::move(gap.text));
     }
-    const auto gaps = session.input_gaps();
-    add_missing_input(gaps, input);
-    auto record_gaps = cluster::find_gaps(input.records, check_needs().objects);
-    std::erase_if(record_gaps, [&gaps](const cluster::Gap& gap) {
-        return std::ranges::count(gaps, gap.kind, &cluster::Gap::kind) > 0;
-    });
-    add_missing_input(record_gaps, input);
     session.ignore_gaps();  // They are findings now.
     return {};
 }
 
 Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
-    const auto own = fleet::open_dump(
-        input.dump, {.machine_type = {}, .layer = {}, .map = input.map, .needs_nodes = false},
-        [](std::string_view /*line*/) {});
+    const auto own =
+        fleet::open_dump(std::move(input.dump),
+                         {.machine_type = {}, .layer = {}, .map = input.map, .needs_nodes = false},
+                         [](std::string_view /*line*/) {});
     if (!own) {
         return fail(own.error());
     }
@@ -105,15 +90,15 @@ Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
                                       : (*own)->pressure({}).value_or(PressureListing{});
     input.protection = answers.protection ? std::move(*answers.protection)
                                           : (*own)->protection({}).value_or(ProtectionListing{});
+    input.dump = (*own)->take_dump();
     return {};
 }
 
 void evaluate_migrations(CheckInput& input) {
     const auto& objects = input.dump.objects;
-    const auto& records = input.records;
     input.reach = cluster::reach_of_all(objects, input.map);
-    input.stuck = cluster::stuck_moves(records.records, records.moment,
-                                       migrations_were_read(records), input.commands);
+    input.stuck = cluster::stuck_moves(input.dump.records, input.dump.latest,
+                                       migrations_were_read(input.dump), input.commands);
     auto drain = rehearsal::rehearse(objects, {.missing = input.missing}, input.map);
     auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing);
     if (drain && failover) {

@@ -215,7 +215,7 @@ std::string page_data(const CheckInput& input, const Report& report) {
     }
     json::object out;
     out["version"] = version;
-    out["time"] = input.records.moment == WallTime{} ? "" : rfc3339(input.records.moment);
+    out["time"] = input.dump.latest == WallTime{} ? "" : rfc3339(input.dump.latest);
     out["namespace"] = input.ns;
     out["findings"] = described::write(report.findings, described::Empty::keep);
     out["drain"] = json::parse(valid_utf8(rehearsal::to_json(input.drain)));

@@ -38,7 +38,7 @@ bool is_page_event(const kube::SeenEvent& event) {
 }
 
 std::vector<PageEvent> newest_page_events(const CheckInput& input) {
-    const auto& records = input.records.records;
+    const auto& records = input.dump.records;
     std::vector<PageEvent> out;
     std::set<std::pair<std::string, std::string>> migrations;
     const auto add_migration = [&out, &migrations](WallTime at, const std::string& ns,
@@ -101,8 +101,8 @@ boost::json::array page_events(const CheckInput& input) {
             row["title"] = each.event->reason.str();
             row["text"] = shortened(each.event->message.view());
         } else if (const auto story =
-                       cluster::find_move_story(input.records.records, {each.ns, each.name},
-                                                input.records.moment, input.commands)) {
+                       cluster::find_move_story(input.dump.records, {each.ns, each.name},
+                                                input.dump.latest, input.commands)) {
             row = page_migration(*story);
         } else {
             continue;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/evacuation/source_webhook.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cli/backend/api_server.h"
 #include "doctor/input.h"
@@ -35,19 +37,22 @@ bool list_source_configuration(const Session& session, doctor::InputReader& read
     return list.has_value();
 }
 
-/// cluster::Objects has no webhook configurations, so this is a second pass over the dump.
-bool read_dump_again(const Session& session, doctor::InputReader& reader) {
-    const auto& paths = session.input().paths;
-    return reader.read_files({paths.begin(), paths.end()}, {}).has_value();
+bool lacks_source_webhook(const std::vector<cluster::WebhookConfiguration>& configurations) {
+    return std::ranges::none_of(configurations, [](const auto& each) {
+        return each.meta.name == source_configuration &&
+               std::ranges::count(each.webhooks, source_webhook) > 0;
+    });
 }
 
 }  // namespace
 
 bool source_webhook_is_missing(const Session& session) {
+    if (!session.asks_live()) {
+        const auto& configurations = session.webhooks();
+        return configurations && lacks_source_webhook(*configurations);
+    }
     doctor::InputReader reader;
-    if (!session.asks_cluster() ||
-        !(session.asks_live() ? list_source_configuration(session, reader)
-                              : read_dump_again(session, reader))) {
+    if (!session.asks_cluster() || !list_source_configuration(session, reader)) {
         return false;
     }
     const auto input = reader.take();

@@ -11,7 +11,6 @@
 #include "cli/backend/api_server.h"
 #include "cli/backend/watch_vmis.h"
 #include "cluster/model/query_api.h"
-#include "cluster/source/live.h"
 
 // Chooses the sources of an answer.
 namespace scout::cli {
@@ -78,7 +77,7 @@ const Result<kube::ClusterAccess>& Session::access() const {
 }
 
 Result<std::unique_ptr<Fleet>> Session::fleet() {
-    return open_source(&cluster::read_cluster, false, list_ns());
+    return open_source({cluster::Part::objects}, false, list_ns());
 }
 
 Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
@@ -86,17 +85,23 @@ Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
     if (automatic_) {
         settings_.aggregator.reset();
     }
-    return open_source(&cluster::read_protected_cluster, true, list_ns());
+    using cluster::Part;
+    cluster::Parts parts{Part::objects, Part::policies, Part::components, Part::plugins};
+    // In a cluster, the one configuration is requested only if the answer depends on it.
+    if (!asks_live()) {
+        parts.add(Part::webhooks);
+    }
+    return open_source(parts, true, list_ns());
 }
 
 Result<std::unique_ptr<Fleet>> Session::placing_fleet() {
-    return open_source(&cluster::read_placing_cluster, true, {});
+    return open_source(cluster::placement_parts, true, {});
 }
 
-Result<std::unique_ptr<Fleet>> Session::open_source(ReadLive<cluster::Dump> live, bool names_vms,
+Result<std::unique_ptr<Fleet>> Session::open_source(cluster::Parts parts, bool names_vms,
                                                     const std::string& ns) {
     if (!asks_live()) {
-        return dump(live);
+        return dump(parts);
     }
     if (!dump_.live && settings_.aggregator) {
         asked_local_aggregator_ = automatic_;
@@ -106,7 +111,7 @@ Result<std::unique_ptr<Fleet>> Session::open_source(ReadLive<cluster::Dump> live
     if (!aggregator) {
         return aggregator;
     }
-    auto source = cluster_fleet(std::move(*aggregator), live);
+    auto source = cluster_fleet(std::move(*aggregator), parts);
     if (names_vms || !has_cluster_aggregator_) {
         // A user who may not list nodes may still query the aggregator, or watch VMIs.
         const auto& read = source->objects();
@@ -132,7 +137,7 @@ Result<std::unique_ptr<Fleet>> Session::cluster_aggregator() {
     if (!*aggregator) {
         return fail(Errc::not_found, used_.why_no_aggregator);
     }
-    return cluster_fleet(std::move(*aggregator), &cluster::read_placing_cluster);
+    return cluster_fleet(std::move(*aggregator), cluster::placement_parts);
 }
 
 Result<std::unique_ptr<Fleet>> Session::open_aggregator(const std::string& address,
@@ -177,9 +182,9 @@ Result<std::unique_ptr<Fleet>> Session::find_aggregator(const std::string& ns) {
 }
 
 std::unique_ptr<ClusterFleet> Session::cluster_fleet(std::unique_ptr<Fleet> aggregator,
-                                                     ReadLive<cluster::Dump> live) {
-    const auto read = [this, live]() -> Result<std::unique_ptr<fleet::DumpFleet>> {
-        return dump(live);
+                                                     cluster::Parts parts) {
+    const auto read = [this, parts]() -> Result<std::unique_ptr<fleet::DumpFleet>> {
+        return dump(parts);
     };
     const auto lacks_objects = [this] {
         return gaps_ && std::ranges::any_of(*gaps_, [](const cluster::Gap& gap) {

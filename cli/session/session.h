@@ -26,7 +26,6 @@
 #include "cli/session/needs.h"
 #include "cli/session/selection.h"
 #include "cluster/source/dump.h"
-#include "cluster/source/records.h"
 #include "kube/client/resource.h"
 #include "migration/cpu/cpu_map.h"
 
@@ -137,9 +136,15 @@ public:
     [[nodiscard]] Result<cluster::Dump> objects_and_gaps();
     /// The objects that decide placement, with the running CPUs that the cluster's aggregator
     /// knows. Reports unusable objects on stderr. Like fleet(), it may replace the process.
-    [[nodiscard]] Result<cluster::Dump> objects_of_places();
+    /// `more` is read in the same pass.
+    [[nodiscard]] Result<cluster::Dump> objects_of_places(cluster::Parts more = {});
     /// The same as who looks back needs it. What cannot be used is told on stderr.
-    [[nodiscard]] Result<cluster::RecordDump> records();
+    [[nodiscard]] Result<cluster::Dump> records();
+    /// The webhook configurations of the dump that protected_fleet() has read, if it has all.
+    [[nodiscard]] const std::optional<std::vector<cluster::WebhookConfiguration>>& webhooks()
+        const noexcept {
+        return webhooks_;
+    }
     [[nodiscard]] const Clock& clock() const noexcept { return *surroundings_.clock; }
     /// The command line has --from or --live.
     [[nodiscard]] bool asks_dump() const noexcept { return dump_.live || !dump_.paths.empty(); }
@@ -248,37 +253,29 @@ private:
     [[nodiscard]] Status check_selector_used() const;
     [[nodiscard]] int told_all(bool written, int code = exit_code::can) const;
 
-    template <class Dump>
-    using ReadFiles = Result<Dump> (*)(const std::vector<std::filesystem::path>&,
-                                       const cluster::DumpProgress&, const cluster::DumpLimits&);
-    template <class Dump>
-    using ReadLive = Result<Dump> (*)(const kube::ClusterAccess&, const Clock&,
-                                      std::chrono::milliseconds, const cluster::LiveProgress&);
-    [[nodiscard]] Result<std::unique_ptr<fleet::DumpFleet>> dump(ReadLive<cluster::Dump> live);
-    [[nodiscard]] Result<std::unique_ptr<Fleet>> open_source(ReadLive<cluster::Dump> live,
-                                                             bool names_vms, const std::string& ns);
+    [[nodiscard]] Result<std::unique_ptr<fleet::DumpFleet>> dump(cluster::Parts parts);
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> open_source(cluster::Parts parts, bool names_vms,
+                                                             const std::string& ns);
     /// `ns`: as AccessRequest::list_ns.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> open_aggregator(const std::string& address,
                                                                  const std::string& ns = {}) const;
     /// Null if the cluster has none that responds. Errors: the API server cannot be reached.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> find_aggregator(const std::string& ns);
     [[nodiscard]] std::unique_ptr<ClusterFleet> cluster_fleet(std::unique_ptr<Fleet> aggregator,
-                                                              ReadLive<cluster::Dump> live);
+                                                              cluster::Parts parts);
     /// Reads the kubeconfig once.
     [[nodiscard]] const Result<kube::ClusterAccess>& access() const;
     /// From the files or the API server, as the command line has it.
-    template <class Dump>
-    [[nodiscard]] Result<Dump> read_objects(ReadFiles<Dump> files, ReadLive<Dump> live);
+    [[nodiscard]] Result<cluster::Dump> read_objects(cluster::Parts parts);
     /// The same, and finds the gaps of the input.
-    template <class Dump>
-    [[nodiscard]] Result<Dump> read_checked(ReadFiles<Dump> files, ReadLive<Dump> live);
+    [[nodiscard]] Result<cluster::Dump> read_checked(cluster::Parts parts);
     /// The same, and what could not be used is told on stderr.
-    template <class Dump>
-    [[nodiscard]] Result<Dump> told(ReadFiles<Dump> files, ReadLive<Dump> live);
+    [[nodiscard]] Result<cluster::Dump> told(cluster::Parts parts);
+    /// Finds the gaps and notes of the input that the answer is based on.
+    void check_input(const cluster::Dump& dump);
 
     /// Keeps the names that vm() needs.
     void remember(const cluster::Dump& dump);
-    void remember(const cluster::RecordDump& dump);
     /// Whether there is a VM of this NAMESPACE/NAME, when no objects were read.
     [[nodiscard]] bool source_has_vm(const std::string& name) const;
     /// Empty if the context sets none, or no kubeconfig is used.
@@ -308,6 +305,7 @@ private:
     bool selector_used_ = false;
     std::optional<NameSet> known_vms_;  ///< empty until VMIs were read
     std::optional<Gaps> gaps_;
+    std::optional<std::vector<cluster::WebhookConfiguration>> webhooks_;
     std::string version_note_;
     std::optional<migration::CpuMap> map_;
     bool map_looked_for_ = false;

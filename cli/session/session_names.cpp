@@ -163,21 +163,15 @@ void Session::remember(const cluster::Dump& dump) {
     whole_lists_ =
         cluster::has_whole_lists(dump) &&
         std::ranges::count(dump.left_out, cluster::Loss::unreadable, &cluster::LeftOut::loss) == 0;
-    if (asks_live() && dump.objects.vmis.empty() && lacks_vmis(dump.left_out)) {
+    const auto& records = dump.records;
+    if (asks_live() && dump.objects.vmis.empty() && records.vmis.empty() &&
+        lacks_vmis(dump.left_out)) {
         return;
     }
     auto& names = known_vms_.emplace();
     for (const auto& vmi : dump.objects.vmis) {
         names.insert(cluster::full_name(vmi.meta));
     }
-}
-
-void Session::remember(const cluster::RecordDump& dump) {
-    const auto& records = dump.records;
-    if (asks_live() && records.vmis.empty() && lacks_vmis(dump.left_out)) {
-        return;
-    }
-    auto& names = known_vms_.emplace();
     const auto add = [&names](const kube::SharedText& ns, std::string_view name) {
         names.insert(fmt::format("{}/{}", ns.view(), name));
     };

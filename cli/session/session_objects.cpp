@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -9,7 +10,8 @@
 #include "cli/session/session.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
-#include "cluster/source/live.h"
+#include "cluster/source/kinds.h"
+#include "cluster/source/read.h"
 #include "documents/cpu_map_files.h"
 #include "fleet/dump_fleet.h"
 
@@ -20,18 +22,10 @@ namespace {
 /// For the largest clusters over a slow line.
 constexpr auto live_limit = std::chrono::minutes{5};
 
-const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::Dump& dump) {
-    return dump.objects.kubevirts;
-}
-
-const std::vector<kube::KubeVirt>& kubevirts_of(const cluster::RecordDump& dump) {
-    return dump.records.kubevirts;
-}
-
 /// A cluster without virt-scout has none of these kinds, which is no reason for a warning.
 bool is_optional_kind(const cluster::LeftOut& each) {
     return each.loss == cluster::Loss::missing &&
-           (each.kind == "CPUProfile" || each.kind == "ScoutConfig" || each.kind == "Plugin");
+           cluster::absence_of(each.kind) == cluster::Absence::optional;
 }
 
 bool says_forbidden(std::string_view message) {
@@ -59,10 +53,10 @@ Result<const migration::CpuMap*> Session::map() {
 }
 
 Result<std::unique_ptr<fleet::DumpFleet>> Session::dump() {
-    return dump(&cluster::read_cluster);
+    return dump({cluster::Part::objects});
 }
 
-Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> live) {
+Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(cluster::Parts parts) {
     const auto judged = map();
     if (!judged) {
         return fail(judged.error());
@@ -76,7 +70,7 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(ReadLive<cluster::Dump> 
                                    .layer = layer,
                                    .map = *judged,
                                    .needs_nodes = !needs_.works_without_nodes};
-    auto objects = read_checked<cluster::Dump>(&cluster::read_dump, live);
+    auto objects = read_checked(parts);
     if (!objects) {
         return fail(std::move(objects.error()));
     }
@@ -93,15 +87,21 @@ Result<cluster::Objects> Session::objects() {
 }
 
 Result<cluster::Dump> Session::objects_and_gaps() {
-    return told<cluster::Dump>(&cluster::read_dump, &cluster::read_protected_cluster);
+    return told({cluster::Part::objects, cluster::Part::policies});
 }
 
-Result<cluster::Dump> Session::objects_of_places() {
+Result<cluster::Dump> Session::objects_of_places(cluster::Parts more) {
     const auto aggregator = asks_live() && automatic_ ? find_aggregator({}) : nullptr;
     if (!aggregator) {
         return fail(aggregator.error());
     }
-    auto dump = told<cluster::Dump>(&cluster::read_dump, &cluster::read_placing_cluster);
+    const auto& wanted = needs_.objects;
+    // A query about the VMs of one node is a drain.
+    if (!wanted.node.empty() ||
+        std::ranges::count(wanted.kinds, "PodDisruptionBudget", &cluster::NeededKind::kind) > 0) {
+        more.add(cluster::Part::budgets);
+    }
+    auto dump = told(cluster::placement_parts.with(more));
     if (!dump || !*aggregator) {
         return dump;
     }
@@ -116,13 +116,12 @@ Result<cluster::Dump> Session::objects_of_places() {
     return dump;
 }
 
-Result<cluster::RecordDump> Session::records() {
-    return told<cluster::RecordDump>(&cluster::read_records, &cluster::read_live_records);
+Result<cluster::Dump> Session::records() {
+    return told({cluster::Part::records});
 }
 
-template <class Dump>
-Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
-    auto dump = read_checked<Dump>(of_files, of_server);
+Result<cluster::Dump> Session::told(cluster::Parts parts) {
+    auto dump = read_checked(parts);
     if (dump) {
         fleet::tell_left_out(dump->left_out,
                              [this](std::string_view line) { tell_about_input(line); });
@@ -130,9 +129,22 @@ Result<Dump> Session::told(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
     return dump;
 }
 
-template <class Dump>
-Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
-    auto dump = read_objects<Dump>(of_files, of_server);
+void Session::check_input(const cluster::Dump& dump) {
+    remember(dump);
+    webhooks_ = dump.webhooks;
+    if (!needs_.objects.vm.empty()) {
+        needs_.objects.vm = vm(needs_.objects.vm).value_or(needs_.objects.vm);
+    }
+    gaps_ = cluster::find_gaps(dump, needs_.objects);
+    if (needs_.is_question) {
+        const auto& kubevirts = dump.parts.has(cluster::Part::objects) ? dump.objects.kubevirts
+                                                                       : dump.records.kubevirts;
+        version_note_ = cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts));
+    }
+}
+
+Result<cluster::Dump> Session::read_checked(cluster::Parts parts) {
+    auto dump = read_objects(parts);
     if (dump) {
         used_.objects = true;
     } else if (dump.error().code == Errc::refused) {
@@ -145,20 +157,12 @@ Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     }
     // A command that reads twice answers from its first input.
     if (dump && !gaps_) {
-        remember(*dump);
-        if (!needs_.objects.vm.empty()) {
-            needs_.objects.vm = vm(needs_.objects.vm).value_or(needs_.objects.vm);
-        }
-        gaps_ = cluster::find_gaps(*dump, needs_.objects);
-        if (needs_.is_question) {
-            version_note_ =
-                cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts_of(*dump)));
-        }
+        check_input(*dump);
     }
     if (dump && automatic_) {
         std::erase_if(dump->left_out, is_optional_kind);
         for (const auto& each : dump->left_out) {
-            if (says_forbidden(each.reason)) {
+            if (each.forbidden) {
                 forbidden_kinds_.insert(each.kind);
             }
         }
@@ -166,8 +170,7 @@ Result<Dump> Session::read_checked(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     return dump;
 }
 
-template <class Dump>
-Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_server) {
+Result<cluster::Dump> Session::read_objects(cluster::Parts parts) {
     if (dump_.live && !dump_.paths.empty()) {
         return fail(Errc::invalid, "--from and --live cannot be used together");
     }
@@ -177,7 +180,10 @@ Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
             progress.say("reading the dump: file " + std::to_string(file) + " of " +
                          std::to_string(files) + ", " + std::to_string(bytes >> 20U) + " MiB read");
         };
-        auto dump = of_files({dump_.paths.begin(), dump_.paths.end()}, show, {});
+        auto dump = cluster::read_source(
+            cluster::FileSource{.paths = {dump_.paths.begin(), dump_.paths.end()},
+                                .progress = show},
+            parts);
         if (dump && dump->files == 0) {
             return fail(Errc::invalid,
                         "--from: expected files that end in .yaml, .yml or .json, "
@@ -193,7 +199,10 @@ Result<Dump> Session::read_objects(ReadFiles<Dump> of_files, ReadLive<Dump> of_s
     const auto show = [&progress](std::string_view kind, std::size_t count) {
         progress.say("reading the cluster: " + std::to_string(count) + " " + std::string{kind});
     };
-    return of_server(*cluster_access, clock(), live_limit, show);
+    return cluster::read_source(
+        cluster::ApiSource{
+            .access = *cluster_access, .clock = clock(), .limit = live_limit, .progress = show},
+        parts);
 }
 
 }  // namespace scout::cli

@@ -6,7 +6,6 @@
 
 #include "cluster/placement/vm_reach.h"
 #include "cluster/source/dump.h"
-#include "cluster/source/records.h"
 #include "fleet/answers.h"
 #include "migration/cpu/cpu_map.h"
 #include "migration/diagnosis/printed_commands.h"
@@ -18,7 +17,6 @@ namespace scout::check {
 /// The answers that the findings are made from. They cover the whole cluster, also with `ns`.
 struct Input {
     cluster::Dump dump;
-    cluster::RecordDump records;
     const migration::CpuMap* map = nullptr;  ///< may be null; must outlive the input
     std::string ns;                          ///< limits the findings about VMs; empty: all
     migration::PrintedCommands commands;

@@ -75,7 +75,7 @@ std::map<std::string_view, std::uint64_t> launcher_limits(const cluster::Records
 
 /// Agents report the memory usage only of the launchers that the kubelet would evict first.
 void find_full_launchers(const Input& input, Findings& out) {
-    const auto limits = launcher_limits(input.records.records);
+    const auto limits = launcher_limits(input.dump.records);
     const Problem problem{
         .code = Code::launcher_near_limit,
         .text = fmt::format("The launcher pod is within {} of its memory limit, at which the "

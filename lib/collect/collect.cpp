@@ -116,6 +116,7 @@ private:
                 return fail(body.error().error.code, std::move(message));
             }
             result.served = body.error().status != 404 || !token.empty();
+            result.forbidden = body.error().status == 403;
             result.error = result.served ? without_url_credentials(message) : "";
             return {};
         }

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "cluster/source/collection.h"
-#include "cluster/source/live.h"
+#include "cluster/source/read.h"
 #include "kube/client/api_error.h"
 
 namespace scout::collect {

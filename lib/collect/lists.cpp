@@ -6,127 +6,25 @@
 
 #include <fmt/format.h>
 
+#include "cluster/source/kept_fields.h"
+#include "cluster/source/kinds.h"
 #include "preflight/model/snapshot.h"
 
 namespace scout::collect {
 namespace {
 
+using cluster::kept::under;
 using preflight::Kind;
 using preflight::resource_of;
 
-/// Puts `parent` in front of each of the space-separated fields.
-std::string under(std::string_view parent, std::string_view fields) {
-    std::string out;
-    while (!fields.empty()) {
-        const auto field = fields.substr(0, fields.find(' '));
-        fields.remove_prefix(field.size() + (field.size() < fields.size() ? 1 : 0));
-        if (!field.empty()) {
-            out += fmt::format(" {}.{} ", parent, field);
+std::vector<List> cluster_lists() {
+    std::vector<List> lists;
+    for (const auto& kind : cluster::known_kinds()) {
+        if (!kind.fields.empty()) {
+            lists.push_back({.resource = kind.resource, .fields = kind.fields});
         }
     }
-    return out;
-}
-
-constexpr const char* placement_fields =
-    " nodeSelector affinity tolerations topologySpreadConstraints schedulerName priorityClassName "
-    "resourceClaims terminationGracePeriodSeconds ";
-
-std::string vmi_spec_fields() {
-    return placement_fields +
-           std::string{
-               "architecture evictionStrategy networks utilityVolumes livenessProbe.*.port "
-               "readinessProbe.*.port accessCredentials.*.source.secret.secretName"} +
-           under("domain",
-                 "cpu memory resources machine features ioThreads firmware.bootloader "
-                 "firmware.uuid launchSecurity.*.policy") +
-           under("domain.devices",
-                 "disks filesystems gpus hostDevices tpm rng logSerialConsole blockMultiQueue "
-                 "networkInterfaceMultiqueue autoattachSerialConsole autoattachGraphicsDevice "
-                 "autoattachPodInterface autoattachVSOCK") +
-           under("domain.devices.interfaces",
-                 "name model macAddress pciAddress bridge masquerade sriov passtBinding binding") +
-           under("volumes",
-                 "name *.name *.claimName *.secretName *.optional *.hotpluggable *.secretRef.name "
-                 "*.networkDataSecretRef.name sysprep.*.name serviceAccount ephemeral emptyDisk "
-                 "hostDisk.shared");
-}
-
-/// redact() reduces command, args and lifecycle further.
-std::string pod_fields() {
-    constexpr const char* container = "name resources ports restartPolicy";
-    constexpr const char* state =
-        "name ready restartCount imageID resources allocatedResources state.*.reason "
-        "state.terminated.exitCode state.terminated.finishedAt lastState.terminated.reason "
-        "lastState.terminated.exitCode";
-    return under("spec", placement_fields) +
-           under("spec",
-                 "nodeName priority resources overhead runtimeClassName volumes.name "
-                 "volumes.*.claimName volumes.hostPath") +
-           under("spec.containers", container) + under("spec.initContainers", container) +
-           under("spec.containers", "image command args lifecycle.preStop.exec.command") +
-           under("status", "phase reason message conditions resources allocatedResources") +
-           under("status.containerStatuses", state) + under("status.initContainerStatuses", state);
-}
-
-std::string kubevirt_fields() {
-    return "spec.configuration spec.synchronizationPort spec.workloadUpdateStrategy "
-           "spec.workloads " +
-           // The text of a patch may hold secrets.
-           under("spec.customizeComponents.patches", "resourceType resourceName type") +
-           under("status",
-                 "phase conditions observedKubeVirtVersion targetKubeVirtVersion "
-                 "operatorVersion defaultArchitecture synchronizationAddresses");
-}
-
-std::vector<List> workload_lists() {
-    return {
-        {resource_of(Kind::node),
-         "spec status.conditions status.allocatable status.capacity status.nodeInfo"},
-        {resource_of(Kind::space), "status.phase"},
-        {resource_of(Kind::kubevirt), kubevirt_fields()},
-        {resource_of(Kind::vm),
-         "spec.running spec.runStrategy spec.template.metadata.labels status.printableStatus "
-         "status.conditions status.startFailure" +
-             under("spec.dataVolumeTemplates", "metadata.name spec.pvc spec.storage") +
-             under("spec.template.spec", vmi_spec_fields())},
-        {resource_of(Kind::vmi),
-         under("spec", vmi_spec_fields()) +
-             under("status",
-                   "phase reason nodeName evacuationNodeName phaseTransitionTimestamps activePods "
-                   "conditions migrationState migrationMethod migratedVolumes volumeStatus "
-                   "runtimeUser selinuxContext changedBlockTracking machine memory topologyHints")},
-        // The first manager shows who created a migration.
-        {resource_of(Kind::migration),
-         "spec status" + under("metadata.managedFields", "manager subresource time")},
-        {resource_of(Kind::migration_policy), "spec"},
-        {resource_of(Kind::pod), pod_fields()},
-        {kube::resources::events(),
-         "regarding type reason note reportingController deprecatedSource eventTime series "
-         "deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount"},
-        {kube::resources::plugins(), "spec.nodeHooks"},
-        {resource_of(Kind::config), "spec status"},
-        {resource_of(Kind::cpu_profile), "spec status"},
-        {resource_of(Kind::quota), "spec status"},
-        {{.group = "policy",
-          .version = "v1",
-          .plural = "poddisruptionbudgets",
-          .kind = "PodDisruptionBudget"},
-         "spec status.observedGeneration status.disruptionsAllowed status.currentHealthy "
-         "status.desiredHealthy"},
-    };
-}
-
-std::vector<List> storage_lists() {
-    return {
-        {resource_of(Kind::claim), "spec status"},
-        {resource_of(Kind::volume),
-         under("spec",
-               "*.driver csi.volumeHandle nodeAffinity accessModes capacity storageClassName")},
-        {resource_of(Kind::storage_class), "provisioner volumeBindingMode"},
-        {resource_of(Kind::csi_node), "spec"},
-        {resource_of(Kind::attachment),
-         "spec.nodeName spec.source.persistentVolumeName status.attached status.attachError"},
-    };
+    return lists;
 }
 
 /// What only pre-flight reads. Of most kinds it needs to know only which objects exist.
@@ -194,8 +92,7 @@ std::vector<List> installation_lists() {
 
 std::vector<List> lists() {
     std::vector<List> all;
-    for (const auto& part :
-         {workload_lists(), storage_lists(), preflight_lists(), installation_lists()}) {
+    for (const auto& part : {cluster_lists(), preflight_lists(), installation_lists()}) {
         all.insert(all.end(), part.begin(), part.end());
     }
     for (auto& list : all) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/levels/levels.h"
@@ -81,6 +82,8 @@ public:
     /// Makes where() use what agents report: the CPUs of running guests, and node pressure.
     void use_reports(const std::vector<GuestLine>& guests, std::optional<ToldPressures> pressures);
     [[nodiscard]] const cluster::Objects& objects() const noexcept { return dump_.objects; }
+    /// Gives the dump back. The fleet must not be used afterwards.
+    [[nodiscard]] cluster::Dump take_dump() noexcept { return std::move(dump_); }
 
     /// The labels of each node against the rules.
     [[nodiscard]] LabelCheckAnswer check_labels() const;

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "cluster/source/dump.h"
-#include "cluster/source/records.h"
 
 namespace {
 
@@ -40,7 +39,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto dump = cluster::read_dump(paths, {}, {});
     expect(dump.has_value());
     expect_reasons(dump->left_out);
-    const auto records = cluster::read_records(paths, {}, {});
+    const auto records =
+        cluster::read_dump(paths, {}, {}, {cluster::Part::records, cluster::Part::webhooks});
     expect(records.has_value());
     expect_reasons(records->left_out);
     return 0;

@@ -16,18 +16,21 @@ namespace scout::cluster {
     using kube::Field;
     return kube::read_members(value, Field{"kind", target.kind}, Field{"resource", target.resource},
                               Field{"objects", target.objects}, Field{"served", target.served},
-                              Field{"error", target.error});
+                              Field{"error", target.error}, Field{"forbidden", target.forbidden});
 }
 
-std::vector<LeftOut> Collection::losses(std::initializer_list<std::string_view> read) const {
+std::vector<LeftOut> Collection::losses() const {
     std::vector<LeftOut> out;
     for (const auto& each : kinds) {
-        if (std::ranges::count(read, each.kind) == 0) {
-            continue;
-        }
         const auto group = each.resource.substr(each.resource.find('.') + 1);
         if (!each.error.empty()) {
-            out.push_back({.place = each.resource, .reason = each.error, .kind = each.kind});
+            // 0.7.0 did not write `forbidden`.
+            const bool forbidden =
+                each.forbidden || each.error.find(": HTTP 403") != std::string::npos;
+            out.push_back({.place = each.resource,
+                           .reason = each.error,
+                           .kind = each.kind,
+                           .forbidden = forbidden});
         } else if (!each.served && group == "kubevirt.io") {
             // Other groups are optional, so their absence is not worth a line.
             out.push_back({.place = each.resource,
@@ -54,6 +57,7 @@ std::string encode_collection(const Collection& collection) {
                                   {"served", each.served}};
         if (!each.error.empty()) {
             entry["error"] = each.error;
+            entry["forbidden"] = each.forbidden;
         }
         kinds.push_back(std::move(entry));
     }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +26,7 @@ struct CollectedKind {
     std::int64_t objects = 0;
     bool served = true;
     std::string error = {};  ///< empty if the list is complete
+    bool forbidden = false;
 };
 
 /// When a dump was collected, and which of its lists are complete.
@@ -34,17 +34,16 @@ struct Collection {
     WallTime time;
     std::vector<CollectedKind> kinds;
 
-    /// What a reader of these kinds would have reported when reading the API server.
-    [[nodiscard]] std::vector<LeftOut> losses(std::initializer_list<std::string_view> read) const;
+    /// What a reader of the API server would have reported.
+    [[nodiscard]] std::vector<LeftOut> losses() const;
 };
 
 [[nodiscard]] std::string encode_collection(const Collection& collection);
 [[nodiscard]] Result<Collection> decode_collection(kube::JsonObject& object);
 
-/// Whether a Dump or RecordDump holds an API server's lists, apart from what it reports as left
+/// Whether a Dump holds an API server's lists, apart from what it reports as left
 /// out. An object that such an input lacks did not exist.
-template <class Input>
-[[nodiscard]] bool has_whole_lists(const Input& input) {
+[[nodiscard]] inline bool has_whole_lists(const Dump& input) {
     return input.files == 0 || (input.files == 1 && input.kinds.contains(collection_kind));
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "cluster/model/objects.h"
+#include "cluster/source/parts.h"
+#include "cluster/source/records.h"
 
 namespace scout::cluster {
 
@@ -29,23 +32,34 @@ struct LeftOut {
     std::string reason;
     std::string kind = {};  ///< empty if it could be of any kind
     Loss loss = Loss::unreadable;
+    bool forbidden = false;  ///< the API server answered the list with 403
 };
 
 using KindNames = std::set<std::string, std::less<>>;
 
-/// What files say of a cluster, as `kubectl get -o yaml|json`, a must-gather or an export left
-/// them.
+struct WebhookConfiguration {
+    kube::ObjectMeta meta;
+    std::vector<std::string> webhooks;  ///< names
+};
+
+/// The objects of a cluster, from files or from its API server.
 struct Dump {
     Objects objects;
     std::vector<LeftOut> left_out;
     std::size_t files = 0;  ///< that were read
-    /// The latest moment that its nodes speak of (heartbeats, taints, conditions): it was taken
-    /// then or soon after.
+    /// The time of reading. For files, the latest time in their nodes (heartbeats, taints,
+    /// conditions), or `latest` if Part::objects was not read.
     WallTime moment;
     std::size_t other_kinds = 0;  ///< objects of kinds that nothing here asks about
     KindNames kinds = {};         ///< kinds of which the files hold an object or a typed list
     /// The AggregatorStatus object of `scoutctl collect`, as JSON; empty if there is none.
     std::string aggregator_status = {};
+    Parts parts = object_parts;  ///< that were read
+    Records records = {};
+    WallTime latest = {};  ///< the time of reading; for files, the latest time in `records`
+    /// The ValidatingWebhookConfigurations, if all of them were read.
+    std::optional<std::vector<WebhookConfiguration>> webhooks = {};
+    bool partial_pods = false;  ///< the files have the pods of some namespaces only
 };
 
 struct DumpLimits {
@@ -67,6 +81,6 @@ using DumpProgress = std::function<void(std::size_t file, std::size_t files, std
 /// path that is named; over the limits.
 [[nodiscard]] Result<Dump> read_dump(const std::vector<std::filesystem::path>& paths,
                                      const DumpProgress& progress = {},
-                                     const DumpLimits& limits = {});
+                                     const DumpLimits& limits = {}, Parts parts = object_parts);
 
 }  // namespace scout::cluster

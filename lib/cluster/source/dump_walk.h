@@ -17,7 +17,6 @@
 #include "cluster/source/collection.h"
 #include "cluster/source/distributions.h"
 #include "cluster/source/dump.h"
-#include "kube/client/resource_version.h"
 #include "kube/json/padded_text.h"
 #include "kube/json/shared_text.h"
 
@@ -108,59 +107,5 @@ private:
     std::size_t items_before_ = 0;  ///< of the outermost list, already read
     std::function<void(std::size_t)> advance_;  ///< reports further bytes of JSON; may be empty
 };
-
-/// Objects of one kind by namespace and name: one that is there more than once counts once, as its
-/// highest resourceVersion has it.
-template <class Object>
-class KnownObjects {
-public:
-    /// Answers true, for it is a kind that is asked about. Errors: the object's own; invalid (no
-    /// name). Two objects of one name are told to `walk`.
-    [[nodiscard]] Result<bool> put(DumpWalk& walk, Result<Object> object);
-    [[nodiscard]] std::vector<Object> take();
-
-private:
-    std::map<std::pair<std::string, std::string>, Object> known_;
-};
-
-template <class Object>
-Result<bool> KnownObjects<Object>::put(DumpWalk& walk, Result<Object> object) {
-    if (!object) {
-        return fail(std::move(object.error()));
-    }
-    if (object->meta.name.empty()) {
-        return fail(Errc::invalid, "expected metadata.name, found none");
-    }
-    auto [place, fresh] =
-        known_.try_emplace({object->meta.space.str(), object->meta.name}, std::move(*object));
-    if (fresh) {
-        return true;
-    }
-    const auto& before = place->second.meta;
-    if (object->meta.uid != before.uid && !object->meta.uid.empty() && !before.uid.empty()) {
-        walk.leave_out({.place = object->meta.space.empty()
-                                     ? object->meta.name
-                                     : object->meta.space.str() + "/" + object->meta.name,
-                        .reason = "appears twice with different UIDs (from two clusters, or "
-                                  "recreated); the one with the higher resourceVersion is used: "
-                                  "provide objects from one cluster at one point in time",
-                        .loss = Loss::none});
-    }
-    if (kube::compare_versions(object->meta.version, before.version) != kube::VersionOrder::older) {
-        place->second = std::move(*object);
-    }
-    return true;
-}
-
-template <class Object>
-std::vector<Object> KnownObjects<Object>::take() {
-    std::vector<Object> out;
-    out.reserve(known_.size());
-    for (auto& [name, object] : known_) {
-        out.push_back(std::move(object));
-    }
-    known_.clear();
-    return out;
-}
 
 }  // namespace scout::cluster

@@ -33,8 +33,7 @@ public:
     explicit GapFinder(const Needs& needs) : needs_(needs) {}
 
     /// Reports what the reader had to leave out, and required kinds that a dump does not hold.
-    template <class Input>
-    void check_kinds(const Input& input) {
+    void check_kinds(const Dump& input) {
         std::map<std::pair<std::string_view, Loss>, std::vector<const LeftOut*>> losses;
         for (const auto& each : input.left_out) {
             losses[{each.kind, each.loss}].push_back(&each);
@@ -227,12 +226,8 @@ bool uses_claims(const Objects& objects, const GapFinder& finder) {
     });
 }
 
-}  // namespace
-
-std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
+void check_objects(const Dump& dump, GapFinder& finder) {
     const auto& objects = dump.objects;
-    GapFinder finder(needs);
-    finder.check_kinds(dump);
     // An API server's lists are complete, and they are not of exactly the same moment.
     if (!has_whole_lists(dump)) {
         finder.check_references(objects.vmis, objects.launchers, objects.nodes);
@@ -245,16 +240,9 @@ std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
     } else if (objects.scheduling && !has_whole_lists(dump)) {
         finder.check_storage(objects);
     }
-    return finder.take();
 }
 
-std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
-    const auto& records = dump.records;
-    GapFinder finder(needs);
-    finder.check_kinds(dump);
-    if (has_whole_lists(dump)) {
-        return finder.take();
-    }
+void check_records(const Records& records, GapFinder& finder) {
     finder.check_references(records.vmis, records.launchers, records.nodes);
     finder.check_target_pods(records.vmis, records.launchers, records.moves);
     finder.check_migrations(records);
@@ -270,6 +258,19 @@ std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
         }
     }
     finder.add_referenced("VirtualMachineInstanceMigration", "migrating VMIs", absent);
+}
+
+}  // namespace
+
+std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
+    GapFinder finder(needs);
+    finder.check_kinds(dump);
+    if (dump.parts.has(Part::objects)) {
+        check_objects(dump, finder);
+    }
+    if (dump.parts.has(Part::records) && !has_whole_lists(dump)) {
+        check_records(dump.records, finder);
+    }
     return finder.take();
 }
 

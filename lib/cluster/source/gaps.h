@@ -11,8 +11,6 @@
 /// Finds the objects that a query needs and that its input does not provide.
 namespace scout::cluster {
 
-struct RecordDump;
-
 /// Which answers further objects of a kind could change.
 enum class Affects : std::uint8_t {
     yes,  ///< they can only add obstacles or findings
@@ -43,6 +41,5 @@ struct Gap {
 
 /// One gap for each kind and cause. An object also counts as missing if another one refers to it.
 [[nodiscard]] std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs);
-[[nodiscard]] std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs);
 
 }  // namespace scout::cluster

@@ -1,18 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <chrono>
-#include <cstddef>
 #include <cstdint>
-#include <filesystem>
 #include <optional>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/result.h"
-#include "cluster/source/dump.h"
-#include "cluster/source/live.h"
-#include "kube/config/access.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/records.h"
 
@@ -47,25 +41,7 @@ struct Records {
     std::vector<kube::SeenEvent> events;
 };
 
-struct RecordDump {
-    Records records;
-    std::vector<LeftOut> left_out;
-    std::size_t files = 0;  ///< that were read
-    /// Of a dump the latest moment that its objects speak of, else that of reading.
-    WallTime moment;
-    KindNames kinds = {};  ///< as in Dump
-};
-
-/// As read_dump(), of the same files.
-[[nodiscard]] Result<RecordDump> read_records(const std::vector<std::filesystem::path>& paths,
-                                              const DumpProgress& progress = {},
-                                              const DumpLimits& limits = {});
-
-/// As read_cluster(): nodes, KubeVirt objects, VMs, VMIs, their migrations, pods of virt-launcher
-/// and virt-handler, and Events.
-[[nodiscard]] Result<RecordDump> read_live_records(const kube::ClusterAccess& access,
-                                                   const Clock& clock,
-                                                   std::chrono::milliseconds limit,
-                                                   const LiveProgress& progress = {});
+/// The latest time that the records mention.
+[[nodiscard]] WallTime latest_time(const Records& records);
 
 }  // namespace scout::cluster

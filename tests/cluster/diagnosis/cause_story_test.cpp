@@ -5,6 +5,7 @@
 
 #include <gmock/gmock.h>
 
+#include "cluster/source/dump.h"
 #include "tests/support/temporary_folder.h"
 
 namespace scout::cluster::cause_story_test {
@@ -55,7 +56,7 @@ protected:
             "lastTimestamp: '" + at + "'\n");
     }
     [[nodiscard]] CauseStory story(const std::string& name = "ns/a") const {
-        const auto dump = read_records({folder.path()});
+        const auto dump = read_dump({folder.path()}, {}, {}, {Part::records});
         EXPECT_TRUE(dump) << dump.error().message;
         auto story = find_story(dump->records, name);
         EXPECT_TRUE(story) << story.error().message;
@@ -150,7 +151,7 @@ TEST_F(CauseStoryTest, ALauncherOfALongNameIsKnownByItsEventsToo) {
     EXPECT_EQ(story("ns/" + fits).vmi, "ns/" + fits);
     EXPECT_EQ(story("ns/" + cut).vmi, "ns/" + cut);
     EXPECT_EQ(story(cut).vmi, "ns/" + cut);
-    const auto dump = read_records({folder.path()});
+    const auto dump = read_dump({folder.path()}, {}, {}, {Part::records});
     ASSERT_TRUE(dump);
     EXPECT_FALSE(find_story(dump->records, "other/" + cut));
     EXPECT_FALSE(find_story(dump->records, "ns/" + cut.substr(0, 43)));
@@ -197,7 +198,7 @@ TEST_F(CauseOfLongNamesTest, ALauncherThatIsKnownToBeAnothersDoesNotCount) {
     EXPECT_EQ(story("ns/" + one).answer.cause, std::nullopt);
     EXPECT_EQ(story("ns/" + other).answer.cause, Cause::node_pressure);
     EXPECT_TRUE(story("ns/" + other).answer.certain);
-    const auto dump = read_records({folder.path()});
+    const auto dump = read_dump({folder.path()}, {}, {}, {Part::records});
     ASSERT_TRUE(dump);
     EXPECT_FALSE(find_story(dump->records, "ns/" + std::string(50, 'b') + "-3"));
 }

@@ -15,7 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/scheduler/scheduling_objects.h"
-#include "cluster/source/live.h"
+#include "cluster/source/read.h"
 #include "kube/client/decode_text.h"
 #include "migration/scheduler/filters.h"
 #include "tests/kube/bed_fixture.h"
@@ -115,7 +115,8 @@ protected:
 
     /// Names of nodes to which it can go, by what the API server has now.
     [[nodiscard]] std::set<std::string> places(json::object pod) {
-        const auto dump = read_placing_cluster(access, clock, 30s);
+        const auto dump =
+            read_source(ApiSource{.access = access, .clock = clock, .limit = 30s}, placement_parts);
         EXPECT_TRUE(dump) << dump.error().message;
         pod["metadata"].as_object()["namespace"] = space;
         auto text = json::serialize(pod);

@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/source/live.h"
+#include "cluster/source/read.h"
 #include "cluster/source/records.h"
 #include "tests/kube/bed_fixture.h"
 
@@ -29,7 +29,7 @@ protected:
         return test::with_token(access, token_of(space, "default", {}));
     }
     [[nodiscard]] Result<Dump> read(const kube::ClusterAccess& who) const {
-        return read_cluster(who, clock, 30s);
+        return read_source(ApiSource{.access = who, .clock = clock, .limit = 30s}, {Part::objects});
     }
     [[nodiscard]] static auto left_out(const std::string& place, const std::string& reason) {
         return Contains(
@@ -102,7 +102,8 @@ TEST_F(BedLiveTest, RecordsHaveThePodsOfKubeVirtAloneAndTheEvents) {
          {"reportingController", "kubelet"},
          {"reportingInstance", "live-records"}});
 
-    const auto dump = read_live_records(access, clock, 30s);
+    const auto dump =
+        read_source(ApiSource{.access = access, .clock = clock, .limit = 30s}, {Part::records});
 
     ASSERT_TRUE(dump) << dump.error().message;
     const auto in_space = [&space](const auto& object) { return object.meta.space == space; };
@@ -118,7 +119,9 @@ TEST_F(BedLiveTest, RecordsHaveThePodsOfKubeVirtAloneAndTheEvents) {
 
 TEST_F(BedLiveTest, AServerThatIsNotThereIsTold) {
     // The discard port of this machine.
-    const auto dump = read_cluster(test::by_way_of(access, 9), clock, 2s);
+    const auto closed = test::by_way_of(access, 9);
+    const auto dump =
+        read_source(ApiSource{.access = closed, .clock = clock, .limit = 2s}, {Part::objects});
 
     ASSERT_FALSE(dump);
     EXPECT_EQ(dump.error().code, Errc::unavailable);

@@ -8,6 +8,7 @@
 
 #include "cluster/diagnosis/cause_story.h"
 #include "cluster/diagnosis/stuck_moves.h"
+#include "cluster/source/dump.h"
 #include "tests/support/temporary_folder.h"
 #include "tests/support/test_data.h"
 
@@ -19,8 +20,8 @@ using migration::Cause;
 using migration::StuckState;
 using testing::HasSubstr;
 
-RecordDump read(const std::filesystem::path& path) {
-    auto dump = read_records({path});
+Dump read(const std::filesystem::path& path) {
+    auto dump = read_dump({path}, {}, {}, {Part::records});
     EXPECT_TRUE(dump) << dump.error().message;
     return std::move(*dump);
 }
@@ -40,7 +41,7 @@ protected:
         dump = read(data / "kubevirt/live");
     }
 
-    RecordDump dump;
+    Dump dump;
 };
 
 TEST_F(LiveRecordsTest, AllKindsAreThereAndTheMomentIsThatOfTheLatest) {
@@ -129,7 +130,7 @@ protected:
             R"(","namespace":")" + space + R"(","name":")" + name + R"("},"reason":")" + reason +
             R"(","message":")" + message + R"(","lastTimestamp":"2026-03-02T10:00:00Z"})");
     }
-    [[nodiscard]] RecordDump all() const { return read(folder.path()); }
+    [[nodiscard]] Dump all() const { return read(folder.path()); }
     [[nodiscard]] std::vector<migration::StuckAnswer> stuck() const {
         const auto dump = all();
         return stuck_moves(dump.records, dump.moment + 10min);

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/source/api_reader.h"
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <exception>
+#include <random>
+#include <string>
+#include <utility>
+
+#include <boost/asio/co_spawn.hpp>
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "cluster/source/dump_builder.h"
+#include "kube/http/http_transport.h"
+#include "kube/json/json.h"
+#include "kube/json/padded_text.h"
+#include "kube/watch/object_sink.h"
+
+namespace scout::cluster {
+namespace {
+
+constexpr std::chrono::milliseconds list_poll_interval{50};
+/// How long a failing list is retried, because the server may be restarting.
+constexpr std::chrono::milliseconds list_retry_time{10'000};
+
+/// Lists one kind. It then applies the kind's changes while other lists are still running, so that
+/// all kinds end at about the same moment.
+class KindLister final : public kube::ObjectSink {
+public:
+    KindLister(KindObjects& objects, kube::Transport& transport, const Clock& clock)
+        : objects_(&objects),
+          clock_(&clock),
+          name_(kube::display_name(objects.kind().resource)),
+          progress_at_(clock.steady()),
+          reflector_(transport, clock, *this,
+                     {.resource = objects.kind().resource,
+                      .selection = {.space = {}, .labels = objects.selector(), .fields = {}}},
+                     reflector_settings()) {}
+
+    void start(TaskScope& scope) {
+        scope.spawn(name_, [this] { return reflector_.run(); });
+    }
+
+    void list_began(bool /*doubted*/) override {}
+    void listed(kube::ChangeKind kind, const kube::ObjectIdentity& identity,
+                kube::JsonObject& object) override {
+        if (ended_) {
+            return;
+        }
+        changed(kind, identity, object);
+        if (++count_ > most_) {
+            most_ = count_;
+            progress_at_ = clock_->steady();
+        }
+    }
+    void list_trusted() override {}
+    void list_ended() override { ended_ = true; }
+    void list_dropped() override {
+        if (!ended_) {
+            objects_->clear();
+            count_ = 0;
+            unreadable_ = 0;
+        }
+    }
+    void changed(kube::ChangeKind kind, const kube::ObjectIdentity& identity,
+                 kube::JsonObject& object) override {
+        if (kind == kube::ChangeKind::deleted) {
+            objects_->remove(identity);
+        } else if (const auto added = add(object); !added) {
+            unreadable(added.error());
+        }
+    }
+    void unreadable(const Error& error) override {
+        if (unreadable_++ == 0) {
+            first_error_ = error.message;
+        }
+    }
+
+    [[nodiscard]] const std::string& name() const noexcept { return name_; }
+    [[nodiscard]] std::size_t count() const noexcept { return count_; }
+    /// Nothing more will come.
+    [[nodiscard]] bool is_done() const { return ended_ || is_forbidden(); }
+    /// The list keeps failing, and has not got any further for this long.
+    [[nodiscard]] bool has_failed(std::chrono::milliseconds retry_time) const {
+        const bool failing = reflector_.state() == kube::ReflectorState::failing ||
+                             reflector_.counters().expired > 1;
+        return !is_done() && failing && count_ == 0 &&
+               clock_->steady() >= progress_at_ + retry_time;
+    }
+    /// Whether there is no answer at all because of this kind.
+    [[nodiscard]] bool stops_reading(std::chrono::milliseconds retry_time) const {
+        return (absence() == Absence::fatal && is_forbidden()) ||
+               (absence() != Absence::silent && has_failed(retry_time));
+    }
+    [[nodiscard]] Absence absence() const { return objects_->kind().absence; }
+
+    [[nodiscard]] Error error(std::chrono::milliseconds limit) const {
+        if (!reflector_.trouble().empty()) {
+            return {is_forbidden() ? Errc::refused : Errc::unavailable, reflector_.trouble()};
+        }
+        if (reflector_.counters().expired > 1) {
+            return {Errc::unavailable, name_ + ": the list expired repeatedly (HTTP 410)"};
+        }
+        return {Errc::timed_out, name_ + ": the list was not complete within " + age_text(limit)};
+    }
+
+    /// Adds the kind to the dump's complete kinds, or says why it is not complete.
+    void report(Dump& dump) const {
+        LeftOut lost{.place = name_, .reason = {}, .kind = objects_->kind().resource.kind};
+        const auto& counters = reflector_.counters();
+        if (counters.lists > 0 && unreadable_ == 0) {
+            dump.kinds.insert(lost.kind);
+            return;
+        }
+        if (counters.lists > 0) {
+            lost.reason = fmt::format("{} objects cannot be read: {}", unreadable_, first_error_);
+        } else if (absence() == Absence::silent) {
+            return;
+        } else if (ended_ && counters.pages == 0) {
+            lost.reason = "the cluster has no such kind";
+            lost.loss = Loss::missing;
+        } else {
+            lost.reason = reflector_.trouble();
+            lost.forbidden = is_forbidden();
+        }
+        dump.left_out.push_back(std::move(lost));
+    }
+
+private:
+    [[nodiscard]] bool is_forbidden() const {
+        return !ended_ && reflector_.state() == kube::ReflectorState::forbidden;
+    }
+
+    /// The object of a watch event is copied, because its strings can be read only once.
+    [[nodiscard]] Status add(kube::JsonObject& object) {
+        if (object.is_outermost()) {
+            return objects_->add(object);
+        }
+        const auto raw = object.raw();
+        if (!raw) {
+            return fail(raw.error());
+        }
+        json_ = *raw;
+        auto copy = reader_.parse(kube::PaddedText::of(json_));
+        return copy ? objects_->add(*copy) : fail(std::move(copy.error()));
+    }
+
+    KindObjects* objects_;
+    const Clock* clock_;
+    std::string name_;
+    kube::TextPool texts_;
+    kube::JsonReader reader_{texts_};
+    std::string json_;
+    std::size_t count_ = 0;  ///< objects of the current attempt
+    std::size_t most_ = 0;   ///< objects of the attempt that got furthest
+    SteadyTime progress_at_;
+    std::size_t unreadable_ = 0;
+    std::string first_error_;
+    bool ended_ = false;  ///< a list is complete, or the kind is not served
+    kube::Reflector reflector_;
+};
+
+Status wait_for_lists(asio::io_context& loop, const std::deque<KindLister>& listers,
+                      const ApiSource& source) {
+    const Clock& clock = source.clock;
+    const auto deadline = clock.steady() + source.limit;
+    const auto retry_time = source.access.get().request_timeout.value_or(list_retry_time);
+    for (;;) {
+        loop.run_for(list_poll_interval);
+        const KindLister* running = nullptr;
+        for (const auto& lister : listers) {
+            if (lister.stops_reading(retry_time)) {
+                return fail(lister.error(source.limit));
+            }
+            if (running == nullptr && !lister.is_done() && !lister.has_failed(retry_time)) {
+                running = &lister;
+            }
+        }
+        if (running == nullptr) {
+            return {};
+        }
+        if (clock.steady() >= deadline) {
+            return fail(running->error(source.limit));
+        }
+        if (source.progress) {
+            source.progress(running->name(), running->count());
+        }
+    }
+}
+
+}  // namespace
+
+kube::ReflectorSettings reflector_settings() {
+    kube::ReflectorSettings settings;
+    settings.seed = std::random_device{}();
+    return settings;
+}
+
+void close_scope(asio::io_context& loop, TaskScope& scope) {
+    asio::co_spawn(loop, scope.close(),
+                   [&loop](const std::exception_ptr& /*none*/) { loop.stop(); });
+    loop.restart();
+    loop.run();
+}
+
+Result<Dump> read_api_server(const ApiSource& source, Parts parts) {
+    const Clock& clock = source.clock;
+    DumpBuilder builder(parts);
+    asio::io_context loop{1};
+    kube::HttpTransport transport(loop.get_executor(), source.access.get(), clock);
+    std::deque<KindLister> listers;
+    TaskScope scope(loop.get_executor());
+    for (const auto& kind : builder.kinds()) {
+        listers.emplace_back(*kind, transport, clock).start(scope);
+    }
+    auto listed = wait_for_lists(loop, listers, source);
+    close_scope(loop, scope);
+    if (!listed) {
+        return fail(std::move(listed.error()));
+    }
+    Dump dump;
+    for (const auto& lister : listers) {
+        lister.report(dump);
+    }
+    builder.move_to(dump);
+    dump.moment = dump.latest = clock.wall();
+    return dump;
+}
+
+}  // namespace scout::cluster

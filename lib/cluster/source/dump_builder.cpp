@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/source/dump_builder.h"
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "cluster/model/find_vmi.h"
+#include "cluster/source/decoded_objects.h"
+#include "kube/json/json.h"
+
+namespace scout::cluster {
+namespace {
+
+/// A cheap test that saves decoding the pods of other workloads.
+bool may_have_role(std::string_view json, const std::vector<std::string_view>& roles) {
+    const auto mentions = [json](std::string_view word) {
+        return json.find(word) != std::string_view::npos;
+    };
+    // A dump may identify a launcher only by the label kubevirt.io/created-by.
+    return std::ranges::any_of(roles, [&mentions](std::string_view role) {
+        return mentions(role) || (role == "virt-launcher" && mentions("created-by"));
+    });
+}
+
+WallTime latest_node_time(const DumpDraft& draft) {
+    WallTime latest;
+    for (const auto& heartbeat : draft.heartbeats) {
+        latest = std::max(latest, heartbeat.time);
+    }
+    for (const auto& node : draft.objects.nodes) {
+        for (const auto& taint : node.taints) {
+            latest = std::max(latest, taint.added.value_or(WallTime{}));
+        }
+        for (const auto& condition : node.conditions) {
+            latest = std::max(latest, condition.since.value_or(WallTime{}));
+        }
+    }
+    return latest;
+}
+
+void remark_on_second_kubevirt(DumpDraft& draft) {
+    const auto* used = kubevirt_in_force(draft.objects.kubevirts);
+    for (const auto& kubevirt : draft.objects.kubevirts) {
+        if (used != nullptr && !kubevirt.phase.empty() && &kubevirt != used) {
+            draft.remarks.emplace(
+                full_name(kubevirt.meta),
+                "a second KubeVirt object has a phase, but a cluster has only one; " +
+                    full_name(used->meta) + " is used");
+        }
+    }
+}
+
+void add_remarks(const DumpDraft& draft, std::vector<LeftOut>& left_out) {
+    const auto most = DumpLimits{}.left_out;
+    for (const auto& [place, reason] : draft.remarks | std::views::take(most)) {
+        left_out.push_back({.place = place, .reason = reason, .loss = Loss::none});
+    }
+    if (draft.remarks.size() > most) {
+        left_out.push_back({.place = fmt::format("and {} more", draft.remarks.size() - most),
+                            .reason = "too many to list",
+                            .loss = Loss::none});
+    }
+}
+
+bool lost_objects_of(const Dump& dump, std::string_view kind) {
+    return std::ranges::any_of(dump.left_out, [kind](const LeftOut& each) {
+        return each.loss != Loss::none && each.kind == kind;
+    });
+}
+
+}  // namespace
+
+void remark_on_twins(const kube::ObjectMeta& meta, DumpDraft& draft) {
+    draft.remarks.emplace(
+        meta.space.empty() ? meta.name : full_name(meta),
+        "appears twice with different UIDs (from two clusters, or recreated); the one with the "
+        "higher resourceVersion is used: provide objects from one cluster at one point in time");
+}
+
+KindObjects::KindObjects(const KnownKind& kind, Parts parts, DumpDraft& draft)
+    : kind_(&kind), draft_(&draft) {
+    for (const auto& decoder : kind.decoders) {
+        if (parts.has(decoder.part)) {
+            decoded_.push_back({.decoder = &decoder, .objects = decoder.make()});
+        }
+    }
+}
+
+KindObjects::~KindObjects() = default;
+
+std::string KindObjects::selector() const {
+    std::set<std::string_view> roles;
+    for (const auto& each : decoded_) {
+        if (each.decoder->roles.empty()) {
+            return {};
+        }
+        roles.insert(each.decoder->roles.begin(), each.decoder->roles.end());
+    }
+    return roles.size() == 1 ? fmt::format("kubevirt.io={}", *roles.begin())
+                             : fmt::format("kubevirt.io in ({})", fmt::join(roles, ","));
+}
+
+Status KindObjects::add(kube::JsonObject& object) {
+    std::string_view json;
+    for (const auto& [decoder, objects] : decoded_) {
+        if (!decoder->roles.empty() && json.empty()) {
+            const auto raw = object.restart().and_then([&object] { return object.raw(); });
+            if (!raw) {
+                return fail(raw.error());
+            }
+            json = *raw;
+        }
+        if (!decoder->roles.empty() && !may_have_role(json, decoder->roles)) {
+            continue;
+        }
+        const auto again = object.restart();
+        if (auto added = again ? objects->add(object, *draft_) : again; !added) {
+            return added;
+        }
+    }
+    return {};
+}
+
+void KindObjects::remove(const kube::ObjectIdentity& identity) {
+    for (const auto& each : decoded_) {
+        each.objects->remove(identity);
+    }
+}
+
+void KindObjects::clear() {
+    for (auto& each : decoded_) {
+        each.objects = each.decoder->make();
+    }
+}
+
+void KindObjects::move_to_draft() {
+    for (const auto& each : decoded_) {
+        each.objects->move_to(*draft_);
+    }
+}
+
+DumpBuilder::DumpBuilder(Parts parts) : parts_(parts), draft_(std::make_unique<DumpDraft>()) {
+    const auto is_needed = [parts](const Decoder& decoder) { return parts.has(decoder.part); };
+    for (const auto& kind : known_kinds()) {
+        if (std::ranges::any_of(kind.decoders, is_needed)) {
+            kinds_.push_back(std::make_unique<KindObjects>(kind, parts, *draft_));
+        }
+    }
+}
+
+DumpBuilder::~DumpBuilder() = default;
+
+KindObjects* DumpBuilder::find(std::string_view group, std::string_view kind) const {
+    const auto found = std::ranges::find_if(kinds_, [group, kind](const auto& each) {
+        const auto& resource = each->kind().resource;
+        return resource.kind == kind && (group.empty() || resource.group == group);
+    });
+    return found == kinds_.end() ? nullptr : found->get();
+}
+
+void DumpBuilder::move_to(Dump& dump) {
+    for (const auto& kind : kinds_) {
+        kind->move_to_draft();
+    }
+    auto& draft = *draft_;
+    remark_on_second_kubevirt(draft);
+    add_remarks(draft, dump.left_out);
+    const auto is_complete = [&dump](std::string_view kind) {
+        return dump.kinds.contains(kind) && !lost_objects_of(dump, kind);
+    };
+    dump.parts = parts_;
+    dump.latest = latest_time(draft.records);
+    dump.moment = parts_.has(Part::objects) ? latest_node_time(draft) : dump.latest;
+    if (!draft.all_components || lost_objects_of(dump, "Pod")) {
+        draft.objects.components.clear();
+    }
+    if (parts_.has(Part::webhooks) && is_complete("ValidatingWebhookConfiguration") &&
+        !lost_objects_of(dump, "")) {
+        dump.webhooks = std::move(draft.webhooks);
+    }
+    if (parts_.has(Part::scheduling)) {
+        draft.scheduling.knows_budgets =
+            parts_.has(Part::budgets) && is_complete("PodDisruptionBudget");
+        draft.objects.scheduling = std::make_shared<SchedulingObjects>(std::move(draft.scheduling));
+    }
+    dump.objects = std::move(draft.objects);
+    dump.records = std::move(draft.records);
+}
+
+}  // namespace scout::cluster

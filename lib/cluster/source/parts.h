@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+
+namespace scout::cluster {
+
+/// A part of a Dump. The table in kinds.cpp says which kinds each part is decoded from.
+enum class Part : std::uint8_t {
+    objects,     ///< the members of Objects that every answer uses
+    policies,    ///< MigrationPolicies, and the namespaces that they select
+    components,  ///< KubeVirt's own pods
+    plugins,
+    scheduling,  ///< Objects::scheduling, without budgets
+    budgets,
+    webhooks,
+    records,
+};
+
+class Parts {
+public:
+    constexpr Parts() = default;
+    constexpr Parts(std::initializer_list<Part> parts) {
+        for (const auto part : parts) {
+            add(part);
+        }
+    }
+
+    constexpr void add(Part part) { bits_ |= bit(part); }
+    [[nodiscard]] constexpr bool has(Part part) const { return (bits_ & bit(part)) != 0; }
+    [[nodiscard]] constexpr Parts with(Parts more) const {
+        more.bits_ |= bits_;
+        return more;
+    }
+
+private:
+    [[nodiscard]] static constexpr unsigned bit(Part part) {
+        return 1U << static_cast<unsigned>(part);
+    }
+
+    unsigned bits_ = 0;
+};
+
+inline constexpr Parts placement_parts{Part::objects, Part::policies, Part::components,
+                                       Part::scheduling};
+/// Everything in Objects.
+inline constexpr Parts object_parts = placement_parts.with({Part::plugins, Part::budgets});
+
+}  // namespace scout::cluster
