@@ -227,7 +227,7 @@ public:
     [[nodiscard]] int fail_with(const Error& error) const;
 
 private:
-    /// JSON or YAML, with the gaps and the note about KubeVirt's version.
+    /// JSON or YAML, with the gaps and the notes about the input.
     [[nodiscard]] std::string serialize(boost::json::value answer, const Gaps& gaps,
                                         IncompleteForm form, int code) const;
 
@@ -306,7 +306,7 @@ private:
     std::optional<NameSet> known_vms_;  ///< empty until VMIs were read
     std::optional<Gaps> gaps_;
     std::optional<std::vector<cluster::WebhookConfiguration>> webhooks_;
-    std::string version_note_;
+    std::vector<std::string> input_notes_;  ///< on assumptions, and on KubeVirt's version
     std::optional<migration::CpuMap> map_;
     bool map_looked_for_ = false;
 };

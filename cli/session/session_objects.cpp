@@ -139,7 +139,11 @@ void Session::check_input(const cluster::Dump& dump) {
     if (needs_.is_question) {
         const auto& kubevirts = dump.parts.has(cluster::Part::objects) ? dump.objects.kubevirts
                                                                        : dump.records.kubevirts;
-        version_note_ = cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts));
+        input_notes_ = cluster::find_assumptions(dump, needs_.objects);
+        auto version = cluster::kubevirt_version_note(cluster::kubevirt_in_force(kubevirts));
+        if (!version.empty()) {
+            input_notes_.push_back(std::move(version));
+        }
     }
 }
 

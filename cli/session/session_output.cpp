@@ -40,7 +40,7 @@ int Session::show_text(std::string_view text, int code) {
     const auto gaps = gaps_for(code);
     std::string footer;
     if (for_people()) {
-        footer = version_note_.empty() ? "" : note_lines({version_note_});
+        footer = input_notes_.empty() ? "" : note_lines(input_notes_);
         footer += gap_lines(gaps, style());
     }
     // These forms have neither a verdict nor notes.
@@ -62,7 +62,9 @@ int Session::write(std::string_view text, int code) const {
 
 std::string Session::serialize(boost::json::value answer, const Gaps& gaps, IncompleteForm form,
                                int code) const {
-    for (const auto& note : {aggregator_caveat(code), version_note_}) {
+    auto added = input_notes_;
+    added.insert(added.begin(), aggregator_caveat(code));
+    for (const auto& note : added) {
         if (note.empty()) {
             continue;
         }

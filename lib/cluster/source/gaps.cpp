@@ -12,6 +12,7 @@
 #include "cluster/model/name_list.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/source/collection.h"
+#include "cluster/source/kinds.h"
 #include "cluster/source/records.h"
 
 namespace scout::cluster {
@@ -28,6 +29,39 @@ NameSet full_names(const std::vector<Object>& objects) {
     return names;
 }
 
+constexpr std::string_view vmi_kind_name = "VirtualMachineInstance";
+
+/// kubectl prints nothing for a kind without objects. A dump with KubeVirt and with pods, in which
+/// nothing belongs to a running VM, is therefore taken for a cluster without VMIs.
+bool shows_no_vmis(const Dump& dump) {
+    const auto all_ended = [](const auto& objects) {
+        return std::ranges::all_of(objects, [](const auto& each) { return each.is_final(); });
+    };
+    return !dump.kinds.contains(vmi_kind_name) && dump.kinds.contains("KubeVirt") &&
+           dump.kinds.contains("Pod") && !has_whole_lists(dump) && !dump.partial_pods &&
+           std::ranges::count(dump.left_out, vmi_kind_name, &LeftOut::kind) == 0 &&
+           all_ended(dump.objects.launchers) && all_ended(dump.objects.migrations) &&
+           all_ended(dump.records.launchers) &&
+           std::ranges::none_of(dump.records.vms,
+                                [](const VmRecord& vm) { return vm.status == "Running"; });
+}
+
+/// Whether a quota has rejected a migration in the namespace of a VM in question.
+template <class IsAsked>
+bool quota_rejected_migration(const Objects& objects, IsAsked is_asked) {
+    std::set<std::string_view> namespaces;
+    for (const auto& migration : objects.migrations) {
+        if (!migration.is_final() &&
+            kube::is_true(
+                kube::find_condition(migration.conditions, "migrationRejectedByResourceQuota"))) {
+            namespaces.insert(migration.meta.space.view());
+        }
+    }
+    return std::ranges::any_of(objects.vmis, [&namespaces, &is_asked](const kube::Vmi& vmi) {
+        return namespaces.contains(vmi.meta.space.view()) && is_asked(vmi);
+    });
+}
+
 class GapFinder {
 public:
     explicit GapFinder(const Needs& needs) : needs_(needs) {}
@@ -36,16 +70,28 @@ public:
     void check_kinds(const Dump& input) {
         std::map<std::pair<std::string_view, Loss>, std::vector<const LeftOut*>> losses;
         for (const auto& each : input.left_out) {
-            losses[{each.kind, each.loss}].push_back(&each);
+            if (!is_tolerated(each, input)) {
+                losses[{each.kind, each.loss}].push_back(&each);
+            }
         }
         for (const auto& [key, lost] : losses) {
             add_lost(*lost.front(), lost.size());
         }
         for (const auto& need : needs_.kinds) {
-            if (need.required && input.files > 0 && !input.kinds.contains(need.kind)) {
+            if (need.required && input.files > 0 && !input.kinds.contains(need.kind) &&
+                !(need.kind == vmi_kind_name && shows_no_vmis(input))) {
                 add_missing(need.kind, fmt::format("the dump has no {} objects", need.kind));
             }
         }
+    }
+
+    /// Whether this is a 403 for a kind that a released version did not need, and nothing in the
+    /// input shows that the kind matters.
+    [[nodiscard]] bool is_tolerated(const LeftOut& lost, const Dump& dump) const {
+        const auto absence = lost.forbidden ? absence_of(lost.kind) : Absence::gap;
+        const auto asked = [this](const kube::Vmi& vmi) { return is_asked(vmi); };
+        return (absence == Absence::noted || absence == Absence::silent) &&
+               !(lost.kind == "ResourceQuota" && quota_rejected_migration(dump.objects, asked));
     }
 
     /// Reports the VMIs that running launchers belong to, and the nodes that VMIs run on.
@@ -272,6 +318,25 @@ std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
         check_records(dump.records, finder);
     }
     return finder.take();
+}
+
+std::vector<std::string> find_assumptions(const Dump& dump, const Needs& needs) {
+    const GapFinder finder(needs);
+    std::vector<std::string> assumptions;
+    for (const auto& need : needs.kinds) {
+        const auto is_noted = [&finder, &dump, &need](const LeftOut& lost) {
+            return lost.kind == need.kind && finder.is_tolerated(lost, dump);
+        };
+        if (std::ranges::any_of(dump.left_out, is_noted)) {
+            assumptions.push_back(fmt::format(
+                "{} objects were not checked, because listing them was forbidden", need.kind));
+        } else if (need.required && need.kind == vmi_kind_name && shows_no_vmis(dump)) {
+            assumptions.emplace_back(
+                "the dump has no VMIs and no launcher pods, so the cluster is assumed to have no "
+                "running VMs");
+        }
+    }
+    return assumptions;
 }
 
 }  // namespace scout::cluster

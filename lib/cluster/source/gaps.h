@@ -42,4 +42,7 @@ struct Gap {
 /// One gap for each kind and cause. An object also counts as missing if another one refers to it.
 [[nodiscard]] std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs);
 
+/// What an answer assumes about needed kinds that the input lacks, where that is not a gap.
+[[nodiscard]] std::vector<std::string> find_assumptions(const Dump& dump, const Needs& needs);
+
 }  // namespace scout::cluster
