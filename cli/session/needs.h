@@ -57,6 +57,7 @@ inline std::vector<NeededKind> placement_kinds(const NeededKind& nodes) {
             {.kind = "PersistentVolumeClaim"},
             {.kind = "PersistentVolume"},
             {.kind = "CSINode"},
+            {.kind = "VolumeAttachment"},
             {.kind = "ResourceQuota"}};
 }
 

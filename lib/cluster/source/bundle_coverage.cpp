@@ -10,18 +10,30 @@
 namespace scout::cluster {
 namespace {
 
+/// Rancher names the namespaces of projects and users by a prefix and 5 or 10 generated characters.
+bool is_rancher_id(std::string_view name) {
+    static constexpr std::array<std::string_view, 4> prefixes{"p-", "local-p-", "u-", "user-"};
+    const auto id = name.substr(name.rfind('-') + 1);
+    return (id.size() == 5 || id.size() == 10) &&
+           std::ranges::count(prefixes, name.substr(0, name.size() - id.size())) > 0;
+}
+
 /// Kubernetes, Rancher and Harvester create these, and run no VMs in them.
 bool is_platform_namespace(std::string_view name) {
-    static constexpr std::array prefixes{"kube-",      "cattle-",   "fleet-", "cluster-fleet-",
-                                         "harvester-", "longhorn-", "p-",     "local-p-",
-                                         "u-",         "user-"};
-    return name == "local" ||
+    static constexpr std::array prefixes{"kube-",          "cattle-",    "fleet-",
+                                         "cluster-fleet-", "harvester-", "longhorn-"};
+    return name == "local" || is_rancher_id(name) ||
            std::ranges::any_of(prefixes, [name](const char* p) { return name.starts_with(p); });
 }
 
 }  // namespace
 
 void BundleCoverage::add(std::string_view place, std::string_view kind, std::string_view name) {
+    if (place.find("cluster-scoped-resources/") != std::string_view::npos) {
+        is_must_gather_ = true;
+    } else if (kind == "Pod" && place.find("namespaces/") == std::string_view::npos) {
+        has_other_pods_ = true;
+    }
     constexpr std::string_view folder = "yamls/namespaced/";
     if (const auto start = place.find(folder); start != std::string_view::npos) {
         place.remove_prefix(start + folder.size());

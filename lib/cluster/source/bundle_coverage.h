@@ -11,7 +11,7 @@
 
 namespace scout::cluster {
 
-/// Finds the namespaces that a Harvester support bundle lists but does not collect objects from.
+/// Finds what a Harvester support bundle or a must-gather does not collect.
 class BundleCoverage {
 public:
     /// `place` names the file that an object is in.
@@ -20,7 +20,12 @@ public:
     /// The VMIs that may be missing. The namespaces of the platform itself do not count.
     [[nodiscard]] std::optional<LeftOut> left_out() const;
 
+    /// Whether all pods come from a must-gather, which collects them from a few namespaces.
+    [[nodiscard]] bool has_partial_pods() const { return is_must_gather_ && !has_other_pods_; }
+
 private:
+    bool is_must_gather_ = false;
+    bool has_other_pods_ = false;
     std::set<std::string, std::less<>> listed_;
     std::set<std::string, std::less<>> collected_;
 };

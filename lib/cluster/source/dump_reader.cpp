@@ -36,6 +36,7 @@ Dump DumpReader::take() {
               .other_kinds = walk_.other_kinds(),
               .kinds = walk_.kinds(),
               .aggregator_status = std::move(aggregator_status_)};
+    dump.partial_pods = walk_.has_partial_pods();
     builder_.move_to(dump);
     dump.moment = std::max(dump.moment, collection().time);
     dump.latest = std::max(dump.latest, collection().time);

@@ -159,7 +159,9 @@ std::vector<LeftOut> DumpWalk::take_left_out() {
 }
 
 void DumpWalk::read_json(const std::string& place, std::string& text) {
+    reads_pages_ = true;
     read_values(place, kube::PaddedText::of(text));
+    reads_pages_ = false;
 }
 
 void DumpWalk::read_values(const std::string& place, kube::PaddedText text) {
@@ -317,6 +319,12 @@ void DumpWalk::read_list(const std::string& place, const Result<kube::ListDocume
     }
     if (list->items.empty()) {
         kinds_.emplace(kind);
+    }
+    // Harvester's support bundles write "null" for an empty string.
+    if (!reads_pages_ && !list->continue_token.empty() && list->continue_token != "null") {
+        leave_out({.place = place,
+                   .reason = "metadata.continue is set, so this is only one page of the list",
+                   .kind = std::string{kind}});
     }
     ++lists_;
     const std::string of_items{kind};

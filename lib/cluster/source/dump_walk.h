@@ -57,6 +57,7 @@ public:
     [[nodiscard]] const KindNames& kinds() const noexcept { return kinds_; }
     /// Empty unless `scoutctl collect` wrote one of the files.
     [[nodiscard]] const Collection& collection() const noexcept { return collection_; }
+    [[nodiscard]] bool has_partial_pods() const { return bundle_.has_partial_pods(); }
     /// Files that were read so far, also in vain.
     [[nodiscard]] std::size_t files() const noexcept { return files_; }
     [[nodiscard]] std::size_t other_kinds() const noexcept { return other_kinds_; }
@@ -101,6 +102,8 @@ private:
     std::size_t other_kinds_ = 0;
     std::size_t not_kept_ = 0;  ///< of what was left out
     unsigned lists_ = 0;        ///< that are being read, one in the other
+
+    bool reads_pages_ = false;  ///< the caller of read_json() requests the next page itself
 
     // Of the file that is being read.
     bool may_be_foreign_ = false;   ///< it was found in a tree, which has other files too

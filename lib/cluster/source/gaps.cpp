@@ -199,6 +199,17 @@ public:
         std::erase_if(gaps_, [kind](const Gap& gap) { return gap.kind == kind; });
     }
 
+    /// An earlier gap of the same kind already explains why objects are absent.
+    void add_missing(std::string_view kind, std::string text) {
+        const auto* need = need_of(kind);
+        if (need != nullptr && std::ranges::find(gaps_, kind, &Gap::kind) == gaps_.end()) {
+            gaps_.push_back({.kind = std::string{kind},
+                             .cause = Loss::missing,
+                             .affects = need->affects,
+                             .text = std::move(text)});
+        }
+    }
+
     void add_referenced(std::string_view kind, std::string_view referrers, const NameSet& names) {
         if (!names.empty()) {
             add_missing(
@@ -244,17 +255,6 @@ private:
                                  count > 1 ? fmt::format("; {} more", count - 1) : "")});
     }
 
-    /// An earlier gap of the same kind already explains why objects are absent.
-    void add_missing(std::string_view kind, std::string text) {
-        const auto* need = need_of(kind);
-        if (need != nullptr && std::ranges::find(gaps_, kind, &Gap::kind) == gaps_.end()) {
-            gaps_.push_back({.kind = std::string{kind},
-                             .cause = Loss::missing,
-                             .affects = need->affects,
-                             .text = std::move(text)});
-        }
-    }
-
     const Needs& needs_;
     std::vector<Gap> gaps_;
 };
@@ -274,13 +274,19 @@ bool uses_claims(const Objects& objects, const GapFinder& finder) {
 
 void check_objects(const Dump& dump, GapFinder& finder) {
     const auto& objects = dump.objects;
+    if (objects.scheduling && dump.partial_pods) {
+        finder.add_missing("Pod",
+                           "a must-gather has the pods of only some namespaces, so free capacity "
+                           "is not known; add the output of 'kubectl get pods,pdb -A -o yaml'");
+    }
     // An API server's lists are complete, and they are not of exactly the same moment.
     if (!has_whole_lists(dump)) {
         finder.check_references(objects.vmis, objects.launchers, objects.nodes);
         finder.check_target_pods(objects.vmis, objects.launchers, objects.migrations);
     }
     if (objects.scheduling && !uses_claims(objects, finder)) {
-        for (const auto* kind : {"PersistentVolumeClaim", "PersistentVolume", "CSINode"}) {
+        for (const auto* kind :
+             {"PersistentVolumeClaim", "PersistentVolume", "CSINode", "VolumeAttachment"}) {
             finder.drop(kind);
         }
     } else if (objects.scheduling && !has_whole_lists(dump)) {
