@@ -43,7 +43,9 @@ Status check_vmi_watch(const VmiInformer& vmis) {
     if (state == ReflectorState::absent) {
         return fail(Errc::unavailable, "failed to watch VMIs: KubeVirt is not installed");
     }
-    const bool lost = state == ReflectorState::failing && !vmis.readable();
+    // After a streamed list breaks, the second attempt reads pages.
+    const bool lost = state == ReflectorState::failing && !vmis.readable() &&
+                      vmis.reflector().counters().errors > 1;
     if (lost || state == ReflectorState::forbidden) {
         return fail(Errc::unavailable, "failed to watch VMIs: " + vmis.reflector().trouble());
     }

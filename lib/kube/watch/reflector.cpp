@@ -132,6 +132,8 @@ Task<Reflector::Outcome> Reflector::watch() {
         // Until the list is complete this stream counts as one that broke.
         pages_next_ = true;
         ++broken_streams_;
+    } else if (listing_ && head.status == 429) {
+        ++broken_streams_;
     }
     if (head.status == 200) {
         const auto since = clock_.steady();

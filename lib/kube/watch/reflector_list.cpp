@@ -225,6 +225,9 @@ Reflector::Outcome Reflector::refusal(std::string_view verb, const HttpHead& hea
         // Not at once: a server that lags needs a moment.
         at_once_ = false;
         outcome.end = End::relist;
+    } else if (listing_ && head.status != 401 && head.status != 429) {
+        // For example, 500 from a server whose etcd is too old for streaming lists.
+        outcome.end = End::unstreamed;
     }
     return outcome;
 }

@@ -347,6 +347,23 @@ TEST_F(ReflectorRefusalTest, ReadsPagesAfterAStreamedListThatBroke) {
     EXPECT_THAT(changes(), ElementsAre("add a 3 by list", "synced", "delete a 3 by list"));
 }
 
+TEST_F(ReflectorRefusalTest, ReadsPagesWithoutFailingIfAStreamedListIsRefused) {
+    transport.then_body(500, status_json(500, "InternalError"));
+    transport.then_body(200, list_json("9", {thing_json("a", "3")}));
+    transport.then_lines({watch_line("ERROR", status_json(410, "Expired"))});
+    transport.then_lines(
+        {bookmark_line("19", true), watch_line("ERROR", status_json(410, "Expired"))});
+    transport.then_lines({watch_line("ERROR", status_json(500, "InternalError"))});
+    transport.then_body(200, list_json("29", {thing_json("b", "21")}));
+
+    run();
+
+    EXPECT_THAT(target(1), HasSubstr("?limit="));
+    EXPECT_THAT(target(5), HasSubstr("?limit="));
+    EXPECT_EQ(informer.reflector().counters().lists, 3U);
+    EXPECT_EQ(informer.reflector().counters().errors, 0U);
+}
+
 TEST_F(ReflectorRefusalTest, GivesUpOnStreamedListsThatKeepBreaking) {
     for (const char* version : {"9", "19", "29"}) {
         transport.then_lines({added("a", "3")});
