@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -61,8 +62,22 @@ Result<cluster::Collection> collect_with(Session& session, const collect::Write&
     ApiServer server(*access, session.clock());
     kube::Client client(server.transport, session.clock(),
                         {.attempt_limit = page_timeout, .attempts = 3});
-    const auto get = [&server, &client, page_timeout](const std::string& path) {
-        return run_task(server.loop, client.get_path(path, {.limit = 2 * page_timeout}));
+    const auto throttle_limit = access->request_timeout.value_or(page_timeout);
+    const auto get = [&server, &client, &session, page_timeout,
+                      throttle_limit](const std::string& path) {
+        const auto deadline = session.clock().steady() + throttle_limit;
+        for (;;) {
+            auto body = run_task(server.loop, client.get_path(path, {.limit = 2 * page_timeout}));
+            if (body || body.error().status != 429) {
+                return body;
+            }
+            const auto wait = std::max(body.error().retry_after.value_or(std::chrono::seconds{}),
+                                       std::chrono::seconds{1});
+            if (session.clock().steady() + wait >= deadline) {
+                return body;
+            }
+            std::this_thread::sleep_for(wait);
+        }
     };
     Progress progress("collecting", session.progress());
     return collect::collect(get, write, session.clock(),

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -23,6 +25,7 @@ namespace scout::collect {
 namespace {
 
 constexpr const char* page_size = "250";
+constexpr int most_list_restarts = 3;
 
 /// Later requests would fail in the same way.
 bool is_fatal(const kube::ApiError& failure) {
@@ -47,10 +50,11 @@ public:
     [[nodiscard]] Result<cluster::CollectedKind> collect_list(const List& list) {
         cluster::CollectedKind result{.kind = list.resource.kind,
                                       .resource = kube::display_name(list.resource)};
-        std::string token;
-        for (bool first = true; first || (!token.empty() && result.error.empty()); first = false) {
+        written_.clear();
+        Cursor cursor;
+        while (!cursor.at_end && result.served && result.error.empty()) {
             progress_(result.resource, static_cast<std::size_t>(result.objects));
-            if (auto read = read_page(list, token, result); !read) {
+            if (auto read = read_page(list, cursor, result); !read) {
                 return fail(std::move(read.error()));
             }
             if (result.kind == "Node" && (!result.error.empty() || !result.served)) {
@@ -99,9 +103,16 @@ public:
     }
 
 private:
-    /// Reads the page that `token` names, and sets `token` to the next one.
-    [[nodiscard]] Status read_page(const List& list, std::string& token,
+    struct Cursor {
+        std::string token;  ///< of the next page; empty for the first
+        int restarts = 0;
+        bool at_end = false;
+    };
+
+    /// Reads the next page. If its token has expired, the list starts again.
+    [[nodiscard]] Status read_page(const List& list, Cursor& cursor,
                                    cluster::CollectedKind& result) {
+        auto& token = cursor.token;
         const auto path = kube::collection_path(list.resource, {}) +
                           kube::Query{}
                               .add("limit", page_size)
@@ -110,17 +121,28 @@ private:
                               .add("fieldSelector", list.selection.fields)
                               .text();
         auto body = get_(path);
+        if (!body && body.error().status == 410 && cursor.restarts++ < most_list_restarts) {
+            token.clear();
+            return {};
+        }
         if (!body) {
             auto message = list_error(list, path, body.error().error.message);
             if (is_fatal(body.error())) {
                 return fail(body.error().error.code, std::move(message));
             }
-            result.served = body.error().status != 404 || !token.empty();
+            result.served = body.error().status != 404 || !token.empty() || cursor.restarts > 0;
             result.forbidden = body.error().status == 403;
             result.error = result.served ? without_url_credentials(message) : "";
             return {};
         }
-        const auto page = kube::split_list(kube::PaddedText::of(*body));
+        add_page(list, *body, cursor, result);
+        return {};
+    }
+
+    void add_page(const List& list, std::string& body, Cursor& cursor,
+                  cluster::CollectedKind& result) {
+        auto& token = cursor.token;
+        const auto page = kube::split_list(kube::PaddedText::of(body));
         if (!page) {
             result.error = page.error().message;
         } else if (page->version.empty()) {
@@ -129,18 +151,18 @@ private:
             result.error = "expected a new continue token, found the previous one";
         } else {
             token = page->continue_token;
+            cursor.at_end = token.empty();
             add_objects(list, page->items, result);
         }
         if (!result.error.empty()) {
             result.error = fmt::format("list {}: {}", result.resource, result.error);
         }
-        return {};
     }
 
     void add_objects(const List& list, const std::vector<kube::PaddedText>& items,
                      cluster::CollectedKind& result) {
         for (const auto item : items) {
-            if (!is_wanted(list, item)) {
+            if (!is_wanted(list, item) || is_written(item)) {
                 continue;
             }
             if (const auto text = redact(list, item.view())) {
@@ -150,6 +172,17 @@ private:
                 result.error = text.error().message;
             }
         }
+    }
+
+    /// Whether an earlier attempt at this list has written the object. Remembers it if not.
+    [[nodiscard]] bool is_written(kube::PaddedText item) {
+        std::string ns;
+        std::string name;
+        auto object = reader_.parse(item);
+        const bool named =
+            object && object->read(kube::Nested{"metadata", kube::Field{"namespace", ns},
+                                                kube::Field{"name", name}});
+        return named && !name.empty() && !written_.insert(ns + "/" + name).second;
     }
 
     [[nodiscard]] bool is_wanted(const List& list, kube::PaddedText item) {
@@ -170,6 +203,7 @@ private:
     cluster::LiveProgress progress_;
     kube::TextPool texts_;
     kube::JsonReader reader_{texts_};
+    std::set<std::string> written_;  ///< NAMESPACE/NAME of the current list
     std::string pending_ = "{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n";
 };
 
