@@ -34,7 +34,7 @@ scout_library(cluster
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
         source/byte_source.cpp source/collection.cpp source/dump_archive.cpp
-        source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/records.cpp source/twofold.cpp
+        source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/records.cpp
         source/api_reader.cpp source/dump_builder.cpp source/kept_fields.cpp source/kinds.cpp source/read.cpp
         source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp
     PUBLIC scout::base scout::migration scout::kube

@@ -16,13 +16,18 @@
 #include "cluster/model/node_state.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
-#include "cluster/source/twofold.h"
+#include "kube/client/decode_text.h"
 #include "migration/scheduler/node_use.h"
 #include "preflight/rules/no_node.h"
 #include "preflight/rules/together.h"
 
 namespace scout::preflight {
 namespace {
+
+struct VmiAndWishes {
+    kube::Vmi vmi;
+    cluster::VmiWishes wishes;
+};
 
 using migration::ReasonCode;
 using migration::Verdict;
@@ -35,7 +40,7 @@ struct Visitor {
     kube::LauncherPod launcher;
 };
 
-Result<cluster::VmiAndWishes> decode_model(const Arrival& vm) {
+Result<VmiAndWishes> decode_model(const Arrival& vm) {
     const auto uid = vm.vmi.or_else(vm.from.object)["metadata.uid"].text();
     auto text = boost::json::serialize(
         boost::json::value{{"metadata",
@@ -45,27 +50,31 @@ Result<cluster::VmiAndWishes> decode_model(const Arrival& vm) {
                              {"labels", vm.model["metadata.labels"].copy()}}},
                            {"spec", vm.model["spec"].copy()},
                            {"status", {{"phase", "Running"}}}});
-    auto model = kube::decode_text(text, &cluster::decode_vmi_and_wishes);
-    return model && !model->fault.empty() ? fail(Errc::invalid, model->fault) : std::move(model);
+    auto vmi = kube::decode_text(text, &kube::decode_vmi);
+    auto wishes = vmi ? kube::decode_text(text, &cluster::decode_vmi_wishes) : fail(vmi.error());
+    if (!wishes) {
+        return fail(std::move(wishes.error()));
+    }
+    return VmiAndWishes{.vmi = std::move(*vmi), .wishes = std::move(*wishes)};
 }
 
 /// Puts what the engine looks for among the target's objects.
-Visitor visit(Arrival& vm, cluster::VmiAndWishes model, const Snapshot& target,
+Visitor visit(Arrival& vm, VmiAndWishes model, const Snapshot& target,
               cluster::SchedulingObjects& told) {
-    auto& pod = model.aside.pod;
+    auto& pod = model.wishes.pod;
     std::erase_if(pod.claims, [&vm, &target](const auto& name) {
         return !vm.has_receiver() ||
                target.find(Kind::claim, vm.space, name)["status.phase"] != "Bound";
     });
     pod.requests = vm.requests;
     Visitor made{&vm,
-                 std::move(model.main),
+                 std::move(model.vmi),
                  pod,
-                 {.meta = {.space = model.meta.space, .name = "to come/" + vm.name}}};
+                 {.meta = {.space = model.wishes.meta.space, .name = "to come/" + vm.name}}};
     made.pod.labels.insert({{"kubevirt.io", "virt-launcher"}, {"vm.kubevirt.io/name", vm.name}});
     told.pods.push_back(
         {.meta = made.launcher.meta, .when_new = vm.requests, .final = true, .launcher = true});
-    told.wishes.push_back(std::move(model.aside));
+    told.wishes.push_back(std::move(model.wishes));
     return made;
 }
 

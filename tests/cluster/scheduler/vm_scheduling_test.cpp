@@ -11,7 +11,6 @@
 
 #include "cluster/placement/vm_placement.h"
 #include "cluster/scheduler/scheduling_objects.h"
-#include "cluster/source/twofold.h"
 #include "kube/client/decode_text.h"
 #include "tests/cluster/node_objects.h"
 #include "tests/cluster/vm_scheduling_fixture.h"
@@ -57,11 +56,7 @@ TEST_F(VmSchedulingTest, ACordonHidesNoLabelWhereTheSourceIsInconsistent) {
 }
 
 TEST_F(VmSchedulingTest, APodThatCannotBeReadLeavesItsNodeOpen) {
-    LauncherAndPod pod;
-    pod.main.node = text("b");
-    pod.fault = "memory: expected a quantity";
-    std::vector<LeftOut> left_out;
-    TakeApart(objects, told, left_out).take(std::vector{pod});
+    told.with_unread_pods.insert("b");
 
     EXPECT_THAT(answers(), ElementsAre("b?: not-comparable", "c: can"));
 }
