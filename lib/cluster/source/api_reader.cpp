@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <deque>
 #include <exception>
+#include <optional>
 #include <random>
 #include <string>
 #include <utility>
@@ -30,12 +31,13 @@ constexpr std::chrono::milliseconds list_retry_time{10'000};
 /// all kinds end at about the same moment.
 class KindLister final : public kube::ObjectSink {
 public:
-    KindLister(KindObjects& objects, kube::Transport& transport, const Clock& clock)
+    KindLister(KindObjects& objects, kube::Transport& transport, const ApiSource& source)
         : objects_(&objects),
-          clock_(&clock),
+          clock_(&source.clock.get()),
+          request_timeout_(source.access.get().request_timeout),
           name_(kube::display_name(objects.kind().resource)),
-          progress_at_(clock.steady()),
-          reflector_(transport, clock, *this,
+          progress_at_(clock_->steady()),
+          reflector_(transport, *clock_, *this,
                      {.resource = objects.kind().resource,
                       .selection = {.space = {}, .labels = objects.selector(), .fields = {}}},
                      reflector_settings()) {}
@@ -44,7 +46,7 @@ public:
         scope.spawn(name_, [this] { return reflector_.run(); });
     }
 
-    void list_began(bool /*doubted*/) override {}
+    void list_began(bool /*doubted*/) override { listing_ = true; }
     void listed(kube::ChangeKind kind, const kube::ObjectIdentity& identity,
                 kube::JsonObject& object) override {
         if (ended_) {
@@ -59,6 +61,7 @@ public:
     void list_trusted() override {}
     void list_ended() override { ended_ = true; }
     void list_dropped() override {
+        listing_ = false;
         if (!ended_) {
             objects_->clear();
             count_ = 0;
@@ -83,17 +86,19 @@ public:
     [[nodiscard]] std::size_t count() const noexcept { return count_; }
     /// Nothing more will come.
     [[nodiscard]] bool is_done() const { return ended_ || is_forbidden(); }
-    /// The list keeps failing, and has not got any further for this long.
-    [[nodiscard]] bool has_failed(std::chrono::milliseconds retry_time) const {
-        const bool failing = reflector_.state() == kube::ReflectorState::failing ||
-                             reflector_.counters().expired > 1;
-        return !is_done() && failing && count_ == 0 &&
-               clock_->steady() >= progress_at_ + retry_time;
+    /// The list keeps failing without getting any further. A running attempt may finish, and there
+    /// are at least two, because the second one reads pages.
+    [[nodiscard]] bool has_failed() const {
+        const auto& counters = reflector_.counters();
+        const bool failing = reflector_.state() == kube::ReflectorState::failing &&
+                             (counters.errors > 1 || request_timeout_);
+        return !is_done() && !listing_ && (failing || counters.expired > 1) &&
+               clock_->steady() >= progress_at_ + request_timeout_.value_or(list_retry_time);
     }
     /// Whether there is no answer at all because of this kind.
-    [[nodiscard]] bool stops_reading(std::chrono::milliseconds retry_time) const {
+    [[nodiscard]] bool stops_reading() const {
         return (absence() == Absence::fatal && is_forbidden()) ||
-               (absence() != Absence::silent && has_failed(retry_time));
+               (absence() != Absence::silent && has_failed());
     }
     [[nodiscard]] Absence absence() const { return objects_->kind().absence; }
 
@@ -150,6 +155,7 @@ private:
 
     KindObjects* objects_;
     const Clock* clock_;
+    std::optional<std::chrono::milliseconds> request_timeout_;
     std::string name_;
     kube::TextPool texts_;
     kube::JsonReader reader_{texts_};
@@ -159,6 +165,7 @@ private:
     SteadyTime progress_at_;
     std::size_t unreadable_ = 0;
     std::string first_error_;
+    bool listing_ = false;
     bool ended_ = false;  ///< a list is complete, or the kind is not served
     kube::Reflector reflector_;
 };
@@ -167,15 +174,14 @@ Status wait_for_lists(asio::io_context& loop, const std::deque<KindLister>& list
                       const ApiSource& source) {
     const Clock& clock = source.clock;
     const auto deadline = clock.steady() + source.limit;
-    const auto retry_time = source.access.get().request_timeout.value_or(list_retry_time);
     for (;;) {
         loop.run_for(list_poll_interval);
         const KindLister* running = nullptr;
         for (const auto& lister : listers) {
-            if (lister.stops_reading(retry_time)) {
+            if (lister.stops_reading()) {
                 return fail(lister.error(source.limit));
             }
-            if (running == nullptr && !lister.is_done() && !lister.has_failed(retry_time)) {
+            if (running == nullptr && !lister.is_done() && !lister.has_failed()) {
                 running = &lister;
             }
         }
@@ -214,7 +220,7 @@ Result<Dump> read_api_server(const ApiSource& source, Parts parts) {
     std::deque<KindLister> listers;
     TaskScope scope(loop.get_executor());
     for (const auto& kind : builder.kinds()) {
-        listers.emplace_back(*kind, transport, clock).start(scope);
+        listers.emplace_back(*kind, transport, source).start(scope);
     }
     auto listed = wait_for_lists(loop, listers, source);
     close_scope(loop, scope);

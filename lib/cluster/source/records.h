@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "cluster/model/objects.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/records.h"
 
