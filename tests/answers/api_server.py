@@ -49,8 +49,12 @@ class Handler(BaseHTTPRequestHandler):
         start = int(query.get("continue", 0))
         self.server.requests.append((resource, query))
         code = self.server.failures.get(resource) or self.server.failures.get((resource, start), 200)
+        if isinstance(code, list):
+            code = code.pop(0) if code and "watch" not in query else 200
+        if self.server.allowed is not None and resource not in self.server.allowed:
+            code = 403
         if "watch" in query and code == 200:
-            code = 422
+            code = self.server.watch_status
         if url.path.startswith("/apis/query.virt-scout.io"):
             code = 404
         answer = {"kind": "Status", "code": code, "message": "refused"}
@@ -69,10 +73,15 @@ class Handler(BaseHTTPRequestHandler):
 
 
 class ApiServer(ThreadingHTTPServer):
-    """`failures` maps a resource, or a resource and the offset of a page, to an HTTP status."""
+    """`failures` maps a resource, or a resource and the offset of a page, to an HTTP status.
+
+    A list of statuses fails that many requests. If `allowed` is set, other resources get 403.
+    """
 
     request_queue_size = 64
     page_size = 4
+    allowed = None
+    watch_status = 422
 
     def __init__(self, objects):
         super().__init__(("127.0.0.1", 0), Handler)

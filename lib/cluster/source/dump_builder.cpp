@@ -37,7 +37,7 @@ WallTime latest_node_time(const DumpDraft& draft) {
             latest = std::max(latest, taint.added.value_or(WallTime{}));
         }
         for (const auto& condition : node.conditions) {
-            latest = std::max(latest, condition.since.value_or(WallTime{}));
+            latest = std::max(latest, condition.since);
         }
     }
     return latest;

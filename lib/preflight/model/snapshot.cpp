@@ -7,6 +7,7 @@
 
 #include "base/crypto/digest.h"
 #include "cluster/source/dump_reader.h"
+#include "kube/client/resource_version.h"
 
 namespace scout::preflight {
 namespace {
