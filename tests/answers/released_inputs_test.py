@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rights and the `kubectl get` line that each release documented keep their exit codes."""
+
+import unittest
+
+from api_server import ApiServer, plural
+from check_test import HealthyCluster
+from cluster_builder import Cluster, set_condition
+from harness import AnswerTest
+
+BASE = "nodes kubevirts virtualmachineinstances pods cpuprofiles scoutconfigs"
+MIGRATIONS = "virtualmachineinstancemigrations"
+POLICIES = "migrationpolicies namespaces"
+STORAGE = "persistentvolumeclaims persistentvolumes storageclasses csinodes volumeattachments"
+PLACEMENT = [
+    "where prod/web",
+    "where --all",
+    "why-not prod/web n2",
+    "drain-plan n1",
+    "migrate prod/web --dry-run",
+]
+
+# Copied from each release's manual. Add the next release; never change an earlier one.
+RIGHTS = {
+    "0.6.0": {
+        "nodes": "",
+        "guests": "",
+        "stuck": "events",
+        "why prod/web": "events virtualmachines",
+        "protection": f"{POLICIES} plugins",
+        **dict.fromkeys(PLACEMENT, f"{POLICIES} {STORAGE}"),
+    },
+    "0.7.0": {
+        "nodes": "",
+        "guests": "",
+        "stuck": "events",
+        "why prod/web": "events virtualmachines",
+        "protection": f"{POLICIES} plugins",
+        **dict.fromkeys(PLACEMENT, f"{POLICIES} {STORAGE} resourcequotas"),
+        "drain-plan --all": f"{POLICIES} {STORAGE} resourcequotas poddisruptionbudgets",
+        "check": f"{POLICIES} {STORAGE} resourcequotas poddisruptionbudgets events virtualmachines plugins",
+    },
+}
+DUMP_0_7 = (
+    f"{BASE} virtualmachines {MIGRATIONS} events persistentvolumeclaims persistentvolumes csinodes "
+    f"resourcequotas poddisruptionbudgets {POLICIES} plugins"
+)
+DUMPS = {
+    "0.6.0": {
+        "nodes": BASE,
+        "guests": BASE,
+        **dict.fromkeys(("stuck", "why prod/web"), f"{BASE} virtualmachines {MIGRATIONS} events"),
+        "protection": f"{BASE} {POLICIES} plugins",
+        **dict.fromkeys(PLACEMENT, f"{BASE} {POLICIES} {STORAGE}"),
+    },
+    "0.7.0": dict.fromkeys(RIGHTS["0.7.0"], DUMP_0_7),
+}
+
+
+class ReleasedInputsTest(AnswerTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = HealthyCluster()
+        self.server = self.enterContext(ApiServer(self.cluster.objects))
+        (self.folder / "config").write_text(self.server.kubeconfig())
+
+    def allow(self, release, command):
+        self.server.allowed = f"{BASE} {MIGRATIONS} {RIGHTS[release][command]}".split()
+
+    def kubectl_get(self, cluster, resources):
+        """kubectl prints one List, with no trace of a kind that has no objects."""
+        return self.dump([o for o in cluster.objects if plural(o["kind"]) in resources.split()])
+
+    def test_documented_rights(self):
+        for release, commands in RIGHTS.items():
+            for command in commands:
+                with self.subTest(release=release, command=command):
+                    self.allow(release, command)
+                    self.scoutctl(*command.split(), "--live", "--kubeconfig", "config", exit_code=0)
+
+    def test_documented_dumps(self):
+        for release, commands in DUMPS.items():
+            for command, resources in commands.items():
+                with self.subTest(release=release, command=command):
+                    self.scoutctl(*command.split(), "--from", self.kubectl_get(self.cluster, resources), exit_code=0)
+
+    def test_documented_dumps_of_a_cluster_without_vms(self):
+        cluster = Cluster()
+        cluster.nodes("n1", "n2")
+        for release, commands in DUMPS.items():
+            for command in commands.keys() & {"stuck", "protection", "drain-plan n1", "check"}:
+                with self.subTest(release=release, command=command):
+                    dump = self.kubectl_get(cluster, commands[command])
+                    self.assertIn("no VMIs", self.scoutctl(*command.split(), "--from", dump, exit_code=0).stdout)
+
+    def test_a_launcher_or_a_running_vm_shows_that_vmis_are_missing(self):
+        for kept in ("Pod", "VirtualMachine"):
+            objects = [o for o in self.cluster.objects if o["metadata"].get("namespace") != "prod" or o["kind"] == kept]
+            with self.subTest(kept):
+                self.scoutctl("stuck", "--from", self.dump(objects), exit_code=3)
+
+    def test_forbidden_quotas_are_a_note_until_a_quota_rejects_a_migration(self):
+        self.allow("0.6.0", "where prod/web")
+        live = ("--live", "--kubeconfig", "config")
+        self.scoutctl("collect", "-o", "dump.json", *live[1:], exit_code=3)
+        for source in (live, ("--from", "dump.json")):
+            answer = self.answer("where", "prod/web", *source, exit_code=0)
+            self.assertTrue(any("ResourceQuota objects" in note for note in answer["notes"]), answer)
+
+        migration = self.cluster.migration(self.cluster.vm("db", "n2"), "db-1", 60)
+        set_condition(migration, "migrationRejectedByResourceQuota", True, 60)
+        answer = self.answer("where", "prod/web", *live, exit_code=3)
+        self.assertEqual([gap["kind"] for gap in answer["missing"]], ["ResourceQuota"])
+
+
+if __name__ == "__main__":
+    unittest.main()
