@@ -12,6 +12,7 @@
 #include "cluster/model/name_list.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/source/collection.h"
+#include "cluster/source/kinds.h"
 #include "cluster/source/records.h"
 
 namespace scout::cluster {
@@ -28,25 +29,69 @@ NameSet full_names(const std::vector<Object>& objects) {
     return names;
 }
 
+constexpr std::string_view vmi_kind_name = "VirtualMachineInstance";
+
+/// kubectl prints nothing for a kind without objects. A dump with KubeVirt and with pods, in which
+/// nothing belongs to a running VM, is therefore taken for a cluster without VMIs.
+bool shows_no_vmis(const Dump& dump) {
+    const auto all_ended = [](const auto& objects) {
+        return std::ranges::all_of(objects, [](const auto& each) { return each.is_final(); });
+    };
+    return !dump.kinds.contains(vmi_kind_name) && dump.kinds.contains("KubeVirt") &&
+           dump.kinds.contains("Pod") && !has_whole_lists(dump) && !dump.partial_pods &&
+           std::ranges::count(dump.left_out, vmi_kind_name, &LeftOut::kind) == 0 &&
+           all_ended(dump.objects.launchers) && all_ended(dump.objects.migrations) &&
+           all_ended(dump.records.launchers) &&
+           std::ranges::none_of(dump.records.vms,
+                                [](const VmRecord& vm) { return vm.status == "Running"; });
+}
+
+/// Whether a quota has rejected a migration in the namespace of a VM in question.
+template <class IsAsked>
+bool quota_rejected_migration(const Objects& objects, IsAsked is_asked) {
+    std::set<std::string_view> namespaces;
+    for (const auto& migration : objects.migrations) {
+        if (!migration.is_final() &&
+            kube::is_true(
+                kube::find_condition(migration.conditions, "migrationRejectedByResourceQuota"))) {
+            namespaces.insert(migration.meta.space.view());
+        }
+    }
+    return std::ranges::any_of(objects.vmis, [&namespaces, &is_asked](const kube::Vmi& vmi) {
+        return namespaces.contains(vmi.meta.space.view()) && is_asked(vmi);
+    });
+}
+
 class GapFinder {
 public:
     explicit GapFinder(const Needs& needs) : needs_(needs) {}
 
     /// Reports what the reader had to leave out, and required kinds that a dump does not hold.
-    template <class Input>
-    void check_kinds(const Input& input) {
+    void check_kinds(const Dump& input) {
         std::map<std::pair<std::string_view, Loss>, std::vector<const LeftOut*>> losses;
         for (const auto& each : input.left_out) {
-            losses[{each.kind, each.loss}].push_back(&each);
+            if (!is_tolerated(each, input)) {
+                losses[{each.kind, each.loss}].push_back(&each);
+            }
         }
         for (const auto& [key, lost] : losses) {
             add_lost(*lost.front(), lost.size());
         }
         for (const auto& need : needs_.kinds) {
-            if (need.required && input.files > 0 && !input.kinds.contains(need.kind)) {
+            if (need.required && input.files > 0 && !input.kinds.contains(need.kind) &&
+                !(need.kind == vmi_kind_name && shows_no_vmis(input))) {
                 add_missing(need.kind, fmt::format("the dump has no {} objects", need.kind));
             }
         }
+    }
+
+    /// Whether this is a 403 for a kind that a released version did not need, and nothing in the
+    /// input shows that the kind matters.
+    [[nodiscard]] bool is_tolerated(const LeftOut& lost, const Dump& dump) const {
+        const auto absence = lost.forbidden ? absence_of(lost.kind) : Absence::gap;
+        const auto asked = [this](const kube::Vmi& vmi) { return is_asked(vmi); };
+        return (absence == Absence::noted || absence == Absence::silent) &&
+               !(lost.kind == "ResourceQuota" && quota_rejected_migration(dump.objects, asked));
     }
 
     /// Reports the VMIs that running launchers belong to, and the nodes that VMIs run on.
@@ -154,6 +199,17 @@ public:
         std::erase_if(gaps_, [kind](const Gap& gap) { return gap.kind == kind; });
     }
 
+    /// An earlier gap of the same kind already explains why objects are absent.
+    void add_missing(std::string_view kind, std::string text) {
+        const auto* need = need_of(kind);
+        if (need != nullptr && std::ranges::find(gaps_, kind, &Gap::kind) == gaps_.end()) {
+            gaps_.push_back({.kind = std::string{kind},
+                             .cause = Loss::missing,
+                             .affects = need->affects,
+                             .text = std::move(text)});
+        }
+    }
+
     void add_referenced(std::string_view kind, std::string_view referrers, const NameSet& names) {
         if (!names.empty()) {
             add_missing(
@@ -199,17 +255,6 @@ private:
                                  count > 1 ? fmt::format("; {} more", count - 1) : "")});
     }
 
-    /// An earlier gap of the same kind already explains why objects are absent.
-    void add_missing(std::string_view kind, std::string text) {
-        const auto* need = need_of(kind);
-        if (need != nullptr && std::ranges::find(gaps_, kind, &Gap::kind) == gaps_.end()) {
-            gaps_.push_back({.kind = std::string{kind},
-                             .cause = Loss::missing,
-                             .affects = need->affects,
-                             .text = std::move(text)});
-        }
-    }
-
     const Needs& needs_;
     std::vector<Gap> gaps_;
 };
@@ -227,34 +272,29 @@ bool uses_claims(const Objects& objects, const GapFinder& finder) {
     });
 }
 
-}  // namespace
-
-std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
+void check_objects(const Dump& dump, GapFinder& finder) {
     const auto& objects = dump.objects;
-    GapFinder finder(needs);
-    finder.check_kinds(dump);
+    if (objects.scheduling && dump.partial_pods) {
+        finder.add_missing("Pod",
+                           "a must-gather has the pods of only some namespaces, so free capacity "
+                           "is not known; add the output of 'kubectl get pods,pdb -A -o yaml'");
+    }
     // An API server's lists are complete, and they are not of exactly the same moment.
     if (!has_whole_lists(dump)) {
         finder.check_references(objects.vmis, objects.launchers, objects.nodes);
         finder.check_target_pods(objects.vmis, objects.launchers, objects.migrations);
     }
     if (objects.scheduling && !uses_claims(objects, finder)) {
-        for (const auto* kind : {"PersistentVolumeClaim", "PersistentVolume", "CSINode"}) {
+        for (const auto* kind :
+             {"PersistentVolumeClaim", "PersistentVolume", "CSINode", "VolumeAttachment"}) {
             finder.drop(kind);
         }
     } else if (objects.scheduling && !has_whole_lists(dump)) {
         finder.check_storage(objects);
     }
-    return finder.take();
 }
 
-std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
-    const auto& records = dump.records;
-    GapFinder finder(needs);
-    finder.check_kinds(dump);
-    if (has_whole_lists(dump)) {
-        return finder.take();
-    }
+void check_records(const Records& records, GapFinder& finder) {
     finder.check_references(records.vmis, records.launchers, records.nodes);
     finder.check_target_pods(records.vmis, records.launchers, records.moves);
     finder.check_migrations(records);
@@ -270,7 +310,39 @@ std::vector<Gap> find_gaps(const RecordDump& dump, const Needs& needs) {
         }
     }
     finder.add_referenced("VirtualMachineInstanceMigration", "migrating VMIs", absent);
+}
+
+}  // namespace
+
+std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
+    GapFinder finder(needs);
+    finder.check_kinds(dump);
+    if (dump.parts.has(Part::objects)) {
+        check_objects(dump, finder);
+    }
+    if (dump.parts.has(Part::records) && !has_whole_lists(dump)) {
+        check_records(dump.records, finder);
+    }
     return finder.take();
+}
+
+std::vector<std::string> find_assumptions(const Dump& dump, const Needs& needs) {
+    const GapFinder finder(needs);
+    std::vector<std::string> assumptions;
+    for (const auto& need : needs.kinds) {
+        const auto is_noted = [&finder, &dump, &need](const LeftOut& lost) {
+            return lost.kind == need.kind && finder.is_tolerated(lost, dump);
+        };
+        if (std::ranges::any_of(dump.left_out, is_noted)) {
+            assumptions.push_back(fmt::format(
+                "{} objects were not checked, because listing them was forbidden", need.kind));
+        } else if (need.required && need.kind == vmi_kind_name && shows_no_vmis(dump)) {
+            assumptions.emplace_back(
+                "the dump has no VMIs and no launcher pods, so the cluster is assumed to have no "
+                "running VMs");
+        }
+    }
+    return assumptions;
 }
 
 }  // namespace scout::cluster
