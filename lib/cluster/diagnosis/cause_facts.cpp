@@ -236,9 +236,6 @@ void take_vm(CauseFacts& facts, const Records& records, const LauncherSeen& laun
     }
 }
 
-/// A kill that was long ago is of another container; clocks of nodes differ by some seconds.
-constexpr auto lately = 60s;
-
 /// A migration that took the VM away from this launcher.
 std::string moved_to(const Records& records, const LauncherSeen& launcher) {
     const auto target = [&launcher](const std::optional<kube::MoveState>& state) {
@@ -327,24 +324,6 @@ migration::Cause ending_told(const Records& records, const LauncherSeen& launche
         return event.on != EventOn::pod || !is_early(event.at);
     });
     return migration::find_cause(facts).cause.value_or(migration::Cause::unknown);
-}
-
-bool is_killed_for_liveness(const std::vector<kube::SeenEvent>& events, WallTime now) {
-    CauseFacts facts;
-    facts.pod_there = true;
-    facts.pod_phase = "Running";
-    facts.told_to_stop = true;
-    facts.events_known = true;
-    for (const auto& event : events) {
-        if (event.kind == "Pod" && event.reason != "Unhealthy" && event.at > now - lately) {
-            facts.events.push_back({.on = EventOn::pod,
-                                    .reason = event.reason.str(),
-                                    .message = event.message.str(),
-                                    .starved = event.starved.str(),
-                                    .at = event.at});
-        }
-    }
-    return migration::find_cause(facts).cause == migration::Cause::liveness;
 }
 
 migration::CauseFacts cause_facts(const Records& records, const LauncherSeen& launcher,

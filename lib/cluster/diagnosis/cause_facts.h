@@ -45,11 +45,4 @@ struct LauncherSeen {
 [[nodiscard]] migration::Cause ending_told(const Records& records, const LauncherSeen& launcher,
                                            std::optional<WallTime> until);
 
-/// Whether the kubelet says that it kills a launcher that runs for its liveness probe, and nothing
-/// else that ends it is told, by the Events of its pod alone. A probe that fails tells nothing: on
-/// a node under pressure they time out. Of a pod of one container that is not started again, as
-/// most launchers are, the kubelet names no cause (computePodActions() and SyncPod() of its
-/// pkg/kubelet/kuberuntime/kuberuntime_manager.go): false then.
-[[nodiscard]] bool is_killed_for_liveness(const std::vector<kube::SeenEvent>& events, WallTime now);
-
 }  // namespace scout::cluster

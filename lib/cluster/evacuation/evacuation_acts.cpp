@@ -9,7 +9,6 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "cluster/diagnosis/cause_facts.h"
 #include "cluster/evacuation/evacuation_facts.h"
 #include "cluster/evacuation/kubelet_stop.h"
 #include "cluster/model/vmi_calls.h"

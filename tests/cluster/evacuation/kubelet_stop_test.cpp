@@ -12,7 +12,6 @@
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
-#include "cluster/diagnosis/cause_facts.h"
 #include "kube/kubevirt/records.h"
 #include "migration/evacuation/eviction.h"
 
@@ -27,7 +26,6 @@ struct PinnedEvent {
     std::string_view starved = {};
 };
 
-// NOLINTBEGIN(modernize-use-designated-initializers)
 constexpr auto pinned_events = std::to_array<PinnedEvent>({
     {"UUPUEIEIIIIEEUUUUUUUIU", "Killing", "Container compute failed liveness probe"},
     {"Uupueieiiiieeuuuuuuuiu", "Killing", "Stopping container compute"},
@@ -57,7 +55,6 @@ constexpr auto pinned_events = std::to_array<PinnedEvent>({
     {"Iiiiiiiiiiiiiiiiiiiiii", "NodeAffinity", "Predicate NodeAffinity failed"},
     {"Uuuueieiiiieeuuuuuuuiu", "FailedMount", "MountVolume.SetUp failed"},
 });
-// NOLINTEND(modernize-use-designated-initializers)
 
 constexpr WallTime stop_time{std::chrono::hours{24}};
 
