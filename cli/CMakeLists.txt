@@ -17,7 +17,7 @@ scout_library(cli
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
         check/page.cpp check/page_data.cpp check/page_events.cpp check/page_server.cpp
-        diagnosis/cause_text.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
+        diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
         evacuation/source_webhook.cpp

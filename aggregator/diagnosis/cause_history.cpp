@@ -58,6 +58,7 @@ void CauseHistory::keep_for(std::chrono::milliseconds keep, WallTime now) {
 }
 
 void CauseHistory::put(KeptEnd end, WallTime now) {
+    end.answer.contradictions = std::vector<std::string>{};  // no query sends them
     auto& evidence = end.answer.evidence;
     if (evidence.size() > most_evidence) {
         evidence.resize(most_evidence);

@@ -102,8 +102,7 @@ void drop_vmi_commands(cluster::CauseStory& story) {
     for (auto& move : story.moves) {
         if (move.diagnosis) {
             auto& step = move.diagnosis->next_step;
-            step = step.substr(0, std::min(step.find(": scoutctl where "),
-                                           step.find("; for the settings in force: ")));
+            step.resize(std::min(step.size(), move.diagnosis->vmi_command_at));
         }
     }
 }

@@ -10,10 +10,10 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
-#include "cli/diagnosis/cause_text.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
 #include "cli/output/prose.h"
+#include "migration/diagnosis/causes.h"
 
 /// `why` for people: the verdict, then the evidence, then the next step.
 namespace scout::cli {
@@ -23,6 +23,7 @@ using cluster::CauseStory;
 using cluster::OwnAct;
 using cluster::PastMove;
 using migration::Cause;
+using migration::CauseText;
 using migration::MoveDiagnosis;
 
 constexpr std::size_t max_evidence_lines = 3;
@@ -118,7 +119,7 @@ std::string deciding_evidence(const migration::CauseAnswer& answer, const TableS
         if (colon != std::string::npos && !messages.insert(each.substr(colon)).second) {
             continue;
         }
-        if (lines.size() < limit || each.starts_with("contradiction")) {
+        if (lines.size() < limit || std::ranges::count(answer.contradictions, each) != 0) {
             lines.push_back(each);
         } else {
             ++hidden;
@@ -313,7 +314,10 @@ const cluster::PastMove* VmWhy::troubled_move() const {
 }
 
 std::string to_table(const VmWhy& answer, const TableStyle& style) {
-    const auto cause = describe_cause(answer.story, answer.commands);
+    const auto& story = answer.story;
+    const auto cause = migration::describe_cause(
+        story.answer, {.vmi = story.vmi, .vmi_phase = story.vmi_phase, .node = story.node},
+        answer.commands);
     auto out = vm_headline(answer, cause, style);
     if (answer.not_started) {
         out += diagnosis_lines(*answer.not_started, answer.nodes, style);

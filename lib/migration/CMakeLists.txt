@@ -6,10 +6,10 @@ scout_library(migration
         cpu/feature_fit.cpp cpu/upgrade_impact.cpp
         cpu/libvirt_refusal.cpp
         diagnosis/cause_deletion.cpp diagnosis/cause_guest.cpp
-        diagnosis/cause.cpp diagnosis/cause_order.cpp diagnosis/cause_votes.cpp diagnosis/cause_words.cpp
+        diagnosis/cause.cpp diagnosis/cause_order.cpp diagnosis/cause_votes.cpp diagnosis/causes.cpp
         diagnosis/requester.cpp diagnosis/stuck.cpp diagnosis/stuck_back_off.cpp diagnosis/stuck_marks.cpp
         diagnosis/stuck_twice.cpp diagnosis/stuck_words.cpp diagnosis/stuck_drains.cpp diagnosis/stuck_hangs.cpp
-        diagnosis/move_advice.cpp diagnosis/move_diagnosis.cpp
+        diagnosis/evidence.cpp diagnosis/move_diagnosis.cpp diagnosis/signatures.cpp
         evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_moves.cpp
         evacuation/evacuation_outlook.cpp evacuation/evacuation_reasons.cpp evacuation/evacuation_release.cpp
         evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/queue_turns.cpp

@@ -6,7 +6,7 @@ scout_test(migration
         cpu/baseline_test.cpp cpu/cpu_truth_test.cpp cpu/profile_test.cpp cpu/real_cpus_test.cpp
         cpu/upgrade_impact_test.cpp
         diagnosis/cause_owner_test.cpp diagnosis/cause_test.cpp diagnosis/requester_test.cpp diagnosis/stuck_test.cpp
-        diagnosis/stuck_twice_test.cpp
+        diagnosis/signatures_test.cpp diagnosis/stuck_twice_test.cpp
         evacuation/abort_time_test.cpp evacuation/evacuation_arrival_test.cpp evacuation/evacuation_end_test.cpp
         evacuation/evacuation_escalation_test.cpp evacuation/evacuation_leader_test.cpp
         evacuation/evacuation_model_test.cpp evacuation/evacuation_outlook_test.cpp
@@ -27,6 +27,7 @@ scout_test(migration
         pressure/image_cleanup_test.cpp
         scheduler/packing_test.cpp scheduler/scheduling_filters_test.cpp
     LINK scout::migration scout::documents yaml-cpp)
+target_compile_definitions(migration_test PRIVATE SCOUT_DOCS="${CMAKE_SOURCE_DIR}/docs")
 
 # Against the scheduler's own code: tests/bed/README.md.
 scout_test(migration_bed

@@ -63,16 +63,6 @@ std::string launcher_owner(const Records& records, const LauncherSeen& launcher,
     return best == nullptr ? std::string{} : best->uid.str();
 }
 
-void append_cause_event(migration::CauseFacts& facts, migration::EventOn on,
-                        const kube::SeenEvent& event) {
-    facts.events.push_back({.on = on,
-                            .reason = event.reason.str(),
-                            .message = event.message.str(),
-                            .starved = event.starved.str(),
-                            .at = event.at,
-                            .first = event.first});
-}
-
 bool is_migration_failure(const kube::SeenEvent& event, const LauncherSeen& launcher) {
     return event.kind == "VirtualMachineInstanceMigration" && event.space == launcher.space &&
            event.reason == "FailedMigration";
@@ -105,15 +95,15 @@ bool is_migration_of_vm(const Records& records, const kube::SeenEvent& event,
 /// the VMI, nothing else dates that end. The VMI's Events must be sorted.
 void add_interrupted_migration(migration::CauseFacts& facts, const Records& records,
                                const LauncherSeen& launcher) {
-    auto of_vmi = facts.events | std::views::filter([](const migration::CauseEvent& event) {
-                      return event.on == migration::EventOn::vmi;
+    auto of_vmi = facts.events | std::views::filter([](const migration::Evidence& event) {
+                      return event.object == migration::EvidenceObject::vmi;
                   });
     if (of_vmi.empty() || (facts.vmi_there && facts.vmi_phase != "Failed")) {
         return;
     }
     const auto from = of_vmi.front().at;
     const auto until = of_vmi.back().at + migration::clocks_differ;
-    const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::CauseEvent::reason) > 0;
+    const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::Evidence::reason) > 0;
     const auto found = std::ranges::find_if(records.events, [&records, &launcher, from,
                                                              until](const kube::SeenEvent& event) {
         return is_migration_failure(event, launcher) && event.at >= from && event.at <= until &&
@@ -123,7 +113,7 @@ void add_interrupted_migration(migration::CauseFacts& facts, const Records& reco
     if (stopped || found == records.events.end()) {
         return;
     }
-    append_cause_event(facts, migration::EventOn::vmi, *found);
+    facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, *found));
     if (!migration::is_dated(facts.vmi_ended_at)) {
         facts.vmi_ended_at = migration::is_dated(found->first) ? found->first : found->at;
     }
@@ -137,8 +127,8 @@ void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
     bool started = false;
     bool signalled = false;
     for (const auto& event : facts.events) {
-        const bool on_vmi = event.on == migration::EventOn::vmi;
-        const bool on_vm = event.on == migration::EventOn::vm;
+        const bool on_vmi = event.object == migration::EvidenceObject::vmi;
+        const bool on_vm = event.object == migration::EvidenceObject::vm;
         if (on_vmi && event.reason == "Stopped" && !migration::is_dated(facts.vmi_ended_at) &&
             facts.vmi_phase != "Running") {
             facts.vmi_ended_at = event.at;
@@ -164,6 +154,15 @@ void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
 }
 
 }  // namespace
+
+migration::Evidence event_evidence(migration::EvidenceObject object, const kube::SeenEvent& event) {
+    return {.object = object,
+            .reason = event.reason.str(),
+            .message = event.message.str(),
+            .starved = event.starved.str(),
+            .at = event.at,
+            .first = event.first};
+}
 
 bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launcher) {
     return event.kind == "Pod" && event.space == launcher.space && event.name == launcher.name &&
@@ -212,13 +211,13 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
     const auto uid = launcher_owner(records, launcher, vmi, facts.vmi_there);
     for (const auto& event : records.events) {
         if (is_about_launcher(event, launcher)) {
-            append_cause_event(facts, migration::EventOn::pod, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::pod, event));
         } else if (is_about_vmi(event, launcher, uid)) {
-            append_cause_event(facts, migration::EventOn::vmi, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, event));
         } else if (is_about_vm(event, "VirtualMachine", launcher)) {
-            append_cause_event(facts, migration::EventOn::vm, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::vm, event));
         } else if (event.kind == "Node" && !facts.node.empty() && event.name == facts.node) {
-            append_cause_event(facts, migration::EventOn::node, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::node, event));
         }
     }
     std::stable_sort(facts.events.begin(), facts.events.end(),
@@ -227,8 +226,9 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
     read_vmi_history(facts, uid);
     const auto end = migration::end_of_guest(facts);
     const bool dated = migration::is_dated(end);
-    std::erase_if(facts.events, [end, dated](const migration::CauseEvent& event) {
-        return dated && event.on == migration::EventOn::node && migration::is_dated(event.at) &&
+    std::erase_if(facts.events, [end, dated](const migration::Evidence& event) {
+        return dated && event.object == migration::EvidenceObject::node &&
+               migration::is_dated(event.at) &&
                (event.at < end - node_events_before || event.first > end + node_events_after);
     });
     // Events expire, so those that were read may all be younger than the end.

@@ -11,6 +11,9 @@
 /// `vmi` is the VM's present VMI, or null. Pure.
 namespace scout::cluster {
 
+[[nodiscard]] migration::Evidence event_evidence(migration::EvidenceObject object,
+                                                 const kube::SeenEvent& event);
+
 [[nodiscard]] bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launcher);
 
 /// The node whose kubelet reported on the launcher; empty: none did.

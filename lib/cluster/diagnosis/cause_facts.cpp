@@ -14,9 +14,9 @@ namespace scout::cluster {
 namespace {
 
 using namespace std::chrono_literals;
-using migration::CauseEvent;
 using migration::CauseFacts;
-using migration::EventOn;
+using migration::Evidence;
+using migration::EvidenceObject;
 
 bool same(std::string_view a, std::string_view b) {
     return a.empty() || b.empty() || a == b;
@@ -320,8 +320,8 @@ migration::Cause ending_told(const Records& records, const LauncherSeen& launche
         facts.disruption.clear();
     }
     add_cause_events(facts, records, launcher, nullptr);
-    std::erase_if(facts.events, [&is_early](const CauseEvent& event) {
-        return event.on != EventOn::pod || !is_early(event.at);
+    std::erase_if(facts.events, [&is_early](const Evidence& event) {
+        return event.object != EvidenceObject::pod || !is_early(event.at);
     });
     return migration::find_cause(facts).cause.value_or(migration::Cause::unknown);
 }

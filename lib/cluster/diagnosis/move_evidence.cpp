@@ -6,13 +6,15 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/diagnosis/cause_events.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/diagnosis/requester.h"
 
 namespace scout::cluster {
 namespace {
 
-using migration::MoveClue;
+using migration::EvidenceObject;
+using migration::EvidenceSource;
 using migration::MoveInputs;
 using migration::MoveStage;
 
@@ -85,17 +87,20 @@ void add_move_status(const kube::MoveRecord& move, MoveInputs& inputs) {
     inputs.deleted = move.deletion && ended && *move.deletion < *ended;
     for (const auto& condition : move.conditions) {
         if (is_true(&condition)) {
-            inputs.clues.push_back({MoveClue::About::migration, "migration condition",
-                                    condition.type.str(), condition.message.str()});
+            inputs.clues.push_back({.source = EvidenceSource::condition,
+                                    .object = EvidenceObject::migration,
+                                    .reason = condition.type.str(),
+                                    .message = condition.message.str(),
+                                    .at = condition.since});
         }
     }
 }
 
 void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
                        MoveInputs& inputs) {
-    const auto add = [&inputs](const char* label, std::string reason, std::string message) {
+    const auto add = [&inputs](EvidenceSource source, std::string reason, std::string message) {
         inputs.clues.push_back(
-            {MoveClue::About::target_pod, label, std::move(reason), std::move(message)});
+            {.source = source, .reason = std::move(reason), .message = std::move(message)});
     };
     reach_stage(inputs, pod.node.empty() ? MoveStage::pod_created : MoveStage::pod_scheduled);
     inputs.target_deleted =
@@ -103,7 +108,7 @@ void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
         in_lifetime(*pod.deletion - pod.deletion_grace.value_or(std::chrono::seconds{0}), move);
     const auto* scheduled = kube::find_condition(pod.conditions, "PodScheduled");
     if (scheduled != nullptr && scheduled->status == "False") {
-        add("pod condition", scheduled->reason.str(), scheduled->message.str());
+        add(EvidenceSource::condition, scheduled->reason.str(), scheduled->message.str());
     }
     const auto* disrupted = kube::find_condition(pod.conditions, "DisruptionTarget");
     if (after_end(kube::end_of_launcher(pod).value_or(WallTime{}), move) ||
@@ -111,14 +116,14 @@ void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
         return;
     }
     if (!pod.reason.empty()) {
-        add("pod status", pod.reason.str(), pod.message.str());
+        add(EvidenceSource::status, pod.reason.str(), pod.message.str());
     }
     if (is_true(disrupted)) {
-        add("pod condition", disrupted->type.str(), disrupted->message.str());
+        add(EvidenceSource::condition, disrupted->type.str(), disrupted->message.str());
     }
     for (const auto& container : pod.containers) {
         if (container.exit_code.value_or(0) != 0 && container.name == "compute") {
-            add("pod status", container.reason.str(),
+            add(EvidenceSource::status, container.reason.str(),
                 "container compute exited with code " + std::to_string(*container.exit_code));
         }
     }
@@ -245,10 +250,8 @@ void MoveEvidence::add_pod(const kube::MoveRecord& move, const std::string& name
         // A warning that repeats may be stamped later than the migration's end.
         const bool late = after_end(event->at, move) && !reason.starts_with("Failed");
         if (!late && !is_overcome(*event, events)) {
-            inputs.clues.push_back(
-                {attaches ? MoveClue::About::attachment_pod : MoveClue::About::target_pod,
-                 attaches ? "attachment pod event" : "pod event", std::string{reason},
-                 event->message.str()});
+            inputs.clues.push_back(event_evidence(
+                attaches ? EvidenceObject::attachment_pod : EvidenceObject::pod, *event));
         }
     }
 }
@@ -274,8 +277,7 @@ void MoveEvidence::add_vmi_events(const kube::MoveRecord& move, const kube::VmiR
                 inputs.failure = reason.substr(reason.starts_with(' ') ? 1 : 0);
             }
         } else if (text.find("migration uid ") == text.npos && in_lifetime(event->at, move)) {
-            inputs.clues.push_back(
-                {MoveClue::About::vmi, "VMI event", event->reason.str(), std::string{text}});
+            inputs.clues.push_back(event_evidence(EvidenceObject::vmi, *event));
         }
     }
 }
@@ -292,8 +294,7 @@ MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRec
         add_target_status(*target->second, move, out);
     }
     for (const auto* event : own_events(move)) {
-        out.clues.push_back({MoveClue::About::migration, "migration event", event->reason.str(),
-                             event->message.str()});
+        out.clues.push_back(event_evidence(EvidenceObject::migration, *event));
         if (event->reason == "SuccessfulHandOver") {
             reach_stage(out, MoveStage::handed_over);
         }

@@ -5,10 +5,11 @@
 #include <string>
 #include <tuple>
 
+#include "cluster/diagnosis/cause_events.h"
 #include "cluster/diagnosis/cause_facts.h"
 #include "cluster/diagnosis/cause_story.h"
 #include "cluster/diagnosis/launcher_names.h"
-#include "migration/diagnosis/cause_words.h"
+#include "migration/diagnosis/signatures.h"
 
 namespace scout::cluster {
 namespace {
@@ -37,7 +38,9 @@ bool told_shutdown(const Records& records, const kube::MoveRecord& move, std::st
             last = &event;
         }
     }
-    return last != nullptr && !migration::is_shutdown_cancelled(last->message.view());
+    return last != nullptr &&
+           migration::find_signature(event_evidence(migration::EvidenceObject::node, *last),
+                                     migration::Weighing::withdrawn) == nullptr;
 }
 
 /// The launcher that is left, its pod if that is there; without a name: it is not known.

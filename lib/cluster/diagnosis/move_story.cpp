@@ -14,6 +14,7 @@
 #include "cluster/diagnosis/move_evidence.h"
 #include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/model/find_vmi.h"
+#include "migration/diagnosis/causes.h"
 
 namespace scout::cluster {
 namespace {
@@ -159,15 +160,18 @@ private:
                 "the migration is stuck in the state " + std::string{to_string(stuck->state)};
             found.evidence.insert(found.evidence.begin(), "it waits for " + stuck->waiting_for);
             found.next_step = stuck->advice;
+            found.vmi_command_at = std::string::npos;
         }
         if (*cause == MoveCause::timeout) {
             const auto inputs = evidence_.inputs(move, vmi_called(records_, vm_of_move(move)));
             if (inputs.ran) {
                 found.cause = MoveCause::unknown;  // the transfer itself has ended
             } else {
-                found.next_step = "before the next attempt, " +
-                                  migration::next_step_for(*cause, inputs, commands_) + "; now " +
-                                  stuck->advice;
+                MoveDiagnosis timeout{.cause = *cause};
+                migration::set_next_step(timeout, inputs, commands_);
+                const std::string before = "before the next attempt, ";
+                found.next_step = before + timeout.next_step + "; now " + stuck->advice;
+                found.vmi_command_at = before.size() + timeout.vmi_command_at;
             }
         }
         return found;

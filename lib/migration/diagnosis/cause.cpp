@@ -41,6 +41,9 @@ private:
         return facts_.vmi_deleting && deletion_of(facts_) == whose;
     }
     void say(std::string sentence) { said_.say(std::move(sentence)); }
+    void contradict(const std::string& sentence) {
+        say(answer_.contradictions.emplace_back("contradiction: " + sentence));
+    }
 
     const CauseFacts& facts_;
     Testimony said_;
@@ -50,6 +53,7 @@ private:
 
 void Judgement::decide(const Vote& vote) {
     answer_.cause = vote.cause;
+    answer_.advice = vote.advice;
     answer_.resource = vote.resource;
     put_first(vote.evidence);
 }
@@ -101,11 +105,10 @@ void Judgement::judge_told() {
         first.cause == Cause::node_removed && facts_.nodes_known && facts_.node_there;
     if (node_is_back) {
         answer_.certain = false;
-        say("contradiction: the Node object " + facts_.node +
-            " exists (it may have been recreated)");
+        contradict("the Node object " + facts_.node + " exists (it may have been recreated)");
     }
     if (contradicted_) {
-        say("contradiction: the evidence names more than one cause");
+        contradict("the evidence names more than one cause");
     }
 }
 
@@ -128,7 +131,7 @@ void Judgement::judge_hints() {
         }
         if (vote.cause != best->cause && !contradicted_) {
             contradicted_ = true;
-            say("contradiction: the evidence allows more than one cause");
+            contradict("the evidence allows more than one cause");
         }
     }
     answer_.certain = false;
@@ -209,7 +212,7 @@ CauseAnswer Judgement::judge() {
     if (answer_.cause && !said_.evidence.empty()) {
         const auto detail = deletion_detail(facts_, *answer_.cause);
         auto& first = said_.evidence.front();
-        if (!detail.empty() && !first.starts_with("VMI event LauncherEnded")) {
+        if (!detail.empty() && !said_.recorded) {
             first += "; " + detail;
         }
     }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "migration/diagnosis/evidence.h"
 
 /// What ended a VM's launcher, or is ending it (design §6; dossier §9.2, §12, §16; cases 15, 17).
 /// Pure: what objects and Events say is passed in. Any thread; nothing here fails.
@@ -32,22 +33,10 @@ enum class Cause : std::uint8_t {
     start_failure,        ///< the guest never ran
     node_unresponsive,    ///< its kubelet or virt-handler stopped reporting
     migration_failure,    ///< a migration failed and left no running guest
-    unknown,
+    unknown,              ///< Add a cause above this one. The wire format relies on the order.
 };
 [[nodiscard]] std::string_view to_string(Cause cause) noexcept;  // "node-pressure", …
 [[nodiscard]] std::optional<Cause> cause_named(std::string_view word) noexcept;
-
-/// The object that an Event is about.
-enum class EventOn : std::uint8_t { pod, vmi, node, vm };
-
-struct CauseEvent {
-    EventOn on = EventOn::pod;
-    std::string reason;
-    std::string message;
-    std::string starved;  ///< annotation starved_resource of kubelet's evictions
-    WallTime at;          ///< the epoch: not known
-    WallTime first = {};  ///< of a repeated Event; `at` is the last time
-};
 
 struct CauseCondition {
     std::string type;
@@ -134,7 +123,7 @@ struct CauseFacts {
     std::string unseen;
     /// Why the end of an earlier one would not be seen, of which nothing tells; empty: it would.
     std::string perhaps_unseen;
-    std::vector<CauseEvent> events;
+    std::vector<Evidence> events;
 };
 
 struct CauseAnswer {
@@ -143,7 +132,9 @@ struct CauseAnswer {
     std::vector<std::string> evidence;  ///< what decides first
     /// What says so says it itself, and nothing says otherwise.
     bool certain = false;
-    bool ended = false;  ///< the launcher does not run any more
+    bool ended = false;                            ///< the launcher does not run any more
+    std::vector<std::string> contradictions = {};  ///< those items of `evidence`
+    std::string_view advice = {};  ///< of the deciding signature; empty: that of the cause
 };
 
 [[nodiscard]] CauseAnswer find_cause(const CauseFacts& facts);

@@ -55,6 +55,7 @@ void add_recorded_end(const CauseFacts& facts, Testimony& out) {
         const auto words = head.substr(at + ended.size());
         const auto comma = words.find(", ");
         if (const auto cause = cause_named(words.substr(0, comma))) {
+            out.recorded = true;
             out.tell(*cause, cite(*event),
                      std::string{comma == std::string_view::npos ? "" : words.substr(comma + 2)});
             return;
@@ -72,7 +73,7 @@ bool allows_eviction(const CauseFacts& facts) {
 /// Cites a cordon that a drain at that time could have set; empty if there is none.
 std::string cordon_before(const CauseFacts& facts, WallTime stop) {
     const auto is_cordon = [&facts, stop](WallTime at) {
-        const auto lifts = [at, stop](const CauseEvent& event) {
+        const auto lifts = [at, stop](const Evidence& event) {
             return event.reason == "NodeSchedulable" && event.at > at && event.at < stop;
         };
         return at >= stop - drain_window && at <= stop + cordon_report_delay &&
@@ -93,7 +94,8 @@ std::string cordon_before(const CauseFacts& facts, WallTime stop) {
 /// Cites the descheduler's eviction of the pod at that time; empty if there is none.
 std::string descheduler_eviction(const CauseFacts& facts, WallTime stop) {
     for (const auto& event : facts.events) {
-        if (event.on == EventOn::pod && std::chrono::abs(event.at - stop) <= clocks_differ &&
+        if (event.object == EvidenceObject::pod &&
+            std::chrono::abs(event.at - stop) <= clocks_differ &&
             event.message.find("sigs.k8s.io/descheduler") != std::string::npos) {
             return cite(event);
         }
@@ -155,8 +157,7 @@ void add_pod_deletion(const CauseFacts& facts, Testimony& out) {
 std::string taint_detail(const CauseFacts& facts) {
     std::string out;
     for (const auto& taint : facts.node_taints) {
-        if (is_dated(taint.added) &&
-            time_mismatch(facts, taint.added, WallTime::max(), {}).starts_with("after")) {
+        if (began_after_stop(facts, taint.added)) {
             continue;
         }
         out += (out.empty() ? "node " : "; node ") + facts.node + " has the taint " + taint.name +

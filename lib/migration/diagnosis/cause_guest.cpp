@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "migration/diagnosis/cause_order.h"
+#include "migration/diagnosis/signatures.h"
 
 namespace scout::migration {
 namespace {
@@ -16,17 +17,32 @@ namespace {
 /// How long before a guest's end a report about it can still explain that end.
 constexpr std::chrono::seconds guest_report_window{300};
 
-/// The last Event with that reason and that text in its message, or null. virt-scout's own hook
-/// causes SyncFailed while it delays a stop, which is no failure.
-const CauseEvent* last_report(const CauseFacts& facts, EventOn on, std::string_view reason,
-                              std::string_view text = {}) {
-    const auto found = std::find_if(
-        facts.events.rbegin(), facts.events.rend(), [on, reason, text](const CauseEvent& event) {
-            return event.on == on && event.reason == reason &&
-                   event.message.find(text) != std::string::npos &&
+/// The last Event that matches, or null. virt-scout's own hook causes SyncFailed while it delays a
+/// stop, which is no failure.
+const Evidence* last_report(const CauseFacts& facts, const EvidencePattern& pattern) {
+    const auto found =
+        std::find_if(facts.events.rbegin(), facts.events.rend(), [&pattern](const Evidence& event) {
+            return pattern.match(event) &&
                    event.message.find("plugin virt-scout") == std::string::npos;
         });
     return found == facts.events.rend() ? nullptr : &*found;
+}
+
+const Evidence* last_report(const CauseFacts& facts, EvidenceObject on, std::string_view reason,
+                            std::string_view text = {}) {
+    return last_report(facts, {.place = {.object = on}, .reason = reason, .phrase = text});
+}
+
+Evidence condition_report(EvidenceObject object, const CauseCondition& condition) {
+    return {.source = EvidenceSource::condition,
+            .object = object,
+            .reason = condition.type,
+            .message = condition.message};
+}
+
+Blame start_blame(const Evidence& report) {
+    const auto* row = find_signature(report, Weighing::start);
+    return row == nullptr ? Blame{Cause::start_failure} : Blame{*row};
 }
 
 const CauseCondition* vmi_problem(const CauseFacts& facts, std::string_view type) {
@@ -43,7 +59,7 @@ std::string cite_condition(const std::string& owner, const CauseCondition& condi
 }
 
 /// Without a known end, nothing contradicts the report.
-bool is_near_guest_end(const CauseFacts& facts, const CauseEvent& event) {
+bool is_near_guest_end(const CauseFacts& facts, const Evidence& event) {
     const auto ended = end_of_guest(facts);
     return !is_dated(ended) || !is_dated(event.at) || event.at >= ended - guest_report_window;
 }
@@ -51,17 +67,18 @@ bool is_near_guest_end(const CauseFacts& facts, const CauseEvent& event) {
 /// KubeVirt says "crashed" of every VMI that fails: its guest crashed, was killed after its grace
 /// period, or lost its launcher (recordPhaseChangeEvent() in pkg/virt-handler/vm.go).
 void add_stop_events(const CauseFacts& facts, Testimony& out) {
-    for (const auto* event : {last_report(facts, EventOn::vmi, "ShuttingDown"),
-                              last_report(facts, EventOn::vmi, "Deleted", "stopping")}) {
+    for (const auto* event : {last_report(facts, EvidenceObject::vmi, "ShuttingDown"),
+                              last_report(facts, EvidenceObject::vmi, "Deleted", "stopping")}) {
         if (event != nullptr) {
             out.guest_signalled = true;
             out.say(cite(*event));
         }
     }
-    if (const auto* crashed = last_report(facts, EventOn::vmi, "Stopped", "crashed")) {
+    if (const auto* crashed = last_report(facts, EvidenceObject::vmi, "Stopped", "crashed")) {
         out.guest_failed = true;
         out.say(cite(*crashed) + " (KubeVirt also reports this for a lost or killed launcher)");
-    } else if (const auto* stopped = last_report(facts, EventOn::vmi, "Stopped", "shut down")) {
+    } else if (const auto* stopped =
+                   last_report(facts, EvidenceObject::vmi, "Stopped", "shut down")) {
         out.guest_ended = out.shutdown_event = true;
         out.say(cite(*stopped));
     }
@@ -70,7 +87,7 @@ void add_stop_events(const CauseFacts& facts, Testimony& out) {
 /// A guest with kdump survives its panic (handleGuestPanicEvent() in
 /// pkg/virt-launcher/notify-client/client.go).
 void add_panic(const CauseFacts& facts, Testimony& out) {
-    const auto* panic = last_report(facts, EventOn::vmi, "GuestPanicked");
+    const auto* panic = last_report(facts, EvidenceObject::vmi, "GuestPanicked");
     if (panic == nullptr) {
         return;
     }
@@ -86,16 +103,16 @@ void add_panic(const CauseFacts& facts, Testimony& out) {
 }
 
 /// The first such report decides, if nothing else has.
-void report_cause(Testimony& out, Cause cause, std::string sentence) {
+void report_cause(Testimony& out, Blame blame, std::string sentence) {
     if (out.told.empty()) {
-        out.tell(cause, std::move(sentence));
+        out.tell(blame, std::move(sentence));
     } else {
         out.say(std::move(sentence));
     }
 }
 
 void add_silent_handler(const CauseFacts& facts, Testimony& out) {
-    const auto* event = last_report(facts, EventOn::vmi, "NodeUnresponsive");
+    const auto* event = last_report(facts, EvidenceObject::vmi, "NodeUnresponsive");
     if (facts.vmi_reason != "NodeUnresponsive" && (event == nullptr || !is_ending(facts))) {
         return;
     }
@@ -114,21 +131,22 @@ void add_silent_handler(const CauseFacts& facts, Testimony& out) {
     }
 }
 
-/// The messages are those of pkg/virt-handler/vm.go and migration-source.go.
-void add_lost_migration(const CauseFacts& facts, Testimony& out) {
+void add_guest_failure(const CauseFacts& facts, Testimony& out) {
     if (!out.guest_failed) {
         return;
     }
-    for (const auto* event : {last_report(facts, EventOn::vmi, "SyncFailed", "failed post-copy"),
-                              last_report(facts, EventOn::vmi, "Migrated", "to unknown host"),
-                              last_report(facts, EventOn::vmi, "Migrated", "never observed")}) {
-        if (event != nullptr && is_near_guest_end(facts, *event)) {
-            report_cause(out, Cause::migration_failure, cite(*event));
-        }
-    }
     const auto* sync = vmi_problem(facts, "Synchronized");
-    if (sync != nullptr && sync->message.find("failed post-copy") != std::string::npos) {
-        report_cause(out, Cause::migration_failure, cite_condition("VMI", *sync));
+    for (const auto& row : end_signatures()) {
+        if (row.weighing != Weighing::guest_failed) {
+            continue;
+        }
+        const auto* event = last_report(facts, row.pattern);
+        if (event != nullptr && is_near_guest_end(facts, *event)) {
+            report_cause(out, row, cite(*event));
+        }
+        if (sync != nullptr && row.pattern.match(condition_report(EvidenceObject::vmi, *sync))) {
+            report_cause(out, row, cite_condition("VMI", *sync));
+        }
     }
     if (facts.post_copy_failed) {
         report_cause(out, Cause::migration_failure,
@@ -141,11 +159,11 @@ void add_lost_migration(const CauseFacts& facts, Testimony& out) {
 /// stopped that pod, so the earlier votes remain only as evidence.
 void add_lost_handover(const CauseFacts& facts, Testimony& out) {
     const auto ended = facts.vmi_ended_at;
-    const auto* failure = last_report(facts, EventOn::vmi, "FailedMigration");
+    const auto* failure = last_report(facts, EvidenceObject::vmi, "FailedMigration");
     const auto* handover = handover_near(facts, ended);
     const bool deleted_first = facts.vmi_deleting && facts.vmi_deleted_at < ended;
     const bool guest_stopped =
-        out.guest_ended || last_report(facts, EventOn::vmi, "Stopped") != nullptr;
+        out.guest_ended || last_report(facts, EvidenceObject::vmi, "Stopped") != nullptr;
     if (failure == nullptr || handover == nullptr || deleted_first || guest_stopped ||
         migrated_after_stop(facts)) {
         return;
@@ -161,22 +179,24 @@ void add_lost_handover(const CauseFacts& facts, Testimony& out) {
 }
 
 /// Why a guest that never ran does not start, most specific first; empty: nothing says so.
-std::string start_error(const CauseFacts& facts) {
+std::pair<Blame, std::string> start_error(const CauseFacts& facts) {
     if (const auto* sync = vmi_problem(facts, "Synchronized")) {
-        return cite_condition("VMI", *sync);
+        return {start_blame(condition_report(EvidenceObject::vmi, *sync)),
+                cite_condition("VMI", *sync)};
     }
-    const auto* event = last_report(facts, EventOn::vmi, "SyncFailed");
-    return event != nullptr && is_ending(facts) ? cite(*event) : std::string{};
+    const auto* event = last_report(facts, EvidenceObject::vmi, "SyncFailed");
+    if (event != nullptr && is_ending(facts)) {
+        return {start_blame(*event), cite(*event)};
+    }
+    return {Cause::start_failure, ""};
 }
 
 /// The kubelet's last complaint about a pod that it cannot start, or null.
-const CauseEvent* pod_start_error(const CauseFacts& facts) {
+const Evidence* pod_start_error(const CauseFacts& facts) {
     const auto found =
-        std::find_if(facts.events.rbegin(), facts.events.rend(), [](const CauseEvent& event) {
-            const auto& reason = event.reason;
-            return event.on == EventOn::pod &&
-                   (reason == "Failed" || reason == "FailedMount" || reason == "FailedMapVolume" ||
-                    reason == "FailedAttachVolume" || reason == "FailedCreatePodSandBox");
+        std::find_if(facts.events.rbegin(), facts.events.rend(), [](const Evidence& event) {
+            return event.object == EvidenceObject::pod &&
+                   find_signature(event, Weighing::start) != nullptr;
         });
     return found == facts.events.rend() ? nullptr : &*found;
 }
@@ -196,22 +216,22 @@ void add_start_failure(const CauseFacts& facts, Testimony& out) {
             return vote.cause == Cause::owner_delete || vote.cause == Cause::pod_delete;
         });
     const bool decides = never_ran && !interrupted;
-    const auto error = start_error(facts);
+    const auto [blame, error] = start_error(facts);
     if (facts.start_failures > 0) {
-        report_cause(out, Cause::start_failure,
-                     (error.empty() ? "" : error + "; ") + back_off_text(facts));
+        report_cause(out, blame, (error.empty() ? "" : error + "; ") + back_off_text(facts));
     } else if (decides && !error.empty()) {
-        report_cause(out, Cause::start_failure, error);
+        report_cause(out, blame, error);
     } else if (decides && out.guest_failed) {
         report_cause(out, Cause::start_failure,
                      cite("the VMI failed before its guest ran", {}, {}, facts.vmi_ended_at));
     } else if (const auto* event = pod_start_error(facts);
                decides && event != nullptr && facts.pod_phase == "Pending" && out.told.empty()) {
         out.doubtful = true;  // the kubelet tries again
-        out.tell(Cause::start_failure, cite(*event));
+        out.tell(start_blame(*event), cite(*event));
     }
     if (facts.vm_failure && !facts.vmi_there) {
-        report_cause(out, Cause::start_failure, cite_condition("VM", *facts.vm_failure));
+        report_cause(out, start_blame(condition_report(EvidenceObject::vm, *facts.vm_failure)),
+                     cite_condition("VM", *facts.vm_failure));
     }
 }
 
@@ -221,7 +241,7 @@ void add_io_error(const CauseFacts& facts, Testimony& out) {
         return;
     }
     // Only the Event names the volume.
-    const auto* event = last_report(facts, EventOn::vmi, "IOerror");
+    const auto* event = last_report(facts, EvidenceObject::vmi, "IOerror");
     const bool current = event != nullptr && event->at >= paused->since - guest_report_window;
     report_cause(out, Cause::io_error,
                  cite_condition("VMI", *paused) + (current ? "; " + cite(*event) : ""));
@@ -245,21 +265,23 @@ void add_other_reports(const CauseFacts& facts, Testimony& out) {
     if (facts.vm_failure) {
         mention_report(out, cite_condition("VM", *facts.vm_failure));
     }
-    const auto add = [&facts, &out](EventOn on, std::initializer_list<std::string_view> reasons) {
+    const auto add = [&facts, &out](EvidenceObject on,
+                                    std::initializer_list<std::string_view> reasons) {
         for (const auto reason : reasons) {
             if (const auto* event = last_report(facts, on, reason)) {
                 mention_report(out, cite(*event));
             }
         }
     };
-    add(EventOn::vmi, {"IOerror", "SyncFailed", "GuestAgentPingFailed", "Reset", "SoftRebooted"});
+    add(EvidenceObject::vmi,
+        {"IOerror", "SyncFailed", "GuestAgentPingFailed", "Reset", "SoftRebooted"});
     if (!facts.guest_ran.value_or(false)) {
-        add(EventOn::vmi, {"FailedCreate", "FailedPvcNotFound", "FailedGuaranteeResources"});
+        add(EvidenceObject::vmi, {"FailedCreate", "FailedPvcNotFound", "FailedGuaranteeResources"});
         if (const auto* event = pod_start_error(facts)) {
             mention_report(out, cite(*event));
         }
-        add(EventOn::vm, {"FailedCreate", "FailedDataVolumeCreate", "FailedDataVolumeImport",
-                          "UnauthorizedDataVolumeCreate"});
+        add(EvidenceObject::vm, {"FailedCreate", "FailedDataVolumeCreate", "FailedDataVolumeImport",
+                                 "UnauthorizedDataVolumeCreate"});
     }
     if (!facts.vm_status.empty()) {
         out.say("the VirtualMachine has the status " + facts.vm_status + ", and no VMI was found");
@@ -301,7 +323,7 @@ void add_guest_reports(const CauseFacts& facts, Testimony& out) {
     }
     add_lost_handover(facts, out);
     add_silent_handler(facts, out);
-    add_lost_migration(facts, out);
+    add_guest_failure(facts, out);
     add_start_failure(facts, out);
     add_io_error(facts, out);
     add_other_reports(facts, out);

@@ -3,15 +3,21 @@
 
 #include <algorithm>
 
+#include "migration/diagnosis/signatures.h"
+
 namespace scout::migration {
 namespace {
 
 /// How long KubeVirt may take to complete a migration after the guest has reached the target.
 constexpr std::chrono::seconds handover_window{15};
 
-bool is_handover(const CauseEvent& event) noexcept {
-    return event.on == EventOn::vmi && event.reason == "Migrated" && is_dated(event.at) &&
-           event.message.find("migrated to node") != std::string::npos;
+bool is_probe_failure(const Evidence& event) {
+    return find_signature(event, Weighing::probe) != nullptr;
+}
+
+bool is_handover(const Evidence& event) noexcept {
+    return event.object == EvidenceObject::vmi && event.reason == "Migrated" &&
+           is_dated(event.at) && event.message.find("migrated to node") != std::string::npos;
 }
 
 /// When the launcher began to end. The epoch: not known.
@@ -43,16 +49,16 @@ WallTime end_of_guest(const CauseFacts& facts) noexcept {
     return {};
 }
 
-bool is_probe_failure(const CauseEvent& event) noexcept {
-    return event.on == EventOn::pod && event.reason == "Unhealthy" &&
-           event.message.starts_with("Liveness probe failed");
+bool began_after_stop(const CauseFacts& facts, WallTime time) noexcept {
+    const auto begin = begin_of_end(facts);
+    return is_dated(begin) && time > begin + clocks_differ;
 }
 
-const CauseEvent* launcher_stop(const CauseFacts& facts) noexcept {
+const Evidence* launcher_stop(const CauseFacts& facts) noexcept {
     const auto& events = facts.events;
-    const auto stop = std::find_if(events.begin(), events.end(), [](const CauseEvent& event) {
-        return event.on == EventOn::pod && event.reason == "Killing" && is_dated(event.at) &&
-               event.message.find("ontainer compute") != std::string::npos;
+    const auto stop = std::find_if(events.begin(), events.end(), [](const Evidence& event) {
+        return event.object == EvidenceObject::pod && event.reason == "Killing" &&
+               is_dated(event.at) && event.message.find("ontainer compute") != std::string::npos;
     });
     if (stop == events.end()) {
         return nullptr;
@@ -75,14 +81,14 @@ std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last
     }
     const auto what =
         (begin == end_of_guest(facts) ? "the end at " : "the stop at ") + rfc3339(begin);
-    if ((is_dated(first) ? first : last) > begin + clocks_differ) {
+    if (began_after_stop(facts, is_dated(first) ? first : last)) {
         return "after " + what;
     }
     return last < begin - window ? "too long before " + what : std::string{};
 }
 
-const CauseEvent* handover_near(const CauseFacts& facts, WallTime time) noexcept {
-    const auto found = std::ranges::find_if(facts.events, [time](const CauseEvent& event) {
+const Evidence* handover_near(const CauseFacts& facts, WallTime time) noexcept {
+    const auto found = std::ranges::find_if(facts.events, [time](const Evidence& event) {
         return is_handover(event) && std::chrono::abs(event.at - time) <= handover_window;
     });
     return found == facts.events.end() ? nullptr : &*found;
@@ -95,7 +101,7 @@ bool migrated_after_stop(const CauseFacts& facts) noexcept {
         return at > stop->at && at + handover_window < ended;
     };
     return stop != nullptr &&
-           std::ranges::any_of(facts.events, [&is_between](const CauseEvent& event) {
+           std::ranges::any_of(facts.events, [&is_between](const Evidence& event) {
                return is_handover(event) && (is_between(event.first) || is_between(event.at));
            });
 }

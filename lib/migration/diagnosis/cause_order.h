@@ -22,17 +22,17 @@ inline constexpr std::chrono::seconds clocks_differ{5};
 
 /// The Event by which the kubelet stopped the launcher while its guest ran, or null. Its words are
 /// the same for a deleted pod, an eviction and a failed probe.
-[[nodiscard]] const CauseEvent* launcher_stop(const CauseFacts& facts) noexcept;
+[[nodiscard]] const Evidence* launcher_stop(const CauseFacts& facts) noexcept;
 
 /// Whether something that lasted from `first` to `last` can explain the launcher's end: it began
 /// before the stop, and was not over more than `window` earlier. Returns why not, or nothing.
 [[nodiscard]] std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last,
                                         std::chrono::seconds window);
 
-[[nodiscard]] bool is_probe_failure(const CauseEvent& event) noexcept;
+[[nodiscard]] bool began_after_stop(const CauseFacts& facts, WallTime time) noexcept;
 
 /// The Event that the guest reached a migration's target within seconds of that time, or null.
-[[nodiscard]] const CauseEvent* handover_near(const CauseFacts& facts, WallTime time) noexcept;
+[[nodiscard]] const Evidence* handover_near(const CauseFacts& facts, WallTime time) noexcept;
 
 /// Whether Events show that the guest left this launcher after its stop, and ended only later.
 [[nodiscard]] bool migrated_after_stop(const CauseFacts& facts) noexcept;

@@ -2,7 +2,6 @@
 #include "migration/diagnosis/cause_votes.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <string_view>
 #include <utility>
@@ -10,7 +9,7 @@
 #include "migration/diagnosis/cause_deletion.h"
 #include "migration/diagnosis/cause_guest.h"
 #include "migration/diagnosis/cause_order.h"
-#include "migration/diagnosis/cause_words.h"
+#include "migration/diagnosis/signatures.h"
 
 namespace scout::migration {
 namespace {
@@ -37,7 +36,7 @@ bool rules_out_eviction(const CauseFacts& facts) {
     const bool evicted =
         facts.pod_reason == "Evicted" || facts.disruption == "TerminationByKubelet" ||
         std::any_of(facts.events.begin(), facts.events.end(),
-                    [](const CauseEvent& event) { return event.reason == "Evicted"; });
+                    [](const Evidence& event) { return event.reason == "Evicted"; });
     return !evicted &&
            (launcher_stop(facts) != nullptr || is_final(facts.pod_phase) || facts.pod_deleting);
 }
@@ -49,7 +48,8 @@ std::string cite_pod_status(const CauseFacts& facts) {
     auto at = end != facts.ends.end() && is_dated(end->at) ? end->at : facts.disrupted_at;
     // A container that the kubelet has lost track of has no end time.
     for (const auto& event : facts.events) {
-        if (!is_dated(at) && event.on == EventOn::pod && event.reason == facts.pod_reason) {
+        if (!is_dated(at) && event.object == EvidenceObject::pod &&
+            event.reason == facts.pod_reason) {
             at = event.at;
         }
     }
@@ -65,26 +65,18 @@ public:
 
 private:
     void hear_status();
-    void hear_evicted();
     void hear_disruption();
     void hear_events();
-    void hear_pod_event(const CauseEvent& event);
-    void hear_probe(const CauseEvent& event);
-    void hear_node_event(const CauseEvent& event);
-    void hear_pressure(const std::string& said, std::string resource, std::string mismatch);
     void hear_containers();
     void hear_node();
-    void tell_in_time(Cause cause, const std::string& said, std::string resource, WallTime at);
-    void hint_unless(const std::string& mismatch, Cause cause, const std::string& said,
+    void weigh(const EndSignature& row, const Evidence& report, const std::string& said);
+    void hear_probe(Blame blame, const Evidence& event);
+    void hear_oom(Blame blame, const Evidence& event);
+    void hear_pressure(Blame blame, const std::string& said, std::string resource,
+                       std::string mismatch);
+    void tell_in_time(Blame blame, const std::string& said, std::string resource, WallTime at);
+    void hint_unless(const std::string& mismatch, Blame blame, const std::string& said,
                      std::string resource = {}, Weight weight = Weight::usual);
-
-    void tell(Cause cause, std::string evidence, std::string resource = {}, WallTime at = {}) {
-        out_.tell(cause, std::move(evidence), std::move(resource), at);
-    }
-    void hint(Cause cause, std::string evidence, std::string resource = {},
-              Weight weight = Weight::usual) {
-        out_.hint(cause, std::move(evidence), std::move(resource), weight);
-    }
     void say(std::string evidence) { out_.say(std::move(evidence)); }
 
     const CauseFacts& facts_;
@@ -92,51 +84,68 @@ private:
 };
 
 /// Drains, taints and garbage collection also remove pods that have ended already.
-void Hearing::tell_in_time(Cause cause, const std::string& said, std::string resource,
+void Hearing::tell_in_time(Blame blame, const std::string& said, std::string resource,
                            WallTime at) {
     const auto ended = end_of_guest(facts_);
     if (is_dated(ended) && at > ended + clocks_differ) {
         say(said + " (after the end at " + rfc3339(ended) + ")");
     } else {
-        tell(cause, said, std::move(resource), at);
+        out_.tell(blame, said, std::move(resource), at);
     }
 }
 
-void Hearing::hint_unless(const std::string& mismatch, Cause cause, const std::string& said,
+void Hearing::hint_unless(const std::string& mismatch, Blame blame, const std::string& said,
                           std::string resource, Weight weight) {
     if (mismatch.empty() || !is_ending(facts_)) {
-        hint(cause, said, std::move(resource), weight);
+        out_.hint(blame, said, std::move(resource), weight);
     } else {
         say(said + " (" + mismatch + ")");
     }
 }
 
-void Hearing::hear_status() {
-    const auto said = cite_pod_status(facts_);
-    if (facts_.pod_reason == "Evicted") {
-        hear_evicted();
-    } else if (is_shutdown(facts_.pod_reason, facts_.pod_message)) {
-        tell(Cause::node_shutdown, said);
-    } else if (facts_.pod_reason == "Preempting") {
-        tell(Cause::preemption, said);
-    } else if (is_refusal(facts_.pod_reason)) {
-        tell(Cause::kubelet_readmission, said);
-        if (facts_.node_closed) {
-            say("node " + facts_.node + " does not have kubevirt.io/schedulable=true");
-        }
-    } else if (facts_.pod_reason == "NodeLost") {
-        hint(Cause::node_removed, said);
-    } else if (!facts_.pod_reason.empty()) {
+void Hearing::weigh(const EndSignature& row, const Evidence& report, const std::string& said) {
+    const auto resource = report.starved.empty() ? row.resource_in(report) : report.starved;
+    const auto began = is_dated(report.first) ? report.first : report.at;
+    // Only the kubelet's evictions have that annotation, whatever their message is.
+    const auto weighing = row.weighing == Weighing::possible && !report.starved.empty()
+                              ? Weighing::stated
+                              : row.weighing;
+    const auto mismatch = time_mismatch(facts_, report.first, report.at, node_window);
+    if (weighing == Weighing::stated && report.source != EvidenceSource::event) {
+        out_.tell(row, said, resource, began);
+    } else if (weighing == Weighing::stated || weighing == Weighing::removal) {
+        tell_in_time(row, said, resource, began);
+    } else if (weighing == Weighing::possible) {
+        out_.hint(row, said, resource);
+    } else if (weighing == Weighing::near_stop) {
+        hint_unless(mismatch, row, said, resource);
+    } else if (weighing == Weighing::pressure) {
+        hear_pressure(row, said, resource, mismatch);
+    } else if (weighing == Weighing::oom) {
+        hear_oom(row, report);
+    } else if (weighing == Weighing::probe) {
+        hear_probe(row, report);
+    } else if (weighing == Weighing::withdrawn) {
+        std::erase_if(out_.hinted, [&row](const Vote& vote) { return vote.cause == row.cause; });
+        say(said);
+    } else if (weighing == Weighing::mentioned) {
         say(said);
     }
 }
 
-void Hearing::hear_evicted() {
+void Hearing::hear_status() {
     const auto said = cite_pod_status(facts_);
-    if (auto words = kubelet_words(facts_.pod_message)) {
-        tell(words->cause, said, std::move(words->resource), facts_.disrupted_at);
-    } else {
-        hint(Cause::node_pressure, said);
+    const Evidence status{.source = EvidenceSource::status,
+                          .reason = facts_.pod_reason,
+                          .message = facts_.pod_message,
+                          .at = facts_.pod_reason == "Evicted" ? facts_.disrupted_at : WallTime{}};
+    if (const auto* row = find_signature(status)) {
+        weigh(*row, status, said);
+        if (row->cause == Cause::kubelet_readmission && facts_.node_closed) {
+            say("node " + facts_.node + " does not have kubevirt.io/schedulable=true");
+        }
+    } else if (!facts_.pod_reason.empty()) {
+        say(said);
     }
 }
 
@@ -144,119 +153,63 @@ void Hearing::hear_disruption() {
     if (facts_.disruption.empty()) {
         return;
     }
-    const auto at = facts_.disrupted_at;
+    const Evidence condition{.source = EvidenceSource::condition,
+                             .reason = facts_.disruption,
+                             .message = facts_.disruption_message,
+                             .at = facts_.disrupted_at};
     const auto said =
-        cite("condition DisruptionTarget", facts_.disruption, facts_.disruption_message, at);
-    if (facts_.disruption == "EvictionByEvictionAPI") {
-        // KubeVirt refuses the eviction until the VM has left.
-        if (!has_left(facts_)) {
-            tell_in_time(Cause::api_eviction, said, {}, at);
-        }
-    } else if (facts_.disruption == "PreemptionByScheduler") {
-        tell_in_time(Cause::preemption, said, {}, at);
-    } else if (has(facts_.disruption_message, "reempted")) {
-        tell(Cause::preemption, said, {}, at);
-    } else if (facts_.disruption == "DeletionByTaintManager" ||
-               facts_.disruption == "DeletionByDeviceTaintManager") {
-        tell_in_time(Cause::taint, said, {}, at);
-    } else if (facts_.disruption == "DeletionByPodGC") {
-        const bool says_gone = has(facts_.disruption_message, "no longer exists");
-        const bool gone = facts_.nodes_known && !facts_.node_there;
-        tell_in_time(says_gone || gone ? Cause::node_removed : Cause::garbage_collection, said, {},
-                     at);
-    } else if (is_shutdown({}, facts_.disruption_message)) {
-        tell(Cause::node_shutdown, said, {}, at);
-    } else if (auto words = kubelet_words(facts_.disruption_message)) {
-        tell(words->cause, said, std::move(words->resource), at);
-    } else {
+        cite("condition DisruptionTarget", condition.reason, condition.message, condition.at);
+    const auto* row = find_signature(condition);
+    if (row == nullptr) {
         say(said);
-    }
-}
-
-void Hearing::hear_pod_event(const CauseEvent& event) {
-    const auto said = cite(event);
-    const auto at = is_dated(event.first) ? event.first : event.at;
-    if (event.reason == "Evicted") {
-        if (auto words = kubelet_words(event.message)) {
-            tell_in_time(words->cause, said,
-                         event.starved.empty() ? words->resource : event.starved, at);
-        } else if (!event.starved.empty()) {
-            tell_in_time(Cause::node_pressure, said, event.starved, at);
-        } else {
-            hint(Cause::node_pressure, said);
-        }
-    } else if (event.reason == "Preempted" || event.reason == "Preempting") {
-        tell_in_time(Cause::preemption, said, {}, at);
-    } else if (event.reason == "TaintManagerEviction" ||
-               event.reason == "DeviceTaintManagerEviction") {
-        if (!event.message.starts_with("Cancel")) {
-            tell_in_time(Cause::taint, said, {}, at);
-        }
-    } else if (event.reason == "Killing" && has(event.message, "liveness probe")) {
-        tell_in_time(Cause::liveness, said, {}, at);
-    } else if (&event == launcher_stop(facts_)) {
-        say(said + (is_kubelets_stop(facts_)
-                        ? " (stopped by the kubelet; the pod had not been deleted)"
-                        : ""));
-    } else if (is_probe_failure(event)) {
-        hear_probe(event);
-    } else if (event.reason == "NodeShutdown") {
-        tell_in_time(Cause::node_shutdown, said, {}, at);
+    } else if (row->cause == Cause::garbage_collection && facts_.nodes_known &&
+               !facts_.node_there) {
+        tell_in_time(Cause::node_removed, said, {}, condition.at);
+    } else if (row->cause != Cause::api_eviction || !has_left(facts_)) {
+        weigh(*row, condition, said);  // KubeVirt refuses an eviction until the VM has left
     }
 }
 
 /// The kubelet kills right after the last failed probe. Without its Event, only the end is dated.
-void Hearing::hear_probe(const CauseEvent& event) {
+void Hearing::hear_probe(Blame blame, const Evidence& event) {
     const auto* stop = launcher_stop(facts_);
     const bool killed =
         stop != nullptr && !(facts_.vmi_deleting && facts_.vmi_deleted_at <= stop->at);
     hint_unless(
         time_mismatch(facts_, event.first, event.at, stop != nullptr ? kill_window : node_window),
-        Cause::liveness, cite(event), {}, killed ? Weight::container : Weight::usual);
+        blame, cite(event), {}, killed ? Weight::container : Weight::usual);
 }
 
-void Hearing::hear_pressure(const std::string& said, std::string resource, std::string mismatch) {
+void Hearing::hear_pressure(Blame blame, const std::string& said, std::string resource,
+                            std::string mismatch) {
     if (mismatch.empty() && rules_out_eviction(facts_)) {
         mismatch = "the kubelet did not evict this pod";
     }
-    hint_unless(mismatch, Cause::node_pressure, said, std::move(resource));
+    hint_unless(mismatch, blame, said, std::move(resource));
 }
 
-void Hearing::hear_node_event(const CauseEvent& event) {
-    const auto said = cite(event);
-    const auto mismatch = time_mismatch(facts_, event.first, event.at, node_window);
-    if (event.reason == "EvictionThresholdMet") {
-        constexpr std::string_view before = "Attempting to reclaim ";
-        auto resource =
-            event.message.starts_with(before) ? event.message.substr(before.size()) : std::string{};
-        hear_pressure(said, std::move(resource), mismatch);
-    } else if (event.reason == "SystemOOM" || event.reason == "OOMKilling") {
-        const bool other = launcher_stop(facts_) != nullptr ||
-                           (has(event.message, "process") && !has(event.message, "qemu") &&
-                            !has(event.message, "virt-launcher"));
-        hint_unless(other ? "it concerns another process"
-                          : time_mismatch(facts_, event.first, event.at, kill_window),
-                    Cause::node_pressure, said, "memory");
-    } else if (event.reason == "NodeShutdown" && is_shutdown_cancelled(event.message)) {
-        std::erase_if(out_.hinted,
-                      [](const Vote& vote) { return vote.cause == Cause::node_shutdown; });
-        say(said);
-    } else if (event.reason == "NodeShutdown" || event.reason == "Shutdown") {
-        hint_unless(mismatch, Cause::node_shutdown, said);
-    } else if (event.reason == "RemovingNode") {
-        hint_unless(mismatch, Cause::node_removed, said);
-    } else if (event.reason == "Rebooted" || event.reason == "NodeUnresponsive") {
-        say(said);
-    }
+void Hearing::hear_oom(Blame blame, const Evidence& event) {
+    const bool other = launcher_stop(facts_) != nullptr ||
+                       (has(event.message, "process") && !has(event.message, "qemu") &&
+                        !has(event.message, "virt-launcher"));
+    hint_unless(other ? "it concerns another process"
+                      : time_mismatch(facts_, event.first, event.at, kill_window),
+                blame, cite(event), "memory");
 }
 
 void Hearing::hear_events() {
-    for (const auto on : {EventOn::pod, EventOn::node}) {
+    const auto* stop = launcher_stop(facts_);
+    for (const auto object : {EvidenceObject::pod, EvidenceObject::node}) {
         for (const auto& event : facts_.events) {
-            if (event.on == on && on == EventOn::pod) {
-                hear_pod_event(event);
-            } else if (event.on == on) {
-                hear_node_event(event);
+            if (event.object != object) {
+                continue;
+            }
+            if (const auto* row = find_signature(event)) {
+                weigh(*row, event, cite(event));
+            } else if (&event == stop) {
+                say(cite(event) + (is_kubelets_stop(facts_)
+                                       ? " (stopped by the kubelet; the pod had not been deleted)"
+                                       : ""));
             }
         }
     }
@@ -273,11 +226,11 @@ void Hearing::hear_containers() {
         if (!end.is_launcher()) {
             say(said + "which does not end the launcher");
         } else if (end.memory_limit) {
-            tell(Cause::own_limit, said + "and has its own memory limit", "memory", end.at);
+            out_.tell(Cause::own_limit, said + "and has its own memory limit", "memory", end.at);
         } else {
-            hint(Cause::node_pressure,
-                 said + "and has no memory limit, so the node ran out of memory", "memory",
-                 Weight::container);
+            out_.hint(Cause::node_pressure,
+                      said + "and has no memory limit, so the node ran out of memory", "memory",
+                      Weight::container);
         }
     }
 }
@@ -285,7 +238,7 @@ void Hearing::hear_containers() {
 /// A condition that holds now counts only if it began before the end.
 void Hearing::hear_node() {
     if (has_lost_node(facts_)) {
-        hint(Cause::node_removed, "there is no Node object " + facts_.node);
+        out_.hint(Cause::node_removed, "there is no Node object " + facts_.node);
         return;
     }
     const auto since = [](const CauseCondition& condition) {
@@ -296,9 +249,9 @@ void Hearing::hear_node() {
                              is_dated(condition.since) ? WallTime::max() : WallTime{}, {});
     };
     for (const auto& pressure : facts_.node_pressures) {
-        const auto words = kubelet_words("The node had condition: [" + pressure.type + "]. ");
-        hear_pressure("node " + facts_.node + " has " + pressure.type + since(pressure),
-                      words ? words->resource : std::string{}, mismatch(pressure));
+        hear_pressure(Cause::node_pressure,
+                      "node " + facts_.node + " has " + pressure.type + since(pressure),
+                      pressure_resource(pressure.type), mismatch(pressure));
     }
     if (!facts_.node_not_ready) {
         return;
@@ -307,8 +260,11 @@ void Hearing::hear_node() {
     const auto said = "node " + facts_.node + " is not ready" + since(ready) + ": " +
                       cite(ready.reason, {}, ready.message);
     const auto late = out_.ended || is_final(facts_.vmi_phase) ? mismatch(ready) : std::string{};
-    if (has(ready.message, "shutting down")) {
-        hint_unless(late, Cause::node_shutdown, said);
+    if (const auto* row = find_signature({.source = EvidenceSource::condition,
+                                          .object = EvidenceObject::node,
+                                          .reason = ready.reason,
+                                          .message = ready.message})) {
+        hint_unless(late, *row, said);
     } else if (facts_.node_silent) {
         hint_unless(late, Cause::node_unresponsive, said);
     } else {
@@ -330,33 +286,6 @@ Testimony Hearing::hear_all() {
 }
 
 }  // namespace
-
-std::string cite(std::string_view what, std::string_view reason, std::string_view message,
-                 WallTime at) {
-    std::string out{what};
-    if (!reason.empty()) {
-        out += " " + std::string{reason};
-    }
-    if (is_dated(at)) {
-        out += " at " + rfc3339(at);
-    }
-    if (!message.empty()) {
-        out += ": " + std::string{message.substr(0, message.find_last_not_of(" \n") + 1)};
-    }
-    return out;
-}
-
-std::string cite(const CauseEvent& event) {
-    constexpr std::array<std::string_view, 4> names{"pod event", "VMI event", "node event",
-                                                    "VM event"};
-    const auto name = names.at(static_cast<std::size_t>(event.on));
-    if (is_dated(event.first) && event.first < event.at) {
-        return cite(name,
-                    event.reason + " from " + rfc3339(event.first) + " to " + rfc3339(event.at),
-                    event.message);
-    }
-    return cite(name, event.reason, event.message, event.at);
-}
 
 bool is_ending(const CauseFacts& facts) noexcept {
     return has_ended(facts) || is_final(facts.vmi_phase) || facts.pod_deleting ||
@@ -386,18 +315,22 @@ void Testimony::say(std::string sentence) {
     }
 }
 
-void Testimony::tell(Cause cause, std::string sentence, std::string resource, WallTime at) {
-    told.push_back(
-        {.cause = cause, .resource = std::move(resource), .at = at, .evidence = sentence});
+void Testimony::tell(Blame blame, std::string sentence, std::string resource, WallTime at) {
+    told.push_back({.cause = blame.cause,
+                    .resource = std::move(resource),
+                    .at = at,
+                    .evidence = sentence,
+                    .advice = blame.advice});
     say(std::move(sentence));
 }
 
-void Testimony::hint(Cause cause, std::string sentence, std::string resource, Weight weight) {
-    hinted.push_back({.cause = cause,
+void Testimony::hint(Blame blame, std::string sentence, std::string resource, Weight weight) {
+    hinted.push_back({.cause = blame.cause,
                       .resource = std::move(resource),
                       .at = {},
                       .evidence = sentence,
-                      .weight = weight});
+                      .weight = weight,
+                      .advice = blame.advice});
     say(std::move(sentence));
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "migration/diagnosis/cause.h"
+#include "migration/diagnosis/signatures.h"
 
 /// What speaks for which cause. Pure; any thread; nothing here fails.
 namespace scout::migration {
@@ -19,6 +20,15 @@ enum class Weight : std::uint8_t {
     container,  ///< how its own container ended
 };
 
+/// A cause, with the advice of the signature that names it.
+struct Blame {
+    Blame(Cause named) : cause(named) {}
+    Blame(const EndSignature& row) : cause(row.cause), advice(row.advice) {}
+
+    Cause cause;
+    std::string_view advice;
+};
+
 /// One thing that speaks for a cause.
 struct Vote {
     Cause cause{};
@@ -26,6 +36,7 @@ struct Vote {
     WallTime at;           ///< when it began; the epoch: not known
     std::string evidence;  ///< what says so
     Weight weight = Weight::usual;
+    std::string_view advice;
 };
 
 /// What the facts say, each thing in its turn. Told: by whoever did it. Hinted: it may have been
@@ -43,18 +54,14 @@ struct Testimony {
     bool guest_crashed = false;
     bool doubtful = false;  ///< what was told may be over, or may have had another origin
     bool ended = false;     ///< the launcher does not run any more
+    bool recorded = false;  ///< the cause is from the aggregator's Event, with its details
 
     /// Once, however many say it.
     void say(std::string sentence);
-    void tell(Cause cause, std::string sentence, std::string resource = {}, WallTime at = {});
-    void hint(Cause cause, std::string sentence, std::string resource = {},
+    void tell(Blame blame, std::string sentence, std::string resource = {}, WallTime at = {});
+    void hint(Blame blame, std::string sentence, std::string resource = {},
               Weight weight = Weight::usual);
 };
-
-/// "WHAT REASON at TIME: MESSAGE", without the parts that are empty.
-[[nodiscard]] std::string cite(std::string_view what, std::string_view reason,
-                               std::string_view message, WallTime at = {});
-[[nodiscard]] std::string cite(const CauseEvent& event);
 
 /// The launcher or its guest has ended or is ending, or its node is lost.
 [[nodiscard]] bool is_ending(const CauseFacts& facts) noexcept;

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "migration/diagnosis/evidence.h"
 #include "migration/diagnosis/printed_commands.h"
 #include "migration/policy/migration_settings.h"
 
@@ -43,19 +45,11 @@ struct MoveDiagnosis {
     std::string summary;                ///< one clause; names no node
     std::vector<std::string> evidence;  ///< the deciding item first
     std::string next_step;              ///< names no node
+    /// Where `next_step` goes on to a command that needs the VMI.
+    std::size_t vmi_command_at = std::string::npos;
 
     /// The summary with the deciding evidence; empty if the cause is unknown.
     [[nodiscard]] std::string text() const;
-};
-
-/// An Event, condition or status that belongs to the migration.
-struct MoveClue {
-    enum class About : std::uint8_t { migration, vmi, target_pod, attachment_pod };
-
-    About about = About::migration;
-    std::string label;  ///< for people: "pod event", "migration condition"
-    std::string reason;
-    std::string message;
 };
 
 /// The last step that a migration completed.
@@ -81,7 +75,7 @@ struct MoveInputs {
     std::string given_up;
     std::optional<std::chrono::seconds> ran;    ///< duration of a transfer that has ended
     std::optional<MigrationSettings> settings;  ///< that it ran with
-    std::vector<MoveClue> clues;                ///< statuses, then Events with the latest first
+    std::vector<Evidence> clues;                ///< statuses, then Events with the latest first
 };
 
 [[nodiscard]] MoveDiagnosis diagnose_move(const MoveInputs& move, const PrintedCommands& commands);
@@ -89,8 +83,7 @@ struct MoveInputs {
 /// Whether virt-scout ended this failed migration. KubeVirt's failureReason is then only an effect.
 [[nodiscard]] bool is_own_cancellation(const MoveInputs& move);
 
-/// The next step for a cause.
-[[nodiscard]] std::string next_step_for(MoveCause cause, const MoveInputs& move,
-                                        const PrintedCommands& commands);
+/// Why a VM's first launcher pod does not run; nothing if no signature matches.
+[[nodiscard]] std::optional<MoveDiagnosis> diagnose_first_start(const Evidence& report);
 
 }  // namespace scout::migration

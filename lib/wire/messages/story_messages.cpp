@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What became of a VM, from and to its message.
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -29,6 +30,9 @@ migration::MoveDiagnosis move_diagnosis_of(const v1::WhyResponse::Diagnosis& mes
         }
     }
     out.next_step = cut(message.next_step(), text_limit);
+    // A peer sends the advice and its command as one text.
+    out.vmi_command_at = std::min(out.next_step.find(": scoutctl where "),
+                                  out.next_step.find("; for the settings in force: "));
     return out;
 }
 
@@ -109,6 +113,9 @@ void take_cause(const v1::WhyResponse& response, migration::CauseAnswer& answer,
     if (checks.count("evidence", response.evidence_size())) {
         for (const auto& sentence : response.evidence()) {
             answer.evidence.push_back(cut(sentence, text_limit));
+            if (sentence.starts_with("contradiction")) {  // a peer sends only the text
+                answer.contradictions.push_back(answer.evidence.back());
+            }
         }
     }
     answer.certain = response.certain();

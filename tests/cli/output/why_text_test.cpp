@@ -25,6 +25,7 @@ cluster::CauseStory long_story() {
                                  "contradiction: the evidence allows more than one cause"},
                     .certain = false,
                     .ended = true};
+    story.answer.contradictions = {story.answer.evidence.back()};
     for (int i = 0; i < 50; ++i) {
         cluster::PastMove move;
         move.name = "m" + std::to_string(i);

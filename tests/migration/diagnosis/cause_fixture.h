@@ -27,7 +27,7 @@ inline CauseFacts launcher(std::string phase, std::string reason = {}, std::stri
             .events_known = true};
 }
 
-inline CauseFacts with_event(CauseFacts facts, CauseEvent event) {
+inline CauseFacts with_event(CauseFacts facts, Evidence event) {
     facts.events.push_back(std::move(event));
     return facts;
 }

@@ -114,11 +114,11 @@ TEST(CauseOwnerTest, WhatIsTheReasonOfMuchIsNoReasonBesideADeletion) {
     facts = with_event(
         std::move(facts),
         {.reason = "Unhealthy", .message = "Liveness probe failed: x", .at = noon - 50min});
-    facts = with_event(std::move(facts), {.on = EventOn::node,
+    facts = with_event(std::move(facts), {.object = EvidenceObject::node,
                                           .reason = "EvictionThresholdMet",
                                           .message = "Attempting to reclaim memory",
                                           .at = noon - 25min});
-    facts = with_event(std::move(facts), {.on = EventOn::node, .reason = "SystemOOM"});
+    facts = with_event(std::move(facts), {.object = EvidenceObject::node, .reason = "SystemOOM"});
     EXPECT_EQ(find_cause(facts).cause, Cause::owner_delete);
     EXPECT_FALSE(find_cause(facts).certain);
 
@@ -131,7 +131,7 @@ TEST(CauseOwnerTest, AGuestThatItsKubeletStoppedDidNotEndByItself) {
     auto facts = launcher("Succeeded");
     facts.vmi_phase = "Succeeded";
     facts.vmi_ended_at = noon + 20s;
-    const CauseEvent killing{
+    const Evidence killing{
         .reason = "Killing", .message = "Stopping container compute", .at = noon};
     facts = with_event(std::move(facts), killing);
     EXPECT_EQ(find_cause(facts).cause, Cause::unknown);
@@ -194,7 +194,7 @@ TEST(CauseOwnerTest, APodThatSomebodyDeletedIsNotItsVmsEnd) {
 /// As after a power-off, but for the word.
 CauseFacts crashed(std::string pod_phase, std::int64_t exit_code) {
     auto facts = with_event(launcher(std::move(pod_phase)),
-                            {.on = EventOn::vmi,
+                            {.object = EvidenceObject::vmi,
                              .reason = "Stopped",
                              .message = "The VirtualMachineInstance crashed."});
     facts.vmi_phase = "Failed";
@@ -217,7 +217,7 @@ TEST(CauseOwnerTest, AGuestThatCrashedEndedByItselfIfItsLauncherEndedWell) {
 /// As by a node that was reset: the kubelet finds the container dead.
 TEST(CauseOwnerTest, WhatKubeVirtCallsACrashMayBeTheEndOfItsLauncher) {
     auto facts = crashed("Failed", 255);
-    facts.events.push_back({.on = EventOn::node,
+    facts.events.push_back({.object = EvidenceObject::node,
                             .reason = "Rebooted",
                             .message = "Node n1 has been rebooted, boot id: 4d2c"});
     const auto answer = find_cause(facts);
@@ -233,7 +233,7 @@ TEST(CauseOwnerTest, WhatKubeVirtCallsACrashMayBeTheEndOfItsLauncher) {
 }
 
 TEST(CauseOwnerTest, ACrashIsNoMoreThanWhatElseMayHaveEndedIt) {
-    const CauseEvent probe{
+    const Evidence probe{
         .reason = "Unhealthy", .message = "Liveness probe failed: timeout", .at = noon - 40s};
     EXPECT_EQ(find_cause(with_event(crashed("Failed", 137), probe)).cause, Cause::liveness);
     EXPECT_EQ(find_cause(with_event(crashed("Succeeded", 0), probe)).cause, Cause::liveness);

@@ -6,7 +6,6 @@
 
 #include <gmock/gmock.h>
 
-#include "migration/diagnosis/cause_words.h"
 #include "tests/migration/diagnosis/cause_fixture.h"
 
 namespace scout::migration::cause_test {
@@ -150,10 +149,10 @@ std::vector<CauseCase> told_by_probes_and_nodes() {
     gone.pod_there = false;
     gone.pod_phase.clear();
     gone.vmi_phase = "Failed";
-    const CauseEvent threshold{.on = EventOn::node,
-                               .reason = "EvictionThresholdMet",
-                               .message = "Attempting to reclaim memory",
-                               .at = noon - 20s};
+    const Evidence threshold{.object = EvidenceObject::node,
+                             .reason = "EvictionThresholdMet",
+                             .message = "Attempting to reclaim memory",
+                             .at = noon - 20s};
     return {
         {"probe that is final",
          with_event(failed,
@@ -172,7 +171,7 @@ std::vector<CauseCase> told_by_probes_and_nodes() {
         {"threshold", with_event(gone, threshold), Cause::node_pressure, "memory", false},
         {"threshold, pod not evicted", with_event(failed, threshold), Cause::unknown, "", false},
         {"node shuts down",
-         with_event(failed, {.on = EventOn::node, .reason = "NodeShutdown", .at = noon}),
+         with_event(failed, {.object = EvidenceObject::node, .reason = "NodeShutdown", .at = noon}),
          Cause::node_shutdown, "", false}};
 }
 
@@ -285,7 +284,7 @@ TEST(CauseTest, EveryRefusalOfAKubeletIsReadmission) {
 
 TEST(CauseTest, AShutdownThatWasCancelledIsNone) {
     auto facts =
-        with_event(launcher("Failed"), {.on = EventOn::node,
+        with_event(launcher("Failed"), {.object = EvidenceObject::node,
                                         .reason = "NodeShutdown",
                                         .message = "Shutdown manager detected shutdown event",
                                         .at = noon});
@@ -293,7 +292,7 @@ TEST(CauseTest, AShutdownThatWasCancelledIsNone) {
     EXPECT_EQ(find_cause(facts).cause, Cause::node_shutdown);
 
     facts = with_event(std::move(facts),
-                       {.on = EventOn::node,
+                       {.object = EvidenceObject::node,
                         .reason = "NodeShutdown",
                         .message = "Shutdown manager detected shutdown cancellation"});
     EXPECT_EQ(find_cause(facts).cause, Cause::unknown);
@@ -307,12 +306,13 @@ TEST(CauseTest, WhatContradictsIsSaidAndNotCertain) {
 
     EXPECT_EQ(answer.cause, Cause::node_pressure);
     EXPECT_FALSE(answer.certain);
-    EXPECT_THAT(answer.evidence, Contains(HasSubstr("contradiction")));
+    ASSERT_FALSE(answer.contradictions.empty());
+    EXPECT_THAT(answer.evidence, Contains(answer.contradictions.front()));
 }
 
 /// A probe fails before the kubelet kills for it, a threshold is met before it evicts.
 TEST(CauseTest, WhatDecidesIsToldFirst) {
-    auto facts = with_event(launcher("Failed"), {.on = EventOn::node,
+    auto facts = with_event(launcher("Failed"), {.object = EvidenceObject::node,
                                                  .reason = "EvictionThresholdMet",
                                                  .message = "Attempting to reclaim memory"});
     facts.events.push_back(
@@ -418,13 +418,15 @@ TEST(CauseTest, WhatMayHaveEndedUnseenLeavesNoCauseAndNoCertainty) {
 }
 
 TEST(CauseTest, WordsOfOldKubelets) {
-    EXPECT_EQ(kubelet_words("The node was low on resource: nodefsInodes.")->resource, "inodes");
-    EXPECT_EQ(kubelet_words("The node was low on resource: imagefs.")->resource,
-              "ephemeral-storage");
-    EXPECT_EQ(kubelet_words("The node had condition: [PIDPressure]. ")->resource, "pids");
-    EXPECT_FALSE(kubelet_words("The node was happy"));
-    EXPECT_EQ(kubelet_words("The node was low on resource: ")->resource, "");
-    EXPECT_EQ(kubelet_words("Usage of EmptyDir volume ")->resource, "emptyDir");
+    const auto evicted = [](const char* message) {
+        return find_cause(launcher("Failed", "Evicted", message));
+    };
+    EXPECT_EQ(evicted("The node was low on resource: nodefsInodes.").resource, "inodes");
+    EXPECT_EQ(evicted("The node was low on resource: imagefs.").resource, "ephemeral-storage");
+    EXPECT_EQ(evicted("The node had condition: [PIDPressure]. ").resource, "pids");
+    EXPECT_FALSE(evicted("The node was happy").certain);
+    EXPECT_EQ(evicted("The node was low on resource: ").resource, "");
+    EXPECT_EQ(evicted("Usage of EmptyDir volume ").resource, "emptyDir");
 }
 
 }  // namespace

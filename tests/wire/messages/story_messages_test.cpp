@@ -26,5 +26,24 @@ TEST(StoryMessagesTest, AReleasedCauseStaysInItsField) {
     EXPECT_EQ(response.added_cause(), "");
 }
 
+TEST(StoryMessagesTest, ContradictionsAndVmiCommandsAreFoundInAPeersText) {
+    cluster::CauseStory story;
+    story.answer =
+        migration::find_cause({.pod_reason = "Preempting", .disruption = "DeletionByTaintManager"});
+    ASSERT_EQ(story.answer.contradictions.size(), 1U);
+    const migration::MoveInputs timeout{
+        .vmi = "a/b", .failed = true, .failure = "Live migration has been aborted"};
+    const migration::MoveInputs no_node{.vmi = "a/b", .clues = {{.reason = "FailedScheduling"}}};
+    for (const auto& move : {timeout, no_node}) {
+        const auto sent = migration::diagnose_move(move, {});
+        story.moves = {{.diagnosis = sent}};
+        const auto received = from_wire(to_wire(story)).value();
+
+        EXPECT_LT(sent.vmi_command_at, sent.next_step.size());
+        EXPECT_EQ(received.moves.at(0).diagnosis.value().vmi_command_at, sent.vmi_command_at);
+        EXPECT_EQ(received.answer.contradictions, story.answer.contradictions);
+    }
+}
+
 }  // namespace
 }  // namespace scout::wire::story_messages_test
