@@ -3,9 +3,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <optional>
 #include <ranges>
+#include <set>
 #include <string_view>
+#include <utility>
 
 #include "cluster/diagnosis/launcher_names.h"
 #include "migration/diagnosis/cause_order.h"
@@ -68,27 +71,48 @@ bool is_migration_failure(const kube::SeenEvent& event, const LauncherSeen& laun
            event.reason == "FailedMigration";
 }
 
-/// The target pod of the migration that this Event is about; empty if no Event names it.
-std::string_view target_pod_of(const Records& records, const kube::SeenEvent& about) {
+/// Migrations of one namespace, by name and UID.
+using MoveKeys = std::set<std::pair<std::string_view, std::string_view>>;
+
+/// The migrations whose Events name a target pod that `wanted` accepts.
+MoveKeys moves_with_target(const Records& records, std::string_view ns, const auto& wanted) {
     constexpr std::string_view created = "Created migration target pod ";
+    MoveKeys found;
     for (const auto& event : records.events) {
-        if (event.kind == about.kind && event.space == about.space && event.name == about.name &&
-            event.uid == about.uid && event.message.view().starts_with(created)) {
-            return event.message.view().substr(created.size());
+        const auto text = event.message.view();
+        if (event.kind == "VirtualMachineInstanceMigration" && event.space.view() == ns &&
+            text.starts_with(created) && wanted(text.substr(created.size()))) {
+            found.emplace(event.name.view(), event.uid.view());
         }
     }
-    return {};
+    return found;
 }
 
-/// KubeVirt deletes the migrations of a deleted VMI, so their Events may be all that is left.
-bool is_migration_of_vm(const Records& records, const kube::SeenEvent& event,
-                        const LauncherSeen& launcher) {
+/// The first Event in that time about a migration of this VM that failed because the VMI ended, or
+/// null. KubeVirt deletes the migrations of a deleted VMI, so their Events may be all that is left.
+const kube::SeenEvent* interrupted_migration(const Records& records, const LauncherSeen& launcher,
+                                             WallTime from, WallTime until) {
+    std::map<std::string_view, bool> is_own;
     for (const auto& move : records.moves) {
-        if (move.meta.space == event.space && event.name == move.meta.name) {
-            return move.vmi_name == launcher.vmi_name;
+        if (move.meta.space == launcher.space) {
+            is_own.emplace(move.meta.name, move.vmi_name == launcher.vmi_name);
         }
     }
-    return is_launcher_of(target_pod_of(records, event), launcher.vmi_name);
+    const auto by_target = moves_with_target(
+        records, launcher.space,
+        [&launcher](std::string_view pod) { return is_launcher_of(pod, launcher.vmi_name); });
+    for (const auto& event : records.events) {
+        if (!is_migration_failure(event, launcher) || event.at < from || event.at > until ||
+            event.message.view().find("vmi shutdown during migration") == std::string::npos) {
+            continue;
+        }
+        const auto known = is_own.find(event.name.view());
+        if (known != is_own.end() ? known->second
+                                  : by_target.contains({event.name.view(), event.uid.view()})) {
+            return &event;
+        }
+    }
+    return nullptr;
 }
 
 /// Adds the Event of a migration that failed because this VMI had ended. If virt-controller failed
@@ -104,13 +128,8 @@ void add_interrupted_migration(migration::CauseFacts& facts, const Records& reco
     const auto from = of_vmi.front().at;
     const auto until = of_vmi.back().at + migration::clocks_differ;
     const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::Evidence::reason) > 0;
-    const auto found = std::ranges::find_if(records.events, [&records, &launcher, from,
-                                                             until](const kube::SeenEvent& event) {
-        return is_migration_failure(event, launcher) && event.at >= from && event.at <= until &&
-               event.message.view().find("vmi shutdown during migration") != std::string::npos &&
-               is_migration_of_vm(records, event, launcher);
-    });
-    if (stopped || found == records.events.end()) {
+    const auto* found = stopped ? nullptr : interrupted_migration(records, launcher, from, until);
+    if (found == nullptr) {
         return;
     }
     facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, *found));
@@ -186,8 +205,11 @@ bool is_not_last_launcher(const Records& records, const LauncherSeen& gone,
         })) {
         return true;
     }
-    if (std::ranges::any_of(events, [&records, &gone](const kube::SeenEvent& event) {
-            return is_migration_failure(event, gone) && target_pod_of(records, event) == gone.name;
+    const auto targeted = moves_with_target(
+        records, gone.space, [&gone](std::string_view pod) { return pod == gone.name; });
+    if (std::ranges::any_of(events, [&targeted, &gone](const kube::SeenEvent& event) {
+            return is_migration_failure(event, gone) &&
+                   targeted.contains({event.name.view(), event.uid.view()});
         })) {
         return true;
     }

@@ -169,7 +169,7 @@ const kube::MoveState* state_of_move(const kube::MoveRecord& move, const kube::V
 
 MoveEvidence::MoveEvidence(const Records& records) {
     for (const auto& event : records.events) {
-        events_.emplace(event.name.view(), &event);
+        events_.emplace(std::pair{event.space.view(), event.name.view()}, &event);
     }
     for (const auto& pod : records.launchers) {
         if (!pod.migration_uid.empty()) {
@@ -181,9 +181,9 @@ MoveEvidence::MoveEvidence(const Records& records) {
 MoveEvidence::Events MoveEvidence::events_of(std::string_view kind, std::string_view ns,
                                              std::string_view name, std::string_view uid) const {
     Events found;
-    for (auto [at, end] = events_.equal_range(name); at != end; ++at) {
+    for (auto [at, end] = events_.equal_range({ns, name}); at != end; ++at) {
         const auto& event = *at->second;
-        if (event.kind.view() == kind && event.space.view() == ns &&
+        if (event.kind.view() == kind &&
             (uid.empty() || event.uid.empty() || event.uid.view() == uid)) {
             found.push_back(&event);
         }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "cluster/source/records.h"
@@ -42,7 +44,8 @@ private:
     void add_vmi_events(const kube::MoveRecord& move, const kube::VmiRecord* vmi,
                         migration::MoveInputs& inputs) const;
 
-    std::unordered_multimap<std::string_view, const kube::SeenEvent*> events_;  ///< by object name
+    /// By the namespace and the name of their object.
+    std::multimap<std::pair<std::string_view, std::string_view>, const kube::SeenEvent*> events_;
     std::unordered_map<std::string_view, const kube::PodRecord*> targets_;  ///< by migration UID
 };
 

@@ -126,6 +126,7 @@ public:
 
 private:
     using Moves = std::vector<const kube::MoveRecord*>;
+    using Pods = std::vector<const kube::PodRecord*>;
 
     [[nodiscard]] StuckVmFacts facts_of(const std::string& name, const kube::VmiRecord* vmi) const;
     [[nodiscard]] StuckMoveFacts facts_of(const kube::MoveRecord& move,
@@ -136,7 +137,6 @@ private:
     [[nodiscard]] std::string handler_trouble(std::string_view node) const;
     [[nodiscard]] std::string drain_taint_of(const kube::NodeRecord& node) const;
 
-    const Records& records_;
     WallTime now_;
     bool moves_known_;
     migration::PrintedCommands commands_;
@@ -148,6 +148,8 @@ private:
     std::unordered_map<std::string_view, const kube::NodeRecord*> nodes_;
     std::unordered_map<std::string_view, const kube::PodRecord*> pods_;     ///< by uid
     std::unordered_map<std::string_view, const kube::PodRecord*> targets_;  ///< by VMIM's uid
+    std::unordered_map<std::string_view, Pods> launchers_;                  ///< by their VMI's uid
+    std::unordered_map<std::string_view, Pods> handlers_;                   ///< by node
     std::unordered_set<std::string_view> unfinished_;          ///< uids of VMIMs that go on
     std::unordered_map<std::string_view, unsigned> outbound_;  ///< by node
     unsigned running_ = 0;
@@ -156,8 +158,7 @@ private:
 
 Index::Index(const Records& records, WallTime now, bool moves_known,
              migration::PrintedCommands commands)
-    : records_(records),
-      now_(now),
+    : now_(now),
       moves_known_(moves_known),
       commands_(std::move(commands)),
       evidence_(records),
@@ -171,7 +172,11 @@ Index::Index(const Records& records, WallTime now, bool moves_known,
     for (const auto& node : records.nodes) {
         nodes_.emplace(node.meta.name, &node);
     }
+    for (const auto& pod : records.handlers) {
+        handlers_[pod.node.view()].push_back(&pod);
+    }
     for (const auto& pod : records.launchers) {
+        launchers_[pod.vmi_uid].push_back(&pod);
         pods_.emplace(pod.meta.uid, &pod);
         if (!pod.migration_uid.empty()) {
             targets_.emplace(pod.migration_uid, &pod);
@@ -266,14 +271,12 @@ std::string Index::stop_evidence(const kube::PodRecord& pod) const {
     if (pod.deletion) {
         return "pod " + pod.meta.name + " is being deleted";
     }
-    for (const auto& event : records_.events) {
-        const bool of_pod = event.kind == "Pod" && event.space == pod.meta.space &&
-                            event.name == pod.meta.name &&
-                            (event.uid.empty() || event.uid == pod.meta.uid);
-        if (of_pod &&
-            (event.reason == "Evicted" ||
-             (event.reason == "Killing" && event.message.view().ends_with("container compute")))) {
-            return "pod " + pod.meta.name + " has the Event " + event.reason.str();
+    auto events = evidence_.events_of("Pod", pod.meta.space.view(), pod.meta.name, pod.meta.uid);
+    std::ranges::sort(events);  // into the order of the records
+    for (const auto* event : events) {
+        if (event->reason == "Evicted" ||
+            (event->reason == "Killing" && event->message.view().ends_with("container compute"))) {
+            return "pod " + pod.meta.name + " has the Event " + event->reason.str();
         }
     }
     const auto* disrupted = kube::find_condition(pod.conditions, "DisruptionTarget");
@@ -285,9 +288,13 @@ std::string Index::stop_evidence(const kube::PodRecord& pod) const {
 /// A stopping pod beside a healthy one on the same node is left over from an earlier migration.
 std::string Index::launcher_stop(const kube::VmiRecord& vmi) const {
     std::string evidence;
-    for (const auto& pod : records_.launchers) {
-        if (pod.vmi_uid == vmi.meta.uid && pod.node == vmi.node && !pod.is_final()) {
-            evidence = stop_evidence(pod);
+    const auto pods = launchers_.find(vmi.meta.uid);
+    if (pods == launchers_.end()) {
+        return evidence;
+    }
+    for (const auto* pod : pods->second) {
+        if (pod->node == vmi.node && !pod->is_final()) {
+            evidence = stop_evidence(*pod);
             if (evidence.empty()) {
                 break;
             }
@@ -309,23 +316,21 @@ std::string Index::drain_taint_of(const kube::NodeRecord& node) const {
 
 /// Where no virt-handler at all is among the objects nothing can be said.
 std::string Index::handler_trouble(std::string_view node) const {
-    const auto& handlers = records_.handlers;
-    if (handlers.empty() || node.empty()) {
+    if (handlers_.empty() || node.empty()) {
         return {};
     }
-    const auto found = std::find_if(handlers.begin(), handlers.end(),
-                                    [node](const auto& pod) { return pod.node == node; });
-    if (found == handlers.end()) {
+    const auto found = handlers_.find(node);
+    if (found == handlers_.end()) {
         return "there is no virt-handler pod on node " + std::string{node};
     }
     // An evicted pod can remain beside its replacement.
-    if (std::any_of(found, handlers.end(), [node](const auto& pod) {
-            return pod.node == node && is_true(kube::find_condition(pod.conditions, "Ready"));
+    if (std::ranges::any_of(found->second, [](const auto* pod) {
+            return is_true(kube::find_condition(pod->conditions, "Ready"));
         })) {
         return {};
     }
     return "virt-handler on node " + std::string{node} + " is not ready (pod " +
-           full_name(found->meta) + ")";
+           full_name(found->second.front()->meta) + ")";
 }
 
 StuckSurroundings Index::around(const kube::VmiRecord* vmi) const {
