@@ -3,9 +3,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <optional>
 #include <ranges>
+#include <set>
 #include <string_view>
+#include <utility>
 
 #include "cluster/diagnosis/launcher_names.h"
 #include "migration/diagnosis/cause_order.h"
@@ -63,67 +66,73 @@ std::string launcher_owner(const Records& records, const LauncherSeen& launcher,
     return best == nullptr ? std::string{} : best->uid.str();
 }
 
-void append_cause_event(migration::CauseFacts& facts, migration::EventOn on,
-                        const kube::SeenEvent& event) {
-    facts.events.push_back({.on = on,
-                            .reason = event.reason.str(),
-                            .message = event.message.str(),
-                            .starved = event.starved.str(),
-                            .at = event.at,
-                            .first = event.first});
-}
-
 bool is_migration_failure(const kube::SeenEvent& event, const LauncherSeen& launcher) {
     return event.kind == "VirtualMachineInstanceMigration" && event.space == launcher.space &&
            event.reason == "FailedMigration";
 }
 
-/// The target pod of the migration that this Event is about; empty if no Event names it.
-std::string_view target_pod_of(const Records& records, const kube::SeenEvent& about) {
+/// Migrations of one namespace, by name and UID.
+using MoveKeys = std::set<std::pair<std::string_view, std::string_view>>;
+
+/// The migrations whose Events name a target pod that `wanted` accepts.
+MoveKeys moves_with_target(const Records& records, std::string_view ns, const auto& wanted) {
     constexpr std::string_view created = "Created migration target pod ";
+    MoveKeys found;
     for (const auto& event : records.events) {
-        if (event.kind == about.kind && event.space == about.space && event.name == about.name &&
-            event.uid == about.uid && event.message.view().starts_with(created)) {
-            return event.message.view().substr(created.size());
+        const auto text = event.message.view();
+        if (event.kind == "VirtualMachineInstanceMigration" && event.space.view() == ns &&
+            text.starts_with(created) && wanted(text.substr(created.size()))) {
+            found.emplace(event.name.view(), event.uid.view());
         }
     }
-    return {};
+    return found;
 }
 
-/// KubeVirt deletes the migrations of a deleted VMI, so their Events may be all that is left.
-bool is_migration_of_vm(const Records& records, const kube::SeenEvent& event,
-                        const LauncherSeen& launcher) {
+/// The first Event in that time about a migration of this VM that failed because the VMI ended, or
+/// null. KubeVirt deletes the migrations of a deleted VMI, so their Events may be all that is left.
+const kube::SeenEvent* interrupted_migration(const Records& records, const LauncherSeen& launcher,
+                                             WallTime from, WallTime until) {
+    std::map<std::string_view, bool> is_own;
     for (const auto& move : records.moves) {
-        if (move.meta.space == event.space && event.name == move.meta.name) {
-            return move.vmi_name == launcher.vmi_name;
+        if (move.meta.space == launcher.space) {
+            is_own.emplace(move.meta.name, move.vmi_name == launcher.vmi_name);
         }
     }
-    return is_launcher_of(target_pod_of(records, event), launcher.vmi_name);
+    const auto by_target = moves_with_target(
+        records, launcher.space,
+        [&launcher](std::string_view pod) { return is_launcher_of(pod, launcher.vmi_name); });
+    for (const auto& event : records.events) {
+        if (!is_migration_failure(event, launcher) || event.at < from || event.at > until ||
+            event.message.view().find("vmi shutdown during migration") == std::string::npos) {
+            continue;
+        }
+        const auto known = is_own.find(event.name.view());
+        if (known != is_own.end() ? known->second
+                                  : by_target.contains({event.name.view(), event.uid.view()})) {
+            return &event;
+        }
+    }
+    return nullptr;
 }
 
 /// Adds the Event of a migration that failed because this VMI had ended. If virt-controller failed
 /// the VMI, nothing else dates that end. The VMI's Events must be sorted.
 void add_interrupted_migration(migration::CauseFacts& facts, const Records& records,
                                const LauncherSeen& launcher) {
-    auto of_vmi = facts.events | std::views::filter([](const migration::CauseEvent& event) {
-                      return event.on == migration::EventOn::vmi;
+    auto of_vmi = facts.events | std::views::filter([](const migration::Evidence& event) {
+                      return event.object == migration::EvidenceObject::vmi;
                   });
     if (of_vmi.empty() || (facts.vmi_there && facts.vmi_phase != "Failed")) {
         return;
     }
     const auto from = of_vmi.front().at;
     const auto until = of_vmi.back().at + migration::clocks_differ;
-    const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::CauseEvent::reason) > 0;
-    const auto found = std::ranges::find_if(records.events, [&records, &launcher, from,
-                                                             until](const kube::SeenEvent& event) {
-        return is_migration_failure(event, launcher) && event.at >= from && event.at <= until &&
-               event.message.view().find("vmi shutdown during migration") != std::string::npos &&
-               is_migration_of_vm(records, event, launcher);
-    });
-    if (stopped || found == records.events.end()) {
+    const bool stopped = std::ranges::count(of_vmi, "Stopped", &migration::Evidence::reason) > 0;
+    const auto* found = stopped ? nullptr : interrupted_migration(records, launcher, from, until);
+    if (found == nullptr) {
         return;
     }
-    append_cause_event(facts, migration::EventOn::vmi, *found);
+    facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, *found));
     if (!migration::is_dated(facts.vmi_ended_at)) {
         facts.vmi_ended_at = migration::is_dated(found->first) ? found->first : found->at;
     }
@@ -137,8 +146,8 @@ void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
     bool started = false;
     bool signalled = false;
     for (const auto& event : facts.events) {
-        const bool on_vmi = event.on == migration::EventOn::vmi;
-        const bool on_vm = event.on == migration::EventOn::vm;
+        const bool on_vmi = event.object == migration::EvidenceObject::vmi;
+        const bool on_vm = event.object == migration::EvidenceObject::vm;
         if (on_vmi && event.reason == "Stopped" && !migration::is_dated(facts.vmi_ended_at) &&
             facts.vmi_phase != "Running") {
             facts.vmi_ended_at = event.at;
@@ -165,6 +174,15 @@ void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
 
 }  // namespace
 
+migration::Evidence event_evidence(migration::EvidenceObject object, const kube::SeenEvent& event) {
+    return {.object = object,
+            .reason = event.reason.str(),
+            .message = event.message.str(),
+            .starved = event.starved.str(),
+            .at = event.at,
+            .first = event.first};
+}
+
 bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launcher) {
     return event.kind == "Pod" && event.space == launcher.space && event.name == launcher.name &&
            (event.uid.empty() || launcher.uid().empty() || event.uid == launcher.uid());
@@ -187,8 +205,11 @@ bool is_not_last_launcher(const Records& records, const LauncherSeen& gone,
         })) {
         return true;
     }
-    if (std::ranges::any_of(events, [&records, &gone](const kube::SeenEvent& event) {
-            return is_migration_failure(event, gone) && target_pod_of(records, event) == gone.name;
+    const auto targeted = moves_with_target(
+        records, gone.space, [&gone](std::string_view pod) { return pod == gone.name; });
+    if (std::ranges::any_of(events, [&targeted, &gone](const kube::SeenEvent& event) {
+            return is_migration_failure(event, gone) &&
+                   targeted.contains({event.name.view(), event.uid.view()});
         })) {
         return true;
     }
@@ -212,13 +233,13 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
     const auto uid = launcher_owner(records, launcher, vmi, facts.vmi_there);
     for (const auto& event : records.events) {
         if (is_about_launcher(event, launcher)) {
-            append_cause_event(facts, migration::EventOn::pod, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::pod, event));
         } else if (is_about_vmi(event, launcher, uid)) {
-            append_cause_event(facts, migration::EventOn::vmi, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, event));
         } else if (is_about_vm(event, "VirtualMachine", launcher)) {
-            append_cause_event(facts, migration::EventOn::vm, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::vm, event));
         } else if (event.kind == "Node" && !facts.node.empty() && event.name == facts.node) {
-            append_cause_event(facts, migration::EventOn::node, event);
+            facts.events.push_back(event_evidence(migration::EvidenceObject::node, event));
         }
     }
     std::stable_sort(facts.events.begin(), facts.events.end(),
@@ -227,8 +248,9 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
     read_vmi_history(facts, uid);
     const auto end = migration::end_of_guest(facts);
     const bool dated = migration::is_dated(end);
-    std::erase_if(facts.events, [end, dated](const migration::CauseEvent& event) {
-        return dated && event.on == migration::EventOn::node && migration::is_dated(event.at) &&
+    std::erase_if(facts.events, [end, dated](const migration::Evidence& event) {
+        return dated && event.object == migration::EvidenceObject::node &&
+               migration::is_dated(event.at) &&
                (event.at < end - node_events_before || event.first > end + node_events_after);
     });
     // Events expire, so those that were read may all be younger than the end.
