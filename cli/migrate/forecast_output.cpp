@@ -75,7 +75,7 @@ json::value move_forecast_json(const cluster::MoveForecast& answer) {
         reasons.push_back(std::move(entry));
     }
     object["reasons"] = std::move(reasons);
-    object["notes"] = json_sentences(answer.notes);
+    add_json_notes(object, answer.notes, answer.note_kinds);
     return object;
 }
 

@@ -206,7 +206,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
     session.warn_if_other_namespace(typed, forecast->vmi);
-    drop_settled_notes(session, forecast->notes);
+    drop_settled_notes(session, forecast->notes, forecast->note_kinds);
     const int code = forecast_exit_code(*forecast);
     if (forecast->verdict == cluster::MoveVerdict::refused) {
         session.ignore_missing_nodes();

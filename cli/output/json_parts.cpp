@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/output/json_parts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cli/output/render_json.h"
@@ -14,8 +15,8 @@ namespace json = boost::json;
 }  // namespace
 
 json::value json_text(std::string_view text) {
-    const auto valid = valid_utf8(text);
-    return json::string(valid);
+    const bool is_ascii = std::ranges::all_of(text, [](unsigned char each) { return each < 0x80; });
+    return is_ascii ? json::string(text) : json::string(valid_utf8(text));
 }
 
 json::value json_text_or_null(std::string_view text) {
@@ -58,10 +59,14 @@ json::array json_reasons(const std::vector<migration::Reason>& reasons) {
     list.reserve(reasons.size());
     for (const auto& reason : reasons) {
         json::object object;
+        object.reserve(5);
         object["code"] = json_text(to_string(reason.code));
         object["layer"] = json_text(to_string(reason.layer));
         object["text"] = json_text(shortened(reason.text));
         object["keys"] = json_list(reason.keys);
+        if (!reason.rule.empty()) {
+            object["rule"] = json_text(reason.rule);
+        }
         list.push_back(std::move(object));
     }
     return list;

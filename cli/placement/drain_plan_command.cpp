@@ -145,7 +145,7 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
     auto plan = cluster::drain_plan(dump->objects, node, *map);
     progress.end();
     if (plan) {
-        drop_settled_notes(session, plan->notes);
+        drop_settled_notes(session, plan->notes, plan->note_kinds);
     }
     return plan ? session.show(*plan, &drain_json, &drain_table)
                 : session.fail_with(Error{plan.error()}.within("drain-plan"));

@@ -38,6 +38,16 @@ bool repeats_reason(const Reason& later, const Reason& earlier) {
 
 }  // namespace
 
+void add_json_notes(boost::json::object& answer, const std::vector<std::string>& notes,
+                    const migration::NoteKinds& kinds) {
+    boost::json::array codes;
+    for (const auto& note : notes) {
+        codes.push_back(json_text_or_null(code_of_note(kinds, note)));
+    }
+    answer["notes"] = json_sentences(notes);
+    answer["noteCodes"] = std::move(codes);
+}
+
 boost::json::value placement_json(const migration::Placement& placement) {
     auto object = json_answer();
     object["subject"] = json_text(placement.subject);
@@ -47,6 +57,7 @@ boost::json::value placement_json(const migration::Placement& placement) {
     for (const auto& node : placement.nodes) {
         const auto& comparison = node.comparison;
         boost::json::object line;
+        line.reserve(8);
         line["node"] = json_text(node.node);
         line["verdict"] = json_text(to_string(comparison.verdict));
         line["stock"] = json_text(to_string(comparison.gate));
@@ -59,7 +70,7 @@ boost::json::value placement_json(const migration::Placement& placement) {
     }
     object["nodes"] = std::move(nodes);
     object["summary"] = json_text(summary(placement));
-    object["notes"] = json_sentences(placement.notes);
+    add_json_notes(object, placement.notes, placement.note_kinds);
     return object;
 }
 

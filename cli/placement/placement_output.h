@@ -23,6 +23,10 @@ inline constexpr std::string_view libvirt_will_refuse =
 
 [[nodiscard]] boost::json::value placement_json(const migration::Placement& placement);
 
+/// Adds "notes" and "noteCodes".
+void add_json_notes(boost::json::object& answer, const std::vector<std::string>& notes,
+                    const migration::NoteKinds& kinds);
+
 /// The warning under a positive verdict if the input has gaps; otherwise empty.
 [[nodiscard]] std::string incomplete_warning(bool positive, const TableStyle& style);
 

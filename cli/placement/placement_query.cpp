@@ -81,16 +81,17 @@ Result<migration::Placement> query_placement(Session& session, const Subject& su
         session.ignore_missing_nodes();
     }
     if (placement) {
-        drop_settled_notes(session, placement->notes);
+        drop_settled_notes(session, placement->notes, placement->note_kinds);
     }
     return placement;
 }
 
-void drop_settled_notes(const Session& session, std::vector<std::string>& notes) {
+void drop_settled_notes(const Session& session, std::vector<std::string>& notes,
+                        const migration::NoteKinds& kinds) {
     if (session.has_whole_lists() && !session.style().incomplete) {
-        std::erase_if(notes, [](const std::string& note) {
-            return note.find("only launcher pods were found") != std::string::npos ||
-                   note.starts_with("no ResourceQuotas");
+        std::erase_if(notes, [&kinds](const std::string& note) {
+            const auto code = code_of_note(kinds, note);
+            return code == "only-launchers" || code == "no-quotas";
         });
     }
 }

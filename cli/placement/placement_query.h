@@ -26,6 +26,7 @@ namespace scout::cli {
                                                            const std::string& target);
 
 /// Removes the notes that other pods or quotas may exist, if the input has all of them.
-void drop_settled_notes(const Session& session, std::vector<std::string>& notes);
+void drop_settled_notes(const Session& session, std::vector<std::string>& notes,
+                        const migration::NoteKinds& kinds);
 
 }  // namespace scout::cli

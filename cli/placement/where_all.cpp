@@ -44,7 +44,7 @@ json::value reach_json(const cluster::ClusterReach& answer) {
     auto object = json_answer();
     object["vms"] = std::move(vms);
     object["summary"] = json_text(summary(answer));
-    object["notes"] = json_sentences(answer.notes);
+    add_json_notes(object, answer.notes, answer.note_kinds);
     return object;
 }
 
@@ -128,7 +128,7 @@ int show_where_all(Session& session) {
     auto reach = cluster::reach_of_all(
         objects, *map, [&filter](std::string_view vm) { return filter->includes(vm); });
     progress.end();
-    drop_settled_notes(session, reach.notes);
+    drop_settled_notes(session, reach.notes, reach.note_kinds);
     const auto scope = reach_scope(filter->ns, session.input().selection.selector);
     return session.show(reach, &reach_json, [&scope](const auto& answer, const TableStyle& style) {
         return reach_table(answer, scope, style);

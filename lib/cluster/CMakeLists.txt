@@ -24,7 +24,7 @@ scout_library(cluster
         model/told_events.cpp model/vmi_calls.cpp
         placement/move_hindrances.cpp placement/upgrade_answer.cpp placement/vm_placement.cpp placement/vm_reach.cpp
         placement/not_migratable.cpp placement/vm_obstacles.cpp placement/vm_search.cpp
-        placement/failed_migrations.cpp placement/migration_history.cpp placement/pending_vmi.cpp
+        placement/failed_migrations.cpp placement/migration_history.cpp placement/pending_vmi.cpp placement/rules.cpp
         policy/migration_numbers.cpp policy/move_policy.cpp policy/policy_answer.cpp policy/policy_body.cpp
         policy/policy_lint.cpp policy/policy_manifest.cpp policy/policy_review.cpp policy/tune_calls.cpp
         policy/tune_plan.cpp policy/tuned_policy.cpp

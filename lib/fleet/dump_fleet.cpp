@@ -72,8 +72,9 @@ void note_coming_pressure(const ToldPressures& pressures, migration::Placement& 
         }
     }
     if (!near.empty()) {
-        placement.notes.push_back("the kubelet is expected to evict pods soon on " +
-                                  cluster::first_names(near) + ": see scoutctl pressure");
+        add_note(placement, migration::NoteKind::warning, "pressure-expected",
+                 "the kubelet is expected to evict pods soon on " + cluster::first_names(near) +
+                     ": see scoutctl pressure");
     }
 }
 

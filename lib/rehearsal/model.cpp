@@ -10,11 +10,9 @@
 #include <fmt/format.h>
 
 #include "cluster/model/find_vmi.h"
-#include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/pending_vmi.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
-#include "cluster/scheduler/target_quota.h"
 
 namespace scout::rehearsal {
 namespace {
@@ -53,25 +51,15 @@ void take_protection(const cluster::VmProtection& protection, bool kubevirt_know
 }
 
 /// The VMI's status shows a migration only after the target pod is ready.
-bool is_migrating(const cluster::Objects& objects, const kube::Vmi& vmi) {
+bool is_migrating(const cluster::ObjectIndex& index, const kube::Vmi& vmi) {
     return (vmi.migration && !vmi.migration->completed) ||
-           std::ranges::any_of(objects.migrations, [&vmi](const kube::Migration& each) {
-               return each.vmi_name == vmi.meta.name && each.meta.space == vmi.meta.space &&
-                      !each.is_final();
-           });
+           !std::ranges::all_of(index.migrations_of(vmi), &kube::Migration::is_final);
 }
 
 void doubt_volumes(const cluster::SchedulingView& view, Workload& vm) {
     const auto& all = view.cluster();
     if (!vm.next->claims.empty() && (!all.claims || !all.volumes)) {
         vm.doubts.emplace_back("its claims or their volumes are missing from the input");
-    }
-    for (const auto& name : vm.next->claims) {
-        const auto* claim = all.find_claim(vm.next->space, name);
-        if (claim != nullptr && !claim->volume.empty() &&
-            !view.index().attach_errors(claim->volume).empty()) {
-            vm.doubts.push_back(fmt::format("the volume of its claim {} fails to attach", name));
-        }
     }
 }
 
@@ -84,7 +72,7 @@ Model::Model(const cluster::Objects& objects, Arrival arrival,
       map_(map),
       fits_(view_, after, map),
       failures_(objects),
-      obstacles_(objects) {
+      obstacles_(objects, &view_.index()) {
     for (std::size_t i = 0; i < node_count(); ++i) {
         nodes_.emplace(node_name(i), i);
     }
@@ -117,7 +105,7 @@ void Model::add_pods() {
             one.role = role_of(*one.object);
         }
         if (one.role == Role::rescheduled) {
-            one.fits = &fits_.fits(pod, nullptr);
+            one.fits = &fits_.fits({.pod = &pod});
         }
         if (one.home != no_node || pod.node.empty()) {
             workloads_.push_back(std::move(one));
@@ -155,8 +143,8 @@ void Model::add_vms() {
         vm.launcher = launcher;
         if (arrival_ == Arrival::migration) {
             take_protection(own, view_.index().kubevirt() != nullptr, vm);
-            add_obstacles(vm);
         }
+        add_obstacles(vm);
         render(vm);
     }
 }
@@ -191,7 +179,6 @@ Guest Model::guest_of(const Workload& vm) const {
     guest.selectors = migration::target_pod(guest.vm);
     guest.cpu = migration::assumed_guest(guest.vm, guest.selectors, map_);
     guest.running = cluster::running_cpu_of(objects(), *vm.vmi);
-    guest.priority = vm.launcher == nullptr ? 0 : vm.launcher->priority;
     guest.failures =
         failures_.against(*vm.vmi, guest.running == nullptr ? guest.cpu : *guest.running);
     return guest;
@@ -208,12 +195,16 @@ void Model::render(Workload& vm) {
     target.pod.node_selector.merge(target.also_asked);
     target.pod.node_selector.merge(target.perhaps_asked);
     std::ranges::move(target.open, std::back_inserter(vm.doubts));
-    if (target.pod.requests.empty()) {
+    // missing_input() reports an input without any pods.
+    if (target.pod.requests.empty() && !objects().scheduling->pods.empty()) {
         vm.doubts.emplace_back("its resource requests are not known");
     }
     vm.next = &rendered_.emplace_back(std::move(target.pod));
     vm.pod = vm.pod == nullptr ? vm.next : vm.pod;
-    vm.fits = &fits_.fits(*vm.next, migrates ? &guest : nullptr);
+    vm.fits = &fits_.fits({.pod = vm.next,
+                           .vmi = vm.vmi,
+                           .launcher = vm.launcher,
+                           .guest = migrates ? &guest : nullptr});
     if (const auto* wishes = view_.index().wishes_of(*vm.vmi)) {
         vm.preferences = &wishes->preferences;
     }
@@ -225,15 +216,15 @@ void Model::add_obstacles(Workload& vm) const {
         vm.obstacles.push_back(std::move(text));
         vm.fix = vm.fix.empty() ? std::string{fix} : vm.fix;
     };
-    for (auto& each : obstacles_.of(*vm.vmi, true)) {
-        if (each.effect == cluster::Obstacle::Effect::doubt) {
-            vm.doubts.push_back(std::move(each.text));
-        } else if (each.effect == cluster::Obstacle::Effect::blocks) {
+    using Effect = cluster::Obstacle::Effect;
+    const bool migrates = arrival_ == Arrival::migration;
+    for (auto& each :
+         migrates ? obstacles_.of(*vm.vmi, vm.launcher, true) : obstacles_.of_start(*vm.vmi)) {
+        if (each.effect == Effect::blocks && migrates) {
             block(std::move(each.text),
-                  each.code == "not-migratable"
-                      ? "stop the VM, or set its evictionStrategy to LiveMigrateIfPossible so that "
-                        "the drain shuts it down"
-                      : "resolve this condition, or stop the VM");
+                  each.fix.empty() ? "resolve this condition, or stop the VM" : each.fix);
+        } else if (each.effect != Effect::note) {
+            vm.doubts.push_back(std::move(each.text));
         }
     }
     if (vm.in_drain == cluster::InDrain::awaited) {
@@ -241,27 +232,20 @@ void Model::add_obstacles(Workload& vm) const {
             "its eviction strategy is External: the drain waits for another controller",
             "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");
     }
-    if (auto why = cluster::why_none_begins(objects()); !why.empty()) {
-        block(std::move(why), "raise the limit on parallel migrations in the KubeVirt object");
-    }
-    if (auto quota = cluster::exceeded_quota(view_.index(), *vm.vmi, vm.launcher)) {
-        block(std::move(quota->text),
-              "raise the ResourceQuota, or stop another VM in the namespace");
-    } else if (cluster::may_exceed_quota(view_.index(), *vm.vmi, vm.launcher)) {
-        vm.doubts.emplace_back("its target pod may exceed a ResourceQuota");
-    }
-    if (is_migrating(objects(), *vm.vmi)) {
+    if (migrates && is_migrating(view_.index(), *vm.vmi)) {
         vm.doubts.emplace_back("it is migrating now");
         vm.may_need_less = true;
     }
 }
 
 std::vector<migration::Comparison> Model::answers(const Workload& workload, bool drained) const {
-    if (workload.role != Role::vm || arrival_ == Arrival::restart) {
-        return fits_.answers(*workload.next, nullptr, drained);
-    }
-    const auto guest = guest_of(workload);
-    return fits_.answers(*workload.next, &guest, drained);
+    const bool migrates = workload.role == Role::vm && arrival_ == Arrival::migration;
+    const auto guest = migrates ? guest_of(workload) : Guest{};
+    return fits_.answers({.pod = workload.next,
+                          .vmi = workload.vmi,
+                          .launcher = workload.launcher,
+                          .guest = migrates ? &guest : nullptr},
+                         drained);
 }
 
 std::vector<std::string> Model::missing_input() const {
@@ -269,6 +253,9 @@ std::vector<std::string> Model::missing_input() const {
     const auto& read = *objects().scheduling;
     if (read.pods.empty() || !read.all_pods) {
         out.emplace_back("the input does not have the cluster's pods");
+    }
+    if (!view_.index().knows_room()) {
+        out.emplace_back("no node reports its allocatable resources");
     }
     for (const auto& node : read.with_unread_pods) {
         out.push_back(fmt::format("a pod on {} cannot be read", node));

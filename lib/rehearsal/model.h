@@ -26,6 +26,7 @@ public:
           const std::optional<migration::Profile>& after, const migration::CpuMap* map);
 
     [[nodiscard]] const cluster::Objects& objects() const { return view_.objects(); }
+    [[nodiscard]] const cluster::SchedulingView& view() const { return view_; }
     [[nodiscard]] const scheduling::Cluster& cluster() const { return view_.cluster(); }
     [[nodiscard]] const std::vector<Workload>& workloads() const { return workloads_; }
     [[nodiscard]] const NodeFits& node_fits() const { return fits_; }

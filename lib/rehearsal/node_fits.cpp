@@ -59,14 +59,37 @@ scheduling::Cluster without_pods(const cluster::Objects& nodes, const cluster::O
     return out;
 }
 
-/// The pod without what State checks.
-scheduling::Pod alone(scheduling::Pod pod) {
+/// The pod without what State checks. Model has already resolved the doubts of its rendering.
+cluster::RenderedTarget alone(const cluster::SchedulingView& view, const Arriving& arriving) {
+    cluster::RenderedTarget out;
+    auto& pod = out.pod = *arriving.pod;
     pod.requests.clear();
     pod.ports.clear();
     pod.affinity.clear();
     pod.anti_affinity.clear();
     pod.spread.clear();
-    return pod;
+    out.amounts_known = view.index().pod_of(arriving.launcher) != nullptr;
+    if (arriving.guest != nullptr) {
+        out.own_terms = pod.node_terms;
+    }
+    return out;
+}
+
+cluster::NodeRules rules_for(const cluster::SchedulingView& view, const Arriving& arriving,
+                             const cluster::RenderedTarget& target,
+                             const scheduling::PodFilters& filters) {
+    using cluster::Case;
+    const auto* guest = arriving.guest;
+    const auto starts = arriving.vmi == nullptr ? Case::other_pod : Case::first_start;
+    return cluster::NodeRules(
+        {.situation = guest == nullptr ? starts : Case::migration,
+         .vmi = arriving.vmi,
+         .priority = arriving.launcher == nullptr ? 0 : arriving.launcher->priority,
+         .selectors = guest == nullptr ? nullptr : &guest->selectors,
+         .failures = guest == nullptr ? nullptr : &guest->failures,
+         .view = &view,
+         .target = &target,
+         .filters = &filters});
 }
 
 Fit fit_of(const migration::Comparison& answer) {
@@ -76,28 +99,6 @@ Fit fit_of(const migration::Comparison& answer) {
     const bool may_be_chosen =
         answer.gate != migration::Verdict::cannot || cluster::fails_there(answer);
     return may_be_chosen ? Fit::fails : Fit::no;
-}
-
-void check_guest(const Guest& guest, const kube::Node& node, migration::Comparison& answer) {
-    for (auto& closed : cluster::why_closed(node)) {
-        if (!closed.keys.empty()) {  // The filters check a cordon.
-            migration::refuse(answer, std::move(closed));
-        }
-    }
-    migration::apply(guest.selectors, node.labels, answer);
-}
-
-void doubt_capacity(const cluster::SchedulingView& view, std::size_t at,
-                    migration::Comparison& answer) {
-    const auto& node = view.cluster().nodes[at];
-    const std::string_view why = node.allocatable
-                                     ? view.why_use_unknown(node.name)
-                                     : "the node does not report its allocatable resources";
-    if (!why.empty() && answer.gate != migration::Verdict::cannot) {
-        scheduling::Findings open;
-        scheduling::leave_open(open, std::string{why}, {});
-        add_findings(std::move(open), answer);
-    }
 }
 
 }  // namespace
@@ -134,42 +135,45 @@ const scheduling::Node& NodeFits::node(std::size_t at, bool drained) const {
     return nodes(drained).cluster.nodes[at];
 }
 
-std::vector<migration::Comparison> NodeFits::answers(const scheduling::Pod& pod, const Guest* guest,
-                                                     bool drained) const {
+std::vector<migration::Comparison> NodeFits::answers(const Arriving& arriving, bool drained) const {
     constexpr auto can = migration::Verdict::can;
     const auto& all = nodes(drained);
     std::vector<migration::Comparison> out(all.cluster.nodes.size(),
                                            {.verdict = can, .gate = can, .truth = can});
-    if (guest != nullptr) {
+    if (const auto* guest = arriving.guest) {
         cluster::CpuDemand demand(guest->vm, all.classes, map_);
         if (guest->running != nullptr) {
             demand.use_running_cpu(*guest->running, map_);
         }
         for (std::size_t i = 0; i < out.size(); ++i) {
             out[i] = demand.answers[all.classes.class_of(i)];
-            check_guest(*guest, all.objects.nodes[i], out[i]);
         }
     }
-    const auto single = alone(pod);
-    const auto filters = all.filters.prepare(single);
+    const auto target = alone(view_, arriving);
+    const auto filters = all.filters.prepare(target.pod);
+    const auto rules = rules_for(view_, arriving, target, filters);
     for (std::size_t i = 0; i < out.size(); ++i) {
-        const bool refused = out[i].gate == migration::Verdict::cannot;
-        add_findings(filters.judge(i, refused ? scheduling::NodeSelector::passed_over
-                                              : scheduling::NodeSelector::judged),
-                     out[i]);
-        doubt_capacity(view_, i, out[i]);
-        if (guest != nullptr) {
-            cluster::refuse_under_pressure(all.objects.nodes[i], guest->priority, out[i]);
-            guest->failures.judge(i, out[i]);
-        }
+        rules.check(
+            {.index = i, .object = &all.objects.nodes[i], .scheduled = &all.cluster.nodes[i]},
+            out[i]);
     }
     return out;
 }
 
-std::string NodeFits::shape(const scheduling::Pod& pod, const Guest* guest) {
-    const auto single = alone(pod);
-    auto out = nodes(false).filters.prepare(single).shape();
-    scheduling::add_to_shape(out, pod.node_selector);
+std::string NodeFits::shape(const Arriving& arriving) {
+    const auto target = alone(view_, arriving);
+    std::string out;
+    for (const auto& all : nodes_) {
+        const auto filters = all.filters.prepare(target.pod);
+        const auto key =
+            rules_for(view_, arriving, target, filters).key(all.objects.nodes, &all.cluster, false);
+        scheduling::add_to_shape(out, key.shape);
+        if (key.has_individual_nodes) {
+            scheduling::add_to_shape(out, target.pod.space + "/" + target.pod.name);
+        }
+    }
+    scheduling::add_to_shape(out, target.pod.node_selector);
+    const auto* guest = arriving.guest;
     if (guest == nullptr) {
         return out;
     }
@@ -182,19 +186,17 @@ std::string NodeFits::shape(const scheduling::Pod& pod, const Guest* guest) {
         out += fmt::format("{};", index);
     }
     const auto& stock = guest->selectors.stock;
-    const bool failed = !guest->failures.by_node.empty() || guest->failures.elsewhere;
-    return out + fmt::format("{};{};{};{}", guest->priority, stock.impossible.has_value(),
-                             stock.not_told.has_value(), failed ? pod.space + "/" + pod.name : "");
+    return out + fmt::format("{};{}", stock.impossible.has_value(), stock.not_told.has_value());
 }
 
-const Fits& NodeFits::fits(const scheduling::Pod& pod, const Guest* guest) {
-    auto& known = by_shape_[shape(pod, guest)];
+const Fits& NodeFits::fits(const Arriving& arriving) {
+    auto& known = by_shape_[shape(arriving)];
     if (known == nullptr) {
         Fits out;
-        std::ranges::transform(answers(pod, guest, false), std::back_inserter(out[0]), fit_of);
+        std::ranges::transform(answers(arriving, false), std::back_inserter(out[0]), fit_of);
         out[1] = out[0];
         if (nodes_.size() > 1) {
-            std::ranges::transform(answers(pod, guest, true), out[1].begin(), fit_of);
+            std::ranges::transform(answers(arriving, true), out[1].begin(), fit_of);
         }
         known = &*distinct_.insert(std::move(out)).first;
     }

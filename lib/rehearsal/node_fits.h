@@ -10,6 +10,7 @@
 
 #include "cluster/levels/node_classes.h"
 #include "cluster/placement/failed_migrations.h"
+#include "cluster/placement/rules.h"
 #include "cluster/scheduler/vm_scheduling.h"
 #include "migration/placement/target_pod.h"
 #include "rehearsal/workload.h"
@@ -23,8 +24,15 @@ struct Guest {
     migration::TargetPod selectors;
     migration::GuestCpu cpu;
     const migration::GuestCpu* running = nullptr;  ///< as an agent reports it
-    std::int64_t priority = 0;
     cluster::FailureEvidence failures = {};
+};
+
+/// A pod that needs a node.
+struct Arriving {
+    const scheduling::Pod* pod = nullptr;
+    const kube::Vmi* vmi = nullptr;               ///< null unless the pod is a launcher
+    const kube::LauncherPod* launcher = nullptr;  ///< the current one; may be null
+    const Guest* guest = nullptr;                 ///< null unless the pod is a migration's target
 };
 
 /// Checks all that does not depend on other pods. Refers to the view and the map.
@@ -35,12 +43,11 @@ public:
 
     /// The node before its drain, or after it.
     [[nodiscard]] const scheduling::Node& node(std::size_t at, bool drained) const;
-    /// For each node. `guest` is null unless the pod is a migration's target.
-    [[nodiscard]] std::vector<migration::Comparison> answers(const scheduling::Pod& pod,
-                                                             const Guest* guest,
+    /// For each node.
+    [[nodiscard]] std::vector<migration::Comparison> answers(const Arriving& arriving,
                                                              bool drained) const;
     /// The same without the reasons. Equal results have the same address.
-    [[nodiscard]] const Fits& fits(const scheduling::Pod& pod, const Guest* guest);
+    [[nodiscard]] const Fits& fits(const Arriving& arriving);
 
 private:
     /// All nodes in one of the two conditions, without pods.
@@ -57,7 +64,7 @@ private:
     [[nodiscard]] const EmptyNodes& nodes(bool drained) const {
         return drained ? nodes_.back() : nodes_.front();
     }
-    [[nodiscard]] std::string shape(const scheduling::Pod& pod, const Guest* guest);
+    [[nodiscard]] std::string shape(const Arriving& arriving);
 
     const cluster::SchedulingView& view_;
     const migration::CpuMap* map_;

@@ -180,7 +180,7 @@ private:
     void take_room(const kube::Vmi& vmi, const std::string& node) {
         auto told = std::make_shared<SchedulingObjects>(*objects_.scheduling);
         std::erase_if(told->pods, [this, &vmi](const ScheduledPod& pod) {
-            return is_target_of(pod.pod, vmi, objects_);
+            return is_target_of(pod.pod, vmi, view_->index());
         });
         const auto launcher =
             std::find_if(told->pods.begin(), told->pods.end(), [&vmi](const ScheduledPod& pod) {
@@ -347,8 +347,10 @@ void add_notes(const Leaving& one, DrainPlan& plan) {
         if (kind == NoteKind::assumption && one.step.verdict == Verdict::cannot) {
             kind = NoteKind::background;
         }
-        const auto [known, is_new] = plan.note_kinds.emplace(note, kind);
-        known->second = std::min(known->second, kind);
+        const auto [known, is_new] = plan.note_kinds.emplace(
+            note,
+            migration::Note{kind, std::string{code_of_note(one.placement.note_kinds, note)}, note});
+        known->second.kind = std::min(known->second.kind, kind);
         if (is_new) {
             plan.notes.push_back(note);
         }
@@ -399,7 +401,9 @@ Result<DrainPlan> drain_plan(const Objects& objects, std::string_view node,
             "them");
     }
     for (auto& one : all) {
-        std::erase(one.placement.notes, queue_note(objects, *one.vmi));  // the plan has its times
+        std::erase_if(one.placement.notes, [&one](const auto& note) {
+            return code_of_note(one.placement.note_kinds, note) == "queued";
+        });
         add_notes(one, plan);
         plan.steps.push_back(std::move(one.step));
     }

@@ -87,7 +87,7 @@ migration::MoveObstacle move_obstacle(const kube::Migration& migration,
     if (move_phase(migration.phase.view()) != MovePhase::pending) {
         return MoveObstacle::none;
     }
-    if (const auto limits = move_limits(kubevirt); limits.in_cluster == 0 || limits.outbound == 0) {
+    if (move_limits(kubevirt).allow_none()) {
         return MoveObstacle::zero_limit;
     }
     const auto* const quota =

@@ -42,7 +42,7 @@ Result<migration::Placement> place_host_model(const Objects& objects, std::strin
     }
     if (!placement.nodes.empty()) {
         add_note(
-            placement, migration::NoteKind::assumption,
+            placement, migration::NoteKind::assumption, "scheduling-not-checked",
             "taints, affinity and free resources are not checked because they depend on the VM: "
             "query a VM by name");
     }

@@ -97,8 +97,8 @@ public:
                 {.code = group.code, .text = first_names(group.nodes) + ": " + group.text});
         }
         if (!more_.empty()) {
-            out.notes.push_back("run 'scoutctl where VM' to see the reasons for " +
-                                first_names(more_));
+            add_note(out, migration::NoteKind::warning, "more-reasons",
+                     "run 'scoutctl where VM' to see the reasons for " + first_names(more_));
         }
     }
 
@@ -196,7 +196,10 @@ public:
         const bool well_formed = out_.reasons.empty();
         auto refused = migration::admission_faults(request_, subject_);
         std::move(refused.begin(), refused.end(), std::back_inserter(out_.reasons));
-        auto obstacles = Obstacles(objects_).of(vmi_);
+        std::optional<ObjectIndex> index;
+        auto obstacles =
+            Obstacles(objects_, objects_.scheduling ? &index.emplace(objects_) : nullptr)
+                .of(vmi_, launcher_of(objects_, vmi_));
         for (auto& each : obstacles) {
             if (request_.awaits_launchers && each.code == "other-launcher") {
                 each.effect = Obstacle::Effect::note;
@@ -270,7 +273,7 @@ private:
                  "node " + vmi_.node.str() + ", where the VMI runs, is missing from the input");
         } else if (out_.reasons.empty()) {
             place(map, obstacles);
-        } else if (!has_reason("quota")) {  // Every node would repeat the quota.
+        } else {
             tell_missing_targets(map);
         }
     }
@@ -281,12 +284,6 @@ private:
             if (each.effect == Obstacle::Effect::blocks && each.code != "not-migratable") {
                 tell(each.code, each.text);
             }
-        }
-        if (auto none = why_none_begins(objects_); !none.empty()) {
-            tell("limit-zero", std::move(none));
-        }
-        if (auto full = exceeded_quota(objects_, vmi_, launcher_of(objects_, vmi_))) {
-            tell("quota", std::move(full->text));
         }
         // virt-controller checks this timeout only when no backup runs.
         if (out_.verdict == MoveVerdict::pending && has_reason("utility-volumes") &&
@@ -303,6 +300,7 @@ private:
         if (!known || launcher_of(objects_, vmi_) == nullptr) {
             const auto quotas = "ResourceQuotas of namespace " + vmi_.meta.space.str();
             add_note(out_, migration::NoteKind::assumption,
+                     known ? "quotas-not-checked" : "no-quotas",
                      (known ? quotas + " are not checked, because the launcher pod was not read"
                             : "no " + quotas + " were found") +
                          "; if the source and target pods together exceed a quota, the migration "

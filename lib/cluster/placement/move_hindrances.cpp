@@ -63,11 +63,34 @@ std::string version_note(const Objects& objects, const kube::Vmi& vmi) {
     return {};
 }
 
+std::string queue_note(const Objects& objects, const kube::Vmi& vmi) {
+    const bool moves = std::ranges::any_of(objects.migrations, [&vmi](const auto& move) {
+        return move.vmi_name == vmi.meta.name && move.meta.space == vmi.meta.space &&
+               takes_place(move.phase.view());
+    });
+    const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
+    if (moves || why_not_movable(vmi) || limits.allow_none()) {
+        return {};
+    }
+    const auto waits = [](std::size_t many, const char* where, const char* name, unsigned limit) {
+        return "the migration would stay Pending until others finish: " + std::to_string(many) +
+               " in progress " + where + ", and " + name + " is " + std::to_string(limit);
+    };
+    const auto running = running_moves(objects, vmi.node.view());
+    if (running.outbound >= limits.outbound) {
+        return waits(running.outbound, "from its node", outbound_limit, limits.outbound);
+    }
+    if (running.in_cluster >= limits.in_cluster) {
+        return waits(running.in_cluster, "in the cluster", cluster_limit, limits.in_cluster);
+    }
+    return {};
+}
+
 }  // namespace
 
 std::string why_none_begins(const Objects& objects) {
     const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
-    if (limits.outbound > 0 && limits.in_cluster > 0) {
+    if (!limits.allow_none()) {
         return {};
     }
     return std::string{limits.outbound == 0 ? outbound_limit : cluster_limit} +
@@ -85,32 +108,6 @@ RunningMoves running_moves(const Objects& objects, std::string_view node) {
         return vmi.node == node && moving.contains({vmi.meta.space.view(), vmi.meta.name});
     });
     return {.outbound = static_cast<std::size_t>(outbound), .in_cluster = moving.size()};
-}
-
-std::string queue_note(const Objects& objects, const kube::Vmi& vmi) {
-    const bool moves = std::ranges::any_of(objects.migrations, [&vmi](const auto& move) {
-        return move.vmi_name == vmi.meta.name && move.meta.space == vmi.meta.space &&
-               takes_place(move.phase.view());
-    });
-    if (moves || why_not_movable(vmi)) {
-        return {};
-    }
-    if (auto none = why_none_begins(objects); !none.empty()) {
-        return none;
-    }
-    const auto waits = [](std::size_t many, const char* where, const char* name, unsigned limit) {
-        return "the migration would stay Pending until others finish: " + std::to_string(many) +
-               " in progress " + where + ", and " + name + " is " + std::to_string(limit);
-    };
-    const auto running = running_moves(objects, vmi.node.view());
-    const auto limits = move_limits(kubevirt_in_force(objects.kubevirts));
-    if (running.outbound >= limits.outbound) {
-        return waits(running.outbound, "from its node", outbound_limit, limits.outbound);
-    }
-    if (running.in_cluster >= limits.in_cluster) {
-        return waits(running.in_cluster, "in the cluster", cluster_limit, limits.in_cluster);
-    }
-    return {};
 }
 
 bool fails_there(const migration::Comparison& answer) {
@@ -144,12 +141,12 @@ void refuse_under_pressure(const kube::Node& node, std::int64_t priority,
     }
 }
 
-std::vector<std::string> hindrance_notes(const Objects& objects, const kube::Vmi& vmi,
-                                         const migration::Placement& placement) {
-    std::vector notes{queue_note(objects, vmi), memory_note(objects, placement),
-                      version_note(objects, vmi)};
-    std::erase(notes, "");
-    return notes;
+void add_hindrance_notes(const Objects& objects, const kube::Vmi& vmi,
+                         migration::Placement& placement) {
+    constexpr auto warning = migration::NoteKind::warning;
+    add_note(placement, warning, "queued", queue_note(objects, vmi));
+    add_note(placement, warning, "memory-pressure", memory_note(objects, placement));
+    add_note(placement, warning, "kubevirt-version", version_note(objects, vmi));
 }
 
 }  // namespace scout::cluster

@@ -24,10 +24,6 @@ struct RunningMoves {
 };
 [[nodiscard]] RunningMoves running_moves(const Objects& objects, std::string_view node);
 
-/// Why a migration of the VMI would not begin at once. One sentence; empty: it would, or it is not
-/// to be made.
-[[nodiscard]] std::string queue_note(const Objects& objects, const kube::Vmi& vmi);
-
 /// A kubelet that is short of disk or of process numbers refuses a launcher, whatever that
 /// tolerates and also before the node has its taint. Nothing is added where the answer tells of
 /// that taint.
@@ -42,7 +38,7 @@ void refuse_under_pressure(const kube::Node& node, std::int64_t priority,
 /// What to know before the VMI is sent to one of the nodes of `placement`, one sentence each: that
 /// it would wait for other migrations, which of them are short of memory, and that its next
 /// launcher may not be like the present one.
-[[nodiscard]] std::vector<std::string> hindrance_notes(const Objects& objects, const kube::Vmi& vmi,
-                                                       const migration::Placement& placement);
+void add_hindrance_notes(const Objects& objects, const kube::Vmi& vmi,
+                         migration::Placement& placement);
 
 }  // namespace scout::cluster

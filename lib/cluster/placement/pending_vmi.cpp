@@ -2,14 +2,13 @@
 #include "cluster/placement/pending_vmi.h"
 
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "cluster/model/find_vmi.h"
-#include "cluster/model/node_state.h"
+#include "cluster/placement/rules.h"
+#include "cluster/placement/vm_obstacles.h"
 #include "cluster/placement/vm_placement.h"
-#include "cluster/scheduler/target_quota.h"
 #include "cluster/scheduler/vm_scheduling.h"
 
 namespace scout::cluster {
@@ -41,41 +40,6 @@ void doubt_absent_claims(const migration::scheduling::Cluster& cluster, Rendered
     });
 }
 
-migration::Comparison judge_first_launcher(const SchedulingView& view, const RenderedTarget& first,
-                                           const migration::scheduling::PodFilters& filters,
-                                           std::size_t at) {
-    constexpr auto can = migration::Verdict::can;
-    migration::Comparison answer{.verdict = can, .gate = can, .truth = can};
-    const auto doubt = [&answer](std::string text) {
-        migration::leave_open(
-            answer,
-            {migration::ReasonCode::not_comparable, migration::Layer::stock, std::move(text), {}});
-    };
-    for (auto& finding : filters.judge(at)) {
-        (finding.verdict == migration::Verdict::cannot ? migration::refuse : migration::leave_open)(
-            answer, std::move(finding.reason));
-    }
-    const auto& node = view.objects().nodes[at];
-    for (auto& closed : why_closed(node)) {
-        if (!closed.keys.empty()) {  // The filters have judged a cordon.
-            migration::refuse(answer, std::move(closed));
-        }
-    }
-    if (answer.verdict == migration::Verdict::cannot) {
-        return answer;
-    }
-    for (const auto& why : first.open) {
-        doubt(why);
-    }
-    if (const auto why = view.why_use_unknown(node.meta.name); !why.empty()) {
-        doubt(std::string{why});
-    }
-    if (!view.cluster().nodes[at].allocatable || first.pod.requests.empty()) {
-        doubt("free resources are not checked");
-    }
-    return answer;
-}
-
 }  // namespace
 
 bool waits_for_node(const kube::Vmi& vmi) {
@@ -97,28 +61,39 @@ migration::Placement place_pending_vmi(const Objects& objects, const kube::Vmi& 
     const SchedulingView view(objects, vmi);
     migration::Placement placement{.subject = full_name(vmi.meta)};
     RenderedTarget first;
-    std::optional<migration::Reason> quota;
     const auto pods = view.index().pods_of(vmi);
     if (pods.empty()) {
         first = render_first_launcher(view.index(), vmi, first_selectors(std::move(vm)));
-        quota = exceeded_quota(view.index(), vmi, nullptr);
     } else {
         first.pod = pods.back()->pod;
     }
     if (!first.pod.node.empty()) {
-        placement.notes.push_back("its launcher pod " + first.pod.name +
-                                  " is already scheduled to " + first.pod.node);
+        add_note(
+            placement, migration::NoteKind::warning, "already-scheduled",
+            "its launcher pod " + first.pod.name + " is already scheduled to " + first.pod.node);
     }
     doubt_absent_claims(view.cluster(), first);
+    if (!view.index().knows_room() || first.pod.requests.empty()) {
+        first.open.emplace_back("free resources are not checked");
+    }
     const auto filters = view.filters().prepare(first.pod);
+    const auto* launcher = launcher_of(objects, vmi);
+    const NodeRules rules({.situation = Case::first_start,
+                           .vmi = &vmi,
+                           .priority = launcher == nullptr ? 0 : launcher->priority,
+                           .view = &view,
+                           .target = &first,
+                           .filters = &filters});
     for (std::size_t i = 0; i < objects.nodes.size(); ++i) {
-        auto answer = judge_first_launcher(view, first, filters, i);
-        if (quota) {
-            migration::refuse(answer, *quota);
-        }
+        constexpr auto can = migration::Verdict::can;
+        migration::Comparison answer{.verdict = can, .gate = can, .truth = can};
+        rules.check(
+            {.index = i, .object = &objects.nodes[i], .scheduled = &view.cluster().nodes[i]},
+            answer);
         placement.nodes.push_back(
             {.node = objects.nodes[i].meta.name, .comparison = std::move(answer)});
     }
+    apply_obstacles(Obstacles(objects, &view.index()).of_start(vmi), placement);
     return placement;
 }
 

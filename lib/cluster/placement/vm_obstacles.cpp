@@ -8,6 +8,7 @@
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
 #include "cluster/placement/not_migratable.h"
+#include "cluster/placement/rules.h"
 #include "migration/labels/labels.h"
 #include "migration/placement/target_pod.h"
 
@@ -17,17 +18,33 @@ namespace {
 
 using Effect = Obstacle::Effect;
 
+std::string obstacle_name(const Obstacle& obstacle) {
+    return obstacle.key.empty() ? std::string{obstacle.code} : obstacle.key;
+}
+
+migration::Reason obstacle_reason(const Obstacle& obstacle) {
+    return {.code = obstacle.effect == Effect::blocks ? obstacle.reason_code
+                                                      : migration::ReasonCode::not_comparable,
+            .layer = migration::Layer::stock,
+            .text = obstacle.text,
+            .keys = obstacle.reason_keys.value_or(std::vector{obstacle_name(obstacle)}),
+            .rule = std::string{obstacle.rule}};
+}
+
+}  // namespace
+
 /// handleVMBackup() and handleUtilityVolumes(). An evacuation is system-critical where migrations
 /// have priorities. It then aborts the backup, which detaches the backup's volumes.
-void check_backup(const kube::Vmi& vmi, const kube::KubeVirt* kubevirt, bool evacuation,
-                  std::vector<Obstacle>& out) {
+void check_backup(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    const auto& vmi = *vm.vmi;
+    const auto* kubevirt = vm.kubevirt;
     const auto& traits = vmi.traits;
     if ((traits.backup.empty() && traits.utility_volumes.empty()) ||
         !kubevirt_rules(kubevirt).waits_for_backups) {
         return;
     }
     const bool aborted =
-        !traits.backup.empty() && evacuation && gate_enabled(kubevirt, "MigrationPriorityQueue");
+        !traits.backup.empty() && vm.evacuation && gate_enabled(kubevirt, "MigrationPriorityQueue");
     if (aborted) {
         out.push_back({Effect::note, "backup",
                        "a drain aborts the running backup " + traits.backup.str() + " of " +
@@ -54,8 +71,10 @@ void check_backup(const kube::Vmi& vmi, const kube::KubeVirt* kubevirt, bool eva
 }
 
 /// Errors of handleBackendStorage() and createTargetPod(), which virt-controller retries forever.
-void check_rendering(const kube::Vmi& vmi, const kube::LauncherPod* launcher,
-                     const kube::KubeVirt* kubevirt, std::vector<Obstacle>& out) {
+void check_rendering(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    const auto& vmi = *vm.vmi;
+    const auto* launcher = vm.launcher;
+    const auto* kubevirt = vm.kubevirt;
     const std::string no_pod = ", so KubeVirt creates no target pod";
     if (vmi.traits.lacks_state_volume) {
         out.push_back({Effect::blocks, "persistent-state",
@@ -74,8 +93,13 @@ void check_rendering(const kube::Vmi& vmi, const kube::LauncherPod* launcher,
     }
 }
 
-void check_source(const kube::Vmi& vmi, const kube::LauncherPod* launcher, const kube::Node& node,
-                  std::vector<Obstacle>& out) {
+void check_source(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    if (vm.node == nullptr) {
+        return;
+    }
+    const auto& vmi = *vm.vmi;
+    const auto* launcher = vm.launcher;
+    const auto& node = *vm.node;
     // prepareNodeSelectorForHostCpuModel(). A node without any CPU label may be a trimmed copy.
     if (vmi.cpu_model == "host-model" && launcher != nullptr &&
         node.labels.with_prefix(migration::label::host_model).empty() &&
@@ -101,23 +125,45 @@ void check_source(const kube::Vmi& vmi, const kube::LauncherPod* launcher, const
     }
 }
 
-migration::Reason obstacle_reason(const Obstacle& obstacle) {
-    return {.code = obstacle.effect == Effect::blocks ? migration::ReasonCode::not_migratable
-                                                      : migration::ReasonCode::not_comparable,
-            .layer = migration::Layer::stock,
-            .text = obstacle.text,
-            .keys = {obstacle.key.empty() ? std::string{obstacle.code} : obstacle.key}};
+void check_migratable(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    for (auto& [reason, text] : not_migratable_reasons(*vm.vmi, vm.kubevirt)) {
+        out.push_back({.code = "not-migratable",
+                       .text = std::move(text),
+                       .key = std::move(reason),
+                       .fix = "stop the VM, or set its evictionStrategy to LiveMigrateIfPossible "
+                              "so that the drain shuts it down"});
+    }
 }
 
-}  // namespace
+/// setSynchronizationAddressStatus()
+void check_kubevirts(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    if (const auto count = vm.objects->kubevirts.size(); count > 1) {
+        out.push_back({Effect::blocks, "several-kubevirts",
+                       "the cluster has " + std::to_string(count) +
+                           " KubeVirt objects: virt-controller advances no migration until only "
+                           "one is left"});
+    }
+}
 
-Obstacles::Obstacles(const Objects& objects) : objects_(objects) {
+void check_paused(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    if (kube::is_true(kube::find_condition(vm.vmi->conditions, "Paused"))) {
+        out.push_back({.effect = Effect::note,
+                       .code = "paused",
+                       .text = full_name(vm.vmi->meta) +
+                               " is paused: that does not prevent a migration, and it stays paused",
+                       .note_kind = migration::NoteKind::background});
+    }
+}
+
+Obstacles::Obstacles(const Objects& objects, const ObjectIndex* index)
+    : objects_(objects), index_(index) {
     for (const auto& pod : objects.launchers) {
         if (!pod.is_final() && !pod.vmi_uid.empty()) {
             launchers_.emplace(pod.vmi_uid, &pod);
         }
     }
     for (const auto& move : objects.migrations) {
+        migrations_.insert(move.meta.uid);
         if (!move.is_final() && !move.meta.uid.empty()) {
             unfinished_.insert(move.meta.uid);
         }
@@ -127,35 +173,26 @@ Obstacles::Obstacles(const Objects& objects) : objects_(objects) {
     }
 }
 
-const kube::LauncherPod* Obstacles::current_launcher(const kube::Vmi& vmi) const {
-    const kube::LauncherPod* found = nullptr;
-    const auto [begin, end] = launchers_.equal_range(vmi.meta.uid);
-    for (auto each = begin; each != end; ++each) {
-        found = runs(*each->second, vmi) ? preferred_launcher(found, *each->second) : found;
-    }
-    return found;
-}
-
 /// handleTargetPodCreation() waits while the VMI has more than one active pod. The pods of a
 /// migration in flight are expected, and that migration is reported elsewhere.
-void Obstacles::check_launchers(const kube::Vmi& vmi, const kube::LauncherPod* current,
-                                std::vector<Obstacle>& out) const {
-    if (current == nullptr || unfinished_.contains(current->migration_uid) ||
+void check_launchers(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    const auto& vmi = *vm.vmi;
+    const auto* current = vm.launcher;
+    const auto& all = *vm.lookups;
+    if (current == nullptr || all.unfinished_.contains(current->migration_uid) ||
         (vmi.migration && vmi.migration->is_under_way())) {
         return;
     }
     std::vector<std::string> names;
     bool certain = false;
-    const auto [begin, end] = launchers_.equal_range(vmi.meta.uid);
+    const auto [begin, end] = all.launchers_.equal_range(vmi.meta.uid);
     for (auto each = begin; each != end; ++each) {
         const auto& pod = *each->second;
         if (&pod != current && pod.meta.space == vmi.meta.space &&
-            !unfinished_.contains(pod.migration_uid)) {
+            !all.unfinished_.contains(pod.migration_uid)) {
             // Otherwise it may be the target of a migration that is missing from the input.
             certain = certain || pod.deletion || pod.migration_uid.empty() ||
-                      std::ranges::any_of(objects_.migrations, [&pod](const auto& migration) {
-                          return migration.meta.uid == pod.migration_uid;
-                      });
+                      all.migrations_.contains(pod.migration_uid);
             names.push_back(pod.meta.name + (pod.deletion ? ", terminating" : ""));
         }
     }
@@ -167,36 +204,31 @@ void Obstacles::check_launchers(const kube::Vmi& vmi, const kube::LauncherPod* c
     }
 }
 
-std::vector<Obstacle> Obstacles::of(const kube::Vmi& vmi, bool evacuation) const {
-    std::vector<Obstacle> out;
+VmToCheck Obstacles::facts(const kube::Vmi& vmi) const {
+    const auto node = nodes_.find(vmi.node.view());
+    return {.objects = &objects_,
+            .lookups = this,
+            .index = index_,
+            .vmi = &vmi,
+            .node = node == nodes_.end() ? nullptr : node->second,
+            .kubevirt = kubevirt_in_force(objects_.kubevirts)};
+}
+
+std::vector<Obstacle> Obstacles::of(const kube::Vmi& vmi, const kube::LauncherPod* launcher,
+                                    bool evacuation) const {
     if (vmi.phase != "Running" || vmi.deletion) {
-        return out;
+        return {};
     }
-    const auto* kubevirt = kubevirt_in_force(objects_.kubevirts);
-    const auto* launcher = current_launcher(vmi);
-    for (auto& [reason, text] : not_migratable_reasons(vmi, kubevirt)) {
-        out.push_back({Effect::blocks, "not-migratable", std::move(text), std::move(reason)});
-    }
-    check_backup(vmi, kubevirt, evacuation, out);
-    check_launchers(vmi, launcher, out);
-    check_rendering(vmi, launcher, kubevirt, out);
-    if (objects_.kubevirts.size() > 1) {  // setSynchronizationAddressStatus()
-        out.push_back({Effect::blocks, "several-kubevirts",
-                       "the cluster has " + std::to_string(objects_.kubevirts.size()) +
-                           " KubeVirt objects: virt-controller advances no migration until only "
-                           "one is left"});
-    }
-    if (const auto node = nodes_.find(vmi.node.view()); node != nodes_.end()) {
-        check_source(vmi, launcher, *node->second, out);
-    }
-    const auto* paused = kube::find_condition(vmi.conditions, "Paused");
-    if (paused != nullptr && paused->status == "True") {
-        out.push_back({Effect::note, "paused",
-                       full_name(vmi.meta) +
-                           " is paused: that does not prevent a migration, and it stays paused"});
-        out.back().note_kind = migration::NoteKind::background;
-    }
-    return out;
+    auto vm = facts(vmi);
+    vm.launcher = launcher;
+    vm.evacuation = evacuation;
+    return check_vm(vm, Case::migration);
+}
+
+std::vector<Obstacle> Obstacles::of_start(const kube::Vmi& vmi) const {
+    auto vm = facts(vmi);
+    vm.is_admitted = !vmi.node.empty() || (index_ != nullptr && !index_->pods_of(vmi).empty());
+    return check_vm(vm, Case::first_start);
 }
 
 bool has_effect(const std::vector<Obstacle>& obstacles, Obstacle::Effect effect) {
@@ -209,7 +241,7 @@ void apply_obstacles(const std::vector<Obstacle>& obstacles, migration::Placemen
     for (const auto& obstacle : obstacles) {
         placement.blocked = placement.blocked || obstacle.effect == Effect::blocks;
         if (obstacle.effect == Effect::note || placement.nodes.empty()) {
-            add_note(placement, obstacle.note_kind, obstacle.text);
+            add_note(placement, obstacle.note_kind, std::string{obstacle.code}, obstacle.text);
         } else {
             (obstacle.effect == Effect::blocks ? blocking : doubts)
                 .push_back(obstacle_reason(obstacle));
@@ -230,13 +262,15 @@ void apply_obstacles(const std::vector<Obstacle>& obstacles, migration::Placemen
     // The table of `where` shows only a node's first reason.
     if (blocking.size() > 1) {
         std::vector<std::string> keys;
-        for (const auto& reason : blocking) {
-            if (std::ranges::count(keys, reason.keys.front()) == 0) {
-                keys.push_back(reason.keys.front());
+        for (const auto& each : obstacles) {
+            if (each.effect == Effect::blocks &&
+                std::ranges::count(keys, obstacle_name(each)) == 0) {
+                keys.push_back(obstacle_name(each));
             }
         }
-        placement.notes.push_back(placement.subject + " has " + std::to_string(blocking.size()) +
-                                  " obstacles on every node: " + migration::join(keys));
+        add_note(placement, migration::NoteKind::warning, "several-obstacles",
+                 placement.subject + " has " + std::to_string(blocking.size()) +
+                     " obstacles on every node: " + migration::join(keys));
     }
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -96,23 +95,23 @@ std::optional<std::string> underway_note(const Objects& objects, const kube::Vmi
 void add_vm_notes(const Objects& objects, const kube::Vmi& vmi, const migration::MovingVm& vm,
                   const CpuDemand& demand, const VmSearch& search, migration::Placement& out) {
     using migration::NoteKind;
-    add_note(out, NoteKind::warning, underway_note(objects, vmi).value_or(""));
-    add_note(out, NoteKind::warning, frozen_note(objects, vm).value_or(""));
+    add_note(out, NoteKind::warning, "under-way", underway_note(objects, vmi).value_or(""));
+    add_note(out, NoteKind::warning, "frozen-selectors", frozen_note(objects, vm).value_or(""));
     for (const auto& note : demand.pod.notes) {
-        add_note(out, NoteKind::assumption, note);
+        add_note(out, NoteKind::assumption, "selectors", note);
     }
     if (vm.cpu_model == "host-model" && demand.cpu.doubt.empty() && demand.cpu_assumed) {
-        add_note(out, NoteKind::assumption,
+        add_note(out, NoteKind::assumption, "cpu-assumed",
                  "the VM's CPU is assumed to be " + demand.cpu.model +
                      ", based on its selectors or the labels of " + vm.node +
                      "; only its live XML shows the actual CPU");
     }
     for (auto& note : search.notes()) {
-        add_note(out, NoteKind::assumption, std::move(note));
+        add_note(out, std::move(note));
     }
     // KubeVirt's LiveMigratable condition already covers devices that prevent a migration.
-    add_note(out, NoteKind::background, migration::not_judged(demand.cpu));
-    add_note(out, NoteKind::background, copied_disks_text(vmi));
+    add_note(out, NoteKind::background, "devices-not-checked", migration::not_judged(demand.cpu));
+    add_note(out, NoteKind::background, "disks-copied", copied_disks_text(vmi));
 }
 
 /// It can be migrated nowhere. Each node's further reasons tell why it does not start there.
@@ -189,8 +188,13 @@ std::optional<Reason> why_not_movable(const kube::Vmi& vmi) {
 migration::Placement place_vmi(const Objects& objects, const kube::Vmi& vmi,
                                const migration::CpuMap* map, const migration::MoveWish& wish,
                                const SchedulingView* view) {
+    std::optional<SchedulingView> own_view;
+    if (view == nullptr && objects.scheduling != nullptr && !why_not_running(vmi)) {
+        view = &own_view.emplace(objects, vmi);
+    }
     auto placement = place_without_obstacles(objects, vmi, map, wish, view);
-    apply_obstacles(Obstacles(objects).of(vmi, wish.evacuation), placement);
+    const Obstacles obstacles(objects, view == nullptr ? nullptr : &view->index());
+    apply_obstacles(obstacles.of(vmi, launcher_of(objects, vmi), wish.evacuation), placement);
     return placement;
 }
 
@@ -211,9 +215,8 @@ migration::Placement place_without_obstacles(const Objects& objects, const kube:
     if (const auto* running = running_cpu_of(objects, vmi)) {
         demand.use_running_cpu(*running, map);
     }
-    VmSearch search(objects, vmi, launcher, demand, view);
     const auto failures = FailedMigrations(objects).against(vmi, demand.cpu);
-    search.consider(failures);
+    const VmSearch search(objects, vmi, launcher, demand, view, failures);
     const auto& blocked = search.blocked();
     const bool runs = !blocked || blocked->code != ReasonCode::not_running;
     migration::Placement placement;
@@ -227,9 +230,11 @@ migration::Placement place_without_obstacles(const Objects& objects, const kube:
         }
     }
     if (runs) {
-        placement.notes = hindrance_notes(objects, vmi, placement);
+        add_hindrance_notes(objects, vmi, placement);
         add_vm_notes(objects, vmi, vm, demand, search, placement);
-        std::ranges::copy(failures.notes, std::back_inserter(placement.notes));
+        for (const auto& note : failures.notes) {
+            add_note(placement, migration::NoteKind::warning, "past-failure", note);
+        }
     }
     return placement;
 }

@@ -2,6 +2,7 @@
 #include "cluster/placement/vm_reach.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -98,34 +99,41 @@ Sorts sorts_of(const Objects& objects, const NodeClasses& classes, const VmSelec
     return out;
 }
 
-/// Those that name the claims of a VM are as many as VMs.
-std::vector<std::string> commonest(const std::map<std::string, std::size_t>& notes) {
+struct CountedNote {
+    migration::Note note;
+    std::size_t vms = 0;
+};
+
+/// Adds only the most common notes: those that name the claims of a VM are as many as the VMs.
+void add_commonest(const std::map<std::string, CountedNote>& notes, ClusterReach& out) {
     constexpr std::size_t most = 5;
-    std::vector<std::string> out;
-    out.reserve(notes.size());
-    for (const auto& [note, vms] : notes) {
-        out.push_back(note);
+    std::vector<const CountedNote*> sorted;
+    sorted.reserve(notes.size());
+    for (const auto& each : notes) {
+        sorted.push_back(&each.second);
     }
-    std::ranges::stable_sort(out, std::greater{},
-                             [&notes](const std::string& note) { return notes.at(note); });
-    if (out.size() > most) {
-        out.resize(most);
-        out.push_back(
-            "and " + std::to_string(notes.size() - most) +
-            " more notes on unchecked constraints of other VMs: run 'scoutctl where VM' for each");
+    std::ranges::stable_sort(sorted, std::greater{}, &CountedNote::vms);
+    for (std::size_t i = 0; i < std::min(most, sorted.size()); ++i) {
+        add_note(out, sorted[i]->note);
     }
-    return out;
+    if (sorted.size() > most) {
+        add_note(out, migration::NoteKind::assumption, "more-notes",
+                 "and " + std::to_string(notes.size() - most) +
+                     " more notes on unchecked constraints of other VMs: run 'scoutctl where VM' "
+                     "for each");
+    }
 }
 
 void apply_to_reach(const std::vector<Obstacle>& obstacles, VmReach& reach) {
-    if (has_effect(obstacles, Obstacle::Effect::blocks)) {
+    const auto first = std::ranges::find(obstacles, Obstacle::Effect::blocks, &Obstacle::effect);
+    if (first != obstacles.end()) {
         auto nodes = reach.can + reach.unknown;
         for (const auto& [reason, count] : reach.cannot) {
             nodes += count;
         }
         reach = {.vmi = reach.vmi, .node = reach.node};
         if (nodes > 0) {
-            reach.cannot[migration::ReasonCode::not_migratable] = nodes;
+            reach.cannot[first->reason_code] = nodes;
         }
     } else if (has_effect(obstacles, Obstacle::Effect::doubt)) {
         reach.unknown += std::exchange(reach.can, 0);
@@ -140,11 +148,9 @@ public:
         : objects_(objects),
           map_(map),
           classes_(objects, map, TscLabels::ignored),
-          obstacles_(objects) {
-        if (objects.scheduling != nullptr) {
-            view_.emplace(objects);
-        }
-    }
+          view_(objects.scheduling == nullptr ? nullptr
+                                              : std::make_unique<SchedulingView>(objects)),
+          obstacles_(objects, view_ ? &view_->index() : nullptr) {}
 
     [[nodiscard]] ClusterReach count(const VmSelector& selects) && {
         bool cpus_assumed = false;
@@ -167,13 +173,11 @@ public:
         ClusterReach out;
         out.vms = std::move(vms_);
         if (cpus_assumed) {
-            add_note(out, migration::NoteKind::assumption,
+            add_note(out, migration::NoteKind::assumption, "cpu-assumed",
                      "the CPUs of host-model VMs are assumed from selectors or node labels, unless "
                      "an agent reported them: run 'scoutctl where VM' to see which");
         }
-        for (auto& note : commonest(notes_)) {
-            add_note(out, migration::NoteKind::assumption, std::move(note));
-        }
+        add_commonest(notes_, out);
         return out;
     }
 
@@ -186,8 +190,8 @@ private:
     }
 
     void add(const Guest& guest, const CpuDemand& demand, SharedOutcomes& shared) {
-        VmSearch search(objects_, *guest.vmi, guest.launcher, demand, view_ ? &*view_ : nullptr);
-        search.consider(failures_.against(*guest.vmi, demand.cpu));
+        const VmSearch search(objects_, *guest.vmi, guest.launcher, demand, view_.get(),
+                              failures_.against(*guest.vmi, demand.cpu));
         const auto outcomes = search.outcomes(shared);
         VmReach reach{.vmi = full_name(guest.vmi->meta), .node = guest.vmi->node.str()};
         reach.targets.resize(objects_.nodes.size());
@@ -204,11 +208,13 @@ private:
                 ++(verdict == Verdict::can ? reach.can : reach.unknown);
             }
         }
-        apply_to_reach(obstacles_.of(*guest.vmi), reach);
+        apply_to_reach(obstacles_.of(*guest.vmi, guest.launcher), reach);
         vms_.push_back(std::move(reach));
         if (!search.blocked()) {
             for (auto& note : search.notes()) {
-                ++notes_[std::move(note)];
+                auto& counted = notes_[note.text];
+                counted.note = std::move(note);
+                ++counted.vms;
             }
         }
     }
@@ -216,12 +222,12 @@ private:
     const Objects& objects_;
     const migration::CpuMap* map_;
     NodeClasses classes_;
+    std::unique_ptr<SchedulingView> view_;  ///< null without scheduling data
     Obstacles obstacles_;
     std::optional<NodeClasses> by_tsc_;
-    std::optional<SchedulingView> view_;
     std::vector<VmReach> vms_;
     FailedMigrations failures_{objects_};
-    std::map<std::string, std::size_t> notes_;  ///< with the number of their VMs
+    std::map<std::string, CountedNote> notes_;  ///< by text
 };
 
 }  // namespace
@@ -238,9 +244,7 @@ ClusterReach reach_of_all(const Objects& objects, const migration::CpuMap* map,
     auto out = Counter(objects, map).count(selects);
     std::ranges::sort(out.vms, {},
                       [](const VmReach& vm) { return std::tie(vm.can, vm.unknown, vm.vmi); });
-    if (auto none = why_none_begins(objects); !none.empty()) {
-        out.notes.push_back(std::move(none));
-    }
+    add_note(out, migration::NoteKind::warning, "limit-zero", why_none_begins(objects));
     return out;
 }
 

@@ -2,41 +2,18 @@
 #include "cluster/placement/vm_search.h"
 
 #include <algorithm>
-#include <array>
-#include <string_view>
 #include <utility>
 
 #include "cluster/model/find_vmi.h"
-#include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_placement.h"
-#include "migration/placement/named_target.h"
 
 namespace scout::cluster {
 namespace {
 
 using migration::Comparison;
-using migration::Layer;
 using migration::ReasonCode;
 using migration::Verdict;
-
-/// What of its specification ties it to nodes and is not looked at, by the names of the fields. A
-/// launcher shows the labels and the devices that some of them come to.
-std::vector<std::string> other_demands(const kube::Vmi& vmi, bool scheduling_known,
-                                       bool resources_known) {
-    constexpr std::array<std::string_view, 3> of_scheduler{"nodeAffinity", "podAffinity",
-                                                           "podAntiAffinity"};
-    std::vector<std::string> out;
-    for (const auto& field : vmi.other_demands) {
-        const bool affinity =
-            std::find(of_scheduler.begin(), of_scheduler.end(), field) != of_scheduler.end();
-        const bool judged = scheduling_known && (affinity || resources_known);
-        if (!judged) {
-            out.push_back(field);
-        }
-    }
-    return out;
-}
 
 Outcome outcome_of(const Comparison& answer) {
     return {.verdict = answer.verdict,
@@ -81,19 +58,26 @@ void CpuDemand::use_running_cpu(migration::GuestCpu running, const migration::Cp
 }
 
 VmSearch::VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::LauncherPod* launcher,
-                   const CpuDemand& demand, const SchedulingView* view)
+                   const CpuDemand& demand, const SchedulingView* view, FailureEvidence failures,
+                   Case situation)
     : objects_(objects),
       demand_(demand),
-      priority_(launcher == nullptr ? 0 : launcher->priority),
-      blocked_(why_not_running(vmi)) {
+      blocked_(why_not_running(vmi)),
+      failures_(std::move(failures)) {
+    PodToPlace pod{.situation = situation,
+                   .vmi = &vmi,
+                   .priority = launcher == nullptr ? 0 : launcher->priority,
+                   .selectors = &demand.pod,
+                   .failures = &failures_};
     if (objects.scheduling != nullptr && !blocked_) {
-        if (view == nullptr || view->has_target_of(vmi)) {
-            view = &own_view_.emplace(objects, vmi);
-        }
-        scheduling_.emplace(*view, vmi, launcher, demand.pod);
+        view_ =
+            view == nullptr || view->has_target_of(vmi) ? &own_view_.emplace(objects, vmi) : view;
+        target_ = render_target(view_->index(), vmi, launcher, demand.pod, view_->cluster());
+        pod.view = view_;
+        pod.target = &target_;
+        pod.filters = &filters_.emplace(view_->filters(), target_.pod);
     }
-    not_judged_ =
-        other_demands(vmi, scheduling_.has_value(), scheduling_ && scheduling_->knows_resources());
+    rules_ = NodeRules(pod);
 }
 
 Comparison VmSearch::answer(std::size_t node) const {
@@ -128,21 +112,19 @@ std::vector<Outcome> VmSearch::outcomes(SharedOutcomes& shared) const {
     constexpr std::size_t most_shapes = 256;
     const auto nodes = objects_.nodes.size();
     std::vector<Outcome> out(nodes);
-    if (blocked_ || own_view_ || failures_.elsewhere) {
+    if (blocked_ || own_view_) {
         for (std::size_t i = 0; i < nodes; ++i) {
             out[i] = outcome(i);
         }
         return out;
     }
-    auto marks = scheduling_ ? scheduling_->marks() : migration::scheduling::NodeMarks(nodes);
-    for (const auto& each : failures_.by_node) {
-        marks[each.first] |= mark::individual;
-    }
+    const auto key =
+        rules_.key(objects_.nodes, view_ == nullptr ? nullptr : &view_->cluster(), true);
+    const auto& marks = key.marks;
     if (shared.size() > most_shapes) {
         shared.clear();
     }
-    auto& known = shared[std::to_string(priority_) + (not_judged_.empty() ? "-" : "n") +
-                         (scheduling_ ? scheduling_->shape() : "")];
+    auto& known = shared[key.shape];
     known.resize(nodes * mark::individual);
     for (std::size_t i = 0; i < nodes; ++i) {
         if (marks[i] >= mark::individual) {
@@ -155,44 +137,26 @@ std::vector<Outcome> VmSearch::outcomes(SharedOutcomes& shared) const {
     return out;
 }
 
-/// All that nodes of a class do not have in common.
 void VmSearch::judge_node(std::size_t at, Comparison& answer) const {
-    if (!demand_.classes.is_of_kubevirt(at)) {
-        return;
+    if (demand_.classes.is_of_kubevirt(at)) {
+        rules_.check({.index = at,
+                      .object = &objects_.nodes[at],
+                      .scheduled = view_ == nullptr ? nullptr : &view_->cluster().nodes[at],
+                      .has_gate_labels = demand_.carried[demand_.classes.class_of(at)]},
+                     answer);
     }
-    const auto& node = objects_.nodes[at];
-    for (auto& closed : why_closed(node)) {
-        const bool cordon = closed.keys.empty();
-        if (!cordon || !scheduling_ || !scheduling_->tolerates_cordons()) {
-            migration::refuse(answer, std::move(closed));
-        }
-    }
-    migration::apply(demand_.pod, node.labels, answer);
-    if (demand_.pod.term) {
-        migration::apply(*demand_.pod.term, node.labels, node.meta.name, answer);
-    }
-    if (scheduling_) {
-        scheduling_->judge(at, demand_.carried[demand_.classes.class_of(at)], answer);
-    }
-    refuse_under_pressure(node, priority_, answer);
-    if (!not_judged_.empty() && answer.gate != Verdict::cannot) {
-        migration::leave_open(answer, {.code = ReasonCode::not_comparable,
-                                       .layer = Layer::stock,
-                                       .text = "the VMI uses features that are not checked: " +
-                                               migration::join(not_judged_),
-                                       .keys = not_judged_});
-    }
-    failures_.judge(at, answer);
 }
 
-std::vector<std::string> VmSearch::notes() const {
+std::vector<migration::Note> VmSearch::notes() const {
     if (blocked_) {
         return {};  // Nothing else would change the answer.
     }
-    if (scheduling_) {
-        return scheduling_->notes();
+    if (view_ != nullptr) {
+        return scheduling_notes(*view_, target_);
     }
-    return {"affinity, taints (except cordons) and free resources are not checked"};
+    return {{.kind = migration::NoteKind::assumption,
+             .code = "scheduling-not-checked",
+             .text = "affinity, taints (except cordons) and free resources are not checked"}};
 }
 
 }  // namespace scout::cluster

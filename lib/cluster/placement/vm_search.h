@@ -12,6 +12,7 @@
 #include "cluster/levels/node_classes.h"
 #include "cluster/model/objects.h"
 #include "cluster/placement/failed_migrations.h"
+#include "cluster/placement/rules.h"
 #include "cluster/scheduler/vm_scheduling.h"
 #include "migration/placement/comparison.h"
 #include "migration/placement/target_pod.h"
@@ -64,15 +65,13 @@ public:
     /// `launcher`: runs it now; null if it is not known. `view`: of these objects; null: one is
     /// made.
     VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::LauncherPod* launcher,
-             const CpuDemand& demand, const SchedulingView* view);
+             const CpuDemand& demand, const SchedulingView* view, FailureEvidence failures = {},
+             Case situation = Case::migration);
     VmSearch(const VmSearch&) = delete;
     VmSearch& operator=(const VmSearch&) = delete;
     VmSearch(VmSearch&&) = delete;
     VmSearch& operator=(VmSearch&&) = delete;
     ~VmSearch() = default;
-
-    /// Makes the answers take failed migrations into account.
-    void consider(FailureEvidence failures) { failures_ = std::move(failures); }
 
     /// With every reason.
     [[nodiscard]] migration::Comparison answer(std::size_t node) const;
@@ -86,19 +85,20 @@ public:
         return blocked_;
     }
     /// What was not looked at; one sentence each.
-    [[nodiscard]] std::vector<std::string> notes() const;
+    [[nodiscard]] std::vector<migration::Note> notes() const;
 
 private:
     void judge_node(std::size_t at, migration::Comparison& answer) const;
 
     const Objects& objects_;
     const CpuDemand& demand_;
-    std::int64_t priority_;  ///< of its launcher
     std::optional<migration::Reason> blocked_;
     std::optional<SchedulingView> own_view_;
-    std::optional<VmScheduling> scheduling_;
-    std::vector<std::string> not_judged_;  ///< of its specification
+    const SchedulingView* view_ = nullptr;  ///< null without scheduling data
+    RenderedTarget target_;
+    std::optional<migration::scheduling::PodFilters> filters_;
     FailureEvidence failures_;
+    NodeRules rules_{PodToPlace{}};
 };
 
 }  // namespace scout::cluster

@@ -69,6 +69,9 @@ struct MigrationNumbers {
 struct MoveLimits {
     unsigned outbound = 2;    ///< parallelOutboundMigrationsPerNode
     unsigned in_cluster = 5;  ///< parallelMigrationsPerCluster
+
+    /// KubeVirt takes a limit of 0 literally.
+    [[nodiscard]] bool allow_none() const noexcept { return outbound == 0 || in_cluster == 0; }
 };
 [[nodiscard]] MoveLimits move_limits(const kube::KubeVirt* kubevirt) noexcept;
 

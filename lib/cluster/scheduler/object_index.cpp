@@ -42,6 +42,9 @@ ObjectIndex::ObjectIndex(const Objects& objects)
     }
     for (const auto& each : objects.migrations) {
         migrations_.emplace(each.vmi_name.view(), &each);
+        if (!each.is_final()) {
+            unfinished_.insert(each.meta.uid);
+        }
     }
     for (const auto& each : told.quotas) {
         quotas_.emplace(each.meta.space.view(), &each);

@@ -4,6 +4,7 @@
 #include <set>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "cluster/model/objects.h"
@@ -30,6 +31,10 @@ public:
     [[nodiscard]] std::vector<const ResourceQuota*> quotas_of(const kube::Vmi& vmi) const;
     [[nodiscard]] std::vector<const VolumeAttachment*> attach_errors(std::string_view volume) const;
 
+    /// Whether the migration with this UID has not ended.
+    [[nodiscard]] bool is_unfinished(std::string_view uid) const {
+        return unfinished_.contains(uid);
+    }
     /// Whether any node lists the resource as allocatable.
     [[nodiscard]] bool is_offered(std::string_view name) const { return offered_.contains(name); }
     [[nodiscard]] bool knows_room() const noexcept { return !offered_.empty(); }
@@ -47,6 +52,7 @@ private:
     ByText<kube::Migration> migrations_;      ///< by the VMI's name
     ByText<ResourceQuota> quotas_;            ///< by namespace
     ByText<VolumeAttachment> attach_errors_;  ///< by volume
+    std::unordered_set<std::string_view> unfinished_;
     std::set<std::string_view> offered_;
     bool only_launchers_ = true;
 };

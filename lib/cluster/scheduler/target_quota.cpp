@@ -133,7 +133,7 @@ std::optional<migration::Reason> first_quota_refusal(const ObjectIndex& index, c
         return reported_quota_refusal(index, vmi);
     }
     const auto is_target = [&index, &vmi](const ScheduledPod* pod) {
-        return is_target_of(pod->pod, vmi, index.objects());
+        return is_target_of(pod->pod, vmi, index);
     };
     if ((vmi.migration && vmi.migration->is_under_way()) ||
         std::ranges::any_of(index.pods_of(vmi), is_target)) {
@@ -165,14 +165,6 @@ std::optional<migration::Reason> exceeded_quota(const ObjectIndex& index, const 
 bool may_exceed_quota(const ObjectIndex& index, const kube::Vmi& vmi,
                       const kube::LauncherPod* launcher) {
     return first_quota_refusal(index, vmi, launcher, true).has_value();
-}
-
-std::optional<migration::Reason> exceeded_quota(const Objects& objects, const kube::Vmi& vmi,
-                                                const kube::LauncherPod* launcher) {
-    if (objects.scheduling == nullptr) {
-        return std::nullopt;
-    }
-    return exceeded_quota(ObjectIndex(objects), vmi, launcher);
 }
 
 }  // namespace scout::cluster

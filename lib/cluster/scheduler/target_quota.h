@@ -18,9 +18,6 @@ namespace scout::cluster {
 [[nodiscard]] std::optional<migration::Reason> exceeded_quota(const ObjectIndex& index,
                                                               const kube::Vmi& vmi,
                                                               const kube::LauncherPod* launcher);
-[[nodiscard]] std::optional<migration::Reason> exceeded_quota(const Objects& objects,
-                                                              const kube::Vmi& vmi,
-                                                              const kube::LauncherPod* launcher);
 
 /// The same for the most that the next launcher may request, where that is not certain.
 [[nodiscard]] bool may_exceed_quota(const ObjectIndex& index, const kube::Vmi& vmi,

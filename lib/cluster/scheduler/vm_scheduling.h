@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,7 +20,7 @@ namespace scout::cluster {
 /// The pod is the target of a migration of that VMI that is under way. One that a migration left
 /// behind is none: it takes its place for as long as it is there.
 [[nodiscard]] bool is_target_of(const migration::scheduling::Pod& pod, const kube::Vmi& vmi,
-                                const Objects& objects);
+                                const ObjectIndex& index);
 
 /// The objects of one moment as the scheduler sees them, made ready for many VMIs. Refers to them;
 /// they must have their `scheduling`.
@@ -48,6 +47,9 @@ public:
         return filters_;
     }
 
+    /// The index in Objects::nodes.
+    [[nodiscard]] std::optional<std::size_t> node_index(std::string_view name) const;
+
     /// Whether it has the target of a migration of that VMI.
     [[nodiscard]] bool has_target_of(const kube::Vmi& vmi) const;
 
@@ -65,55 +67,13 @@ private:
     std::string note_;
     migration::scheduling::Cluster cluster_;
     migration::scheduling::Filters filters_;
+    mutable std::unordered_map<std::string_view, std::size_t> nodes_;  ///< filled on first use
     /// By the UIDs of their VMIs.
     std::unordered_multimap<std::string_view, const migration::scheduling::Pod*> launchers_;
 };
 
-/// What kube-scheduler would say of the target pod of a VMI's next migration, beyond the labels
-/// that KubeVirt asks for (those are migration/placement/target_pod.h). Refers to the view.
-class VmScheduling {
-public:
-    /// `launcher`: runs it now; null if it is not known.
-    VmScheduling(const SchedulingView& view, const kube::Vmi& vmi,
-                 const kube::LauncherPod* launcher, const migration::TargetPod& target);
-    VmScheduling(const VmScheduling&) = delete;
-    VmScheduling& operator=(const VmScheduling&) = delete;
-    VmScheduling(VmScheduling&&) = delete;
-    VmScheduling& operator=(VmScheduling&&) = delete;
-    ~VmScheduling() = default;
-
-    /// Takes into the answer what it says of the node at that place in Objects::nodes. The answer
-    /// has judged labels and cordon already. `carries`: the node is known to have those labels of
-    /// the node selector that the stock gate reads.
-    void judge(std::size_t node, bool carries, migration::Comparison& answer) const;
-
-    /// See migration/scheduler/node_marks.h.
-    [[nodiscard]] std::string shape() const;
-    [[nodiscard]] migration::scheduling::NodeMarks marks() const;
-
-    /// It may go to nodes that are cordoned.
-    [[nodiscard]] bool tolerates_cordons() const;
-    /// What it asks for is known, and what nodes have.
-    [[nodiscard]] bool knows_resources() const noexcept { return knows_resources_; }
-
-    /// What was not looked at, for it was not told; one sentence each.
-    [[nodiscard]] std::vector<std::string> notes() const;
-
-private:
-    [[nodiscard]] bool is_told(const migration::Reason& reason, bool labels_refuse,
-                               const migration::scheduling::Node& node) const;
-    [[nodiscard]] bool is_tolerated_perhaps(const migration::scheduling::Node& node) const;
-    [[nodiscard]] bool may_fit(const migration::Reason& reason, std::size_t node) const;
-    void add_refusals(const migration::scheduling::Node& node, migration::Comparison& answer) const;
-    void add_doubts(const migration::scheduling::Node& node, migration::Comparison& answer) const;
-
-    const SchedulingView& view_;
-    RenderedTarget target_;
-    migration::scheduling::PodFilters ready_;
-    bool gate_judges_;  ///< it looks at no label where those of the source are inconsistent
-    bool knows_resources_;
-    std::optional<migration::Reason> quota_;                 ///< holds for every node
-    std::map<std::string_view, std::string> attach_errors_;  ///< one clause, by node
-};
+/// What the scheduler's filters cannot check for this pod, because the input lacks it.
+[[nodiscard]] std::vector<migration::Note> scheduling_notes(const SchedulingView& view,
+                                                            const RenderedTarget& target);
 
 }  // namespace scout::cluster

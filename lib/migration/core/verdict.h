@@ -56,6 +56,8 @@ struct Reason {
     Layer layer = Layer::truth;
     std::string text;               ///< one sentence for a person
     std::vector<std::string> keys;  ///< features, label keys, models, …: what the text speaks of
+    /// The placement rule that gave the reason. Empty if none did, or if an older peer sent it.
+    std::string rule = {};
 
     friend bool operator==(const Reason&, const Reason&) = default;
 };

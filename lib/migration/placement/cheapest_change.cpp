@@ -47,7 +47,7 @@ Change opening(const Reason& reason) {
 
 /// None: nothing does, or not without another host or a restart that changes the guest.
 std::optional<Change> change_for(const Reason& reason) {
-    if (reason.code == ReasonCode::resources && reason.text.starts_with("ResourceQuota")) {
+    if (reason.code == ReasonCode::resources && reason.rule == quota_rule) {
         return Change{16, "raise the ResourceQuota"};
     }
     switch (reason.code) {

@@ -3,10 +3,14 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "migration/placement/comparison.h"
 
 namespace scout::migration {
+
+/// The Reason::rule of an exhausted ResourceQuota.
+inline constexpr std::string_view quota_rule = "quota";
 
 /// Of a guest that can go nowhere: what would have to be done so that it could go to one node, the
 /// least that there is, as one clause. A node of which something else cannot be told is named only

@@ -57,18 +57,24 @@ Comparison compare(const PreparedGuest& guest, const PreparedNode& target) {
 }
 
 void refuse(Comparison& comparison, Reason reason) {
-    std::vector<Reason> stock;
-    std::vector<Reason> truth;
-    for (auto& each : comparison.reasons) {
-        (each.layer == Layer::stock ? stock : truth).push_back(std::move(each));
+    auto& all = comparison.reasons;
+    // As in_order(), but in place: this runs for every node that a rule refuses.
+    const bool stock_first = comparison.truth != Verdict::cannot;
+    const auto is_first = [stock_first](const Reason& each) {
+        return (each.layer == Layer::stock) == stock_first;
+    };
+    if (!std::ranges::is_partitioned(all, is_first)) {
+        std::ranges::stable_partition(all, is_first);
     }
+    const auto middle = std::ranges::partition_point(all, is_first);
     const auto heavier = [&reason, &comparison](const Reason& each) {
         return comparison.gate == Verdict::cannot && each.code <= reason.code;
     };
-    stock.insert(std::find_if_not(stock.begin(), stock.end(), heavier), std::move(reason));
+    const auto place = stock_first ? std::find_if_not(all.begin(), middle, heavier)
+                                   : std::find_if_not(middle, all.end(), heavier);
+    all.insert(place, std::move(reason));
     comparison.gate = Verdict::cannot;
     comparison.verdict = Verdict::cannot;
-    comparison.reasons = in_order(comparison, std::move(stock), std::move(truth));
 }
 
 void leave_open(Comparison& comparison, Reason reason) {

@@ -17,22 +17,37 @@ enum class NoteKind : std::uint8_t {
     background,  ///< does not change the verdict
 };
 
-/// The kinds of an answer's notes. A note without an entry, such as one that an aggregator sent,
-/// is a warning.
-using NoteKinds = std::map<std::string, NoteKind, std::less<>>;
+struct Note {
+    NoteKind kind = NoteKind::warning;
+    std::string code;  ///< stable, unlike the text; see docs/json.md
+    std::string text;
+};
+
+/// An answer's notes by their texts. A note without an entry is a warning that has no code.
+using NoteKinds = std::map<std::string, Note, std::less<>>;
 
 [[nodiscard]] inline NoteKind kind_of_note(const NoteKinds& kinds, std::string_view note) {
     const auto found = kinds.find(note);
-    return found == kinds.end() ? NoteKind::warning : found->second;
+    return found == kinds.end() ? NoteKind::warning : found->second.kind;
+}
+
+[[nodiscard]] inline std::string_view code_of_note(const NoteKinds& kinds, std::string_view note) {
+    const auto found = kinds.find(note);
+    return found == kinds.end() ? std::string_view{} : std::string_view{found->second.code};
 }
 
 /// Appends a note to an answer that has `notes` and `note_kinds`. An empty text adds nothing.
 template <class Answer>
-void add_note(Answer& answer, NoteKind kind, std::string text) {
-    if (!text.empty()) {
-        answer.note_kinds.insert_or_assign(text, kind);
-        answer.notes.push_back(std::move(text));
+void add_note(Answer& answer, Note note) {
+    if (!note.text.empty()) {
+        answer.notes.push_back(note.text);
+        answer.note_kinds.insert_or_assign(answer.notes.back(), std::move(note));
     }
+}
+
+template <class Answer>
+void add_note(Answer& answer, NoteKind kind, std::string code, std::string text) {
+    add_note(answer, Note{.kind = kind, .code = std::move(code), .text = std::move(text)});
 }
 
 }  // namespace scout::migration

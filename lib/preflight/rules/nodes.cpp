@@ -145,7 +145,8 @@ std::vector<std::size_t> Judge::nodes_of(const Visitor& visitor) {
         classes_.try_emplace(tsc, objects_, map_, tsc, cluster::GuestsFrom::another_cluster)
             .first->second;
     const cluster::CpuDemand demand(next_pod(visitor, running, objects_), running, classes, map_);
-    const cluster::VmSearch search(objects_, visitor.vmi, &visitor.launcher, demand, &view_);
+    const cluster::VmSearch search(objects_, visitor.vmi, &visitor.launcher, demand, &view_, {},
+                                   cluster::Case::other_cluster);
     std::map<Verdict, std::vector<std::size_t>> nodes;
     std::size_t gaps = 0;
     for (std::size_t i = 0; i < objects_.nodes.size(); ++i) {

@@ -130,6 +130,7 @@ void write_reason(const migration::Reason& reason, v1::Reason& out) {
     out.set_layer(std::string{migration::to_string(reason.layer)});
     out.set_text(reason.text);
     assign(out.mutable_keys(), reason.keys);
+    out.set_rule(reason.rule);
 }
 
 migration::Reason reason_from_wire(const v1::Reason& reason, Checks& checks) {
@@ -145,6 +146,7 @@ migration::Reason reason_from_wire(const v1::Reason& reason, Checks& checks) {
     out.layer = layer_from_wire("reasons.layer", reason.layer(), checks);
     out.text = cut(reason.text(), text_limit);
     out.keys = checks.names("reasons.keys", reason.keys());
+    out.rule = cut(reason.rule());
     return out;
 }
 
@@ -181,7 +183,13 @@ Result<migration::Placement> from_wire(const v1::WhereResponse& placement) {
     }
     std::sort(out.nodes.begin(), out.nodes.end(),
               [](const auto& a, const auto& b) { return a.node < b.node; });
-    out.notes = sentences(placement.notes());
+    const auto codes = sentences(placement.note_codes());
+    for (auto& text : sentences(placement.notes())) {
+        if (const auto at = out.notes.size(); at < codes.size() && !codes[at].empty()) {
+            out.note_kinds[text] = {.code = cut(codes[at]), .text = text};
+        }
+        out.notes.push_back(std::move(text));
+    }
     return out;
 }
 

@@ -66,6 +66,9 @@ v1::WhereResponse without_nodes(const migration::Placement& placement) {
     out.set_subject(placement.subject);
     out.set_source(placement.source);
     assign(out.mutable_notes(), placement.notes);
+    for (const auto& note : placement.notes) {
+        out.add_note_codes(std::string{code_of_note(placement.note_kinds, note)});
+    }
     return out;
 }
 
