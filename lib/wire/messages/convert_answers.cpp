@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "migration/placement/cheapest_change.h"
 #include "wire/messages/checks.h"
 #include "wire/messages/convert.h"
 #include "wire/messages/convert_parts.h"
@@ -147,6 +148,9 @@ migration::Reason reason_from_wire(const v1::Reason& reason, Checks& checks) {
     out.text = cut(reason.text(), text_limit);
     out.keys = checks.names("reasons.keys", reason.keys());
     out.rule = cut(reason.rule());
+    if (out.rule.empty() && out.text.starts_with("ResourceQuota")) {
+        out.rule = migration::quota_rule;  // Version 0.7 sends no rule.
+    }
     return out;
 }
 

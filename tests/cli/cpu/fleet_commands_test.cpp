@@ -102,7 +102,8 @@ TEST_F(FleetCommandsTest, WhereCarriesBothLayersAndTheGap) {
         {"node":"n3","verdict":"can","stock":"can","truth":"can","gap":false,"reasons":[],
          "map":null,"assumed":false}],
         "summary":")" + summary(fleet.placement) +
-                                            R"(","notes":["devices are not judged"]})"));
+                                            R"(","notes":["devices are not judged"],
+        "noteCodes":[null]})"));
     ASSERT_EQ(run_with({"where", "vm-7"}), exit_code::can);
     EXPECT_NE(out.find("note: devices are not judged\n"), std::string::npos) << out;
     EXPECT_NE(out.find("WILL FAIL  n2"), std::string::npos) << out;

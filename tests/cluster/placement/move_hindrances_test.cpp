@@ -56,7 +56,8 @@ TEST_F(MoveHindrancesTest, ItWaitsForThoseOfTheCluster) {
 
 TEST_F(MoveHindrancesTest, UnderALimitOfZeroNoMigrationIsOk) {
     objects.kubevirts[0].migrations.outbound_per_node = 0;
-    EXPECT_THAT(place().notes, Contains(HasSubstr("KubeVirt starts no migrations")));
+    EXPECT_THAT(answers(), ElementsAre("b: not-migratable", "c: not-migratable"));
+    EXPECT_EQ(place().nodes.at(0).comparison.reasons.at(0).rule, "limit-zero");
 
     migration::MoveRequest request;
     request.vmi = "web";

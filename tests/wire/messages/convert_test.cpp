@@ -235,6 +235,7 @@ TEST(ConvertTest, PlacementComesBackSortedByNode) {
     }
     answer.add_notes("second");
     answer.add_notes("first");
+    answer.add_note_codes("queued");
 
     const auto back = from_wire(answer).value();
 
@@ -244,6 +245,8 @@ TEST(ConvertTest, PlacementComesBackSortedByNode) {
     EXPECT_EQ(back.nodes[0].node, "n2");
     EXPECT_TRUE(back.nodes[1].comparison.gap());
     EXPECT_EQ(back.notes, (std::vector<std::string>{"second", "first"})) << "in their own order";
+    EXPECT_EQ(migration::code_of_note(back.note_kinds, "second"), "queued");
+    EXPECT_EQ(migration::code_of_note(back.note_kinds, "first"), "");
 }
 
 TEST(ConvertTest, BaselineAndUpgradeImpactComeBack) {
