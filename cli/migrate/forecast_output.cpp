@@ -28,26 +28,28 @@ Tone forecast_tone(MoveVerdict verdict) {
     return verdict == MoveVerdict::ok ? Tone::good : Tone::bad;
 }
 
-std::string forecast_verdict(const cluster::MoveForecast& answer, bool wide) {
+std::string forecast_verdict(const cluster::MoveForecast& answer, const TableStyle& style) {
     constexpr std::size_t max_names = 8;
     const auto vm = answer.vmi.empty() ? "the VM" : answer.vmi;
+    if (style.uncertain) {
+        return fmt::format("unknown: {} may or may not migrate: the input is incomplete", vm);
+    }
     if (answer.uncertain) {
-        return fmt::format("unknown: {} may or may not migrate", vm);
+        const bool crosses =
+            std::ranges::count(answer.reasons, "other-cluster", &migration::MoveReason::code) > 0;
+        return fmt::format("unknown: {} may or may not migrate{}", vm,
+                           crosses ? ": 'scoutctl preflight' checks both clusters" : "");
     }
     const auto count = answer.candidates.size();
     switch (answer.verdict) {
         case MoveVerdict::ok:
             return fmt::format("ok: {} can migrate to {} {}: {}", vm, count,
                                count == 1 ? "node" : "nodes",
-                               short_list(answer.candidates, wide ? count : max_names));
+                               short_list(answer.candidates, style.wide ? count : max_names));
         case MoveVerdict::refused:
             return fmt::format("refused: {} cannot migrate as requested", vm);
         case MoveVerdict::pending:
             break;
-    }
-    if (std::ranges::count(answer.reasons, "other-cluster", &migration::MoveReason::code) > 0) {
-        return "pending: the outcome depends on the other cluster: 'scoutctl preflight' checks "
-               "both";
     }
     return fmt::format("pending: the migration of {} would wait {}", vm,
                        answer.give_up_seconds
@@ -80,7 +82,8 @@ json::value move_forecast_json(const cluster::MoveForecast& answer) {
 }
 
 std::string move_forecast_text(const cluster::MoveForecast& answer, const TableStyle& style) {
-    auto out = prose(forecast_verdict(answer, style.wide), style, 0, forecast_tone(answer.verdict));
+    auto out = prose(forecast_verdict(answer, style), style, 0,
+                     style.uncertain ? Tone::doubtful : forecast_tone(answer.verdict));
     out += incomplete_warning(answer.verdict == MoveVerdict::ok, style);
     for (const auto& reason : answer.reasons) {
         out += prose(fmt::format("{}: {}", reason.code, reason.text), style, 2);

@@ -19,6 +19,7 @@ struct TableStyle {
     bool colour = false;
     bool wide = false;        ///< all columns and full lists
     bool incomplete = false;  ///< an object that is absent from the input may still exist
+    bool uncertain = false;   ///< gaps in the input make the exit code 3, whatever the answer says
     bool headers = true;
     std::size_t columns = 0;  ///< width of the terminal; 0: no limit
 };

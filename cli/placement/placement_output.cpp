@@ -88,8 +88,13 @@ std::string_view gap_explanation(const migration::Placement& placement) {
            "VM uses them, so libvirt will refuse the VM";
 }
 
+std::string incomplete_headline(std::string_view question, const TableStyle& style) {
+    return prose(fmt::format("It is unknown {}: the input is incomplete", question), style, 0,
+                 Tone::doubtful);
+}
+
 std::string incomplete_warning(bool positive, const TableStyle& style) {
-    return positive && style.incomplete
+    return positive && style.incomplete && !style.uncertain
                ? prose("Warning: the input is incomplete.", style, 0, Tone::doubtful)
                : "";
 }

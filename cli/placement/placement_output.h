@@ -27,7 +27,10 @@ inline constexpr std::string_view libvirt_will_refuse =
 void add_json_notes(boost::json::object& answer, const std::vector<std::string>& notes,
                     const migration::NoteKinds& kinds);
 
-/// The warning under a positive verdict if the input has gaps; otherwise empty.
+/// Replaces the verdict if `style.uncertain`. `question` is, for example, "whether x can migrate".
+[[nodiscard]] std::string incomplete_headline(std::string_view question, const TableStyle& style);
+
+/// The warning under a positive verdict that stands although the input has gaps; otherwise empty.
 [[nodiscard]] std::string incomplete_warning(bool positive, const TableStyle& style);
 
 /// The notes that could change the answer, or all notes with -o wide. `may_start` says that

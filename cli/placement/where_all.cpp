@@ -82,9 +82,12 @@ std::string reach_table(const cluster::ClusterReach& answer, const std::string& 
         return reach_rows(answer, style.wide).text(style);
     }
     if (answer.vms.empty()) {
-        return prose(fmt::format("No running VMs found{}.", scope), style);
+        return style.uncertain ? incomplete_headline("which VMs run" + scope, style)
+                               : prose(fmt::format("No running VMs found{}.", scope), style);
     }
-    auto out = prose(summary(answer), style, 0, Tone::strong) + incomplete_warning(true, style);
+    auto out = style.uncertain ? incomplete_headline("which VMs can migrate", style)
+                               : prose(summary(answer), style, 0, Tone::strong) +
+                                     incomplete_warning(true, style);
     if (!scope.empty()) {
         out += prose(fmt::format("Only VMs{} are counted.", scope), style);
     }

@@ -92,7 +92,10 @@ std::string where_verdict(const Placement& placement) {
 }
 
 std::string where_headline(const Placement& placement, const TableStyle& style) {
-    auto out = prose(where_verdict(placement), style, 0, tone_of(overall(placement)));
+    auto out =
+        style.uncertain
+            ? incomplete_headline(fmt::format("whether {} can migrate", placement.subject), style)
+            : prose(where_verdict(placement), style, 0, tone_of(overall(placement)));
     out += incomplete_warning(overall(placement) == Verdict::can, style);
     if (const auto failing = nodes_with(placement, NodeOutcome::will_fail); !failing.empty()) {
         out +=

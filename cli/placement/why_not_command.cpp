@@ -32,8 +32,11 @@ std::string why_not_text(const migration::Placement& placement, const TableStyle
     std::string out;
     for (const auto& answer : placement.nodes) {
         const auto& comparison = answer.comparison;
-        out += prose(why_not_verdict(placement.subject, answer), style, 0,
-                     tone_of(comparison.verdict));
+        out += style.uncertain ? incomplete_headline(fmt::format("whether {} can migrate to {}",
+                                                                 placement.subject, answer.node),
+                                                     style)
+                               : prose(why_not_verdict(placement.subject, answer), style, 0,
+                                       tone_of(comparison.verdict));
         out += incomplete_warning(comparison.verdict == migration::Verdict::can, style);
         for (const auto& reason : distinct_reasons(comparison)) {
             const auto origin =

@@ -181,7 +181,9 @@ public:
             return show_text(
                 below_verdict(table(answer, style()), table(answer, TableStyle{}), caveat), code);
         }
-        return show_text(form.instead.empty() ? table(answer, style()) : form.instead + "\n", code);
+        auto look = style();
+        look.uncertain = !gaps.empty() && needs_.is_question;
+        return show_text(form.instead.empty() ? table(answer, look) : form.instead + "\n", code);
     }
     /// The same of one that may be too long to be held.
     [[nodiscard]] int show(const AnyMatrix& answer);

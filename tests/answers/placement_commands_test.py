@@ -113,9 +113,11 @@ class WhereTest(PlacementCommandTest):
         (node,) = json.loads(self.run_on_dump("where", "app", "-o", "json", exit_code=1).stdout)["nodes"]
         self.assertEqual({reason["layer"] for reason in node["reasons"]}, {"stock", "truth"})
 
-    def test_can_is_qualified_if_the_input_is_incomplete(self):
+    def test_the_headline_says_unknown_if_the_input_is_incomplete(self):
         self.objects = without(self.objects, "KubeVirt")
-        self.assertEqual(self.lines("where", "app", exit_code=3)[1], "Warning: the input is incomplete.")
+        for words in ("where app", "where --all", "why-not app n2", "migrate app --dry-run"):
+            with self.subTest(words):
+                self.assertRegex(self.lines(*words.split(), exit_code=3)[0], "^(It is )?unknown.* incomplete")
         self.assertIn("It is unknown whether", self.lines("drain-plan", "n1", exit_code=3)[0])
 
     def test_filters_select_the_vms(self):

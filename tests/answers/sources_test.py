@@ -207,8 +207,7 @@ class PermissionsTest(SourceTest):
             self.server.failing = {resource: 403}
             self.install({WHERE: placement(small="CAN", n2="CAN")})
             lines = self.scoutctl("where", "prod/web", exit_code=3).stdout.splitlines()
-            self.assertIn("can migrate", lines[0])
-            self.assertIn("incomplete", lines[1])
+            self.assertRegex(lines[0], "^It is unknown whether .* incomplete")
             self.assertEqual(self.answer("why-not", "prod/web", "n2", exit_code=3)["missing"][0]["kind"], kind)
             self.install({WHERE: placement(n2="CANNOT")})
             self.where("prod/web", exit_code=1)
