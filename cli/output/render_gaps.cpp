@@ -9,7 +9,7 @@
 #include "cli/output/json_parts.h"
 #include "cli/output/render_json.h"
 #include "cli/output/text.h"
-#include "cluster/evacuation/drain_plan.h"
+#include "rehearsal/drain_plan.h"
 
 namespace scout::cli {
 namespace {
@@ -33,7 +33,7 @@ IncompleteForm incomplete_form(const GuestsAnswer& answer) {
     return {.instead = answer.guests.empty() ? "unknown which VMs run" : "", .entry = {}};
 }
 
-IncompleteForm incomplete_form(const cluster::DrainPlan& answer) {
+IncompleteForm incomplete_form(const rehearsal::DrainPlan& answer) {
     return {.instead = answer.steps.empty() ? "unknown which VMs run on " + answer.node : "",
             .entry = {}};
 }

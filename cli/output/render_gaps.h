@@ -12,9 +12,9 @@
 #include "cli/output/style.h"
 #include "cluster/source/gaps.h"
 
-namespace scout::cluster {
+namespace scout::rehearsal {
 struct DrainPlan;
-}  // namespace scout::cluster
+}  // namespace scout::rehearsal
 
 /// Adds to an answer what its input lacks.
 namespace scout::cli {
@@ -33,7 +33,7 @@ template <class Answer>
 }
 [[nodiscard]] IncompleteForm incomplete_form(const ProtectionListing& answer);
 [[nodiscard]] IncompleteForm incomplete_form(const GuestsAnswer& answer);
-[[nodiscard]] IncompleteForm incomplete_form(const cluster::DrainPlan& answer);
+[[nodiscard]] IncompleteForm incomplete_form(const rehearsal::DrainPlan& answer);
 
 /// Adds the key "missing".
 void add_gaps(boost::json::value& answer, const Gaps& gaps, IncompleteForm form);

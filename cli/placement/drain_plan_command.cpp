@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "base/text/shell_word.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
 #include "cli/output/prose.h"
@@ -23,7 +24,8 @@
 #include "cli/placement/placement_query.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
-#include "cluster/evacuation/drain_plan.h"
+#include "cli/session/printed_commands.h"
+#include "rehearsal/drain_plan.h"
 
 namespace scout::cli {
 namespace {
@@ -39,7 +41,7 @@ std::string time_text(const std::optional<seconds>& time) {
     return time ? age_text(*time) : "-";
 }
 
-json::value drain_json(const cluster::DrainPlan& answer) {
+json::value drain_json(const rehearsal::DrainPlan& answer) {
     auto object = json_answer();
     object["node"] = json_text(answer.node);
     json::array vms;
@@ -56,47 +58,64 @@ json::value drain_json(const cluster::DrainPlan& answer) {
         vm["why"] = step.why.empty() ? json::value(nullptr) : json_text(shortened(step.why));
         vms.push_back(std::move(vm));
     }
+    object["verdict"] = json_text(to_string(answer.rehearsal.verdict));
     object["vms"] = std::move(vms);
+    json::array targeted;
+    for (const auto& [vmi, target] : answer.targeted) {
+        targeted.push_back(json::object{{"vmi", json_text(vmi)}, {"target", json_text(target)}});
+    }
+    object["targetedMigrations"] = std::move(targeted);
     object["atOnce"] = answer.at_once;
     object["seconds"] = std::int64_t{answer.takes.count()};
     object["summary"] = json_text(summary(answer));
-    object["notes"] = json_sentences(answer.notes);
+    add_json_notes(object, answer.notes, answer.note_kinds);
     return object;
 }
 
-Cell drain_verdict(const cluster::DrainPlan& plan, bool incomplete) {
-    using cluster::DrainStep;
+Cell unknown_drain(const rehearsal::DrainPlan& plan) {
+    return {.text = fmt::format("It is unknown whether node {} can be emptied by live migration",
+                                plan.node),
+            .tone = Tone::doubtful};
+}
+
+Cell drain_verdict(const rehearsal::DrainPlan& plan) {
     using cluster::InDrain;
     using migration::Verdict;
+    using rehearsal::DrainStep;
     const auto has_verdict = [&plan](Verdict verdict) {
         return std::ranges::count(plan.steps, verdict, &DrainStep::verdict) > 0;
     };
     const auto has_strategy = [&plan](InDrain in_drain) {
         return std::ranges::count(plan.steps, in_drain, &DrainStep::in_drain) > 0;
     };
-    if (has_verdict(Verdict::cannot) && !incomplete) {
+    if (!plan.targeted.empty()) {
+        return {.text = fmt::format("A drain of node {} blocks, but targeted migrations would work",
+                                    plan.node),
+                .tone = Tone::bad};
+    }
+    if (has_verdict(Verdict::cannot)) {
         return {.text = fmt::format("Node {} cannot be emptied by live migration", plan.node),
                 .tone = Tone::bad};
     }
-    if (has_verdict(Verdict::unknown) || incomplete) {
-        return {.text = fmt::format(
-                    "It is unknown whether node {} can be emptied by live migration", plan.node),
-                .tone = Tone::doubtful};
+    if (plan.rehearsal.verdict == rehearsal::Verdict::blocks && !has_strategy(InDrain::awaited)) {
+        return {.text = fmt::format("A drain of node {} blocks", plan.node), .tone = Tone::bad};
+    }
+    if (has_verdict(Verdict::unknown)) {
+        return unknown_drain(plan);
     }
     const auto can = fmt::format("Node {} can be emptied by live migration", plan.node);
     if (has_strategy(InDrain::shut_down) || has_strategy(InDrain::awaited)) {
         return {.text = can + ", but not by a drain alone", .tone = Tone::doubtful};
     }
-    if (has_strategy(InDrain::unknown)) {
-        return {.text = can + ", but a drain may shut VMs down", .tone = Tone::doubtful};
-    }
-    if (std::ranges::any_of(plan.steps, [](const auto& step) { return !step.why.empty(); })) {
+    if (plan.rehearsal.verdict != rehearsal::Verdict::completes ||
+        !plan.rehearsal.warnings.empty() ||
+        std::ranges::any_of(plan.steps, [](const auto& step) { return !step.why.empty(); })) {
         return {.text = can + ", but check the details below first", .tone = Tone::doubtful};
     }
     return {.text = can, .tone = Tone::good};
 }
 
-Table drain_rows(const cluster::DrainPlan& plan) {
+Table drain_rows(const rehearsal::DrainPlan& plan) {
     Table table({"VM", "VERDICT", "TARGET", "CANDIDATES", "START", "DURATION", "DETAILS"});
     for (const auto& step : plan.steps) {
         table.add({{.text = step.vmi},
@@ -110,18 +129,36 @@ Table drain_rows(const cluster::DrainPlan& plan) {
     return table;
 }
 
-std::string drain_table(const cluster::DrainPlan& plan, const TableStyle& style) {
+std::string targeted_commands(const rehearsal::DrainPlan& plan,
+                              const migration::PrintedCommands& commands, const TableStyle& style) {
+    if (plan.targeted.empty()) {
+        return {};
+    }
+    auto out = "\n" + prose("Before the drain, run these migrations one after the other:", style);
+    for (const auto& [vmi, target] : plan.targeted) {
+        const auto words =
+            fmt::format("migrate {} --to {} --wait", shell_word(vmi), shell_word(target));
+        out += "  " + shown(commands.action(words)) + "\n";
+    }
+    return out;
+}
+
+/// `code` is the exit code on complete input.
+std::string drain_table(const rehearsal::DrainPlan& plan, int code,
+                        const migration::PrintedCommands& commands, const TableStyle& style) {
     if (!style.headers) {
         return drain_rows(plan).text(style);
     }
     // drain_plan() has already demoted the assumptions about VMs that cannot migrate.
     const auto notes = relevant_notes(plan.notes, plan.note_kinds, true, style);
-    if (plan.steps.empty()) {
+    const bool unknown = style.incomplete || code == exit_code::unknown;
+    if (plan.steps.empty() && !unknown && plan.rehearsal.blockers.empty()) {
         return prose(fmt::format("No VM runs on node {}.", plan.node), style) + notes;
     }
-    const auto verdict = drain_verdict(plan, style.incomplete);
+    const auto verdict = unknown ? unknown_drain(plan) : drain_verdict(plan);
     return prose(verdict.text, style, 0, verdict.tone) + prose("Plan: " + summary(plan), style) +
-           "\n" + drain_rows(plan).text(style) + (notes.empty() ? "" : "\n" + notes);
+           (plan.steps.empty() ? "" : "\n" + drain_rows(plan).text(style)) +
+           targeted_commands(plan, commands, style) + (notes.empty() ? "" : "\n" + notes);
 }
 
 int drain_plan_command(Session& session, const DrainPlanOptions& options) {
@@ -142,13 +179,22 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
         return session.fail_with(Error{dump.error()}.within("drain-plan"));
     }
     Progress progress(session.waits_for(), session.progress());
-    auto plan = cluster::drain_plan(dump->objects, node, *map);
+    auto plan = rehearsal::drain_plan(dump->objects, node, *map, missing_drain_input(session));
     progress.end();
-    if (plan) {
-        drop_settled_notes(session, plan->notes, plan->note_kinds);
+    if (!plan) {
+        return session.fail_with(Error{plan.error()}.within("drain-plan"));
     }
-    return plan ? session.show(*plan, &drain_json, &drain_table)
-                : session.fail_with(Error{plan.error()}.within("drain-plan"));
+    drop_settled_notes(session, plan->notes, plan->note_kinds);
+    int code = options.fail_on ? drain_exit_code(plan->rehearsal, options) : exit_code::can;
+    if (session.style().incomplete) {  // A missing node could also free a blocker.
+        plan->rehearsal.verdict = rehearsal::Verdict::unknown;
+        code = options.fail_on ? exit_code::unknown : code;
+    }
+    const auto table = [code, commands = printed_commands(session.input())](
+                           const rehearsal::DrainPlan& each, const TableStyle& style) {
+        return drain_table(each, code, commands, style);
+    };
+    return session.show(*plan, &drain_json, table, code);
 }
 
 }  // namespace
@@ -159,6 +205,7 @@ void add_drain_plan_command(Commands& commands) {
                       .group = Group::placement,
                       .summary = "Show whether a drain or a rolling upgrade would finish",
                       .examples = "  scoutctl drain-plan n1\n"
+                                  "  scoutctl drain-plan n1 --fail-on warning && kubectl drain n1\n"
                                   "  scoutctl drain-plan node/n1 node/n2 -o wide\n"
                                   "  scoutctl drain-plan --all -l pool=a --max-unavailable 2\n"
                                   "  scoutctl drain-plan --all --after upgraded-host.xml\n"
@@ -181,6 +228,11 @@ void add_drain_plan_command(Commands& commands) {
         .add_option("--fail", options.fail,
                     "check that this node's VMs could restart elsewhere; 'any' checks each node")
         ->type_name("NODE");
+    drain
+        .add_option("--fail-on", options.fail_on,
+                    "exit with 1 on: error (the drain blocks), warning (it also shuts a VM down or "
+                    "may block), info, or never; without it, one NODE exits with 0")
+        ->type_name("SEVERITY");
     commands.add_source_options(drain);
 }
 

@@ -31,14 +31,6 @@ Status check_drained_nodes(const std::vector<std::string>& nodes) {
     return {};
 }
 
-/// The session lists the gaps themselves below the answer.
-std::vector<std::string> missing_drain_input(const Session& session) {
-    if (session.style().incomplete) {
-        return {"the input is incomplete"};
-    }
-    return {};
-}
-
 Result<rehearsal::Options> rehearsal_options(Session& session, const DrainPlanOptions& options,
                                              const migration::CpuMap* map) {
     rehearsal::Options chosen{.missing = missing_drain_input(session)};
@@ -68,15 +60,27 @@ Result<rehearsal::Options> rehearsal_options(Session& session, const DrainPlanOp
     return chosen;
 }
 
-int rehearsal_exit_code(rehearsal::Verdict verdict) {
-    if (verdict == rehearsal::Verdict::unknown) {
-        return exit_code::unknown;
+/// The severities are those of the same findings in `check`.
+int drain_code(rehearsal::Verdict verdict, bool warns, bool informs,
+               const DrainPlanOptions& options) {
+    const auto level = options.fail_on.value_or("error");
+    if ((verdict == rehearsal::Verdict::blocks && level != "never") ||
+        (warns && level == "warning") || ((warns || informs) && level == "info")) {
+        return exit_code::cannot;
     }
-    return verdict == rehearsal::Verdict::blocks ? exit_code::cannot : exit_code::can;
+    return verdict == rehearsal::Verdict::unknown ? exit_code::unknown : exit_code::can;
+}
+
+int rehearsed_code(const rehearsal::Rehearsal& answer, const DrainPlanOptions& options) {
+    return drain_exit_code(answer, options);
+}
+
+int rehearsed_code(const rehearsal::Failover& answer, const DrainPlanOptions& options) {
+    return drain_code(answer.verdict, false, false, options);
 }
 
 template <class Answer>
-int show_rehearsed(Session& session, Result<Answer> answer) {
+int show_rehearsed(Session& session, const DrainPlanOptions& options, Result<Answer> answer) {
     if (!answer) {
         return session.fail_with(Error{answer.error()}.within("drain-plan"));
     }
@@ -90,12 +94,35 @@ int show_rehearsed(Session& session, Result<Answer> answer) {
     const auto as_table = [](const Answer& each, const TableStyle& style) {
         return rehearsal_table(each, style);
     };
-    return session.show(*answer, as_json, as_table, rehearsal_exit_code(answer->verdict));
+    return session.show(
+        *answer, as_json, as_table,
+        session.style().incomplete ? exit_code::unknown : rehearsed_code(*answer, options));
 }
 
 }  // namespace
 
+std::vector<std::string> missing_drain_input(const Session& session) {
+    if (session.style().incomplete) {
+        return {"the input is incomplete"};
+    }
+    return {};
+}
+
+int drain_exit_code(const rehearsal::Rehearsal& answer, const DrainPlanOptions& options) {
+    const auto deletes_pods =
+        std::ranges::count(answer.warnings, "pod-lost", &rehearsal::Warning::code);
+    return drain_code(answer.verdict,
+                      !answer.shutdowns.empty() || std::ssize(answer.warnings) > deletes_pods,
+                      deletes_pods > 0, options);
+}
+
 Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& input) {
+    if (const auto level = options.fail_on.value_or("error");
+        level != "error" && level != "warning" && level != "info" && level != "never") {
+        return fail(
+            Errc::invalid,
+            fmt::format("--fail-on must be error, warning, info or never, found '{}'", level));
+    }
     const bool named = !options.nodes.empty();
     const bool selects = !input.selection.selector.empty();
     if (options.fail) {
@@ -140,7 +167,8 @@ int rehearse_drains(Session& session, const DrainPlanOptions& options) {
     if (options.fail) {
         const auto node = *options.fail == "any" ? std::string{} : node_name(*options.fail);
         return show_rehearsed(
-            session, rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session)));
+            session, options,
+            rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session)));
     }
     const auto chosen = rehearsal_options(session, options, *map);
     if (!chosen) {
@@ -149,7 +177,7 @@ int rehearse_drains(Session& session, const DrainPlanOptions& options) {
     Progress progress(session.waits_for(), session.progress());
     auto answer = rehearsal::rehearse(dump->objects, *chosen, *map);
     progress.end();
-    return show_rehearsed(session, std::move(answer));
+    return show_rehearsed(session, options, std::move(answer));
 }
 
 }  // namespace scout::cli

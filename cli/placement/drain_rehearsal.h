@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "cli/session/session.h"
+#include "rehearsal/rehearsal.h"
 
 /// The forms of `drain-plan` that simulate several drains, or the loss of a node.
 namespace scout::cli {
@@ -17,10 +18,18 @@ struct DrainPlanOptions {
     std::optional<int> max_unavailable;
     std::optional<std::string> after;
     std::optional<std::string> fail;
+    std::optional<std::string> fail_on;
 };
 
 /// Rejects arguments that contradict each other.
 [[nodiscard]] Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& input);
+
+/// For rehearsal::Options::missing. The session lists the gaps themselves below the answer.
+[[nodiscard]] std::vector<std::string> missing_drain_input(const Session& session);
+
+/// The exit code under --fail-on, whose default here is `error`.
+[[nodiscard]] int drain_exit_code(const rehearsal::Rehearsal& answer,
+                                  const DrainPlanOptions& options);
 
 /// Prints the answer and returns the exit code.
 [[nodiscard]] int rehearse_drains(Session& session, const DrainPlanOptions& options);

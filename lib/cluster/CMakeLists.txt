@@ -6,7 +6,7 @@ scout_library(cluster
         diagnosis/cause_facts.cpp diagnosis/cause_story.cpp diagnosis/launcher_names.cpp diagnosis/move_requester.cpp
         diagnosis/own_acts.cpp diagnosis/stuck_moves.cpp diagnosis/unseen_end.cpp diagnosis/watched_records.cpp
         diagnosis/move_evidence.cpp diagnosis/move_story.cpp diagnosis/move_transfer.cpp diagnosis/start_failure.cpp
-        evacuation/drain_plan.cpp evacuation/drain_summary.cpp evacuation/evacuation_acts.cpp
+        evacuation/in_drain.cpp evacuation/evacuation_acts.cpp
         evacuation/evacuation_facts.cpp evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp
         evacuation/launcher_grace.cpp evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
         evacuation/source_pod.cpp evacuation/stop_holders.cpp evacuation/vm_protection.cpp

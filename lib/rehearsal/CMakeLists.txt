@@ -2,5 +2,5 @@
 scout_library(rehearsal
     SOURCES
         blockers.cpp failover.cpp model.cpp node_fits.cpp other_choices.cpp rehearsal.cpp rolling_drain.cpp scores.cpp
-        state.cpp
+        drain_plan.cpp drain_summary.cpp state.cpp targeted_moves.cpp
     PUBLIC scout::base scout::migration scout::cluster Boost::json)

@@ -144,6 +144,16 @@ void Unknowns::add(const std::string& subject, const std::string& reason) {
     subjects_[reason].insert(subject);
 }
 
+std::map<std::string, std::vector<std::string>> Unknowns::by_subject() const {
+    std::map<std::string, std::vector<std::string>> out;
+    for (const auto& [reason, names] : subjects_) {
+        for (const auto& name : names) {
+            out[name].push_back(reason);
+        }
+    }
+    return out;
+}
+
 void Unknowns::append_to(std::vector<std::string>& sentences) const {
     for (const auto& [reason, names] : subjects_) {
         sentences.push_back(

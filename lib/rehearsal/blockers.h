@@ -23,6 +23,7 @@ namespace scout::rehearsal {
 class Unknowns {
 public:
     void add(const std::string& subject, const std::string& reason);
+    [[nodiscard]] std::map<std::string, std::vector<std::string>> by_subject() const;
     void append_to(std::vector<std::string>& sentences) const;
 
 private:

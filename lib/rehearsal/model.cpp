@@ -78,6 +78,7 @@ Model::Model(const cluster::Objects& objects, Arrival arrival,
     }
     add_pods();
     add_vms();
+    add_targets();
     add_budgets();
 }
 
@@ -149,6 +150,29 @@ void Model::add_vms() {
     }
 }
 
+/// Finds where the VMs that are migrating go.
+void Model::add_targets() {
+    std::unordered_map<std::string_view, Workload*> moving;  // by the VMI's UID
+    for (auto& vm : workloads_) {
+        if (vm.vmi != nullptr && is_migrating(view_.index(), *vm.vmi)) {
+            const auto& state = vm.vmi->migration;
+            vm.moving_to =
+                state && !state->completed ? node_index(state->target_node.view()) : no_node;
+            moving.emplace(vm.vmi->meta.uid, &vm);
+        }
+    }
+    for (std::size_t i = 0; i < workloads_.size(); ++i) {
+        const auto& pod = *workloads_[i].pod;
+        const auto owner = pod.labels.find("kubevirt.io/created-by");
+        const auto vm = owner == pod.labels.end() ? moving.end() : moving.find(owner->second);
+        if (vm != moving.end() && workloads_[i].role != Role::vm &&
+            cluster::is_target_of(pod, *vm->second->vmi, view_.index())) {
+            vm->second->moving_to = workloads_[i].home;
+            vm->second->target_pod = i;
+        }
+    }
+}
+
 void Model::add_budgets() {
     const auto& all = objects().scheduling->budgets;
     std::unordered_multimap<std::string_view, std::size_t> by_namespace;
@@ -195,8 +219,9 @@ void Model::render(Workload& vm) {
     target.pod.node_selector.merge(target.also_asked);
     target.pod.node_selector.merge(target.perhaps_asked);
     std::ranges::move(target.open, std::back_inserter(vm.doubts));
-    // missing_input() reports an input without any pods.
-    if (target.pod.requests.empty() && !objects().scheduling->pods.empty()) {
+    // missing_input() reports an input without any pods or capacities.
+    if (target.pod.requests.empty() && !objects().scheduling->pods.empty() &&
+        view_.index().knows_room()) {
         vm.doubts.emplace_back("its resource requests are not known");
     }
     vm.next = &rendered_.emplace_back(std::move(target.pod));
@@ -227,12 +252,15 @@ void Model::add_obstacles(Workload& vm) const {
             vm.doubts.push_back(std::move(each.text));
         }
     }
-    if (vm.in_drain == cluster::InDrain::awaited) {
+    const bool under_way = migrates && is_migrating(view_.index(), *vm.vmi);
+    if (vm.in_drain == cluster::InDrain::awaited && under_way) {
+        vm.in_drain = cluster::InDrain::moved;  // The other controller has started its migration.
+    } else if (vm.in_drain == cluster::InDrain::awaited) {
         block(
             "its eviction strategy is External: the drain waits for another controller",
             "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");
     }
-    if (migrates && is_migrating(view_.index(), *vm.vmi)) {
+    if (under_way) {
         vm.doubts.emplace_back("it is migrating now");
         vm.may_need_less = true;
     }

@@ -48,6 +48,7 @@ public:
 private:
     void add_pods();
     void add_vms();
+    void add_targets();
     void add_budgets();
     [[nodiscard]] Guest guest_of(const Workload& vm) const;
     void render(Workload& vm);

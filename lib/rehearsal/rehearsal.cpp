@@ -2,6 +2,7 @@
 #include "rehearsal/rehearsal.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -133,6 +134,23 @@ std::optional<Order> better_order(const Model& model, const NodeOrder& given, st
 
 }  // namespace
 
+void complete(const Model& model, const Steps& steps, std::vector<std::string> missing,
+              Rehearsal& result) {
+    for (auto& warning : other_choices(model, steps)) {
+        if (result.verdict != Verdict::blocks || warning.code != "other-choice") {
+            result.warnings.push_back(std::move(warning));
+        }
+    }
+    std::ranges::move(model.missing_input(), std::back_inserter(missing));
+    if (!missing.empty()) {
+        result.unknowns.insert(result.unknowns.begin(), missing.begin(), missing.end());
+        result.verdict = worse(result.verdict, Verdict::unknown);
+        if (result.proposed_order) {
+            result.proposed_order->verdict = Verdict::unknown;
+        }
+    }
+}
+
 Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& options,
                            const migration::CpuMap* map) {
     if (options.max_unavailable == 0) {
@@ -149,23 +167,10 @@ Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& optio
     const Model model(objects, Arrival::migration, options.after, map);
     const auto steps = steps_of(*order, options.max_unavailable);
     auto out = simulate(model, steps, Reasons::find);
-    for (auto& warning : other_choices(model, steps)) {
-        if (out.verdict != Verdict::blocks || warning.code != "other-choice") {
-            out.warnings.push_back(std::move(warning));
-        }
-    }
     if (options.propose_order && steps.size() > 1) {
         out.proposed_order = better_order(model, *order, options.max_unavailable, out);
     }
-    auto missing = model.missing_input();
-    missing.insert(missing.begin(), options.missing.begin(), options.missing.end());
-    if (!missing.empty()) {
-        out.unknowns.insert(out.unknowns.begin(), missing.begin(), missing.end());
-        out.verdict = worse(out.verdict, Verdict::unknown);
-        if (out.proposed_order) {
-            out.proposed_order->verdict = Verdict::unknown;
-        }
-    }
+    complete(model, steps, options.missing, out);
     return out;
 }
 

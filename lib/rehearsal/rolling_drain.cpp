@@ -18,37 +18,18 @@
 namespace scout::rehearsal {
 namespace {
 
-/// Gives the migrations their start times within KubeVirt's limits, and the step its duration.
-void set_times(const cluster::MoveLimits& limits, Step& step) {
-    const auto slots = [&step](unsigned limit) {
-        const auto count =
-            std::max<std::size_t>(std::min<std::size_t>(limit, step.migrations.size()), 1);
-        return std::vector<std::int64_t>(count, step.start_seconds);
-    };
-    auto in_cluster = slots(limits.in_cluster);
-    std::map<std::string, std::vector<std::int64_t>> outbound;
-    for (auto& each : step.migrations) {
-        auto& of_node = *std::ranges::min_element(
-            outbound.try_emplace(each.source, slots(limits.outbound)).first->second);
-        auto& of_cluster = *std::ranges::min_element(in_cluster);
-        each.start_seconds = std::max(of_node, of_cluster);
-        of_node = of_cluster = each.start_seconds + each.seconds.value_or(0);
-        step.seconds = std::max(step.seconds, of_node - step.start_seconds);
-    }
-}
-
 class RollingDrain {
 public:
-    RollingDrain(const Model& model, Reasons reasons)
-        : model_(model),
-          budgets_(model.objects().scheduling->budgets),
-          state_(model),
+    RollingDrain(State& state, Reasons reasons)
+        : model_(state.model()),
+          budgets_(model_.objects().scheduling->budgets),
+          state_(state),
           explains_(reasons == Reasons::find) {
         allowed_.reserve(budgets_.size());
         for (const auto& budget : budgets_) {
             allowed_.push_back(budget.allowed.value_or(0));
         }
-        for (std::size_t i = 0; i < model.workloads().size(); ++i) {
+        for (std::size_t i = 0; i < model_.workloads().size(); ++i) {
             if (workload(i).role == Role::rescheduled && workload(i).home == no_node) {
                 pending_.push_back(i);
             }
@@ -92,6 +73,8 @@ public:
         out_.steps.push_back(std::move(step_));
     }
 
+    [[nodiscard]] const Unknowns& unknowns() const { return unknowns_; }
+
     [[nodiscard]] Rehearsal take() {
         unknowns_.append_to(out_.unknowns);
         if (!lost_.empty()) {
@@ -113,6 +96,15 @@ private:
         return model_.workloads()[index];
     }
 
+    /// Whether the VM's present migration takes it to a node that is open and accepts it.
+    [[nodiscard]] bool is_on_its_way(std::size_t index) const {
+        const auto& vm = workload(index);
+        return vm.moving_to != no_node && vm.obstacles.empty() &&
+               state_.node_of(index) == vm.home && !state_.is_closed(vm.moving_to) &&
+               vm.fits->front()[vm.moving_to] <= Fit::unknown &&
+               (!vm.target_pod || state_.node_of(*vm.target_pod) == vm.moving_to);
+    }
+
     /// Other pods come first, because they are replaced sooner. The nodes' VMs take turns.
     [[nodiscard]] std::vector<std::size_t> leaving(const std::vector<std::size_t>& nodes) const {
         std::vector<std::pair<std::size_t, std::size_t>> turns;
@@ -120,7 +112,8 @@ private:
             std::size_t vms = 0;
             for (const auto each : state_.on(node)) {
                 if (workload(each).role != Role::stays) {
-                    turns.emplace_back(workload(each).migrates() ? ++vms : 0, each);
+                    const bool waits = workload(each).migrates() && !is_on_its_way(each);
+                    turns.emplace_back(waits ? ++vms : 0, each);
                 }
             }
         }
@@ -246,7 +239,15 @@ private:
 
     bool migrate(std::size_t index) {
         const auto& vm = workload(index);
-        const auto target = vm.obstacles.empty() ? schedule(state_, index) : Candidate{};
+        Candidate target;
+        if (is_on_its_way(index)) {
+            target = {.node = vm.moving_to, .fit = vm.fits->front()[vm.moving_to]};
+            if (vm.target_pod) {
+                state_.move(*vm.target_pod, no_node);  // The VM's next pod takes its place.
+            }
+        } else if (vm.obstacles.empty()) {
+            target = schedule(state_, index);
+        }
         if (target.fit > Fit::unknown) {
             return false;
         }
@@ -342,7 +343,7 @@ private:
 
     const Model& model_;
     const std::vector<cluster::DisruptionBudget>& budgets_;
-    State state_;
+    State& state_;
     bool explains_;
     std::vector<std::int64_t> allowed_;  ///< evictions, by budget
     std::vector<std::size_t> pending_;
@@ -357,8 +358,34 @@ private:
 
 }  // namespace
 
+void set_times(const cluster::MoveLimits& limits, Step& step) {
+    const auto slots = [&step](unsigned limit) {
+        const auto count =
+            std::max<std::size_t>(std::min<std::size_t>(limit, step.migrations.size()), 1);
+        return std::vector<std::int64_t>(count, step.start_seconds);
+    };
+    auto in_cluster = slots(limits.in_cluster);
+    std::map<std::string, std::vector<std::int64_t>> outbound;
+    for (auto& each : step.migrations) {
+        auto& of_node = *std::ranges::min_element(
+            outbound.try_emplace(each.source, slots(limits.outbound)).first->second);
+        auto& of_cluster = *std::ranges::min_element(in_cluster);
+        each.start_seconds = std::max(of_node, of_cluster);
+        of_node = of_cluster = each.start_seconds + each.seconds.value_or(0);
+        step.seconds = std::max(step.seconds, of_node - step.start_seconds);
+    }
+}
+
+NodeDrain simulate_node(State& state, std::size_t node) {
+    RollingDrain drain(state, Reasons::find);
+    drain.drain({node});
+    auto doubts = drain.unknowns().by_subject();
+    return {.rehearsal = drain.take(), .doubts = std::move(doubts)};
+}
+
 Rehearsal simulate(const Model& model, const Steps& steps, Reasons reasons) {
-    RollingDrain drain(model, reasons);
+    State state(model);
+    RollingDrain drain(state, reasons);
     for (const auto& nodes : steps) {
         drain.drain(nodes);
     }

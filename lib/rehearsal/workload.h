@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/evacuation/drain_plan.h"
+#include "cluster/evacuation/in_drain.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "migration/scheduler/cluster.h"
 
@@ -56,10 +56,12 @@ struct Workload {
     const kube::LauncherPod* launcher = nullptr;
     cluster::InDrain in_drain = cluster::InDrain::moved;
     std::string strategy = {};
-    std::optional<std::int64_t> seconds = std::nullopt;  ///< of one migration
-    std::vector<std::string> obstacles = {};             ///< they hold for every node
-    std::string fix = {};                                ///< for the obstacles
-    std::vector<std::string> doubts = {};                ///< why no node is certain
+    std::optional<std::int64_t> seconds = std::nullopt;    ///< of one migration
+    std::vector<std::string> obstacles = {};               ///< they hold for every node
+    std::string fix = {};                                  ///< for the obstacles
+    std::vector<std::string> doubts = {};                  ///< why no node is certain
+    std::size_t moving_to = no_node;                       ///< the target of its present migration
+    std::optional<std::size_t> target_pod = std::nullopt;  ///< that migration's, as a workload
     bool may_need_less = false;  ///< `next` may be stricter than the real target pod
 
     [[nodiscard]] bool migrates() const {

@@ -3,7 +3,7 @@ scout_test(cluster
     SOURCES
         settings_in_force_test.cpp
         diagnosis/cause_story_test.cpp
-        evacuation/drain_plan_test.cpp evacuation/evacuation_acts_test.cpp evacuation/hook_plugin_test.cpp
+        evacuation/evacuation_acts_test.cpp evacuation/hook_plugin_test.cpp
         evacuation/launcher_grace_test.cpp evacuation/stop_hook_patch_test.cpp evacuation/vm_protection_test.cpp
         levels/label_check_test.cpp levels/label_plan_test.cpp levels/label_writing_test.cpp
         levels/level_keeper_property_test.cpp levels/level_keeper_test.cpp levels/levels_test.cpp

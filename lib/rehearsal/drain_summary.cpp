@@ -8,18 +8,18 @@
 #include <utility>
 
 #include "base/text/duration.h"
-#include "cluster/evacuation/drain_plan.h"
+#include "rehearsal/drain_plan.h"
 
-namespace scout::cluster {
+namespace scout::rehearsal {
 
-using migration::Verdict;
+using cluster::InDrain;
 using std::chrono::seconds;
 
 namespace {
 
 /// "; 1 would be shut down by a drain; 1 stays"
 std::string others_text(std::size_t untimed, std::map<InDrain, std::size_t> others,
-                        std::map<Verdict, std::size_t> number) {
+                        std::map<migration::Verdict, std::size_t> number) {
     std::string text;
     const auto add = [&text](std::size_t many, const std::string& what) {
         text += many > 0 ? "; " + what : "";
@@ -31,52 +31,38 @@ std::string others_text(std::size_t untimed, std::map<InDrain, std::size_t> othe
     add(awaited, std::to_string(awaited) + " would wait for an external controller");
     const auto shut_down = others[InDrain::shut_down];
     add(shut_down, std::to_string(shut_down) + " would be shut down by a drain");
-    const auto stay = number[Verdict::cannot];
+    const auto stay = number[migration::Verdict::cannot];
     add(stay, std::to_string(stay) + " cannot migrate");
-    const auto open = number[Verdict::unknown];
+    const auto open = number[migration::Verdict::unknown];
     add(open, std::to_string(open) + " unknown");
     return text;
 }
 
 }  // namespace
 
-std::string_view to_string(InDrain in_drain) noexcept {
-    switch (in_drain) {
-        case InDrain::moved:
-            return "moved";
-        case InDrain::unknown:
-            return "unknown";
-        case InDrain::awaited:
-            return "awaited";
-        case InDrain::shut_down:
-            break;
-    }
-    return "shut-down";
-}
-
 std::string summary(const DrainPlan& plan) {
     if (plan.steps.empty()) {
         return "no VM runs on " + plan.node;
     }
-    std::map<Verdict, std::size_t> number;  // of those that a drain moves or waits for
+    std::map<migration::Verdict, std::size_t> number;  // of those that a drain moves or waits for
     std::map<InDrain, std::size_t> others;
     std::size_t untimed = 0;
     seconds takes{0};
     for (const auto& step : plan.steps) {
         const bool goes_by_others =
-            step.in_drain == InDrain::awaited && step.verdict == Verdict::can;
+            step.in_drain == InDrain::awaited && step.verdict == migration::Verdict::can;
         if (goes_by_others || step.in_drain == InDrain::unknown ||
             step.in_drain == InDrain::shut_down) {
             ++others[step.in_drain];
             continue;
         }
         ++number[step.verdict];
-        if (step.verdict == Verdict::can && !step.takes) {
+        if (step.verdict == migration::Verdict::can && !step.takes) {
             ++untimed;
         }
         takes = std::max(takes, step.begins.value_or(seconds{0}) + step.takes.value_or(seconds{0}));
     }
-    const auto leave = number[Verdict::can];
+    const auto leave = number[migration::Verdict::can];
     auto text = "a drain migrates " + std::to_string(leave) + " of " +
                 std::to_string(plan.steps.size()) + (plan.steps.size() == 1 ? " VM" : " VMs");
     if (leave > untimed) {
@@ -87,4 +73,4 @@ std::string summary(const DrainPlan& plan) {
     return text + (plan.none_begins.empty() ? "" : "; " + plan.none_begins);
 }
 
-}  // namespace scout::cluster
+}  // namespace scout::rehearsal

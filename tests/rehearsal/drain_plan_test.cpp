@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/evacuation/drain_plan.h"
+#include "rehearsal/drain_plan.h"
 
 #include <memory>
 #include <string>
@@ -15,6 +15,8 @@
 namespace scout::cluster::drain_plan_test {
 namespace {
 
+using rehearsal::drain_plan;
+using rehearsal::DrainPlan;
 using testing::AllOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -110,27 +112,23 @@ TEST_F(DrainPlanTest, WhatLeavesTakesRoomOnItsTarget) {
 
     const auto answer = plan();
 
-    // The large one first, where most is free, then the next: both nodes hold no third.
-    EXPECT_THAT(steps(answer), ElementsAre("shop/large > b", "shop/middle > c", "shop/small > c"));
+    // Each goes to the node that has the most free memory.
+    EXPECT_THAT(steps(answer), ElementsAre("shop/small > b", "shop/large > c", "shop/middle > b"));
     EXPECT_EQ(answer.steps[0].candidates, 2U);
 
     add("more", 2);
-    const auto full = plan();
-    EXPECT_THAT(steps(full), ElementsAre("shop/large > b", "shop/middle > c", "shop/small > c",
-                                         "shop/more > b"));
+    EXPECT_EQ(steps(plan()).back(), "shop/more > c");
     add("last", 1);
-    const auto over = plan();
-    EXPECT_EQ(over.steps.size(), 5U);
-    EXPECT_EQ(steps(over).back(), "shop/last > c");
+    EXPECT_EQ(steps(plan()).back(), "shop/last > b");
     add("none", 1);
     const auto too_many = plan();
     EXPECT_EQ(steps(too_many).back(), "shop/none: cannot");
-    EXPECT_THAT(too_many.steps.back().why,
-                testing::AllOf(HasSubstr("VMs that migrate earlier fill its targets"),
-                               HasSubstr("memory: 1.0 GiB requested")));
+    EXPECT_EQ(too_many.steps.back().candidates, 2U);
+    EXPECT_THAT(too_many.steps.back().why, HasSubstr("memory: 1.0 GiB requested"));
+    EXPECT_THAT(too_many.targeted, IsEmpty());
 }
 
-TEST_F(DrainPlanTest, TheHardestToPlaceGoesFirst) {
+TEST_F(DrainPlanTest, TargetedMigrationsPlaceTheHardestFirst) {
     add("easy", 6);
     add("tied", 5);
     VmiWishes wishes;
@@ -139,7 +137,11 @@ TEST_F(DrainPlanTest, TheHardestToPlaceGoesFirst) {
         {.expressions = {{"kubernetes.io/hostname", "In", {"b"}}}, .fields = {}}};
     told.wishes.push_back(wishes);
 
-    EXPECT_THAT(steps(plan()), ElementsAre("shop/tied > b", "shop/easy > c"));
+    const auto answer = plan();
+
+    EXPECT_THAT(steps(answer), ElementsAre("shop/easy > b", "shop/tied: cannot"));
+    EXPECT_THAT(answer.targeted, ElementsAre(testing::FieldsAre("shop/tied", "b"),
+                                             testing::FieldsAre("shop/easy", "c")));
 }
 
 TEST_F(DrainPlanTest, SoManyMoveAtOnce) {
@@ -237,14 +239,14 @@ TEST_F(DrainPlanTest, WithoutTheKubeVirtObjectAStrategyOfTheClusterIsNotKnown) {
 
     const auto answer = plan();
 
-    EXPECT_THAT(steps(answer), ElementsAre("shop/said > b", "shop/unsaid > c"));
-    EXPECT_EQ(answer.steps[1].in_drain, InDrain::unknown);
-    EXPECT_THAT(answer.steps[1].why, HasSubstr("without the KubeVirt object it is not known"));
+    EXPECT_THAT(steps(answer), ElementsAre("shop/unsaid > b", "shop/said > c"));
+    EXPECT_EQ(answer.steps[0].in_drain, InDrain::unknown);
+    EXPECT_EQ(answer.steps[0].verdict, migration::Verdict::unknown);
     EXPECT_THAT(summary(answer), AllOf(testing::StartsWith("a drain migrates 1 of 2 VMs"),
                                        testing::EndsWith("; 1 with unknown eviction strategy")));
     add("huge", 100);
-    EXPECT_THAT(plan().steps.back().why,
-                testing::EndsWith("a drain waits for it or shuts it down"));
+    EXPECT_EQ(steps(plan()).back(), "shop/huge: cannot");
+    EXPECT_EQ(plan().rehearsal.verdict, rehearsal::Verdict::unknown) << "it may be shut down";
 }
 
 TEST_F(DrainPlanTest, LimitOfNoneLetsNoneLeave) {
@@ -257,7 +259,7 @@ TEST_F(DrainPlanTest, LimitOfNoneLetsNoneLeave) {
 
     EXPECT_EQ(answer.at_once, 0U);
     EXPECT_THAT(steps(answer), ElementsAre("shop/one: cannot", "shop/two: cannot"));
-    EXPECT_EQ(answer.steps[0].candidates, 2U);
+    EXPECT_EQ(answer.steps[0].candidates, 0U);
     EXPECT_FALSE(answer.steps[0].begins);
     EXPECT_EQ(answer.takes.count(), 0);
     EXPECT_EQ(summary(answer),
@@ -379,8 +381,9 @@ TEST_F(DrainPlanTest, WhatBeginsToMoveTakesRoomOnce) {
     add("other", 3);
     add("third", 3);
 
-    EXPECT_THAT(steps(plan()), ElementsAre("shop/moving > c", "shop/other > b", "shop/third > b"))
-        << "its target on b is none any more";
+    EXPECT_THAT(steps(plan()), ElementsAre("shop/moving > b", "shop/other > c", "shop/third > c"));
+    add("fourth", 3);
+    EXPECT_EQ(steps(plan()).back(), "shop/fourth > b") << "the target pod counts only once";
 }
 
 TEST_F(DrainPlanTest, WithoutAnyVmiItIsSaidThatNoneIsKnown) {

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/drain_plan.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/result.h"
+#include "cluster/evacuation/in_drain.h"
+#include "cluster/model/name_list.h"
+#include "cluster/model/objects.h"
+#include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/vm_placement.h"
+#include "cluster/policy/migration_numbers.h"
+#include "migration/core/verdict.h"
+#include "migration/cpu/cpu_map.h"
+#include "migration/placement/comparison.h"
+#include "migration/placement/notes.h"
+#include "rehearsal/blockers.h"
+#include "rehearsal/model.h"
+#include "rehearsal/rehearsal.h"
+#include "rehearsal/rolling_drain.h"
+#include "rehearsal/state.h"
+#include "rehearsal/targeted_moves.h"
+#include "rehearsal/workload.h"
+
+namespace scout::rehearsal {
+namespace {
+
+using cluster::InDrain;
+using migration::NoteKind;
+using VmVerdict = migration::Verdict;
+
+void add_clause(std::string& text, std::string_view clause) {
+    text += text.empty() || clause.empty() ? "" : "; ";
+    text += clause;
+}
+
+std::string clauses(const std::vector<std::string>& list) {
+    return fmt::format("{}", fmt::join(list, "; "));
+}
+
+bool is_moved_by_drain(InDrain in_drain) {
+    return in_drain == InDrain::moved || in_drain == InDrain::unknown;
+}
+
+void add_limits(const cluster::Objects& objects, DrainPlan& plan) {
+    plan.none_begins = cluster::why_none_begins(objects);
+    if (!plan.none_begins.empty()) {
+        return;
+    }
+    const auto* kubevirt = cluster::kubevirt_in_force(objects.kubevirts);
+    const auto running = cluster::running_moves(objects, plan.node);
+    const auto elsewhere = running.in_cluster - running.outbound;
+    plan.at_once = cluster::slots(kubevirt, elsewhere);
+    const auto all = cluster::move_limits(kubevirt).in_cluster;
+    if (elsewhere + cluster::slots(kubevirt, 0) > all) {
+        add_note(
+            plan, NoteKind::warning, "slots-in-use",
+            fmt::format("migrations from other nodes use {} of the cluster's {} migration slots{}",
+                        elsewhere, all,
+                        elsewhere >= all ? ": times are counted from when a slot is free" : ""));
+    }
+}
+
+/// Turns the simulation of one node's drain into the steps and notes of a plan.
+class PlanWriter {
+public:
+    PlanWriter(const Model& model, std::size_t node, const migration::CpuMap* map, DrainPlan& plan)
+        : model_(model), node_(node), map_(map), plan_(plan), state_(model), vms_(state_.on(node)) {
+        std::erase_if(vms_, [this](std::size_t each) { return workload(each).role != Role::vm; });
+        std::ranges::sort(vms_);
+    }
+
+    void write(const std::vector<std::string>& missing) {
+        auto drained = simulate_node(state_, node_);
+        plan_.rehearsal = std::move(drained.rehearsal);
+        doubts_ = std::move(drained.doubts);
+        complete(model_, {{node_}}, missing, plan_.rehearsal);
+        state_.cordon(node_);
+        auto timed = plan_.rehearsal.steps.front();
+        timed.seconds = 0;
+        set_times({.outbound = plan_.at_once, .in_cluster = plan_.at_once}, timed);
+        plan_.takes = std::chrono::seconds{timed.seconds};
+        for (const auto each : vms_) {
+            add_step(each, timed.migrations);
+        }
+        const auto place = [&timed](const DrainStep& step) {
+            return std::tuple{step.target.empty(),
+                              std::ranges::find(timed.migrations, step.vmi, &Migration::vmi)};
+        };
+        std::ranges::stable_sort(plan_.steps, {}, place);
+        add_targeted();
+        add_drain_notes(missing);
+    }
+
+private:
+    [[nodiscard]] const Workload& workload(std::size_t index) const {
+        return model_.workloads()[index];
+    }
+
+    void add_step(std::size_t index, const std::vector<Migration>& migrations) {
+        const auto& vm = workload(index);
+        const auto alone = cluster::place_vmi(model_.objects(), *vm.vmi, map_, {.evacuation = true},
+                                              &model_.view());
+        DrainStep step{.vmi = vm.name, .in_drain = vm.in_drain};
+        std::vector<std::string> failing;
+        for (const auto& [node, answer] : alone.nodes) {
+            step.candidates += answer.verdict == VmVerdict::can ? 1U : 0U;
+            if (cluster::fails_there(answer)) {
+                failing.push_back(node);
+            }
+        }
+        const auto moved = std::ranges::find(migrations, vm.name, &Migration::vmi);
+        if (moved != migrations.end()) {
+            take_migration(vm, *moved, step);
+        } else if (is_moved_by_drain(vm.in_drain) || alone.blocked) {
+            take_refusal(index, step);
+        } else {
+            place_by_hand(index, step);
+        }
+        if (!step.target.empty() && vm.seconds) {
+            step.takes = std::chrono::seconds{*vm.seconds};
+        }
+        add_strategy(vm, step);
+        if (!failing.empty() && vm.in_drain != InDrain::shut_down) {
+            add_clause(step.why, fmt::format("KubeVirt may migrate it to {}, where it would fail",
+                                             cluster::first_names(failing)));
+        }
+        add_vm_notes(alone, step);
+        plan_.steps.push_back(std::move(step));
+    }
+
+    void take_migration(const Workload& vm, const Migration& move, DrainStep& step) {
+        step.target = move.target;
+        step.begins = std::chrono::seconds{move.start_seconds};
+        const auto& doubts = doubts_[vm.name];
+        // A VM that is migrating always has that as one doubt.
+        if (model_.node_index(move.target) == vm.moving_to && doubts.size() == 1) {
+            step.verdict = VmVerdict::can;
+            step.why = "it is already migrating there";
+            return;
+        }
+        step.verdict = doubts.empty() ? VmVerdict::can : VmVerdict::unknown;
+        step.why = clauses(doubts);
+    }
+
+    /// For a VM that has no target.
+    void take_refusal(std::size_t index, DrainStep& step) {
+        const auto& vm = workload(index);
+        const auto& blockers = plan_.rehearsal.blockers;
+        const auto blocker = std::ranges::find(blockers, vm.name, &Blocker::vmi);
+        if (!vm.obstacles.empty()) {
+            step.why = clauses(vm.obstacles);
+        } else if (blocker != blockers.end()) {
+            take_reasons(*blocker, step);
+        } else {
+            take_reasons(explain_no_node(state_, index, node_), step);
+            step.verdict = vm.may_need_less ? VmVerdict::unknown : VmVerdict::cannot;
+        }
+        add_clause(step.why, clauses(doubts_[vm.name]));
+    }
+
+    static void take_reasons(const Blocker& blocker, DrainStep& step) {
+        step.why = clauses(blocker.reasons);
+        add_clause(step.why, blocker.fix.empty() ? "" : "fix: " + blocker.fix);
+    }
+
+    /// For a VM that only a user or another controller migrates.
+    void place_by_hand(std::size_t index, DrainStep& step) {
+        const auto& vm = workload(index);
+        auto candidates = state_.candidates(index);
+        const auto best =
+            candidates.empty() ? Fit::no : std::ranges::min(candidates, {}, &Candidate::fit).fit;
+        if (best > Fit::unknown) {
+            take_reasons(explain_no_node(state_, index, node_), step);
+            step.verdict = vm.may_need_less ? VmVerdict::unknown : VmVerdict::cannot;
+            return;
+        }
+        std::erase_if(candidates, [best](const Candidate& each) { return each.fit != best; });
+        const auto target = best_scored(state_, index, candidates).node;
+        step.target = model_.node_name(target);
+        step.why = clauses(vm.doubts);
+        add_clause(step.why, best == Fit::can ? "" : explain_node(state_, index, target));
+        step.verdict = best == Fit::can && vm.doubts.empty() ? VmVerdict::can : VmVerdict::unknown;
+        state_.move(index, target);
+    }
+
+    static void add_strategy(const Workload& vm, DrainStep& step) {
+        if (is_moved_by_drain(vm.in_drain)) {
+            return;
+        }
+        const bool goes = !step.target.empty();
+        const std::string_view effect =
+            vm.in_drain == InDrain::awaited
+                ? "a drain waits for an external controller to migrate it"
+            : goes ? "a drain shuts it down; migrate it manually"
+                   : "a drain shuts it down";
+        add_clause(step.why,
+                   goes ? fmt::format("its eviction strategy is {}: {}", vm.strategy, effect)
+                        : std::string{effect});
+    }
+
+    /// Adds each note once, with the most important kind that it has for any VM.
+    void add_vm_notes(const migration::Placement& alone, const DrainStep& step) {
+        for (const auto& text : alone.notes) {
+            migration::Note note{.kind = kind_of_note(alone.note_kinds, text),
+                                 .code = std::string{code_of_note(alone.note_kinds, text)},
+                                 .text = text};
+            if (note.kind == NoteKind::assumption && step.verdict == VmVerdict::cannot) {
+                note.kind = NoteKind::background;
+            }
+            if (const auto known = plan_.note_kinds.find(text); known != plan_.note_kinds.end()) {
+                known->second.kind = std::min(known->second.kind, note.kind);
+            } else if (note.code != "queued") {  // The plan has its own times.
+                add_note(plan_, std::move(note));
+            }
+        }
+    }
+
+    void add_targeted() {
+        const auto stays = [](const DrainStep& step) {
+            return step.in_drain == InDrain::moved && step.verdict == VmVerdict::cannot;
+        };
+        if (std::ranges::none_of(plan_.steps, stays)) {
+            return;
+        }
+        std::vector<std::size_t> waited_for;
+        for (const auto each : vms_) {
+            const auto step = std::ranges::find(plan_.steps, workload(each).name, &DrainStep::vmi);
+            if (workload(each).migrates()) {
+                if (step->candidates == 0 || !workload(each).doubts.empty()) {
+                    return;
+                }
+                waited_for.push_back(each);
+            }
+        }
+        plan_.targeted = targeted_moves(model_, node_, waited_for);
+    }
+
+    /// What the rehearsal found that no step shows.
+    void add_drain_notes(const std::vector<std::string>& missing) {
+        const auto& result = plan_.rehearsal;
+        for (const auto& blocker : result.blockers) {
+            const auto step = std::ranges::find(plan_.steps, blocker.vmi, &DrainStep::vmi);
+            if (step == plan_.steps.end() || step->in_drain == InDrain::shut_down) {
+                add_note(plan_, NoteKind::warning, "eviction-refused",
+                         fmt::format("the drain waits for {}: {}; fix: {}",
+                                     blocker.pod.value_or(blocker.vmi), clauses(blocker.reasons),
+                                     blocker.fix));
+            }
+        }
+        for (const auto& warning : result.warnings) {
+            add_note(plan_, NoteKind::warning, warning.code, warning.text);
+        }
+        Unknowns others;
+        for (const auto& [name, doubts] : doubts_) {
+            const auto step = std::ranges::find(plan_.steps, name, &DrainStep::vmi);
+            if (step == plan_.steps.end() || !is_moved_by_drain(step->in_drain)) {
+                for (const auto& doubt : doubts) {
+                    others.add(name, doubt);
+                }
+            }
+        }
+        // The caller reports its own missing input, which usually includes the model's.
+        auto unknowns = missing.empty() ? model_.missing_input() : std::vector<std::string>{};
+        others.append_to(unknowns);
+        for (auto& text : unknowns) {
+            add_note(plan_, NoteKind::warning, "not-checked", std::move(text));
+        }
+    }
+
+    const Model& model_;
+    std::size_t node_;
+    const migration::CpuMap* map_;
+    DrainPlan& plan_;
+    State state_;
+    std::vector<std::size_t> vms_;  ///< the node's
+    std::map<std::string, std::vector<std::string>> doubts_;
+};
+
+}  // namespace
+
+Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view node,
+                             const migration::CpuMap* map,
+                             const std::vector<std::string>& missing) {
+    const auto found = cluster::find_node(objects, node);
+    if (!found) {
+        return fail(found.error());
+    }
+    if (objects.scheduling == nullptr) {
+        return fail(Errc::invalid, "the input has no scheduling data");
+    }
+    DrainPlan plan;
+    plan.node = (*found)->meta.name;
+    add_limits(objects, plan);
+    const Model model(objects, Arrival::migration, std::nullopt, map);
+    PlanWriter(model, model.node_index(plan.node), map, plan).write(missing);
+    if (objects.vmis.empty()) {
+        add_note(plan, NoteKind::warning, "no-vmis",
+                 "no VMIs were found at all: include them in the dump, or check your permission "
+                 "to list them");
+    }
+    return plan;
+}
+
+}  // namespace scout::rehearsal
