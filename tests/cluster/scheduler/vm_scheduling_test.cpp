@@ -226,6 +226,9 @@ TEST_F(VmSchedulingTest, WhatNobodyToldIsSaid) {
 
     told.pods.clear();
     EXPECT_THAT(place().notes, Contains(HasSubstr("no other pods are known")));
+    EXPECT_THAT(answers(), ElementsAre("b?: not-comparable", "c?: not-comparable"))
+        << "another node reports its capacity, and these do not";
+    told.rooms.front().allocatable.reset();
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: can"));
 }
 
