@@ -67,7 +67,7 @@ def vm(model="host-model", selectors=(), arch="amd64", machine="q35", features=(
         },
         "spec": {
             "nodeName": "n1",
-            "containers": [{"name": "compute"}],
+            "containers": [{"name": "compute", "resources": {"requests": {"memory": "1Gi"}}}],
             "nodeSelector": {"kubernetes.io/arch": arch, **dict.fromkeys(selectors, "true")},
         },
         "status": {"phase": "Running"},
