@@ -44,7 +44,7 @@ json::value reach_json(const cluster::ClusterReach& answer) {
     auto object = json_answer();
     object["vms"] = std::move(vms);
     object["summary"] = json_text(summary(answer));
-    object["notes"] = json_sentences(answer.notes);
+    add_json_notes(object, answer.notes, answer.note_kinds);
     return object;
 }
 
@@ -82,9 +82,12 @@ std::string reach_table(const cluster::ClusterReach& answer, const std::string& 
         return reach_rows(answer, style.wide).text(style);
     }
     if (answer.vms.empty()) {
-        return prose(fmt::format("No running VMs found{}.", scope), style);
+        return style.uncertain ? incomplete_headline("which VMs run" + scope, style)
+                               : prose(fmt::format("No running VMs found{}.", scope), style);
     }
-    auto out = prose(summary(answer), style, 0, Tone::strong) + incomplete_warning(true, style);
+    auto out = style.uncertain ? incomplete_headline("which VMs can migrate", style)
+                               : prose(summary(answer), style, 0, Tone::strong) +
+                                     incomplete_warning(true, style);
     if (!scope.empty()) {
         out += prose(fmt::format("Only VMs{} are counted.", scope), style);
     }
@@ -128,7 +131,7 @@ int show_where_all(Session& session) {
     auto reach = cluster::reach_of_all(
         objects, *map, [&filter](std::string_view vm) { return filter->includes(vm); });
     progress.end();
-    drop_settled_notes(session, reach.notes);
+    drop_settled_notes(session, reach.notes, reach.note_kinds);
     const auto scope = reach_scope(filter->ns, session.input().selection.selector);
     return session.show(reach, &reach_json, [&scope](const auto& answer, const TableStyle& style) {
         return reach_table(answer, scope, style);

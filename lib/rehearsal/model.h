@@ -26,6 +26,7 @@ public:
           const std::optional<migration::Profile>& after, const migration::CpuMap* map);
 
     [[nodiscard]] const cluster::Objects& objects() const { return view_.objects(); }
+    [[nodiscard]] const cluster::SchedulingView& view() const { return view_; }
     [[nodiscard]] const scheduling::Cluster& cluster() const { return view_.cluster(); }
     [[nodiscard]] const std::vector<Workload>& workloads() const { return workloads_; }
     [[nodiscard]] const NodeFits& node_fits() const { return fits_; }
@@ -47,6 +48,7 @@ public:
 private:
     void add_pods();
     void add_vms();
+    void add_targets();
     void add_budgets();
     [[nodiscard]] Guest guest_of(const Workload& vm) const;
     void render(Workload& vm);
