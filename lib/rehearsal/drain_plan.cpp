@@ -179,16 +179,14 @@ private:
     /// For a VM that only a user or another controller migrates.
     void place_by_hand(std::size_t index, DrainStep& step) {
         const auto& vm = workload(index);
-        auto candidates = state_.candidates(index);
-        const auto best =
-            candidates.empty() ? Fit::no : std::ranges::min(candidates, {}, &Candidate::fit).fit;
+        const auto certain = schedule(state_, index, Fit::can);
+        const auto [target, best] =
+            certain.fit == Fit::can ? certain : schedule(state_, index, Fit::unknown);
         if (best > Fit::unknown) {
             take_reasons(explain_no_node(state_, index, node_), step);
             step.verdict = vm.may_need_less ? VmVerdict::unknown : VmVerdict::cannot;
             return;
         }
-        std::erase_if(candidates, [best](const Candidate& each) { return each.fit != best; });
-        const auto target = best_scored(state_, index, candidates).node;
         step.target = model_.node_name(target);
         step.why = clauses(vm.doubts);
         add_clause(step.why, best == Fit::can ? "" : explain_node(state_, index, target));

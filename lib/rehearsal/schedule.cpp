@@ -69,7 +69,7 @@ NodeGroups groups_by(const Ranking& ranking, std::vector<scheduling::Domain> dom
 
 }  // namespace
 
-Candidate schedule(const State& state, std::size_t workload) {
+Candidate schedule(const State& state, std::size_t workload, Fit worst) {
     const auto& ranking = state.ranking(workload);
     PodChecks checks(state, workload);
     const Scorer scorer(state, workload);
@@ -83,14 +83,14 @@ Candidate schedule(const State& state, std::size_t workload) {
     std::vector<Fit> fits(best.size(), Fit::no);
     for (std::size_t group = 0; group < best.size(); ++group) {
         fits[group] = best[group] == no_node ? Fit::no : checks.fit(best[group]);
-        if (fits[group] != Fit::no) {
+        if (fits[group] <= worst) {
             candidates.push_back({.node = best[group], .fit = fits[group]});
         }
     }
     std::ranges::sort(candidates, {}, &Candidate::node);
 
-    const auto passes = [&ranking, &groups, &fits](std::size_t node) {
-        return ranking.scores[node] != Ranking::refused && fits[groups.group_of[node]] != Fit::no;
+    const auto passes = [&ranking, &groups, &fits, worst](std::size_t node) {
+        return ranking.scores[node] != Ranking::refused && fits[groups.group_of[node]] <= worst;
     };
     return scorer.best(candidates, ranking.scores, [&state, &passes](std::string_view key) {
         return static_cast<std::size_t>(std::ranges::count_if(

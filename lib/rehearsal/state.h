@@ -95,6 +95,7 @@ private:
 
 /// Where the scheduler puts the workload's next pod now: on the candidate with the highest score. A
 /// tie goes to the better fit, then to the first node. Fit::no if there is no candidate.
-[[nodiscard]] Candidate schedule(const State& state, std::size_t workload);
+/// Nodes that fit worse than `worst` are no candidates.
+[[nodiscard]] Candidate schedule(const State& state, std::size_t workload, Fit worst = Fit::fails);
 
 }  // namespace scout::rehearsal
