@@ -78,6 +78,15 @@ class ReleasedInputsTest(AnswerTest):
                     self.allow(release, command)
                     self.scoutctl(*command.split(), "--live", "--kubeconfig", "config", exit_code=0)
 
+    def test_one_nodes_plan_needs_no_budgets(self):
+        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "app", "uid": "1"}}
+        pod = self.cluster.add("v1", "Pod", "app", owner=owner, spec={"containers": [{"name": "app"}]}, status={})
+        self.cluster.run(pod, "n1", 60)
+        self.allow("0.6.0", "drain-plan n1")
+        live = ("--live", "--kubeconfig", "config")
+        self.assertEqual(self.answer("drain-plan", "n1", *live, exit_code=0)["verdict"], "unknown")
+        self.scoutctl("drain-plan", "n1", "--fail-on", "error", *live, exit_code=3)
+
     def test_documented_dumps(self):
         for release, commands in DUMPS.items():
             for command, resources in commands.items():
