@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/async/alarm.h"
 #include "cli/backend/api_server.h"
 #include "cli/backend/run_task.h"
 #include "cli/output/progress.h"
@@ -76,7 +76,8 @@ Result<cluster::Collection> collect_with(Session& session, const collect::Write&
             if (session.clock().steady() + wait >= deadline) {
                 return body;
             }
-            std::this_thread::sleep_for(wait);
+            Alarm pause(server.loop.get_executor());
+            (void)run_task(server.loop, pause.wait(wait));
         }
     };
     Progress progress("collecting", session.progress());
