@@ -17,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     cluster::yaml_test::Documents fast;
     if (cluster::parse_block_yaml(text, fast.sink())) {
         cluster::yaml_test::Documents reference;
-        fuzz::expect(cluster::parse_yaml_events(text, 1, reference.sink()).has_value());
+        fuzz::expect(parse_yaml_events(text, 1, reference.sink()).has_value());
         fuzz::expect(fast.complete == reference.complete);
     }
     const auto manifests =
