@@ -143,9 +143,11 @@ class FilesTest(ReadingCase):
             folder.mkdir(parents=True, exist_ok=True)
             (folder / f"{index}.yaml").write_text(json.dumps(item))
         pods = self.dump([o for o in self.cluster.objects if o["kind"] == "Pod"])
+        (self.folder / "one.json").write_text(json.dumps(self.cluster.launcher(self.cluster.web)))
         for words in (["where", "prod/web"], ["drain-plan", "--all"], ["drain-plan", "--fail", "any"]):
             with self.subTest(words):
                 self.scoutctl(*words, "--from", "gather", exit_code=3)
+                self.scoutctl(*words, "--from", "gather", "--from", "one.json", exit_code=3)
                 self.scoutctl(*words, "--from", "gather", "--from", pods, exit_code=0)
         for command in ("stuck", "protection"):
             self.scoutctl(command, "--from", "gather", exit_code=0)

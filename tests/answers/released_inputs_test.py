@@ -57,6 +57,13 @@ DUMPS = {
 }
 
 
+def add_proxy(cluster):
+    """Every cluster has pods outside KubeVirt's namespace."""
+    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "proxy", "uid": "1"}}
+    pod = cluster.add("v1", "Pod", "proxy", "kube-system", owner=owner, spec={"containers": [{"name": "a"}]}, status={})
+    cluster.run(pod, "n1", 60)
+
+
 class ReleasedInputsTest(AnswerTest):
     def setUp(self):
         super().setUp()
@@ -96,6 +103,8 @@ class ReleasedInputsTest(AnswerTest):
     def test_documented_dumps_of_a_cluster_without_vms(self):
         cluster = Cluster()
         cluster.nodes("n1", "n2")
+        self.scoutctl("stuck", "--from", self.dump(cluster.objects), exit_code=3)  # only KubeVirt's namespace
+        add_proxy(cluster)
         for release, commands in DUMPS.items():
             for command in commands.keys() & {"stuck", "protection", "drain-plan n1", "check"}:
                 with self.subTest(release=release, command=command):
@@ -103,10 +112,12 @@ class ReleasedInputsTest(AnswerTest):
                     self.assertIn("no VMIs", self.scoutctl(*command.split(), "--from", dump, exit_code=0).stdout)
 
     def test_a_launcher_or_a_running_vm_shows_that_vmis_are_missing(self):
+        add_proxy(self.cluster)
         for kept in ("Pod", "VirtualMachine"):
             objects = [o for o in self.cluster.objects if o["metadata"].get("namespace") != "prod" or o["kind"] == kept]
-            with self.subTest(kept):
-                self.scoutctl("stuck", "--from", self.dump(objects), exit_code=3)
+            for command in ("stuck", "protection", "drain-plan n1"):
+                with self.subTest(kept=kept, command=command):
+                    self.scoutctl(*command.split(), "--from", self.dump(objects), exit_code=3)
 
     def test_forbidden_quotas_are_a_note_until_a_quota_rejects_a_migration(self):
         self.allow("0.6.0", "where prod/web")

@@ -28,11 +28,17 @@ bool is_platform_namespace(std::string_view name) {
 
 }  // namespace
 
-void BundleCoverage::add(std::string_view place, std::string_view kind, std::string_view name) {
+void BundleCoverage::add(std::string_view place, std::string_view kind, std::string_view ns,
+                         std::string_view name) {
+    if (kind == "KubeVirt") {
+        kubevirt_namespace_ = ns;
+    } else if (kind == "Pod") {
+        pod_namespaces_.emplace(ns);
+    }
     if (place.find("cluster-scoped-resources/") != std::string_view::npos) {
         is_must_gather_ = true;
     } else if (kind == "Pod" && place.find("namespaces/") == std::string_view::npos) {
-        has_other_pods_ = true;
+        extra_pod_namespaces_.emplace(ns);
     }
     constexpr std::string_view folder = "yamls/namespaced/";
     if (const auto start = place.find(folder); start != std::string_view::npos) {
@@ -41,6 +47,11 @@ void BundleCoverage::add(std::string_view place, std::string_view kind, std::str
     } else if (kind == "Namespace" && place.find("yamls/cluster/") != std::string_view::npos) {
         listed_.emplace(name);
     }
+}
+
+bool BundleCoverage::may_lack_launchers() const {
+    return has_running_vm_ ||
+           (pod_namespaces_.size() == 1 && pod_namespaces_.contains(kubevirt_namespace_));
 }
 
 std::optional<LeftOut> BundleCoverage::left_out() const {

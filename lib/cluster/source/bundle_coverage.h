@@ -11,21 +11,32 @@
 
 namespace scout::cluster {
 
-/// Finds what a Harvester support bundle or a must-gather does not collect.
+/// Finds what a Harvester support bundle, a must-gather or a dump of one namespace does not
+/// collect.
 class BundleCoverage {
 public:
     /// `place` names the file that an object is in.
-    void add(std::string_view place, std::string_view kind, std::string_view name);
+    void add(std::string_view place, std::string_view kind, std::string_view ns,
+             std::string_view name);
+    void add_running_vm() { has_running_vm_ = true; }
 
     /// The VMIs that may be missing. The namespaces of the platform itself do not count.
     [[nodiscard]] std::optional<LeftOut> left_out() const;
 
-    /// Whether all pods come from a must-gather, which collects them from a few namespaces.
-    [[nodiscard]] bool has_partial_pods() const { return is_must_gather_ && !has_other_pods_; }
+    /// A must-gather collects the pods of a few namespaces. Pods from other files complete it only
+    /// if they span namespaces, as those of a whole cluster do.
+    [[nodiscard]] bool has_partial_pods() const {
+        return is_must_gather_ && extra_pod_namespaces_.size() < 2;
+    }
+    /// For an input without VMIs: whether it shows that their launcher pods may be absent too.
+    [[nodiscard]] bool may_lack_launchers() const;
 
 private:
     bool is_must_gather_ = false;
-    bool has_other_pods_ = false;
+    bool has_running_vm_ = false;
+    std::string kubevirt_namespace_;
+    std::set<std::string, std::less<>> pod_namespaces_;
+    std::set<std::string, std::less<>> extra_pod_namespaces_;  ///< outside the must-gather
     std::set<std::string, std::less<>> listed_;
     std::set<std::string, std::less<>> collected_;
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/source/collection.h"
 #include "kube/json/json.h"
 
 namespace scout::cluster {
@@ -36,7 +37,9 @@ Dump DumpReader::take() {
               .other_kinds = walk_.other_kinds(),
               .kinds = walk_.kinds(),
               .aggregator_status = std::move(aggregator_status_)};
-    dump.partial_pods = walk_.has_partial_pods();
+    const bool lists_vmis = dump.kinds.contains("VirtualMachineInstance") || has_whole_lists(dump);
+    dump.partial_pods = walk_.coverage().has_partial_pods() ||
+                        (!lists_vmis && walk_.coverage().may_lack_launchers());
     builder_.move_to(dump);
     dump.moment = std::max(dump.moment, collection().time);
     dump.latest = std::max(dump.latest, collection().time);

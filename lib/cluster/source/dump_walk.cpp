@@ -62,6 +62,14 @@ std::string_view group_of(std::string_view api_version) {
     return slash == std::string_view::npos ? std::string_view{} : api_version.substr(0, slash);
 }
 
+/// Reads the reader's last object again.
+bool is_running_vm(kube::JsonReader& reader) {
+    std::string status;
+    auto object = reader.again();
+    return object && object->read(kube::Nested{"status", kube::Field{"printableStatus", status}}) &&
+           status == "Running";
+}
+
 }  // namespace
 
 DumpWalk::DumpWalk(const DumpLimits& limits, Decode decode)
@@ -207,9 +215,11 @@ void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std:
     std::string api_version;
     std::string own_kind;
     std::string name;
+    std::string ns;
     auto head =
         object ? object->read(kube::Field{"apiVersion", api_version}, kube::Field{"kind", own_kind},
-                              kube::Nested{"metadata", kube::Field{"name", name}})
+                              kube::Nested{"metadata", kube::Field{"name", name},
+                                           kube::Field{"namespace", ns}})
                : fail(std::move(object.error()));
     if (!head) {
         if (!is_foreign(text.view())) {
@@ -224,7 +234,7 @@ void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std:
         read_list(place, kube::split_list(text),
                   of_kind.substr(0, of_kind.size() - list_suffix.size()));
     } else {
-        bundle_.add(place, of_kind, name);
+        bundle_.add(place, of_kind, ns, name);
         read_item(place, text, group_of(api_version), of_kind);
     }
 }
@@ -251,6 +261,9 @@ void DumpWalk::read_item(const std::string& place, kube::PaddedText text, std::s
         return;
     }
     ++counts_[std::string{kind}];
+    if (kind == "VirtualMachine" && is_running_vm(*reader_)) {
+        bundle_.add_running_vm();
+    }
     // read_object() has just parsed the text, and has read some of its strings.
     auto object = reader_->again();
     const auto done =

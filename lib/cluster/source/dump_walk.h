@@ -57,7 +57,7 @@ public:
     [[nodiscard]] const KindNames& kinds() const noexcept { return kinds_; }
     /// Empty unless `scoutctl collect` wrote one of the files.
     [[nodiscard]] const Collection& collection() const noexcept { return collection_; }
-    [[nodiscard]] bool has_partial_pods() const { return bundle_.has_partial_pods(); }
+    [[nodiscard]] const BundleCoverage& coverage() const { return bundle_; }
     /// Files that were read so far, also in vain.
     [[nodiscard]] std::size_t files() const noexcept { return files_; }
     [[nodiscard]] std::size_t other_kinds() const noexcept { return other_kinds_; }

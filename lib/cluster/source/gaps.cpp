@@ -41,9 +41,7 @@ bool shows_no_vmis(const Dump& dump) {
            dump.kinds.contains("Pod") && !has_whole_lists(dump) && !dump.partial_pods &&
            std::ranges::count(dump.left_out, vmi_kind_name, &LeftOut::kind) == 0 &&
            all_ended(dump.objects.launchers) && all_ended(dump.objects.migrations) &&
-           all_ended(dump.records.launchers) &&
-           std::ranges::none_of(dump.records.vms,
-                                [](const VmRecord& vm) { return vm.status == "Running"; });
+           all_ended(dump.records.launchers);
 }
 
 /// Whether a quota has rejected a migration in the namespace of a VM in question.
