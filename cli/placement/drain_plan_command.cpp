@@ -78,6 +78,13 @@ Cell unknown_drain(const rehearsal::DrainPlan& plan) {
             .tone = Tone::doubtful};
 }
 
+bool waits_only_for_controllers(const rehearsal::DrainPlan& plan) {
+    return std::ranges::all_of(plan.rehearsal.blockers, [&plan](const rehearsal::Blocker& blocker) {
+        const auto step = std::ranges::find(plan.steps, blocker.vmi, &rehearsal::DrainStep::vmi);
+        return step != plan.steps.end() && step->in_drain == cluster::InDrain::awaited;
+    });
+}
+
 Cell drain_verdict(const rehearsal::DrainPlan& plan) {
     using cluster::InDrain;
     using migration::Verdict;
@@ -97,18 +104,17 @@ Cell drain_verdict(const rehearsal::DrainPlan& plan) {
         return {.text = fmt::format("Node {} cannot be emptied by live migration", plan.node),
                 .tone = Tone::bad};
     }
-    if (plan.rehearsal.verdict == rehearsal::Verdict::blocks && !has_strategy(InDrain::awaited)) {
+    if (!waits_only_for_controllers(plan)) {
         return {.text = fmt::format("A drain of node {} blocks", plan.node), .tone = Tone::bad};
     }
-    if (has_verdict(Verdict::unknown)) {
+    if (has_verdict(Verdict::unknown) || plan.rehearsal.verdict == rehearsal::Verdict::unknown) {
         return unknown_drain(plan);
     }
     const auto can = fmt::format("Node {} can be emptied by live migration", plan.node);
     if (has_strategy(InDrain::shut_down) || has_strategy(InDrain::awaited)) {
         return {.text = can + ", but not by a drain alone", .tone = Tone::doubtful};
     }
-    if (plan.rehearsal.verdict != rehearsal::Verdict::completes ||
-        !plan.rehearsal.warnings.empty() ||
+    if (!plan.rehearsal.warnings.empty() ||
         std::ranges::any_of(plan.steps, [](const auto& step) { return !step.why.empty(); })) {
         return {.text = can + ", but check the details below first", .tone = Tone::doubtful};
     }

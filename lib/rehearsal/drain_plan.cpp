@@ -145,8 +145,9 @@ private:
         step.target = move.target;
         step.begins = std::chrono::seconds{move.start_seconds};
         const auto& doubts = doubts_[vm.name];
+        const bool handed_off = vm.vmi->migration && !vm.vmi->migration->completed;
         // A VM that is migrating always has that as one doubt.
-        if (model_.node_index(move.target) == vm.moving_to && doubts.size() == 1) {
+        if (handed_off && model_.node_index(move.target) == vm.moving_to && doubts.size() == 1) {
             step.verdict = VmVerdict::can;
             step.why = "it is already migrating there";
             return;
@@ -230,7 +231,16 @@ private:
         const auto stays = [](const DrainStep& step) {
             return step.in_drain == InDrain::moved && step.verdict == VmVerdict::cannot;
         };
-        if (std::ranges::none_of(plan_.steps, stays)) {
+        const auto is_beyond_help = [](const DrainStep& step) {
+            return step.in_drain == InDrain::shut_down && step.verdict == VmVerdict::cannot;
+        };
+        const auto is_of_budget = [this](const Blocker& blocker) {
+            const auto step = std::ranges::find(plan_.steps, blocker.vmi, &DrainStep::vmi);
+            return step == plan_.steps.end() || step->in_drain == InDrain::shut_down;
+        };
+        if (std::ranges::none_of(plan_.steps, stays) ||
+            std::ranges::any_of(plan_.steps, is_beyond_help) ||
+            std::ranges::any_of(plan_.rehearsal.blockers, is_of_budget)) {
             return;
         }
         std::vector<std::size_t> waited_for;

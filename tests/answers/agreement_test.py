@@ -157,6 +157,21 @@ class KnownCasesTest(CommandsTest):
         lines = self.lines("drain-plan", "n1", "--fail-on", "error", exit_code=1)
         self.assertIn("  scoutctl migrate prod/b --to n2 --wait", lines)
 
+    def test_targeted_migrations_are_not_offered_if_a_vm_would_still_stop(self):
+        self.nodes(64, 13, 9)
+        self.cluster.vm("a", "n1", 2)
+        self.cluster.vm("b", "n1", 12)
+        self.cluster.vm("c", "n1", 32)["spec"]["evictionStrategy"] = "None"
+        self.assertEqual(self.ask("drain-plan", "n1", exit_code=0)["targetedMigrations"], [])
+
+    def test_a_migration_that_is_not_handed_off_is_not_certain(self):
+        self.nodes(64, 64)
+        migration = self.cluster.migration(self.cluster.vm("a", "n1"), "m", 3000)
+        self.cluster.bind(self.cluster.target_pod(migration, 2900), "n2", 2800)
+        plan = self.ask("drain-plan", "n1", exit_code=0)
+        self.assertEqual((plan["verdict"], plan["vms"][0]["verdict"]), ("unknown", "unknown"))
+        self.assertIn("unknown", self.lines("drain-plan", "n1", exit_code=0)[0])
+
     def test_targeted_migrations_respect_anti_affinity(self):
         self.nodes(64, 64)
         for name in "ab":
