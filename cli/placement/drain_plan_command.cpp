@@ -211,7 +211,7 @@ void add_drain_plan_command(Commands& commands) {
                       .group = Group::placement,
                       .summary = "Show whether a drain or a rolling upgrade would finish",
                       .examples = "  scoutctl drain-plan n1\n"
-                                  "  scoutctl drain-plan n1 --fail-on warning && kubectl drain n1\n"
+                                  "  scoutctl drain-plan n1 --fail-on warning\n"
                                   "  scoutctl drain-plan node/n1 node/n2 -o wide\n"
                                   "  scoutctl drain-plan --all -l pool=a --max-unavailable 2\n"
                                   "  scoutctl drain-plan --all --after upgraded-host.xml\n"
