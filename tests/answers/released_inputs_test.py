@@ -60,7 +60,7 @@ DUMPS = {
 def add_proxy(cluster):
     """Every cluster has pods outside KubeVirt's namespace."""
     owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "proxy", "uid": "1"}}
-    pod = cluster.add("v1", "Pod", "proxy", "kube-system", owner=owner, spec={"containers": [{"name": "a"}]}, status={})
+    pod = cluster.add("v1", "Pod", "proxy", "kube-system", owner=owner, spec={"containers": [{"name": "a", "image": "a"}]}, status={})
     cluster.run(pod, "n1", 60)
 
 
@@ -87,7 +87,7 @@ class ReleasedInputsTest(AnswerTest):
 
     def test_one_nodes_plan_needs_no_budgets(self):
         owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "app", "uid": "1"}}
-        pod = self.cluster.add("v1", "Pod", "app", owner=owner, spec={"containers": [{"name": "app"}]}, status={})
+        pod = self.cluster.add("v1", "Pod", "app", owner=owner, spec={"containers": [{"name": "app", "image": "app"}]}, status={})
         self.cluster.run(pod, "n1", 60)
         self.allow("0.6.0", "drain-plan n1")
         live = ("--live", "--kubeconfig", "config")
