@@ -227,6 +227,12 @@ private:
         }
     }
 
+    /// Whether it is a pod, or a VM that the drain shuts down. Only a budget holds those.
+    [[nodiscard]] bool is_refused_eviction(const Blocker& blocker) const {
+        const auto step = std::ranges::find(plan_.steps, blocker.vmi, &DrainStep::vmi);
+        return step == plan_.steps.end() || step->in_drain == InDrain::shut_down;
+    }
+
     void add_targeted() {
         const auto stays = [](const DrainStep& step) {
             return step.in_drain == InDrain::moved && step.verdict == VmVerdict::cannot;
@@ -234,13 +240,10 @@ private:
         const auto is_beyond_help = [](const DrainStep& step) {
             return step.in_drain == InDrain::shut_down && step.verdict == VmVerdict::cannot;
         };
-        const auto is_of_budget = [this](const Blocker& blocker) {
-            const auto step = std::ranges::find(plan_.steps, blocker.vmi, &DrainStep::vmi);
-            return step == plan_.steps.end() || step->in_drain == InDrain::shut_down;
-        };
+        const auto by_budget = [this](const Blocker& each) { return is_refused_eviction(each); };
         if (std::ranges::none_of(plan_.steps, stays) ||
             std::ranges::any_of(plan_.steps, is_beyond_help) ||
-            std::ranges::any_of(plan_.rehearsal.blockers, is_of_budget)) {
+            std::ranges::any_of(plan_.rehearsal.blockers, by_budget)) {
             return;
         }
         std::vector<std::size_t> waited_for;
@@ -260,8 +263,7 @@ private:
     void add_drain_notes(const std::vector<std::string>& missing) {
         const auto& result = plan_.rehearsal;
         for (const auto& blocker : result.blockers) {
-            const auto step = std::ranges::find(plan_.steps, blocker.vmi, &DrainStep::vmi);
-            if (step == plan_.steps.end() || step->in_drain == InDrain::shut_down) {
+            if (is_refused_eviction(blocker)) {
                 add_note(plan_, NoteKind::warning, "eviction-refused",
                          fmt::format("the drain waits for {}: {}; fix: {}",
                                      blocker.pod.value_or(blocker.vmi), clauses(blocker.reasons),

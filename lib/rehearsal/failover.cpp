@@ -55,16 +55,6 @@ private:
 
     /// A placement by capacity alone.
     [[nodiscard]] auto pack(const std::vector<std::size_t>& vms) const {
-        std::vector<migration::PackingNode> nodes;
-        nodes.reserve(state_.nodes().size());
-        for (const auto& [node, use] : state_.nodes()) {
-            auto free = node->allocatable.value_or(scheduling::Resources{});
-            for (auto& [name, amount] : free) {
-                amount -= name == "pods" ? std::ssize(use.pods)
-                                         : scheduling::amount_of(use.requested, name);
-            }
-            nodes.push_back({.free = std::move(free), .domains = {}});
-        }
         std::vector<migration::PackingVm> items(vms.size());
         for (std::size_t i = 0; i < vms.size(); ++i) {
             items[i].requests = workload(vms[i]).next->requests;
@@ -73,7 +63,7 @@ private:
                 items[i].nodes.push_back(each.node);
             }
         }
-        return migration::pack(items, nodes);
+        return migration::pack(items, state_.free_capacity());
     }
 
     /// Places each VM on its planned node if that accepts it, or else as the scheduler would.

@@ -152,6 +152,20 @@ bool State::is_near_volume_limit(std::size_t node, const scheduling::Pod& pod) c
     return *free < std::ssize(pod.claims);
 }
 
+std::vector<migration::PackingNode> State::free_capacity() const {
+    std::vector<migration::PackingNode> out;
+    out.reserve(placed_.size());
+    for (const auto& [node, use] : placed_) {
+        auto free = node->allocatable.value_or(scheduling::Resources{});
+        for (auto& [name, amount] : free) {
+            amount -=
+                name == "pods" ? std::ssize(use.pods) : scheduling::amount_of(use.requested, name);
+        }
+        out.push_back({.free = std::move(free), .domains = {}});
+    }
+    return out;
+}
+
 std::vector<Candidate> State::candidates(std::size_t workload) const {
     const auto& scores = ranking(workload).scores;
     PodChecks checks(*this, workload);

@@ -8,6 +8,7 @@
 
 #include "migration/scheduler/findings.h"
 #include "migration/scheduler/node_use.h"
+#include "migration/scheduler/packing.h"
 #include "migration/scheduler/pod_index.h"
 #include "migration/scheduler/topologies.h"
 #include "rehearsal/model.h"
@@ -66,6 +67,8 @@ public:
     [[nodiscard]] const Ranking& ranking(std::size_t workload) const {
         return ranks_.of(*this, workload);
     }
+    /// What no pod has requested, by node.
+    [[nodiscard]] std::vector<migration::PackingNode> free_capacity() const;
     /// The nodes on which the workload's next pod can be scheduled.
     [[nodiscard]] std::vector<Candidate> candidates(std::size_t workload) const;
     /// For each node, with the reasons. It ignores the cordons of cordon().

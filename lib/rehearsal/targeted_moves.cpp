@@ -3,13 +3,10 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <iterator>
 #include <numeric>
 #include <utility>
 #include <vector>
 
-#include "migration/scheduler/cluster.h"
-#include "migration/scheduler/node_use.h"
 #include "migration/scheduler/packing.h"
 #include "rehearsal/model.h"
 #include "rehearsal/rehearsal.h"
@@ -29,20 +26,6 @@ std::vector<std::size_t> certain_targets(const State& state, std::size_t vm) {
     return out;
 }
 
-std::vector<migration::PackingNode> free_capacity(const State& state) {
-    std::vector<migration::PackingNode> out;
-    out.reserve(state.nodes().size());
-    for (const auto& [node, use] : state.nodes()) {
-        auto free = node->allocatable.value_or(scheduling::Resources{});
-        for (auto& [name, amount] : free) {
-            amount -=
-                name == "pods" ? std::ssize(use.pods) : scheduling::amount_of(use.requested, name);
-        }
-        out.push_back({.free = std::move(free), .domains = {}});
-    }
-    return out;
-}
-
 }  // namespace
 
 std::vector<Restart> targeted_moves(const Model& model, std::size_t node,
@@ -55,7 +38,7 @@ std::vector<Restart> targeted_moves(const Model& model, std::size_t node,
         items[i].requests["pods"] = 1;
         items[i].nodes = certain_targets(state, vms[i]);
     }
-    const auto packed = migration::pack(items, free_capacity(state)).nodes;
+    const auto packed = migration::pack(items, state.free_capacity()).nodes;
     std::vector<std::size_t> order(vms.size());
     std::iota(order.begin(), order.end(), std::size_t{0});
     std::ranges::stable_sort(order, {}, [&items](std::size_t i) { return items[i].nodes.size(); });
