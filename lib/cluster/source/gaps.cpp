@@ -274,7 +274,7 @@ void check_objects(const Dump& dump, GapFinder& finder) {
     const auto& objects = dump.objects;
     if (objects.scheduling && dump.partial_pods) {
         finder.add_missing("Pod",
-                           "a must-gather has the pods of only some namespaces, so free capacity "
+                           "the input has the pods of only some namespaces, so free capacity "
                            "is not known; add the output of 'kubectl get pods,pdb -A -o yaml'");
     }
     // An API server's lists are complete, and they are not of exactly the same moment.
