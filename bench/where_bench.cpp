@@ -58,12 +58,12 @@ void add_vm(std::size_t number, cluster::Objects& objects, cluster::SchedulingOb
     auto& pod = told.pods.emplace_back();
     pod.meta = meta;
     pod.launcher = true;
-    pod.when_new = {{"cpu", 2000}, {"memory", static_cast<std::int64_t>(1 + number % 16) * gibi}};
-    pod.pod = {.space = "shop",
-               .name = name,
-               .node = node,
-               .labels = {{"kubevirt.io/created-by", name}},
-               .requests = pod.when_new};
+    pod.pod = {
+        .space = "shop",
+        .name = name,
+        .node = node,
+        .labels = {{"kubevirt.io/created-by", name}},
+        .requests = {{"cpu", 2000}, {"memory", static_cast<std::int64_t>(1 + number % 16) * gibi}}};
 }
 
 /// Every seventh node has a taint that no VM tolerates. Each has what its own guests ask for.

@@ -94,13 +94,10 @@ Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
     return {};
 }
 
-void evaluate_migrations(CheckInput& input) {
+void rehearse(CheckInput& input) {
     const auto& objects = input.dump.objects;
-    input.reach = cluster::reach_of_all(objects, input.map);
-    input.stuck = cluster::stuck_moves(input.dump.records, input.dump.latest,
-                                       migrations_were_read(input.dump), input.commands);
-    auto drain = rehearsal::rehearse(objects, {.missing = input.missing}, input.map);
     auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing);
+    auto drain = rehearsal::rehearse(objects, {.missing = input.missing}, input.map);
     if (drain && failover) {
         input.drain = std::move(*drain);
         input.failover = std::move(*failover);
@@ -127,10 +124,13 @@ Result<CheckInput> read_check_input(Session& session) {
         return fail(std::move(read.error()));
     }
     Progress progress("evaluating the cluster", session.progress());
+    rehearse(input);  // It needs the most memory, so it runs before other results are held.
     if (auto evaluated = evaluate_fleet(std::move(answers), input); !evaluated) {
         return fail(std::move(evaluated.error()));
     }
-    evaluate_migrations(input);
+    input.reach = cluster::reach_of_all(input.dump.objects, input.map);
+    input.stuck = cluster::stuck_moves(input.dump.records, input.dump.latest,
+                                       migrations_were_read(input.dump), input.commands);
     progress.end();
     return input;
 }

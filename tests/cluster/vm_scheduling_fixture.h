@@ -63,7 +63,7 @@ protected:
         pod.meta = launcher.meta;
         pod.launcher = true;
         pod.pod.requests = {{"cpu", 2000}};
-        pod.when_new = pod.pod.requests;
+        pod.spec_requests = pod.pod.requests;
         add("other", "b");
     }
     ScheduledPod& add(const std::string& name, const std::string& node) {

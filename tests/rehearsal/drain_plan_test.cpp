@@ -70,7 +70,7 @@ protected:
         pod.pod.node = "a";
         pod.pod.labels = {{"kubevirt.io/created-by", vmi.meta.uid}};
         pod.pod.requests = {{"memory", memory * gibi}};
-        pod.when_new = pod.pod.requests;
+        pod.spec_requests = pod.pod.requests;
         told.pods.push_back(pod);
         return objects.vmis.emplace_back(vmi);
     }

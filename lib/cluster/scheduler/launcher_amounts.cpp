@@ -371,7 +371,7 @@ LauncherAmounts launcher_amounts(const ObjectIndex& index, const kube::Vmi& vmi,
     const auto* wishes = index.wishes_of(vmi);
     LauncherAmounts out;
     if (pod != nullptr) {
-        out = {.most = pod->when_new, .least = pod->when_new, .limits = pod->limits};
+        out = {.most = pod->when_new(), .least = pod->when_new(), .limits = pod->limits};
     }
     if (wishes == nullptr || !wishes->guest.has_memory()) {
         return out;

@@ -307,7 +307,9 @@ void take_amounts(Amounted amounted, ScheduledPod& out) {
     take_ports(amounted.init_containers, true, out.pod);
     auto asked = pod_ask(amounted);
     out.pod.requests = scheduling::requests_of(asked);
-    out.when_new = scheduling::requests_when_new(std::move(asked));
+    if (auto fresh = scheduling::requests_when_new(std::move(asked)); fresh != out.pod.requests) {
+        out.spec_requests = std::move(fresh);
+    }
     if (out.launcher) {
         for (const auto& container : amounted.containers) {
             take_container(container, out);

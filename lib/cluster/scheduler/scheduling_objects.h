@@ -48,8 +48,8 @@ struct Preferences {
 struct ScheduledPod {
     kube::ObjectMeta meta;
     migration::scheduling::Pod pod;
-    /// What a new pod that is made like it would ask for.
-    migration::scheduling::Resources when_new;
+    /// The requests in its spec, if a resize makes them differ from what the scheduler counts.
+    std::optional<migration::scheduling::Resources> spec_requests = {};
     bool final = false;                            ///< it has ended, and takes nothing any more
     bool launcher = false;                         ///< of a VMI
     migration::scheduling::Resources limits = {};  ///< of launchers only
@@ -59,6 +59,11 @@ struct ScheduledPod {
     kube::SharedText controller = {};  ///< the kind of its controller; "Node" for a mirror pod
     bool ready = false;
     Preferences preferences = {};
+
+    /// What a new pod like this one would request.
+    [[nodiscard]] const migration::scheduling::Resources& when_new() const {
+        return spec_requests ? *spec_requests : pod.requests;
+    }
 };
 [[nodiscard]] Result<ScheduledPod> decode_scheduled_pod(kube::JsonObject& object);
 

@@ -22,7 +22,7 @@ namespace scheduling = migration::scheduling;
 /// What a new pod like this one adds, under the names that quotas use.
 scheduling::Resources quota_usage(const ScheduledPod& pod) {
     scheduling::Resources usage{{"pods", 1}, {"count/pods", 1}};
-    for (const auto& [name, amount] : pod.when_new) {
+    for (const auto& [name, amount] : pod.when_new()) {
         usage["requests." + name] = amount;
         if (name.find('/') == std::string::npos) {
             usage[name] = amount;
@@ -102,7 +102,7 @@ ScheduledPod pod_for_quota(const ObjectIndex& index, const kube::Vmi& vmi,
         pod.priority_class = wishes->guest.priority_class;
     }
     auto amounts = launcher_amounts(index, vmi, launcher);
-    pod.when_new = std::move(most ? amounts.most : amounts.least);
+    pod.spec_requests = std::move(most ? amounts.most : amounts.least);
     pod.limits = std::move(amounts.limits);
     return pod;
 }

@@ -36,7 +36,7 @@ Resources requests_of(const Departure& from, Json model, const Snapshot& offered
     Resources out;
     for (const auto& pod : offered.dump.objects.scheduling->pods) {
         if (from.launcher != nullptr && pod.meta == from.launcher->meta) {
-            out = pod.when_new;
+            out = pod.when_new();
         }
     }
     auto here = stated(from.object["spec.domain"]);

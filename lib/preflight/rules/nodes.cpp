@@ -72,8 +72,10 @@ Visitor visit(Arrival& vm, VmiAndWishes model, const Snapshot& target,
                  pod,
                  {.meta = {.space = model.wishes.meta.space, .name = "to come/" + vm.name}}};
     made.pod.labels.insert({{"kubevirt.io", "virt-launcher"}, {"vm.kubevirt.io/name", vm.name}});
-    told.pods.push_back(
-        {.meta = made.launcher.meta, .when_new = vm.requests, .final = true, .launcher = true});
+    told.pods.push_back({.meta = made.launcher.meta,
+                         .spec_requests = vm.requests,
+                         .final = true,
+                         .launcher = true});
     told.wishes.push_back(std::move(model.wishes));
     return made;
 }

@@ -48,7 +48,7 @@ protected:
         }
         objects.vmis.push_back(one);
         auto& pod = add(name, one.node.str());
-        pod.when_new = pod.pod.requests = {{"cpu", one_in(3) ? 2000 : 300}};
+        pod.pod.requests = {{"cpu", one_in(3) ? 2000 : 300}};
         auto launcher = objects.launchers.front();
         launcher.meta = pod.meta;
         launcher.node = one.node;

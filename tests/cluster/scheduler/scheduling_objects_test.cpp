@@ -96,7 +96,7 @@ TEST(ScheduledPodTest, WhileItIsResizedItTakesMoreThanANewOneWould) {
                                      "allocatedResources":{"cpu":"1500m"}}]}})");
 
     EXPECT_THAT(pod.pod.requests, ElementsAre(Pair("cpu", 2000)));
-    EXPECT_THAT(pod.when_new, ElementsAre(Pair("cpu", 1000)));
+    EXPECT_THAT(pod.when_new(), ElementsAre(Pair("cpu", 1000)));
 }
 
 TEST(ScheduledPodTest, WhatIsNotLookedAtIsNamed) {

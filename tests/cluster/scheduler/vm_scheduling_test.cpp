@@ -128,7 +128,7 @@ TEST_F(VmSchedulingTest, ItsOwnAffinityIsJudgedAndIsNoDemandThatIsNot) {
 
 TEST_F(VmSchedulingTest, DevicesAreResourcesIfItsLauncherTellsThem) {
     vmi().other_demands = {"gpus", "launchSecurity"};
-    told.pods.front().when_new["nvidia.com/A10"] = 1;
+    told.pods.front().spec_requests.value()["nvidia.com/A10"] = 1;
     told.rooms[1].allocatable->emplace("nvidia.com/A10", 1);
     EXPECT_THAT(answers(), ElementsAre("b: can", "c: resources"));
 
