@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <functional>
-#include <map>
 #include <set>
 #include <string>
+#include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -58,6 +60,22 @@ public:
 /// Records that an object was seen with two UIDs.
 void remark_on_twins(const kube::ObjectMeta& meta, DumpDraft& draft);
 
+/// A namespace and a name.
+using ObjectName = std::pair<std::string_view, std::string_view>;
+
+[[nodiscard]] inline ObjectName object_name(const kube::ObjectMeta& meta) {
+    return {meta.space.view(), meta.name};
+}
+
+[[nodiscard]] inline std::size_t hash_of(const ObjectName& name) {
+    const std::hash<std::string_view> hash;
+    return (hash(name.first) * 31) + hash(name.second);
+}
+
+/// For each object, its position in the order of namespaces and names.
+[[nodiscard]] std::vector<std::size_t> places_by_name(
+    const std::vector<const kube::ObjectMeta*>& objects);
+
 template <class Object>
 struct Decoding {
     Result<Object> (*decode)(kube::JsonObject&) = nullptr;
@@ -91,42 +109,66 @@ public:
     }
 
     void remove(const kube::ObjectIdentity& identity) override {
-        const auto found = known_.find(Name{identity.space, identity.name});
-        if (found != known_.end() && found->second.meta.uid == identity.uid) {
-            known_.erase(found);
+        const auto found = find({identity.space, identity.name});
+        if (found != index_.end() && objects_[found->second].meta.uid == identity.uid) {
+            objects_[found->second].meta.name.clear();
+            index_.erase(found);
         }
     }
 
+    /// Sorts in place, because a second copy would double the peak memory of a large dump.
     void move_to(DumpDraft& draft) override {
-        auto& target = how_.target(draft);
-        target.reserve(known_.size());
-        for (auto each = known_.begin(); each != known_.end(); each = known_.erase(each)) {
-            target.push_back(std::move(each->second));
+        index_ = Index{};
+        std::erase_if(objects_, [](const Object& each) { return each.meta.name.empty(); });
+        std::vector<const kube::ObjectMeta*> names;
+        names.reserve(objects_.size());
+        for (const auto& each : objects_) {
+            names.push_back(&each.meta);
         }
+        auto places = places_by_name(names);
+        for (std::size_t i = 0; i < places.size(); ++i) {
+            while (places[i] != i) {
+                std::swap(objects_[i], objects_[places[i]]);
+                std::swap(places[i], places[places[i]]);
+            }
+        }
+        how_.target(draft) = std::move(objects_);
     }
 
 private:
-    using Name = std::pair<std::string, std::string>;
+    /// Positions in `objects_`, by the hash of the name.
+    using Index = std::unordered_multimap<std::size_t, std::size_t>;
+
+    [[nodiscard]] Index::iterator find(const ObjectName& name) {
+        for (auto [each, end] = index_.equal_range(hash_of(name)); each != end; ++each) {
+            if (object_name(objects_[each->second].meta) == name) {
+                return each;
+            }
+        }
+        return index_.end();
+    }
 
     void put(Object object, DumpDraft& draft) {
-        Name name{object.meta.space.str(), object.meta.name};
-        const auto place = known_.lower_bound(name);
-        if (place == known_.end() || place->first != name) {
-            known_.emplace_hint(place, std::move(name), std::move(object));
+        const auto found = find(object_name(object.meta));
+        if (found == index_.end()) {
+            index_.emplace(hash_of(object_name(object.meta)), objects_.size());
+            objects_.push_back(std::move(object));
             return;
         }
-        const auto& before = place->second.meta;
+        auto& known = objects_[found->second];
+        const auto& before = known.meta;
         if (object.meta.uid != before.uid && !object.meta.uid.empty() && !before.uid.empty()) {
             remark_on_twins(before, draft);
         }
         if (kube::compare_versions(object.meta.version, before.version) !=
             kube::VersionOrder::older) {
-            place->second = std::move(object);
+            known = std::move(object);
         }
     }
 
     Decoding<Object> how_;
-    std::map<Name, Object> known_;
+    std::vector<Object> objects_;  ///< a removed one has no name
+    Index index_;
 };
 
 }  // namespace scout::cluster

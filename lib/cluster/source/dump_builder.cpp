@@ -2,6 +2,7 @@
 #include "cluster/source/dump_builder.h"
 
 #include <algorithm>
+#include <numeric>
 #include <ranges>
 #include <set>
 #include <utility>
@@ -74,6 +75,17 @@ bool lost_objects_of(const Dump& dump, std::string_view kind) {
 }
 
 }  // namespace
+
+std::vector<std::size_t> places_by_name(const std::vector<const kube::ObjectMeta*>& objects) {
+    std::vector<std::size_t> order(objects.size());
+    std::iota(order.begin(), order.end(), std::size_t{0});
+    std::ranges::sort(order, {}, [&objects](std::size_t i) { return object_name(*objects[i]); });
+    std::vector<std::size_t> places(order.size());
+    for (std::size_t i = 0; i < order.size(); ++i) {
+        places[order[i]] = i;
+    }
+    return places;
+}
 
 void remark_on_twins(const kube::ObjectMeta& meta, DumpDraft& draft) {
     draft.remarks.emplace(
