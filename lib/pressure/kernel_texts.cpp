@@ -9,6 +9,7 @@
 
 #include "base/logging.h"
 #include "base/text/number.h"
+#include "base/text/trimmed.h"
 
 namespace scout::pressure {
 namespace {
@@ -17,12 +18,6 @@ constexpr std::string_view blank = " \t\r\n";
 constexpr std::size_t shown_limit = 60;
 /// cgroup v1 has no word for "no limit", but a number of pages near to the largest there is.
 constexpr std::uint64_t no_limit = std::uint64_t{1} << 62U;
-
-std::string_view trimmed(std::string_view text) {
-    const auto first = std::min(text.find_first_not_of(blank), text.size());
-    text.remove_prefix(first);
-    return text.substr(0, text.find_last_not_of(blank) + 1);
-}
 
 /// What stands before the mark, which is taken off the text together with it.
 std::string_view take_until(std::string_view& text, std::string_view marks) {

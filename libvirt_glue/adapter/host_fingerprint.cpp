@@ -9,6 +9,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "base/os/files.h"
+#include "base/text/trimmed.h"
 
 namespace scout::hypervisor {
 namespace {
@@ -26,18 +27,9 @@ constexpr std::pair<const char*, std::string HostFingerprint::*> members[] = {
     {"software", &HostFingerprint::software},   {"profileDigest", &HostFingerprint::profile_digest},
 };
 
-std::string trimmed(std::string_view text) {
-    constexpr std::string_view blank = " \t\r\n";
-    const auto first = text.find_first_not_of(blank);
-    if (first == std::string_view::npos) {
-        return {};
-    }
-    return std::string(text.substr(first, text.find_last_not_of(blank) - first + 1));
-}
-
 std::string one_line(const std::filesystem::path& file) {
     const auto text = read_file(file, text_limit);
-    return text ? trimmed(*text) : std::string();
+    return text ? std::string{trimmed(*text)} : std::string();
 }
 
 /// The first processor's; the file of a big machine has megabytes.
@@ -51,7 +43,7 @@ std::string read_microcode(const std::filesystem::path& file) {
     for (int count = 0; count < cpuinfo_lines && std::getline(input, line); ++count) {
         const auto colon = line.find(':');
         if (colon != std::string::npos && trimmed(line.substr(0, colon)) == "microcode") {
-            return trimmed(line.substr(colon + 1));
+            return std::string{trimmed(line.substr(colon + 1))};
         }
     }
     return {};

@@ -9,6 +9,7 @@
 
 #include "base/logging.h"
 #include "base/os/files.h"
+#include "base/text/trimmed.h"
 
 namespace scout::kube {
 namespace {
@@ -22,17 +23,9 @@ constexpr auto sign_in_limit = 300s;
 constexpr auto plugin_pause = 10s;
 
 /// Without the line end that files and programs put behind it.
-std::string trimmed(const std::string& text) {
-    constexpr auto space = " \t\r\n";
-    const auto first = text.find_first_not_of(space);
-    return first == std::string::npos
-               ? std::string{}
-               : text.substr(first, text.find_last_not_of(space) - first + 1);
-}
-
 /// A header of ours must not become two.
 Result<std::string> checked_token(const std::string& text) {
-    auto token = trimmed(text);
+    std::string token{trimmed(text)};
     const bool printable =
         std::all_of(token.begin(), token.end(), [](char c) { return c > 0x20 && c < 0x7f; });
     if (token.empty() || !printable) {
