@@ -28,9 +28,12 @@ void shorten(std::string& text) {
 std::size_t size_of(const KeptEnd& end) {
     std::size_t bytes = sizeof end + end.space.capacity() + end.vmi_name.capacity() +
                         end.vmi_uid.capacity() + end.pod.capacity() + end.pod_uid.capacity() +
-                        end.node.capacity() + end.phase.capacity() + end.answer.resource.capacity();
-    for (const auto& sentence : end.answer.evidence) {
-        bytes += sizeof(std::string) + sentence.capacity();
+                        end.node.capacity() + end.phase.capacity() +
+                        end.answer.resource.capacity() + end.answer.advice.capacity();
+    for (const auto* sentences : {&end.answer.evidence, &end.answer.contradictions}) {
+        for (const auto& sentence : *sentences) {
+            bytes += sizeof(std::string) + sentence.capacity();
+        }
     }
     return bytes;
 }
@@ -58,13 +61,18 @@ void CauseHistory::keep_for(std::chrono::milliseconds keep, WallTime now) {
 }
 
 void CauseHistory::put(KeptEnd end, WallTime now) {
-    end.answer.contradictions = std::vector<std::string>{};  // no query sends them
     auto& evidence = end.answer.evidence;
     if (evidence.size() > most_evidence) {
         evidence.resize(most_evidence);
         evidence.shrink_to_fit();
     }
     std::for_each(evidence.begin(), evidence.end(), shorten);
+    auto& contradictions = end.answer.contradictions;
+    std::ranges::for_each(contradictions, shorten);
+    std::erase_if(contradictions, [&evidence](const std::string& sentence) {
+        return std::ranges::count(evidence, sentence) == 0;
+    });
+    contradictions.shrink_to_fit();
     shorten(end.answer.resource);
     auto uid = end.pod_uid;
     const auto bytes = size_of(end) + uid.size() + overhead;

@@ -15,6 +15,7 @@
 #include "base/logging.h"
 #include "check/check.h"
 #include "cluster/evacuation/migration_overhead.h"
+#include "cluster/model/find_vmi.h"
 #include "fleet/pressure_status.h"
 
 namespace scout::aggregator {

@@ -66,6 +66,9 @@ void hide_nodes(cluster::CauseStory& story, std::vector<std::string> more) {
         for (auto& sentence : story.answer.evidence) {
             replace_all(sentence, name, hidden);
         }
+        for (auto& sentence : story.answer.contradictions) {
+            replace_all(sentence, name, hidden);
+        }
         for (auto& move : story.moves) {
             replace_all(move.failure, name, hidden);
             replace_all(move.request.why, name, hidden);
@@ -90,19 +93,18 @@ Task<Result<cluster::CauseStory>> CauseStories::of_vmi(Question question) const 
     add_vm(story, question.space, question.name);
     const auto vmi = sources_.vmis.find(question.space, question.name);
     const auto* end = sources_.history.last_end(question.space, question.name);
+    bool unread = false;
     if (vmi) {
         const auto pod = running_in(*vmi);
         const bool has_ended = pod == nullptr || pod->is_final();
         if (!has_ended || end == nullptr || !is_end_of(*end, *vmi, pod.get())) {
-            co_await judge_now(&story, pod.get(), vmi.get());
+            unread = co_await judge_now(&story, pod.get(), vmi.get());
             // The history may have changed meanwhile.
             end = sources_.history.last_end(question.space, question.name);
         }
     } else if (end == nullptr && story.moves.empty()) {
         co_return fail(nothing_known("VMI", question));
     }
-    const bool unread =
-        !story.answer.evidence.empty() && story.answer.evidence.front() == events_unread;
     if (end != nullptr && (!story.answer.cause || unread)) {
         take_end(story, *end);
         if (unread) {
@@ -160,8 +162,8 @@ void CauseStories::add_vm(cluster::CauseStory& story, std::string_view space,
 
 /// While the kubelet evicts or kills a launcher, only Events say so. The arguments outlive the
 /// call.
-Task<> CauseStories::judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,
-                               const kube::Vmi* vmi) const {
+Task<bool> CauseStories::judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,
+                                   const kube::Vmi* vmi) const {
     if (pod != nullptr) {
         story->pod = pod->meta.name;
         story->pod_phase = pod->phase.str();
@@ -177,6 +179,7 @@ Task<> CauseStories::judge_now(cluster::CauseStory* story, const kube::LauncherP
         facts.unseen = events_unread;
     }
     story->answer = migration::find_cause(facts);
+    co_return !read && story->answer.unseen;
 }
 
 void CauseStories::take_end(cluster::CauseStory& story, const KeptEnd& end) const {

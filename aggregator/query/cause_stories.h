@@ -41,8 +41,9 @@ private:
     [[nodiscard]] Error nothing_known(std::string_view kind, const Question& question) const;
     [[nodiscard]] std::shared_ptr<const kube::LauncherPod> running_in(const kube::Vmi& vmi) const;
     void add_vm(cluster::CauseStory& story, std::string_view space, std::string_view name) const;
-    [[nodiscard]] Task<> judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,
-                                   const kube::Vmi* vmi) const;
+    /// Returns whether the cause is unknown because Events could not be read.
+    [[nodiscard]] Task<bool> judge_now(cluster::CauseStory* story, const kube::LauncherPod* pod,
+                                       const kube::Vmi* vmi) const;
     void take_end(cluster::CauseStory& story, const KeptEnd& end) const;
 
     Sources sources_;

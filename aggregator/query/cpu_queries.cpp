@@ -45,8 +45,10 @@ void collect_reported_guests(const QueryContext& context, std::string_view only_
 }
 
 /// Adds what only agents know of a guest: its live CPU, UUID and memory.
-void add_reported(const QueryInputs& inputs, std::vector<fleet::GuestLine>& lines) {
-    for (auto& line : lines) {
+template <class WithGuests>
+void add_reported(const QueryInputs& inputs, WithGuests& answer) {
+    answer.hears_agents = inputs.guests.has_value();
+    for (auto& line : answer.guests) {
         if (!inputs.guests || !inputs.guests->contains(line.name)) {
             line.cpu_error = inputs.guests ? "no agent reports this VM"
                                            : "agents report to another aggregator replica";
@@ -109,7 +111,7 @@ Result<std::string> respond_node(const QueryInputs& inputs) {
     auto fleet = fleet_of(inputs);
     auto answer = fleet.node(inputs.question.name);
     if (answer) {
-        add_reported(inputs, answer->guests);
+        add_reported(inputs, *answer);
     }
     if (answer && !inputs.question.may_see_vmis) {
         answer->line.notices.emplace_back(vmis_omitted);
@@ -164,7 +166,7 @@ Result<std::string> respond_vmis(const QueryInputs& inputs) {
     auto fleet = fleet_of(inputs);
     auto answer = fleet.guests(inputs.question.option("node"));
     if (answer) {
-        add_reported(inputs, answer->guests);
+        add_reported(inputs, *answer);
     }
     return protobuf_json(std::move(answer));
 }

@@ -40,11 +40,10 @@ bool is_from_leader(const fleet::PressureListing& listing) {
     return listing.hears_agents;
 }
 
-/// The response has no field for it, but each guest says why its CPU is unknown.
+/// Any replica can say that there are no guests.
 template <class WithGuests>
 bool is_from_leader(const WithGuests& answer) {
-    return answer.guests.empty() ||
-           !answer.guests.front().cpu_error.starts_with("agents report to another");
+    return answer.guests.empty() || answer.hears_agents;
 }
 
 class ApiClient final : public fleet::Fleet {
@@ -135,6 +134,7 @@ public:
             }
             std::move(one->vms.begin(), one->vms.end(), std::back_inserter(all.vms));
             all.notes = std::move(one->notes);
+            all.note_kinds = std::move(one->note_kinds);
         }
         return all;
     }

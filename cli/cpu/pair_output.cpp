@@ -61,7 +61,7 @@ std::string pair_text(const PairAnswer& answer, const TableStyle& style) {
     const auto& comparison = answer.comparison;
     std::string details;
     const auto names_missing = [&comparison](const migration::Reason& reason) {
-        return reason.text.ends_with(" " + migration::join(comparison.missing));
+        return reason.code == migration::ReasonCode::feature && reason.keys == comparison.missing;
     };
     if (!comparison.missing.empty() && std::ranges::none_of(comparison.reasons, names_missing)) {
         details += field("Missing", migration::join(comparison.missing), style);

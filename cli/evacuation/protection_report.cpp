@@ -109,6 +109,7 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms,
     struct ReasonGroup {
         std::size_t size = 0;
         VmsByText reasons;
+        bool advises_hook = false;
     };
     std::map<std::pair<ProtectionVerdict, std::string>, ReasonGroup> groups;
     for (const auto& vm : vms) {
@@ -119,13 +120,14 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms,
                 context.not_installed && verdict == ProtectionVerdict::no_hook;
             auto& group = groups[{verdict, needs_install ? "install virt-scout" : fix_of(vm)}];
             ++group.size;
+            group.advises_hook = vm.advises_hook && !needs_install;
             group.reasons[needs_install ? "" : vm.answer.why].push_back(vm.vmi);
         }
     }
     std::multimap<std::size_t, std::string, std::greater<>> by_size;
     for (const auto& [key, group] : groups) {
         const auto& [verdict, advice] = key;
-        const auto fix = advice == cluster::get_hook_advice
+        const auto fix = group.advises_hook
                              ? hook_fix(group.reasons.begin()->second.front(), group.size, context)
                              : advice;
         by_size.emplace(
@@ -144,12 +146,10 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms,
 std::vector<std::string> limits_of(const VmProtection& vm) {
     constexpr std::string_view separator = "; ";
     const std::string_view why = vm.answer.why;
-    // The timing ends with the clause about the reserved time.
-    const auto reserve = why.find("reserved for");
-    const auto end = why.find(separator, reserve == std::string_view::npos ? 0 : reserve);
+    const auto start = vm.answer.timing_size + separator.size();
     std::vector<std::string> limits;
-    if (end != std::string_view::npos) {
-        limits.emplace_back(why.substr(end + separator.size()));
+    if (start < why.size()) {
+        limits.emplace_back(why.substr(start));
     }
     if (vm.with_others == false) {
         limits.emplace_back(queue_caveat);
@@ -185,7 +185,7 @@ std::string hook_line(const std::vector<VmProtection>& vms, const ProtectionCont
                       const TableStyle& style) {
     std::vector<std::string> names;
     for (const auto& vm : vms) {
-        if (vm.needs_hook && vm.advice != cluster::get_hook_advice) {
+        if (vm.needs_hook && !vm.advises_hook) {
             names.push_back(vm.vmi);
         }
     }
@@ -288,8 +288,8 @@ std::string protection_notes(const ProtectionListing& answer, const TableStyle& 
                        0;
     std::string out = "\n";
     for (const auto& note : answer.notes) {
-        const bool general = note.starts_with("a VM's memory usage") ||
-                             note.starts_with("target nodes are not checked");
+        const auto code = migration::code_of_note(answer.note_kinds, note);
+        const bool general = code == fleet::forecast_note_code || code == fleet::target_note_code;
         if (style.wide || (timed && !general)) {
             out += prose("note: " + note, style);
         }

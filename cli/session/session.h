@@ -249,8 +249,6 @@ private:
     [[nodiscard]] int write(std::string_view text, int code = exit_code::can) const;
     /// Says once, on stderr, what the answer is based on, unless the command line names the source.
     void tell_source() const;
-    /// A line about the input, unless tell_source() summarizes it.
-    void tell_about_input(std::string_view line) const;
     /// Fails if the command has ignored -l.
     [[nodiscard]] Status check_selector_used() const;
     [[nodiscard]] int told_all(bool written, int code = exit_code::can) const;

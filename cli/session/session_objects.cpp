@@ -28,17 +28,7 @@ bool is_optional_kind(const cluster::LeftOut& each) {
            cluster::absence_of(each.kind) == cluster::Absence::optional;
 }
 
-bool says_forbidden(std::string_view message) {
-    return message.find(": HTTP 403") != std::string_view::npos;
-}
-
 }  // namespace
-
-void Session::tell_about_input(std::string_view line) const {
-    if (!automatic_ || !says_forbidden(line)) {
-        tell(line);
-    }
-}
 
 Result<const migration::CpuMap*> Session::map() {
     if (!map_looked_for_) {
@@ -69,13 +59,14 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(cluster::Parts parts) {
     const fleet::DumpWishes wishes{.machine_type = dump_.machine_type,
                                    .layer = layer,
                                    .map = *judged,
-                                   .needs_nodes = !needs_.works_without_nodes};
+                                   .needs_nodes = !needs_.works_without_nodes,
+                                   .tells_forbidden = !automatic_};
     auto objects = read_checked(parts);
     if (!objects) {
         return fail(std::move(objects.error()));
     }
     return fleet::open_dump(std::move(*objects), wishes,
-                            [this](std::string_view line) { tell_about_input(line); });
+                            [this](std::string_view line) { tell(line); });
 }
 
 Result<cluster::Objects> Session::objects() {
@@ -123,8 +114,9 @@ Result<cluster::Dump> Session::records() {
 Result<cluster::Dump> Session::told(cluster::Parts parts) {
     auto dump = read_checked(parts);
     if (dump) {
-        fleet::tell_left_out(dump->left_out,
-                             [this](std::string_view line) { tell_about_input(line); });
+        // With an automatic source, tell_source() lists the forbidden kinds.
+        fleet::tell_left_out(
+            dump->left_out, [this](std::string_view line) { tell(line); }, !automatic_);
     }
     return dump;
 }
@@ -153,7 +145,7 @@ Result<cluster::Dump> Session::read_checked(cluster::Parts parts) {
         used_.objects = true;
     } else if (dump.error().code == Errc::refused) {
         used_.why_no_objects = "you are not allowed to list nodes";
-        if (!asks_dump() && says_forbidden(dump.error().message)) {
+        if (!asks_dump()) {
             dump.error().message =
                 "this command needs to list nodes cluster-wide, which you are not allowed to do "
                 "(HTTP 403)";

@@ -28,10 +28,8 @@ void find_missing_input(const Input& input, Findings& out) {
     }
     for (const auto* unknowns : {&input.drain.unknowns, &input.failover.unknowns}) {
         for (const auto& text : *unknowns) {
-            const auto repeats = [&text](const std::string& missing) {
-                return text.find(missing) != std::string::npos;
-            };
-            if (std::ranges::none_of(input.missing, repeats)) {
+            // Both rehearsals return the items of input.missing unchanged.
+            if (std::ranges::count(input.missing, text) == 0) {
                 out.add(
                     {.code = Code::not_checked,
                      .text = fmt::format("Drains and failover are not fully checked: {}.", text),

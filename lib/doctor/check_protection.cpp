@@ -8,6 +8,7 @@
 
 #include "base/text/shell_word.h"
 #include "cluster/evacuation/vm_protection.h"
+#include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"

@@ -19,6 +19,7 @@
 #include "migration/labels/label_check.h"
 #include "migration/labels/labels.h"
 #include "migration/levels/class_rows.h"
+#include "migration/placement/notes.h"
 #include "migration/pressure/pressure_report.h"
 
 /// What is told of a fleet, whoever tells it: files, the objects of a cluster or an aggregator fill
@@ -114,6 +115,7 @@ struct GuestLine {
 struct GuestsAnswer {
     std::vector<GuestLine> guests;
     std::vector<std::string> errors;  ///< nodes whose guests are not known, and why
+    bool hears_agents = true;         ///< false: agents report to another replica
 };
 
 /// One line of `guests --watch`.
@@ -129,12 +131,18 @@ struct NodeDetail {
     migration::Labels labels;
     std::string yardstick;
     std::vector<GuestLine> guests;
+    bool hears_agents = true;  ///< false: agents report to another replica
 };
+
+/// The codes of the two notes that every protection listing has.
+inline constexpr std::string_view forecast_note_code = "forecast-assumed";
+inline constexpr std::string_view target_note_code = "targets-not-checked";
 
 /// `protection`: which running VMs would be moved if their node told their launchers to stop.
 struct ProtectionListing {
     std::vector<cluster::VmProtection> vms;
     std::vector<std::string> notes;  ///< what is not known, of all of them
+    migration::NoteKinds note_kinds = {};
 };
 
 /// What an agent told of its node's pressure, and how long ago.

@@ -382,8 +382,11 @@ Result<migration::UpgradeImpact> DumpFleet::upgrade_impact(const std::string& no
 }
 
 void tell_left_out(const std::vector<cluster::LeftOut>& left_out,
-                   const std::function<void(std::string_view)>& tell) {
+                   const std::function<void(std::string_view)>& tell, bool tells_forbidden) {
     for (const auto& each : left_out) {
+        if (each.forbidden && !tells_forbidden) {
+            continue;
+        }
         const bool named = each.reason.starts_with(each.place);
         tell("left out: " + (named ? "" : each.place + ": ") + each.reason);
     }
@@ -391,7 +394,7 @@ void tell_left_out(const std::vector<cluster::LeftOut>& left_out,
 
 Result<std::unique_ptr<DumpFleet>> open_dump(cluster::Dump dump, const DumpWishes& wishes,
                                              const std::function<void(std::string_view)>& tell) {
-    tell_left_out(dump.left_out, tell);
+    tell_left_out(dump.left_out, tell, wishes.tells_forbidden);
     if (dump.objects.nodes.empty() && (wishes.needs_nodes || dump.objects.vmis.empty())) {
         return dump.files == 0
                    ? fail(Errc::invalid, "found no usable Node objects")

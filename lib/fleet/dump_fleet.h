@@ -36,6 +36,7 @@ struct DumpWishes {
     std::optional<migration::Layer> layer;
     const migration::CpuMap* map = nullptr;  ///< as of DumpOptions
     bool needs_nodes = true;                 ///< else VMIs alone will do
+    bool tells_forbidden = true;  ///< false: a kind that the user may not list gets no line
 };
 
 /// How the nodes of a dump are judged.
@@ -120,7 +121,7 @@ void keep_refusals(migration::Placement& placement, const migration::Placement& 
 
 /// A line for each object or file that could not be used.
 void tell_left_out(const std::vector<cluster::LeftOut>& left_out,
-                   const std::function<void(std::string_view)>& tell);
+                   const std::function<void(std::string_view)>& tell, bool tells_forbidden = true);
 
 /// Tells what could not be used by `tell`, a line each. Errors: invalid if no Node object is among
 /// the objects.

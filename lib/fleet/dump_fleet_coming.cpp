@@ -96,8 +96,10 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
         cluster::has_all_pods(dump_) ? cluster::PodList::complete : cluster::PodList::partial;
     const bool plugins_known = cluster::has_whole_lists(dump_) || !dump_.objects.plugins.empty();
     ProtectionListing answer{
-        .vms = cluster::vm_protections(dump_.objects, kubelets, plugins_known, pods),
-        .notes = {forecast_note, target_note}};
+        .vms = cluster::vm_protections(dump_.objects, kubelets, plugins_known, pods), .notes = {}};
+    add_note(answer, migration::NoteKind::background, std::string{forecast_note_code},
+             forecast_note);
+    add_note(answer, migration::NoteKind::background, std::string{target_note_code}, target_note);
     std::erase_if(answer.vms, [&wanted, &question](const cluster::VmProtection& each) {
         return (!wanted.empty() && !wanted.contains(each.vmi)) ||
                (!question.node.empty() && each.node != question.node);

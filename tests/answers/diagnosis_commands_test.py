@@ -121,6 +121,13 @@ class ClusterTest(AnswerTest):
                          "^prod/old ended at .* because its liveness probe failed")
         self.assertIn("without --live", self.scoutctl("why", "old", "--live", *flags, exit_code=2).stderr)
 
+    def test_why_gives_the_aggregators_advice_for_a_signature(self):
+        kept = self.kept_end("old")
+        (end,) = kept.values()
+        end["advice"] = "advice of the signature"
+        flags = self.serve(load("complete/dump.yaml"), kept)
+        self.assertIn(end["advice"], self.scoutctl("why", "old", *flags, exit_code=0).stdout)
+
     def test_lint_checks_the_cluster(self):
         policy = {"apiVersion": "migrations.kubevirt.io/v1alpha1", "kind": "MigrationPolicy",
                   "metadata": {"name": "p", "uid": "p", "resourceVersion": "1"},

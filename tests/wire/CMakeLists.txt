@@ -6,5 +6,5 @@ scout_test(wire GRPC
         grpc/bearer_token_test.cpp grpc/endpoint_test.cpp grpc/status_test.cpp grpc/tls_test.cpp
         grpc/unix_socket_test.cpp
         messages/convert_test.cpp messages/move_messages_test.cpp messages/pressure_messages_test.cpp
-        messages/story_messages_test.cpp
+        messages/protection_messages_test.cpp messages/story_messages_test.cpp
     LINK scout::wire scout::wire_fleet scout::test_certificates)

@@ -119,10 +119,6 @@ const kube::Plugin* our_plugin(const Objects& objects) {
 
 }  // namespace
 
-bool is_running(const kube::Vmi& vmi) {
-    return vmi.phase == "Running" && !vmi.node.empty() && !vmi.deletion;
-}
-
 ProtectionRules::ProtectionRules(const kube::KubeVirt* kubevirt, const kube::ScoutConfig* config,
                                  const kube::Plugin* plugin,
                                  std::vector<migration::MigrationPolicy> policies,
@@ -276,6 +272,7 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
     switch (out.answer.verdict) {
         case ProtectionVerdict::no_hook:
             out.advice = holder.advice;
+            out.advises_hook = holder.needs_hook;
             break;
         case ProtectionVerdict::unknown:
             out.advice = holder.mechanism == Mechanism::unknown && !holder.advice.empty() &&
@@ -285,6 +282,7 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
             break;
         case ProtectionVerdict::not_migratable:
             out.advice = out.needs_hook ? get_hook_advice : "";
+            out.advises_hook = out.needs_hook;
             break;
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:
@@ -294,6 +292,7 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
     }
     if (const auto more = causes_advice(out.answer, vmi.traits.hotplugged); !more.empty()) {
         out.advice += (out.advice.empty() ? "" : "; ") + more;
+        out.advises_hook = false;
     }
     return out;
 }

@@ -43,10 +43,8 @@ struct VmProtection {
     bool needs_hook = false;        ///< one migration or restart gives it the preStop hook
     bool kubevirt_checked = false;  ///< KubeVirt's own pods were among the objects
     bool kubelet_checked = false;   ///< the settings of its node's kubelet were known
+    bool advises_hook = false;      ///< `advice` is only to get the preStop hook
 };
-
-/// Takes part in this: it runs, and nobody has asked for its end.
-[[nodiscard]] bool is_running(const kube::Vmi& vmi);
 
 /// What is known around a VMI. What is null is not known.
 struct VmSurroundings {

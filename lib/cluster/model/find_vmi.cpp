@@ -90,4 +90,8 @@ const kube::LauncherPod* launcher_of(const Objects& objects, const kube::Vmi& vm
     return found;
 }
 
+bool is_running(const kube::Vmi& vmi) {
+    return vmi.phase == "Running" && !vmi.node.empty() && !vmi.deletion;
+}
+
 }  // namespace scout::cluster

@@ -27,4 +27,7 @@ namespace scout::cluster {
 [[nodiscard]] const kube::LauncherPod* preferred_launcher(const kube::LauncherPod* found,
                                                           const kube::LauncherPod& pod);
 
+/// Whether the VMI runs on a node and is not being deleted.
+[[nodiscard]] bool is_running(const kube::Vmi& vmi);
+
 }  // namespace scout::cluster

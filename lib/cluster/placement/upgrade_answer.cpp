@@ -40,10 +40,6 @@ struct Upgrade {
     const LevelOptions& options;
 };
 
-bool is_running(const kube::Vmi& vmi) {
-    return vmi.phase == "Running" && !vmi.deletion;
-}
-
 /// The node with one of its profiles. Whether it takes VMs at the moment is not the question.
 struct NodeThen {
     migration::Labels labels;

@@ -139,6 +139,7 @@ void Judgement::judge_hints() {
 
 void Judgement::judge_unseen() {
     answer_.cause = Cause::unknown;
+    answer_.unseen = true;
     say(facts_.unseen);
     put_first(facts_.unseen);
 }

@@ -134,7 +134,8 @@ struct CauseAnswer {
     bool certain = false;
     bool ended = false;                            ///< the launcher does not run any more
     std::vector<std::string> contradictions = {};  ///< those items of `evidence`
-    std::string_view advice = {};  ///< of the deciding signature; empty: that of the cause
+    std::string advice = {};  ///< of the deciding signature; empty: that of the cause
+    bool unseen = false;      ///< the cause is unknown for the reason in CauseFacts::unseen
 };
 
 [[nodiscard]] CauseAnswer find_cause(const CauseFacts& facts);

@@ -252,7 +252,7 @@ CauseText describe_cause(const CauseAnswer& answer, const CauseSubject& subject,
     const auto& row = text_of_cause(answer.cause.value_or(Cause::unknown));
     const bool exact = !answer.advice.empty();
     return {.reason = fill_reason(row.reason, subject.node, answer.resource),
-            .next_step = std::string{exact ? answer.advice : row.step},
+            .next_step = exact ? answer.advice : std::string{row.step},
             .command = exact ? "" : advice_command(row.command, subject, commands)};
 }
 

@@ -184,6 +184,7 @@ void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
         answer.verdict = ProtectionVerdict::too_big;
         answer.why = "with all its memory in use, even the fastest migration " +
                      course_text(full_speed) + ", and " + budget;
+        answer.timing_size = answer.why.size();
         if (answer.escalated) {
             judge_escalated(facts, assumed, *answer.escalated, answer);
         }
@@ -202,6 +203,7 @@ void judge_time(const ProtectionFacts& facts, const MoveAssumptions& assumed,
             "a migration is attempted because it takes " + in_whole_seconds(optimistic.duration) +
             " at best; but in the expected case it " + course_text(expected) + ", and " + budget;
     }
+    answer.timing_size = answer.why.size();
     answer.why += kubelet_text(facts);
 }
 

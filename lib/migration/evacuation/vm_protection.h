@@ -98,6 +98,8 @@ struct ProtectionAnswer {
     /// Of the budget, what a move of it cannot have: the guest's reserve, and what aborting a move
     /// that does not end would take.
     std::chrono::milliseconds kept{0};
+    /// The length of the timing with which `why` starts. Further clauses follow it after "; ".
+    std::size_t timing_size = 0;
 
     /// How long the move of one that is guarded takes, as expected, or as escalated.
     [[nodiscard]] std::chrono::milliseconds duration() const noexcept {

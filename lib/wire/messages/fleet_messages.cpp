@@ -206,6 +206,15 @@ private:
     std::unordered_map<std::string, std::uint32_t> places_;
 };
 
+template <class Response>
+bool hears_agents(const Response& response, const std::vector<fleet::GuestLine>& guests) {
+    if (response.has_hears_agents()) {
+        return response.hears_agents();
+    }
+    // 0.7.0 and earlier say it only in each guest's text.
+    return guests.empty() || !guests.front().cpu_error.starts_with("agents report to another");
+}
+
 }  // namespace
 
 std::string freshness_text(v1::Freshness freshness) {
@@ -302,6 +311,7 @@ Result<fleet::NodeDetail> from_wire(const v1::NodeResponse& response) {
     if (auto added = add_guests(detail.line.name, response.guests(), detail.guests); !added) {
         return fail(std::move(added.error()));
     }
+    detail.hears_agents = hears_agents(response, detail.guests);
     if (response.has_profile()) {
         auto profile = profile_of(response);
         if (!profile) {
@@ -331,6 +341,7 @@ Result<fleet::GuestsAnswer> from_wire(const v1::GuestsResponse& response) {
         }
         answer.guests.push_back(std::move(*guest));
     }
+    answer.hears_agents = hears_agents(response, answer.guests);
     for (const auto& error : response.errors()) {
         answer.errors.push_back(cut(error, text_limit));
     }

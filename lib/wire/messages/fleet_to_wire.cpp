@@ -112,6 +112,7 @@ v1::NodeResponse to_wire(const fleet::NodeDetail& answer) {
         (*out.mutable_labels())[key] = value;
     }
     out.set_yardstick(answer.yardstick);
+    out.set_hears_agents(answer.hears_agents);
     for (const auto& guest : answer.guests) {
         *out.add_guests() = message_of(guest);
     }
@@ -126,6 +127,7 @@ v1::GuestsResponse to_wire(const fleet::GuestsAnswer& answer) {
         *entry->mutable_guest() = message_of(guest);
     }
     assign(out.mutable_errors(), answer.errors);
+    out.set_hears_agents(answer.hears_agents);
     return out;
 }
 

@@ -2,9 +2,12 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "wire/messages/checks.h"
@@ -69,6 +72,41 @@ void take_limits(const v1::ProtectionResponse::Vm& message, cluster::VmProtectio
     vm.answer.overhead.samples = message.overhead_samples();
 }
 
+/// For 0.7.0 and earlier, which send only the text. Their timing ends with the reserved time.
+std::size_t old_timing_size(std::string_view why) {
+    const auto reserve = why.find("reserved for");
+    return why.find("; ", reserve == std::string_view::npos ? 0 : reserve);
+}
+
+/// For 0.7.0 and earlier, which send no codes.
+std::string_view old_note_code(std::string_view note) {
+    if (note.starts_with("a VM's memory usage")) {
+        return fleet::forecast_note_code;
+    }
+    return note.starts_with("target nodes are not checked") ? fleet::target_note_code : "";
+}
+
+void take_texts(const v1::ProtectionResponse::Vm& message, cluster::VmProtection& vm) {
+    vm.answer.why = cut(message.why(), text_limit);
+    vm.answer.timing_size = std::min<std::size_t>(
+        message.has_timing_size() ? message.timing_size() : old_timing_size(vm.answer.why),
+        vm.answer.why.size());
+    vm.advice = cut(message.advice(), text_limit);
+    // 0.7.0 and earlier send only the text.
+    vm.advises_hook =
+        message.has_advises_hook() ? message.advises_hook() : vm.advice == cluster::get_hook_advice;
+}
+
+void take_notes(const v1::ProtectionResponse& response, fleet::ProtectionListing& answer) {
+    for (int i = 0; i < response.notes_size(); ++i) {
+        auto text = cut(response.notes(i), text_limit);
+        auto code = i < response.note_codes_size() ? cut(response.note_codes(i))
+                                                   : std::string{old_note_code(text)};
+        migration::add_note(answer, migration::NoteKind::background, std::move(code),
+                            std::move(text));
+    }
+}
+
 v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm) {
     v1::ProtectionResponse::Vm out;
     out.set_vmi(vm.vmi);
@@ -95,7 +133,9 @@ v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm
         out.set_needed_seconds(static_cast<std::uint64_t>(vm.answer.needed->count()));
     }
     out.set_why(vm.answer.why);
+    out.set_timing_size(static_cast<std::uint32_t>(vm.answer.timing_size));
     out.set_advice(vm.advice);
+    out.set_advises_hook(vm.advises_hook);
     out.set_mechanism(std::string{to_string(vm.mechanism)});
     out.set_needs_hook(vm.needs_hook);
     add_limits(vm, out);
@@ -125,8 +165,7 @@ cluster::VmProtection vm_of(const v1::ProtectionResponse::Vm& message, Checks& c
     if (message.has_needed_seconds()) {
         vm.answer.needed = seconds{std::min(message.needed_seconds(), max_budget_ms)};
     }
-    vm.answer.why = cut(message.why(), text_limit);
-    vm.advice = cut(message.advice(), text_limit);
+    take_texts(message, vm);
     vm.mechanism = cluster::mechanism_named(message.mechanism());
     vm.needs_hook = message.needs_hook();
     take_limits(message, vm);
@@ -144,6 +183,9 @@ v1::ProtectionResponse to_wire(const fleet::ProtectionListing& answer) {
         *out.add_vms() = protection_message_of(vm);
     }
     assign(out.mutable_notes(), answer.notes);
+    for (const auto& note : answer.notes) {
+        out.add_note_codes(std::string{migration::code_of_note(answer.note_kinds, note)});
+    }
     return out;
 }
 
@@ -154,9 +196,7 @@ Result<fleet::ProtectionListing> from_wire(const v1::ProtectionResponse& respons
         answer.vms.push_back(vm_of(message, checks));
     }
     if (checks.count("notes", response.notes_size())) {
-        for (const auto& note : response.notes()) {
-            answer.notes.push_back(cut(note, text_limit));
-        }
+        take_notes(response, answer);
     }
     if (auto status = checks.status(); !status) {
         return fail(std::move(status.error()));

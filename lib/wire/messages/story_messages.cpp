@@ -2,6 +2,7 @@
 // What became of a VM, from and to its message.
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <utility>
 
 #include "wire/messages/checks.h"
@@ -30,9 +31,14 @@ migration::MoveDiagnosis move_diagnosis_of(const v1::WhyResponse::Diagnosis& mes
         }
     }
     out.next_step = cut(message.next_step(), text_limit);
-    // A peer sends the advice and its command as one text.
-    out.vmi_command_at = std::min(out.next_step.find(": scoutctl where "),
-                                  out.next_step.find("; for the settings in force: "));
+    if (message.has_vmi_command_at()) {
+        out.vmi_command_at =
+            cut(message.next_step().substr(0, message.vmi_command_at()), text_limit).size();
+    } else {
+        // 0.7.0 and earlier send only the text.
+        out.vmi_command_at = std::min(out.next_step.find(": scoutctl where "),
+                                      out.next_step.find("; for the settings in force: "));
+    }
     return out;
 }
 
@@ -89,6 +95,8 @@ void write_move(const cluster::PastMove& move, v1::WhyResponse::Move& out) {
         diagnosis.set_summary(move.diagnosis->summary);
         assign(diagnosis.mutable_evidence(), move.diagnosis->evidence);
         diagnosis.set_next_step(move.diagnosis->next_step);
+        diagnosis.set_vmi_command_at(static_cast<std::uint32_t>(
+            std::min(move.diagnosis->vmi_command_at, move.diagnosis->next_step.size())));
     }
 }
 
@@ -111,13 +119,17 @@ void take_cause(const v1::WhyResponse& response, migration::CauseAnswer& answer,
     }
     answer.resource = cut(response.resource(), text_limit);
     if (checks.count("evidence", response.evidence_size())) {
-        for (const auto& sentence : response.evidence()) {
+        for (int i = 0; i < response.evidence_size(); ++i) {
+            const auto& sentence = response.evidence(i);
             answer.evidence.push_back(cut(sentence, text_limit));
-            if (sentence.starts_with("contradiction")) {  // a peer sends only the text
+            // 0.7.0 and earlier send only the text.
+            if (i < response.contradicts_size() ? response.contradicts(i)
+                                                : sentence.starts_with("contradiction")) {
                 answer.contradictions.push_back(answer.evidence.back());
             }
         }
     }
+    answer.advice = cut(response.advice(), text_limit);
     answer.certain = response.certain();
     answer.ended = response.ended();
 }
@@ -162,6 +174,12 @@ v1::WhyResponse to_wire(const cluster::CauseStory& story) {
     }
     out.set_resource(story.answer.resource);
     assign(out.mutable_evidence(), story.answer.evidence);
+    for (const auto& sentence : story.answer.evidence) {
+        out.add_contradicts(std::ranges::count(story.answer.contradictions, sentence) != 0);
+    }
+    if (!story.answer.advice.empty()) {
+        out.set_advice(story.answer.advice);
+    }
     out.set_certain(story.answer.certain);
     out.set_ended(story.answer.ended);
     for (const auto& move : story.moves) {

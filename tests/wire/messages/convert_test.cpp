@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "wire/messages/checks.h"
+#include "wire/messages/fleet_messages.h"
 
 namespace scout::wire::convert_test {
 namespace {
@@ -292,6 +293,21 @@ TEST(ConvertTest, TextIsCutAtAWholeCharacter) {
     EXPECT_EQ(cut("abc", 3), "abc");
     EXPECT_EQ(cut("ab\xC3\xA4", 3), "ab");
     EXPECT_EQ(cut("\xE2\x82\xAC", 2), "");
+}
+
+TEST(GuestsMessagesTest, AStandbyIsKnownByItsFieldOrByAnOlderPeersText) {
+    fleet::GuestsAnswer sent{
+        .guests =
+            {{.node = "n1", .uuid = "u", .name = "a/b", .state = "running", .found_by = "event"}},
+        .hears_agents = false};
+    EXPECT_FALSE(from_wire(to_wire(sent)).value().hears_agents);
+
+    sent.hears_agents = true;
+    sent.guests.front().cpu_error = "agents report to another aggregator replica";
+    auto response = to_wire(sent);
+    EXPECT_TRUE(from_wire(response).value().hears_agents);
+    response.clear_hears_agents();
+    EXPECT_FALSE(from_wire(response).value().hears_agents);
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ TEST(StoryMessagesTest, AReleasedCauseStaysInItsField) {
     EXPECT_EQ(response.added_cause(), "");
 }
 
-TEST(StoryMessagesTest, ContradictionsAndVmiCommandsAreFoundInAPeersText) {
+TEST(StoryMessagesTest, ContradictionsAndVmiCommandsAreFoundInAnOlderPeersText) {
     cluster::CauseStory story;
     story.answer =
         migration::find_cause({.pod_reason = "Preempting", .disruption = "DeletionByTaintManager"});
@@ -37,12 +37,30 @@ TEST(StoryMessagesTest, ContradictionsAndVmiCommandsAreFoundInAPeersText) {
     for (const auto& move : {timeout, no_node}) {
         const auto sent = migration::diagnose_move(move, {});
         story.moves = {{.diagnosis = sent}};
-        const auto received = from_wire(to_wire(story)).value();
+        auto response = to_wire(story);
+        response.clear_contradicts();
+        response.mutable_moves(0)->mutable_diagnosis()->clear_vmi_command_at();
+        const auto received = from_wire(response).value();
 
         EXPECT_LT(sent.vmi_command_at, sent.next_step.size());
         EXPECT_EQ(received.moves.at(0).diagnosis.value().vmi_command_at, sent.vmi_command_at);
         EXPECT_EQ(received.answer.contradictions, story.answer.contradictions);
     }
+}
+
+TEST(StoryMessagesTest, FieldsDoNotDependOnTheWording) {
+    cluster::CauseStory story;
+    story.answer.evidence = {"contradiction in a pod's message", "other"};
+    story.answer.contradictions = {"other"};
+    story.answer.advice = "do this";
+    story.moves = {
+        {.diagnosis = migration::MoveDiagnosis{.next_step = "look: command", .vmi_command_at = 4}}};
+
+    const auto received = from_wire(to_wire(story)).value();
+
+    EXPECT_EQ(received.answer.contradictions, story.answer.contradictions);
+    EXPECT_EQ(received.answer.advice, "do this");
+    EXPECT_EQ(received.moves.at(0).diagnosis.value().vmi_command_at, 4U);
 }
 
 }  // namespace
