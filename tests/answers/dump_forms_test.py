@@ -472,6 +472,28 @@ class LintTest(FormTest):
         self.assertEqual(self.lint_overlay("spec: {}", base=POLICY.replace("True", "1")), [("refused", "type")])
         self.assertEqual(self.lint_overlay("spec: {}", kustomization=""), [("refused", "no-selectors")])
 
+    def test_a_base_may_get_its_selectors_from_a_patch(self):
+        base, spec = POLICY.split("spec:")[0] + "spec: {allowAutoConverge: true}", "spec: {selectors: {}}"
+        operation = '"[{op: add, path: /spec/selectors, value: {}}]"'
+        inline = json.dumps("kind: ConfigMap\n---\n" + POLICY)
+        self.assertEqual(self.lint_overlay(spec, base=base), [])
+        for entry in (f"{{patch: {inline}}}", f"{{patch: {operation}, target: {{kind: MigrationPolicy}}}}"):
+            self.assertEqual(self.lint_overlay("", f"patches: [a/patch.yaml, {entry}]", base), [], entry)
+        refused = [("refused", "no-selectors")]
+        other = f"patches: [a/patch.yaml, {{patch: {operation}, target: {{name: other}}}}]"
+        self.assertEqual(self.lint_overlay("", other, base), refused)
+        self.assertEqual(self.lint_overlay("spec: {allowPostCopy: true}", base=base), refused)
+        self.assertEqual(self.lint_overlay(spec, base=base.replace("busy", "other")), refused)
+        self.assertEqual(self.lint_overlay(spec, base=base.replace("{allowAutoConverge: true}", "3")), refused)
+        self.assertEqual(self.lint_overlay(spec, base=base.replace("true", "1")), [("refused", "type")])
+
+    def test_every_overlay_must_add_the_selectors(self):
+        self.lint_overlay("spec: {selectors: {}}", base=POLICY.split("spec:")[0])
+        self.write("k/east/kustomization.yaml", "resources: [../prod/]")
+        self.scoutctl("policy", "lint", "k", exit_code=0)
+        self.write("k/dev/kustomization.yaml", "resources: [../base/]")
+        self.assertEqual([f["code"] for f in self.answer("policy", "lint", "k", exit_code=1)], ["no-selectors"])
+
     def test_a_rendered_chart_on_standard_input(self):
         definition = "kind: CustomResourceDefinition\nspec: " + "{a: " * 40 + "1" + "}" * 40
         rule = "kind: PrometheusRule\nspec:\n  summary: |\n    {{ $labels.name }} is down\n"

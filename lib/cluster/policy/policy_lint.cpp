@@ -214,6 +214,9 @@ public:
         for (auto& file : files_) {
             const bool is_patch =
                 file.as_patch.policies > 0 && kustomizations_.is_patch(file.place);
+            if (!is_patch) {
+                accept_patched_selectors(file);
+            }
             auto& manifests = is_patch ? file.as_patch : file.as_object;
             (is_patch ? patched : lint_.policies) += manifests.policies;
             std::ranges::move(manifests.findings, std::back_inserter(lint_.findings));
@@ -237,6 +240,18 @@ private:
         PolicyManifests as_object;
         PolicyManifests as_patch;
     };
+
+    /// A base needs no selectors if patches add them. Its spec must still be a map.
+    void accept_patched_selectors(File& file) const {
+        std::erase_if(file.as_object.findings, [this, &file](const PolicyFinding& finding) {
+            const auto is_same_finding = [&finding](const PolicyFinding& other) {
+                return other.code == finding.code && other.line == finding.line;
+            };
+            return finding.code == "no-selectors" &&
+                   std::ranges::none_of(file.as_patch.findings, is_same_finding) &&
+                   kustomizations_.patches_selectors(file.place, finding.policy);
+        });
+    }
 
     PolicyLint lint_;
     std::vector<File> files_;
