@@ -146,8 +146,8 @@ private:
         step.begins = std::chrono::seconds{move.start_seconds};
         const auto& doubts = doubts_[vm.name];
         const bool handed_off = vm.vmi->migration && !vm.vmi->migration->completed;
-        // A VM that is migrating always has that as one doubt.
-        if (handed_off && model_.node_index(move.target) == vm.moving_to && doubts.size() == 1) {
+        if (handed_off && model_.node_index(move.target) == vm.moving_to && vm.doubts.empty() &&
+            vm.fits->front()[vm.moving_to] == Fit::can) {
             step.verdict = VmVerdict::can;
             step.why = "it is already migrating there";
             return;
@@ -189,9 +189,10 @@ private:
             return;
         }
         step.target = model_.node_name(target);
-        step.why = clauses(vm.doubts);
+        const auto doubts = vm.all_doubts();
+        step.why = clauses(doubts);
         add_clause(step.why, best == Fit::can ? "" : explain_node(state_, index, target));
-        step.verdict = best == Fit::can && vm.doubts.empty() ? VmVerdict::can : VmVerdict::unknown;
+        step.verdict = best == Fit::can && doubts.empty() ? VmVerdict::can : VmVerdict::unknown;
         state_.move(index, target);
     }
 
@@ -250,7 +251,7 @@ private:
         for (const auto each : vms_) {
             const auto step = std::ranges::find(plan_.steps, workload(each).name, &DrainStep::vmi);
             if (workload(each).migrates()) {
-                if (step->candidates == 0 || !workload(each).doubts.empty()) {
+                if (step->candidates == 0 || !workload(each).all_doubts().empty()) {
                     return;
                 }
                 waited_for.push_back(each);

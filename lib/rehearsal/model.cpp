@@ -226,8 +226,8 @@ void Model::render(Workload& vm) {
     target.pod.node_selector =
         selectors_.try_emplace(std::move(selector), target.pod.node_selector).first->second;
     std::ranges::move(target.open, std::back_inserter(vm.doubts));
-    // missing_input() reports an input without any pods or capacities.
-    if (target.pod.requests.empty() && !objects().scheduling->pods.empty() &&
+    // render_target() has this doubt itself. missing_input() reports absent pods or capacities.
+    if (!migrates && target.pod.requests.empty() && !objects().scheduling->pods.empty() &&
         view_.index().knows_room()) {
         vm.doubts.emplace_back("its resource requests are not known");
     }
@@ -268,7 +268,7 @@ void Model::add_obstacles(Workload& vm) const {
             "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");
     }
     if (under_way) {
-        vm.doubts.emplace_back("it is migrating now");
+        vm.is_migrating = true;
         vm.may_need_less = true;
     }
 }

@@ -254,7 +254,7 @@ private:
         if (target.fit == Fit::unknown) {
             doubt_node(index, target.node);
         }
-        for (const auto& reason : vm.doubts) {
+        for (const auto& reason : vm.all_doubts()) {
             doubt(vm, reason);
         }
         if (model_.objects().nodes[target.node].unschedulable) {

@@ -60,12 +60,20 @@ struct Workload {
     std::vector<std::string> obstacles = {};               ///< they hold for every node
     std::string fix = {};                                  ///< for the obstacles
     std::vector<std::string> doubts = {};                  ///< why no node is certain
+    bool is_migrating = false;                             ///< a doubt too; see all_doubts()
     std::size_t moving_to = no_node;                       ///< the target of its present migration
     std::optional<std::size_t> target_pod = std::nullopt;  ///< that migration's, as a workload
     bool may_need_less = false;  ///< `next` may be stricter than the real target pod
 
     [[nodiscard]] bool migrates() const {
         return role == Role::vm && in_drain != cluster::InDrain::shut_down;
+    }
+    [[nodiscard]] std::vector<std::string> all_doubts() const {
+        auto out = doubts;
+        if (is_migrating) {
+            out.emplace_back("it is migrating now");
+        }
+        return out;
     }
     [[nodiscard]] bool is_ready() const { return object == nullptr || object->ready; }
 };

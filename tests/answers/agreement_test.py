@@ -9,7 +9,7 @@ import random
 import unittest
 from collections import Counter
 
-from cluster_builder import DAY, Cluster, name_of
+from cluster_builder import DAY, Cluster, name_of, uid_of
 from harness import AnswerTest
 
 FIRST_SEED = int(os.environ.get("AGREEMENT_SEED", "0"))
@@ -147,9 +147,7 @@ class KnownCasesTest(CommandsTest):
             self.cluster.node(f"n{i}", allocatable={"memory": f"{size}Gi"})
 
     def test_targeted_migrations_work_where_the_drain_blocks(self):
-        self.nodes(64, 13, 9)
-        self.cluster.vm("a", "n1", 2)
-        self.cluster.vm("b", "n1", 12)
+        self.crowded_drain()
         plan = self.ask("drain-plan", "n1", exit_code=0)
         self.assertEqual((plan["verdict"], [vm["verdict"] for vm in plan["vms"]]), ("blocks", ["can", "cannot"]))
         moves = [(move["vmi"], move["target"]) for move in plan["targetedMigrations"]]
@@ -158,11 +156,75 @@ class KnownCasesTest(CommandsTest):
         self.assertIn("  scoutctl migrate prod/b --to n2 --wait", lines)
 
     def test_targeted_migrations_are_not_offered_if_a_vm_would_still_stop(self):
+        self.crowded_drain()
+        self.cluster.vm("c", "n1", 32)["spec"]["evictionStrategy"] = "None"
+        self.assertEqual(self.ask("drain-plan", "n1", exit_code=0)["targetedMigrations"], [])
+
+    def crowded_drain(self):
+        """Targeted migrations can move a and b, but a drain leaves b without a target."""
         self.nodes(64, 13, 9)
         self.cluster.vm("a", "n1", 2)
         self.cluster.vm("b", "n1", 12)
-        self.cluster.vm("c", "n1", 32)["spec"]["evictionStrategy"] = "None"
-        self.assertEqual(self.ask("drain-plan", "n1", exit_code=0)["targetedMigrations"], [])
+
+    def budget(self, pod):
+        """Returns the status of a budget that allows no eviction of the pod."""
+        pod["metadata"].setdefault("labels", {})["app"] = "web"
+        spec = {"selector": {"matchLabels": {"app": "web"}}}
+        status = {"observedGeneration": 1, "disruptionsAllowed": 0}
+        return self.cluster.add("policy/v1", "PodDisruptionBudget", "web", spec=spec, status=status)["status"]
+
+    def web_pod(self):
+        pod = self.cluster.add("v1", "Pod", "web", spec={"containers": [{"name": "web", "image": "web"}]}, status={})
+        self.cluster.run(pod, "n1", DAY)
+        return pod
+
+    def test_targeted_migrations_are_not_offered_if_a_budget_would_still_block(self):
+        for holds in ("pod", "vm"):
+            with self.subTest(holds):
+                self.cluster = Cluster()
+                self.crowded_drain()
+                if holds == "vm":
+                    self.cluster.node("n4", allocatable={"memory": "2Gi"})
+                    vmi = self.cluster.vm("c", "n1", 1)
+                    vmi["spec"]["evictionStrategy"] = "None"
+                status = self.budget(self.cluster.launcher(vmi) if holds == "vm" else self.web_pod())
+                plan = self.ask("drain-plan", "n1", exit_code=0)
+                self.assertEqual((plan["verdict"], plan["targetedMigrations"]), ("blocks", []))
+                self.assertIn("eviction-refused", plan["noteCodes"])
+                status["disruptionsAllowed"] = 1
+                plan = self.ask("drain-plan", "n1", exit_code=0)
+                self.assertEqual([move["vmi"] for move in plan["targetedMigrations"]], ["prod/b", "prod/a"])
+                self.assertNotIn("eviction-refused", plan["noteCodes"])
+
+    def test_a_budget_and_an_external_strategy_are_separate_blockers(self):
+        self.nodes(64, 64)
+        self.cluster.vm("a", "n1")["spec"]["evictionStrategy"] = "External"
+        status = self.budget(self.web_pod())
+        for allowed, blockers in ((0, ["prod/web", "prod/a"]), (1, ["prod/a"])):
+            status["disruptionsAllowed"] = allowed
+            plan = self.ask("drain-plan", "n1", "--fail-on", "error", exit_code=1)
+            self.assertEqual((plan["verdict"], plan["noteCodes"].count("eviction-refused")), ("blocks", 1 - allowed))
+            rehearsal = self.ask("drain-plan", "n1", "--max-unavailable", "1", exit_code=1)
+            self.assertCountEqual([each["vmi"] or each["pod"] for each in rehearsal["blockers"]], blockers)
+
+    def test_a_budget_does_not_hold_a_vm_with_an_external_strategy(self):
+        self.nodes(64, 64)
+        vmi = self.cluster.vm("a", "n1")
+        vmi["spec"]["evictionStrategy"] = "External"
+        self.budget(self.cluster.launcher(vmi))
+        plan = self.ask("drain-plan", "n1", exit_code=0)
+        self.assertEqual((plan["verdict"], plan["vms"][0]["target"]), ("blocks", "n2"))
+        self.assertNotIn("eviction-refused", plan["noteCodes"])
+
+    def test_a_handed_off_migration_is_certain_unless_its_target_is_in_doubt(self):
+        self.nodes(64, 64)
+        vmi = self.cluster.vm("a", "n1")
+        migration = self.cluster.migration(vmi, "m", 60)
+        self.cluster.run(self.cluster.target_pod(migration, 50), "n2", 40)
+        vmi["status"]["migrationState"] = {"migrationUid": uid_of(migration), "sourceNode": "n1", "targetNode": "n2"}
+        self.assertEqual([(vm["verdict"], vm["target"]) for vm in self.ask("drain-plan", "n1")["vms"]], [("can", "n2")])
+        self.cluster.attach(vmi, "n2", 30, error="timed out")
+        self.assertEqual([vm["verdict"] for vm in self.ask("drain-plan", "n1")["vms"]], ["unknown"])
 
     def test_a_migration_that_is_not_handed_off_is_not_certain(self):
         self.nodes(64, 64)

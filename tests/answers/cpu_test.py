@@ -403,6 +403,22 @@ class RealCpus(CpuTest):
         self.assertEqual({answer["verdict"] for _, answer in decided}, {"can", "cannot"})
 
 
+class LauncherWithoutRequests(CpuTest):
+    def test_all_commands_leave_free_capacity_unknown(self):
+        vmi, pod = vm()
+        kubevirt = find(load("equal-nodes-new-cpu/dump.yaml"), "KubeVirt")
+        objects = [node("n1", "New", BASE), node("n2", "New", BASE), kubevirt, vmi, pod]
+        for verdict, exit_code in (("can", 0), ("unknown", 3)):
+            source = ["--from", self.dump(objects), *OLD_MAP]
+            (answer,) = self.answer("where", "shop/db", *source, exit_code=exit_code)["nodes"]
+            (reach,) = self.answer("where", "--all", *source)["vms"]
+            (step,) = self.answer("drain-plan", "n1", "--fail-on", "error", *source, exit_code=exit_code)["vms"]
+            self.assertEqual([each["verdict"] for each in (answer, reach, step)], [verdict] * 3)
+            self.scoutctl("migrate", "shop/db", "--dry-run", *source, exit_code=exit_code)
+            self.scoutctl("drain-plan", "n1", "--max-unavailable", "1", *source, exit_code=exit_code)
+            pod["spec"]["containers"] = [{"name": "compute"}]
+
+
 class Arm64(CpuTest):
     def cluster(self, **labels):
         virt = {"machine-type.node.kubevirt.io/virt": "true"}

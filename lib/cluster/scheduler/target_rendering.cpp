@@ -286,10 +286,15 @@ void drop_terms_of_pods(const SchedulingObjects& told, RenderedTarget& out) {
     pod.spread.clear();
 }
 
-void add_doubts(const Objects& objects, const kube::Vmi& vmi, RenderedTarget& out) {
-    if (!out.amounts_known && !objects.scheduling->pods.empty()) {
+void add_doubts(const ObjectIndex& index, const kube::Vmi& vmi, RenderedTarget& out) {
+    if (!out.amounts_known && !index.objects().scheduling->pods.empty()) {
         out.open.emplace_back(
             "the VM's launcher pod is not known, so its resource requests are not known");
+    } else if (out.amounts_known && out.pod.requests.empty() && index.knows_room()) {
+        // KubeVirt gives every launcher pod requests, so they were removed from the input.
+        out.open.emplace_back(
+            "the VM's launcher pod has no resource requests in the input, so free resources cannot "
+            "be checked");
     }
     for (const auto* change : {"HotVCPUChange", "HotMemoryChange"}) {
         const auto* condition = kube::find_condition(vmi.conditions, change);
@@ -349,7 +354,7 @@ RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
         take_claims(*running, index.wishes_of(vmi), cluster, out);
     }
     drop_untold_claims(cluster, out);
-    add_doubts(index.objects(), vmi, out);
+    add_doubts(index, vmi, out);
     return out;
 }
 
