@@ -26,6 +26,7 @@ scout_library(migration
         pressure/node_shutdown.cpp pressure/pressure_relief.cpp pressure/pressure_report.cpp
         pressure/pressure_trend.cpp
         scheduler/filters.cpp scheduler/label_selector.cpp scheduler/node_filters.cpp scheduler/node_use.cpp
+        scheduler/free_resources.cpp
         scheduler/packing.cpp scheduler/pod_affinity.cpp scheduler/pod_index.cpp scheduler/requests.cpp
         scheduler/node_marks.cpp scheduler/topologies.cpp scheduler/topology_spread.cpp scheduler/volumes.cpp
     PUBLIC scout::base)

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "migration/scheduler/free_resources.h"
 #include "migration/scheduler/node_filters.h"
 #include "migration/scheduler/node_marks.h"
 #include "rehearsal/scores.h"
@@ -93,8 +94,7 @@ const NodeRanks::Column& NodeRanks::column(const State& state, const std::string
         const auto& [node, use] = state.nodes()[at];
         const auto& all = node->allocatable;
         out.allocatable[at] = all ? scheduling::amount_of(*all, resource) : 0;
-        out.requested[at] = resource == "pods" ? std::ssize(use.pods)
-                                               : scheduling::amount_of(use.requested, resource);
+        out.requested[at] = scheduling::requested_amount(use, resource);
         out.free[at] = all ? out.allocatable[at] - out.requested[at]
                            : std::numeric_limits<std::int64_t>::max();
     });

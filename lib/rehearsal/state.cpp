@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "migration/scheduler/free_resources.h"
 #include "migration/scheduler/node_filters.h"
 #include "migration/scheduler/pod_affinity.h"
 #include "migration/scheduler/volumes.h"
@@ -155,13 +156,8 @@ bool State::is_near_volume_limit(std::size_t node, const scheduling::Pod& pod) c
 std::vector<migration::PackingNode> State::free_capacity() const {
     std::vector<migration::PackingNode> out;
     out.reserve(placed_.size());
-    for (const auto& [node, use] : placed_) {
-        auto free = node->allocatable.value_or(scheduling::Resources{});
-        for (auto& [name, amount] : free) {
-            amount -=
-                name == "pods" ? std::ssize(use.pods) : scheduling::amount_of(use.requested, name);
-        }
-        out.push_back({.free = std::move(free), .domains = {}});
+    for (const auto& node : placed_) {
+        out.push_back({.free = scheduling::free_resources(node), .domains = {}});
     }
     return out;
 }

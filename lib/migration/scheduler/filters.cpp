@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migration/scheduler/filters.h"
 
+#include "migration/scheduler/free_resources.h"
 #include "migration/scheduler/node_filters.h"
 #include "migration/scheduler/pod_affinity.h"
 #include "migration/scheduler/topology_spread.h"
@@ -23,9 +24,7 @@ Filters::Filters(const Cluster& cluster) : index_(std::make_unique<const Index>(
 Filters::~Filters() = default;
 
 std::int64_t Filters::unrequested(std::size_t node, std::string_view resource) const {
-    const auto& [there, use] = index_->nodes.at(node);
-    const auto all = there->allocatable ? amount_of(*there->allocatable, resource) : 0;
-    return all - amount_of(use.requested, resource);
+    return free_amount(index_->nodes.at(node), resource);
 }
 
 const NodeTables& Filters::tables() const noexcept {

@@ -72,18 +72,13 @@ migration::Packing pack_together(const std::vector<Comer>& comers,
             }
         }
     }
-    std::map<std::string_view, std::int64_t> pods;
-    for (const auto& pod : view.cluster().pods) {
-        ++pods[pod->node];
-    }
     Numbering domains;
     std::vector<migration::PackingNode> nodes;
     for (const auto& node : view.cluster().nodes) {
         migration::PackingNode made{node.allocatable.value_or(scheduling::Resources{}),
                                     std::vector<int>(topologies.all().size())};
         for (auto& [name, free] : made.free) {
-            free = name == "pods" ? free - pods[node.name]
-                                  : view.filters().unrequested(nodes.size(), name);
+            free = view.filters().unrequested(nodes.size(), name);
         }
         for (const auto& [key, number] : topologies.all()) {
             const auto value = node.labels.find(key);
