@@ -2,7 +2,8 @@
 // A bound that holds for every legal placement. A pod's weight is its largest share of any
 // resource. To keep a pod off a node, the displaced pods must fill the node's slack in one
 // resource, which takes at least that much weight, or one of them must conflict with the pod. The
-// pod is safe if their weight does not suffice for the nodes that conflicts cannot close.
+// pod is safe if their weight does not suffice for the nodes that conflicts cannot close. Only the
+// nodes that its topology spread and pod affinity are certain to allow count (neighbour_limits.h).
 #include <algorithm>
 #include <bit>
 #include <functional>
@@ -10,14 +11,15 @@
 #include <numeric>
 #include <set>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "cluster/model/name_list.h"
+#include "migration/scheduler/free_resources.h"
 #include "migration/scheduler/node_filters.h"
 #include "migration/scheduler/volumes.h"
+#include "rehearsal/neighbour_limits.h"
 #include "rehearsal/rolling_drain.h"
 #include "rehearsal/state.h"
 
@@ -33,23 +35,21 @@ using Shares = std::vector<double>;  ///< by resource, of the largest node
 struct Cohort {
     const Fits* fits = nullptr;
     Conflicts conflicts;
-    bool unbounded = false;  ///< the bound does not cover its constraints
+    NeighbourLimit limit;
     Shares requests;
     double least_weight = 0;
     std::vector<std::size_t> members;  ///< in the order of their first steps
     std::size_t at_risk = 0;           ///< so many of the first members are reported already
     std::size_t may_fail = 0;
+    /// A target is certain until the totals of drained nodes and of lost capacity reach these.
+    std::ptrdiff_t safe_nodes = 0;
+    double safe_capacity = 0;
 
     // By node, in the present step.
     std::vector<Fit> fit = {};
     /// The weight that it can take besides the pod; negative if it has no capacity for the pod.
     std::vector<double> slack = {};
 };
-
-/// Where other pods go can close any number of nodes to such a pod.
-bool depends_on_neighbours(const scheduling::Pod& pod) {
-    return !pod.affinity.empty() || !pod.spread.empty();
-}
 
 bool share_a_node(const Fits& a, const Fits& b) {
     for (std::size_t i = 0; i < a[0].size(); ++i) {
@@ -79,6 +79,9 @@ public:
                 with_ports_.push_back(i);
             }
         }
+        if (!steps.empty()) {
+            std::ranges::for_each(steps[0], [this](std::size_t node) { start_.cordon(node); });
+        }
         measure_nodes();
         form_cohorts();
         for (auto& [key, cohort] : cohorts_) {
@@ -95,6 +98,8 @@ public:
             }
         }
         for (std::size_t step = 0; step < steps_.size(); ++step) {
+            drained_nodes_ += std::ssize(steps_[step]);
+            lost_capacity_ += static_cast<double>(steps_[step].size());
             for (const auto* one : leaving[step]) {
                 displace(*one);
             }
@@ -162,12 +167,12 @@ private:
         free.reserve(start_.nodes().size());
         largest_ = {{"pods", 1}, {std::string{volumes}, 1}};
         for (const auto& node : start_.nodes()) {
-            auto& own = free.emplace_back(node.node->allocatable.value_or(scheduling::Resources{}));
-            own[std::string{volumes}] = std::min(attached.free_slots(node), unlimited);
-            for (auto& [name, amount] : own) {
+            auto& own = free.emplace_back(scheduling::free_resources(node));
+            auto all = node.node->allocatable.value_or(scheduling::Resources{});
+            all[std::string{volumes}] = own[std::string{volumes}] =
+                std::min(attached.free_slots(node), unlimited);
+            for (const auto& [name, amount] : all) {
                 largest_[name] = std::max(largest_[name], amount);
-                amount -= name == "pods" ? std::ssize(node.use.pods)
-                                         : scheduling::amount_of(node.use.requested, name);
             }
         }
         for (const auto& own : free) {
@@ -182,7 +187,9 @@ private:
     /// From now on the pod may be on any node that accepts it. That includes a VM that was shut
     /// down, which may restart.
     void displace(const Workload& one) {
-        displaced_[one.fits] += std::ranges::max(shares_of(*one.next));
+        const auto weight = std::ranges::max(shares_of(*one.next));
+        displaced_[one.fits] += weight;
+        lost_capacity_ += weight;
         if (one.home != no_node) {
             auto shares = shares_of(*one.pod);
             // Its volumes may not have counted against the node's limit.
@@ -269,24 +276,37 @@ private:
                               : static_cast<int>(std::bit_width(
                                     static_cast<unsigned>(std::min(share, 1.0) * 32)));
         });
+        auto limit = neighbours_.of(index);
+        limit.unbounded = limit.unbounded || unbounded;
+        auto conflicts = conflicts_of(index);
+        for (const auto& [topology, domains] : limit.closed_domains) {
+            conflicts[topology] += domains;
+        }
         Cohort first{.fits = one.fits,
-                     .conflicts = conflicts_of(index),
-                     .unbounded = unbounded || depends_on_neighbours(*one.next),
+                     .conflicts = std::move(conflicts),
+                     .limit = std::move(limit),
                      .requests = shares,
                      .least_weight = weight,
                      .members = {}};
         auto& cohort =
-            cohorts_.try_emplace({first.fits, first.conflicts, first.unbounded, sizes}, first)
+            cohorts_.try_emplace({first.fits, first.conflicts, first.limit, sizes}, first)
                 .first->second;
         std::ranges::transform(cohort.requests, shares, cohort.requests.begin(), std::ranges::max);
         cohort.least_weight = std::min(cohort.least_weight, weight);
         cohort.members.push_back(index);
     }
 
+    [[nodiscard]] bool is_within(const NeighbourLimit& limit, std::size_t node) const {
+        const auto& labels = start_.nodes()[node].node->labels;
+        return (limit.nodes.empty() || limit.nodes[node]) &&
+               std::ranges::all_of(limit.keys,
+                                   [&labels](const auto& key) { return labels.contains(key); });
+    }
+
     void measure(Cohort& cohort, std::size_t node, std::size_t step) const {
         const auto fit =
             step_of_[node] == step ? Fit::no : cohort.fits->at(step_of_[node] < step ? 1 : 0)[node];
-        double least = fit == Fit::can ? 1 : -1;
+        double least = fit == Fit::can && is_within(cohort.limit, node) ? 1 : -1;
         for (std::size_t i = 0; least >= 0 && i < cohort.requests.size(); ++i) {
             if (cohort.requests[i] > 0) {
                 least = std::min(least, free_[node][i] - cohort.requests[i]);
@@ -333,7 +353,11 @@ private:
         return {sum_of_largest(std::move(weights), pods), sum_of_largest(std::move(counts), pods)};
     }
 
-    [[nodiscard]] bool has_certain_target(const Cohort& cohort) const {
+    /// A drained node takes at most a slack of 1 away, so a wide margin lasts for many steps.
+    [[nodiscard]] bool has_certain_target(Cohort& cohort) const {
+        if (drained_nodes_ < cohort.safe_nodes && lost_capacity_ < cohort.safe_capacity) {
+            return true;
+        }
         std::ptrdiff_t open = 0;
         double capacity = 0;
         for (const auto slack : cohort.slack) {
@@ -349,6 +373,8 @@ private:
         for (const auto& [fits, weight] : displaced_) {
             rivals += share_a_node(*fits, *cohort.fits) ? weight : 0;
         }
+        cohort.safe_nodes = drained_nodes_ + open;
+        cohort.safe_capacity = lost_capacity_ + capacity - rivals;
         return open > 0 && rivals <= capacity;
     }
 
@@ -379,7 +405,7 @@ private:
             done = begin <= done ? end : done;
         };
         if (cohort.at_risk < end &&
-            (cohort.unbounded || std::ranges::count(cohort.fit, Fit::unknown) > 0 ||
+            (cohort.limit.unbounded || std::ranges::count(cohort.fit, Fit::unknown) > 0 ||
              !has_certain_target(cohort))) {
             report(cohort.at_risk, at_risk_);
         }
@@ -396,12 +422,15 @@ private:
     const Steps& steps_;
     State start_;
     std::vector<std::size_t> step_of_;  ///< by node; the number of steps if it is not drained
-    std::unordered_map<const scheduling::Pod*, std::size_t> owners_;
+    PodOwners owners_;
+    NeighbourLimits neighbours_{start_, steps_, owners_};
     std::vector<std::size_t> with_ports_;
     scheduling::Resources largest_;
     std::vector<Shares> free_;                 ///< by node, without the displaced pods
     std::map<const Fits*, double> displaced_;  ///< their weight
-    std::map<std::tuple<const Fits*, Conflicts, bool, std::vector<int>>, Cohort> cohorts_;
+    std::ptrdiff_t drained_nodes_ = 0;
+    double lost_capacity_ = 0;  ///< 1 for each drained node, and the weight of the displaced pods
+    std::map<std::tuple<const Fits*, Conflicts, NeighbourLimit, std::vector<int>>, Cohort> cohorts_;
     std::set<std::string> at_risk_;
     std::set<std::string> may_fail_;
     std::vector<bool> fails_on_ = std::vector<bool>(model_.node_count());

@@ -8,17 +8,6 @@
 namespace scout::migration::scheduling {
 namespace {
 
-/// With what matchLabelKeys name of the pod's own labels.
-LabelSelector selector_of(const SpreadConstraint& constraint, const Pod& pod) {
-    auto selector = constraint.pods.value_or(LabelSelector{});
-    for (const auto& key : constraint.label_keys) {
-        if (const auto found = pod.labels.find(key); found != pod.labels.end()) {
-            selector.expressions.push_back({.key = key, .op = "In", .values = {found->second}});
-        }
-    }
-    return selector;
-}
-
 /// An empty selector counts no pod in the scheduler, though it matches the pod itself.
 std::map<std::string_view, std::int64_t> count_matching(const PodIndex& pods, const Pod& pod,
                                                         const LabelSelector& selector,
@@ -39,6 +28,16 @@ std::map<std::string_view, std::int64_t> count_matching(const PodIndex& pods, co
 }
 
 }  // namespace
+
+LabelSelector selector_of(const SpreadConstraint& constraint, const Pod& pod) {
+    auto selector = constraint.pods.value_or(LabelSelector{});
+    for (const auto& key : constraint.label_keys) {
+        if (const auto found = pod.labels.find(key); found != pod.labels.end()) {
+            selector.expressions.push_back({.key = key, .op = "In", .values = {found->second}});
+        }
+    }
+    return selector;
+}
 
 TopologySpread::TopologySpread(const Topologies& topologies, const PodIndex& pods, const Pod& pod) {
     for (const auto& constraint : pod.spread) {

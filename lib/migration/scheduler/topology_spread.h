@@ -13,6 +13,9 @@
 
 namespace scout::migration::scheduling {
 
+/// The constraint's selector, with the pod's own values for its matchLabelKeys.
+[[nodiscard]] LabelSelector selector_of(const SpreadConstraint& constraint, const Pod& pod);
+
 /// PodTopologySpread for one pod. Refers to all that it is given.
 class TopologySpread {
 public:
