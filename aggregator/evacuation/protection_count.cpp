@@ -168,6 +168,7 @@ MomentCounts Moment::count() const {
     }
     ProtectionCount::Counts counts{};
     check::Input input;
+    input.protection.vms.reserve(vmis.size());
     for (const auto& vmi : vmis) {
         if (cluster::is_running(*vmi)) {
             const auto& vm =

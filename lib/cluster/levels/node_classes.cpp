@@ -47,15 +47,16 @@ struct Traits {
 };
 
 /// Reading all bytes of all labels would take longer than the answer: of a long run the lengths
-/// and the last letters of its keys tell enough.
+/// and the last letters of some keys tell enough.
 struct TraitsHash {
     std::size_t operator()(const Traits& traits) const {
         constexpr std::size_t short_run = 4;
         const std::hash<std::string_view> of_text;
         auto hash = of_text(traits.profile);
         for (const auto run : traits.labels) {
-            std::size_t sum = 0;
-            for (const auto& [key, value] : run) {
+            std::size_t sum = run.size();
+            for (std::size_t i = 0; i < run.size(); i += run.size() <= short_run ? 1 : short_run) {
+                const auto& [key, value] = run[i];
                 const auto text = key.view();
                 sum = sum * 31 + (run.size() <= short_run
                                       ? of_text(text) + of_text(value.view())
