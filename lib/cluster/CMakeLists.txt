@@ -36,6 +36,6 @@ scout_library(cluster
         source/byte_source.cpp source/collection.cpp source/dump_archive.cpp source/zip_links.cpp
         source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/records.cpp
         source/api_reader.cpp source/dump_builder.cpp source/kept_fields.cpp source/kinds.cpp source/read.cpp
-        source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp source/list_pages.cpp
+        source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp
     PUBLIC scout::base scout::migration scout::kube
     PRIVATE Boost::json simdjson::simdjson PkgConfig::LIBYAML ZLIB::ZLIB ${CMAKE_DL_LIBS})

@@ -7,7 +7,6 @@ import threading
 import unittest
 from collections import Counter
 
-import yaml
 from api_server import ApiServer
 from check_test import HealthyCluster
 from harness import AnswerTest, find, without
@@ -136,37 +135,6 @@ class FilesTest(ReadingCase):
         self.assertEqual(self.gaps(*words), ["Pod"])
         (self.folder / "page.json").write_text(json.dumps(page | {"metadata": {"continue": ""}}))
         self.scoutctl(*words, exit_code=0)
-
-    def test_all_pages_of_a_list_are_complete(self):
-        pods = [o for o in self.cluster.objects if o["kind"] == "Pod"]
-        rest = self.dump(without(self.cluster.objects, "Pod"))
-
-        def page(start, end, **changes):
-            more = {"continue": f"from-{end}", "remainingItemCount": len(pods) - end} if end < len(pods) else {}
-            metadata = {"resourceVersion": "7"} | more | changes
-            return {"apiVersion": "v1", "kind": "PodList", "metadata": metadata, "items": pods[start:end]}
-
-        first, second, last = page(0, 1), page(1, 2), page(2, len(pods))
-        cases = {
-            "all": ([first, second, last], 0),
-            "unordered and repeated": ([last, first, second, first], 0),
-            "no last page": ([first, second], 3),
-            "no middle page": ([first, last], 3),
-            "a repeated page for the middle one": ([first, first, last], 3),
-            "another version": ([page(0, 1, resourceVersion="6"), second, last], 3),
-            "no version": ([page(0, 2, resourceVersion=""), page(2, len(pods), resourceVersion="")], 3),
-            "no count": ([page(0, 1, remainingItemCount=None), second, last], 3),
-            "an item was removed": ([first, second, page(3, len(pods))], 3),
-        }
-        for name, (pages, exit_code) in cases.items():
-            for suffix, write in (("json", json.dumps), ("yaml", yaml.safe_dump)):
-                with self.subTest(name, format=suffix):
-                    folder = self.folder / f"{name}-{suffix}"
-                    folder.mkdir()
-                    for index, each in enumerate(pages):
-                        (folder / f"{index}.{suffix}").write_text(write(each))
-                    answer = self.answer("where", "prod/web", "--from", rest, "--from", folder, exit_code=exit_code)
-                    self.assertEqual({gap["kind"] for gap in answer.get("missing", [])}, {"Pod"} if exit_code else set())
 
     def test_a_must_gather_does_not_show_free_capacity(self):
         for index, item in enumerate(self.cluster.objects):

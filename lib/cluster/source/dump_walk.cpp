@@ -70,16 +70,6 @@ bool is_running_vm(kube::JsonReader& reader) {
            status == "Running";
 }
 
-/// Reads the reader's last object again, which is a list.
-std::optional<std::int64_t> remaining_items(kube::JsonReader& reader) {
-    std::optional<std::int64_t> count;
-    auto object = reader.again();
-    return object &&
-                   object->read(kube::Nested{"metadata", kube::Field{"remainingItemCount", count}})
-               ? count
-               : std::nullopt;
-}
-
 }  // namespace
 
 DumpWalk::DumpWalk(const DumpLimits& limits, Decode decode)
@@ -93,7 +83,6 @@ Status DumpWalk::read(const std::vector<std::filesystem::path>& paths,
                       const DumpProgress& progress) {
     auto read = read_dump_files(paths, limits_, progress,
                                 [this](const DumpFile& file) { read_file(file); });
-    check_pages();
     check_collection();
     read_hyperconverged();
     if (auto uncollected = bundle_.left_out()) {
@@ -243,8 +232,7 @@ void DumpWalk::read_object(const std::string& place, kube::PaddedText text, std:
         leave_out_kindless(place, text.view(), api_version, name);
     } else if (of_kind.ends_with(list_suffix) && name.empty()) {
         read_list(place, kube::split_list(text),
-                  of_kind.substr(0, of_kind.size() - list_suffix.size()),
-                  remaining_items(*reader_));
+                  of_kind.substr(0, of_kind.size() - list_suffix.size()));
     } else {
         bundle_.add(place, of_kind, ns, name);
         read_item(place, text, group_of(api_version), of_kind);
@@ -303,14 +291,6 @@ void DumpWalk::keep_collection(const std::string& place) {
     collection_.kinds.insert(collection_.kinds.end(), found->kinds.begin(), found->kinds.end());
 }
 
-void DumpWalk::check_pages() {
-    for (auto& page : pages_without_next(std::exchange(pages_, {}))) {
-        leave_out({.place = std::move(page.place),
-                   .reason = "metadata.continue is set, so this is only one page of the list",
-                   .kind = std::move(page.kind)});
-    }
-}
-
 void DumpWalk::check_collection() {
     for (auto& each : collection_.kinds) {
         if (each.error.empty() && counts_[each.kind] < each.objects) {
@@ -357,7 +337,7 @@ void DumpWalk::leave_out_kindless(const std::string& place, std::string_view tex
 }
 
 void DumpWalk::read_list(const std::string& place, const Result<kube::ListDocument>& list,
-                         std::string_view kind, std::optional<std::int64_t> remaining) {
+                         std::string_view kind) {
     if (!list || lists_ == most_lists) {
         leave_out(place, list ? "nested lists are not supported" : list.error().message);
         return;
@@ -365,14 +345,11 @@ void DumpWalk::read_list(const std::string& place, const Result<kube::ListDocume
     if (list->items.empty()) {
         kinds_.emplace(kind);
     }
-    if (!reads_pages_) {
-        // Harvester's support bundles write "null" for an empty string.
-        pages_.push_back({.place = place,
-                          .kind = std::string{kind},
-                          .version = list->version,
-                          .items = static_cast<std::int64_t>(items_before_ + list->items.size()),
-                          .is_last = list->continue_token.empty() || list->continue_token == "null",
-                          .remaining = remaining});
+    // Harvester's support bundles write "null" for an empty string.
+    if (!reads_pages_ && !list->continue_token.empty() && list->continue_token != "null") {
+        leave_out({.place = place,
+                   .reason = "metadata.continue is set, so this is only one page of the list",
+                   .kind = std::string{kind}});
     }
     ++lists_;
     const std::string of_items{kind};

@@ -17,7 +17,6 @@
 #include "cluster/source/collection.h"
 #include "cluster/source/distributions.h"
 #include "cluster/source/dump.h"
-#include "cluster/source/list_pages.h"
 #include "kube/json/padded_text.h"
 #include "kube/json/shared_text.h"
 
@@ -72,11 +71,8 @@ private:
     void read_values(const std::string& place, kube::PaddedText text);
     /// `kind`: of an entry of a typed list, which need not say it again.
     void read_object(const std::string& place, kube::PaddedText text, std::string_view kind);
-    /// `remaining`: the list's metadata.remainingItemCount.
     void read_list(const std::string& place, const Result<kube::ListDocument>& list,
-                   std::string_view kind, std::optional<std::int64_t> remaining = std::nullopt);
-    /// Reports the lists of which a page is absent.
-    void check_pages();
+                   std::string_view kind);
     void leave_out_kindless(const std::string& place, std::string_view text,
                             std::string_view api_version, std::string_view name);
     /// Whether the text, which cannot be read, may be something other than Kubernetes objects.
@@ -101,7 +97,6 @@ private:
     Collection collection_;
     std::map<std::string, std::int64_t, std::less<>> counts_;  ///< objects of each kind
     BundleCoverage bundle_;
-    std::vector<ListPage> pages_;
     std::optional<std::pair<std::string, DerivedKubeVirt>> hyperconverged_;  ///< with its place
     std::size_t files_ = 0;
     std::size_t other_kinds_ = 0;
