@@ -12,12 +12,12 @@
 
 #include "aggregator/registry/registry.h"
 #include "aggregator/runtime/cluster_objects.h"
+#include "assess/codes.h"
 #include "base/async/alarm.h"
 #include "base/async/offload.h"
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "check/codes.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "migration/evacuation/vm_protection.h"
 

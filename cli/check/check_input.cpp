@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "assess/assessment.h"
 #include "cli/diagnosis/migrations_read.h"
 #include "cli/output/progress.h"
 #include "cli/session/printed_commands.h"
@@ -27,6 +28,7 @@ CommandNeeds check_needs() {
     auto kinds = needs::placement_kinds(needs::all_nodes);
     kinds.insert(kinds.end(), {needs::any_policies,
                                needs::any_events,
+                               {.kind = "VirtualMachine"},
                                {.kind = "PodDisruptionBudget"},
                                {.kind = "ScoutConfig"}});
     return needs::question(std::move(kinds));
@@ -56,7 +58,7 @@ AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
 
 /// Reads the objects that decide placement, and the records of what happened.
 Status read_check_objects(Session& session, CheckInput& input, bool needs_plugins) {
-    cluster::Parts parts{cluster::Part::records};
+    auto parts = cluster::health_parts;
     if (needs_plugins) {
         parts.add(cluster::Part::plugins);
     }
@@ -128,6 +130,7 @@ Result<CheckInput> read_check_input(Session& session) {
     if (auto evaluated = evaluate_fleet(std::move(answers), input); !evaluated) {
         return fail(std::move(evaluated.error()));
     }
+    input.assessment = assess::assess(input.dump, input.dump.latest, input.commands);
     input.reach = cluster::reach_of_all(input.dump.objects, input.map);
     input.stuck = cluster::stuck_moves(input.dump.records, input.dump.latest,
                                        migrations_were_read(input.dump), input.commands);

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(check
-    SOURCES check.cpp findings.cpp node_findings.cpp vm_findings.cpp
-    PUBLIC scout::base scout::migration scout::cluster scout::fleet)
+    SOURCES assessed_findings.cpp check.cpp findings.cpp node_findings.cpp vm_findings.cpp
+    PUBLIC scout::base scout::migration scout::cluster scout::fleet scout::assess)

@@ -2,7 +2,6 @@
 #include "check/check.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -71,14 +70,10 @@ void find_policy_problems(const cluster::Objects& objects, Findings& out) {
 
 }  // namespace
 
-std::string_view to_string(Severity severity) noexcept {
-    constexpr std::array names{"error", "unknown", "warning", "info"};
-    return names.at(static_cast<std::size_t>(severity));
-}
-
 Report examine(const Input& input) {
     Findings findings(input);
     find_missing_input(input, findings);
+    find_assessed_problems(input, findings);
     find_vm_problems(input, findings);
     find_node_problems(input, findings);
     find_policy_problems(input.dump.objects, findings);

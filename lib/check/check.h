@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "check/codes.h"
+#include "assess/codes.h"
 #include "check/input.h"
 #include "check/report.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "check/codes.h"
+#include "assess/codes.h"
 #include "check/input.h"
 #include "check/report.h"
 
@@ -46,6 +46,8 @@ private:
     std::map<Code, std::set<std::string>> subjects_;
 };
 
+/// The problems of the assessment, without those that are effects of another.
+void find_assessed_problems(const Input& input, Findings& out);
 /// Migrations, drains, failover and protection.
 void find_vm_problems(const Input& input, Findings& out);
 /// Pressure, launchers' memory and labels.

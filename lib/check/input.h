@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "assess/assessment.h"
 #include "cluster/placement/vm_reach.h"
 #include "cluster/source/dump.h"
 #include "fleet/answers.h"
@@ -22,6 +23,7 @@ struct Input {
     migration::PrintedCommands commands;
     std::vector<std::string> missing;  ///< input that could not be read, one sentence each
 
+    assess::Assessment assessment;
     cluster::ClusterReach reach;
     fleet::ProtectionListing protection;
     fleet::PressureListing pressure;

@@ -3,22 +3,17 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <boost/describe/class.hpp>
 
+#include "assess/codes.h"
+
 /// The answer of `scoutctl check`. Member names are the JSON keys (docs/json.md).
 namespace scout::check {
 
-/// The most serious comes first.
-enum class Severity : std::uint8_t {
-    error,    ///< a drain hangs, a migration fails, or a VM is about to be stopped
-    unknown,  ///< something could not be checked
-    warning,  ///< VMs are at risk
-    info,
-};
-[[nodiscard]] std::string_view to_string(Severity severity) noexcept;
+using assess::Code;
+using assess::Severity;
 
 struct Finding {
     std::string code;

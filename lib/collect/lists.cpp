@@ -32,7 +32,7 @@ std::vector<List> preflight_lists() {
     return {
         {resource_of(Kind::capacity), "storageClassName capacity maximumVolumeSize"},
         {resource_of(Kind::storage_profile), "status"},
-        {resource_of(Kind::data_volume), "spec.pvc spec.storage status.phase"},
+        {resource_of(Kind::data_volume), "spec.pvc spec.storage status"},
         {resource_of(Kind::limit_range), "spec"},
         {resource_of(Kind::network), "spec.config"},
         {resource_of(Kind::network_policy), "spec"},
@@ -99,7 +99,7 @@ std::vector<List> lists() {
         list.fields += under("metadata",
                              "name namespace uid resourceVersion generation labels annotations "
                              "ownerReferences creationTimestamp deletionTimestamp "
-                             "deletionGracePeriodSeconds");
+                             "deletionGracePeriodSeconds finalizers");
     }
     return all;
 }

@@ -120,14 +120,15 @@ std::string KindObjects::selector() const {
 Status KindObjects::add(kube::JsonObject& object) {
     std::string_view json;
     for (const auto& [decoder, objects] : decoded_) {
-        if (!decoder->roles.empty() && json.empty()) {
+        const auto& words = decoder->roles.empty() ? decoder->words : decoder->roles;
+        if (!words.empty() && json.empty()) {
             const auto raw = object.restart().and_then([&object] { return object.raw(); });
             if (!raw) {
                 return fail(raw.error());
             }
             json = *raw;
         }
-        if (!decoder->roles.empty() && !may_have_role(json, decoder->roles)) {
+        if (!words.empty() && !may_have_role(json, words)) {
             continue;
         }
         const auto again = object.restart();

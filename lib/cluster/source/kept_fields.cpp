@@ -13,7 +13,8 @@ constexpr const char* placement_fields =
 std::string vmi_spec_fields() {
     return placement_fields +
            std::string{
-               "architecture evictionStrategy networks utilityVolumes livenessProbe.*.port "
+               "architecture evictionStrategy startStrategy networks utilityVolumes "
+               "livenessProbe.*.port "
                "readinessProbe.*.port accessCredentials.*.source.secret.secretName"} +
            under("domain",
                  "cpu memory resources machine features ioThreads firmware.bootloader "
@@ -46,7 +47,8 @@ std::string under(std::string_view parent, std::string_view fields) {
 
 std::string vm_fields() {
     return "spec.running spec.runStrategy spec.template.metadata.labels status.printableStatus "
-           "status.conditions status.startFailure" +
+           "status.conditions status.startFailure status.stateChangeRequests.action "
+           "status.snapshotInProgress status.restoreInProgress" +
            under("spec.dataVolumeTemplates", "metadata.name spec.pvc spec.storage") +
            under("spec.template.spec", vmi_spec_fields());
 }
@@ -64,7 +66,8 @@ std::string pod_fields() {
     constexpr const char* state =
         "name ready restartCount imageID resources allocatedResources state.*.reason "
         "state.terminated.exitCode state.terminated.finishedAt lastState.terminated.reason "
-        "lastState.terminated.exitCode";
+        "lastState.terminated.exitCode lastState.terminated.finishedAt state.waiting.message "
+        "state.running.startedAt";
     return under("spec", placement_fields) +
            under("spec",
                  "nodeName priority resources overhead runtimeClassName volumes.name "

@@ -116,6 +116,19 @@ Decoder decode_into(Part part, std::vector<Object> Owner::* target,
             .roles = std::move(roles)};
 }
 
+bool is_system_pod(const kube::PodRecord& pod) {
+    const bool of_kubevirt = !pod.role.empty() && pod.role != "virt-handler" && pod.vmi_uid.empty();
+    return of_kubevirt || !pod.cdi_role.empty() || pod.app.view().starts_with("virt-scout");
+}
+
+Decoder system_pod_decoder() {
+    auto decoder = decode_into(Part::health, &Records::system_pods, &kube::decode_pod_record,
+                               {.keep = &is_system_pod});
+    decoder.words = {"virt-api",  "virt-controller", "virt-operator",   "virt-export",
+                     "virt-sync", "hotplug-disk",    "cdi.kubevirt.io", "virt-scout-a"};
+    return decoder;
+}
+
 std::vector<Decoder> pod_decoders() {
     using kube::PodRecord;
     const auto is_launcher = [](const kube::LauncherPod& pod) { return !pod.vmi_uid.empty(); };
@@ -136,7 +149,8 @@ std::vector<Decoder> pod_decoders() {
             decode_into(Part::records, &Records::launchers, &kube::decode_pod_record,
                         {.keep = of_launcher}, {"virt-launcher"}),
             decode_into(Part::records, &Records::handlers, &kube::decode_pod_record,
-                        {.keep = of_handler}, {"virt-handler"})};
+                        {.keep = of_handler}, {"virt-handler"}),
+            system_pod_decoder()};
 }
 
 kube::Resource v1_resource(const char* group, const char* plural, const char* kind,
@@ -165,7 +179,9 @@ std::vector<KnownKind> table_of_kinds() {
          .fields = "status.phase"},
         {.resource = api::kubevirts(),
          .decoders = {decode_into(Part::objects, &Objects::kubevirts, &kube::decode_kubevirt),
-                      decode_into(Part::records, &Records::kubevirts, &kube::decode_kubevirt)},
+                      decode_into(Part::records, &Records::kubevirts, &kube::decode_kubevirt),
+                      decode_into(Part::health, &Records::kubevirt_statuses,
+                                  &kube::decode_status_record)},
          .fields = kept::kubevirt_fields()},
         {.resource = v1_resource("kubevirt.io", "virtualmachines", "VirtualMachine", true),
          .decoders = {decode_into(Part::records, &Records::vms, &decode_vm_record)},
@@ -214,8 +230,17 @@ std::vector<KnownKind> table_of_kinds() {
                    "status.currentHealthy status.desiredHealthy",
          .absence = Absence::silent},
         {.resource = v1_resource("", "persistentvolumeclaims", "PersistentVolumeClaim", true),
-         .decoders = {decode_into(Part::scheduling, &Scheduling::claims, &decode_volume_claim)},
+         .decoders = {decode_into(Part::scheduling, &Scheduling::claims, &decode_volume_claim),
+                      decode_into(Part::health, &Records::claims, &kube::decode_status_record)},
          .fields = "spec status"},
+        {.resource = {.group = "cdi.kubevirt.io",
+                      .version = "v1beta1",
+                      .plural = "datavolumes",
+                      .kind = "DataVolume"},
+         .decoders = {decode_into(Part::health, &Records::data_volumes,
+                                  &kube::decode_status_record)},
+         .fields = {},
+         .absence = Absence::silent},
         {.resource = v1_resource("", "persistentvolumes", "PersistentVolume", false),
          .decoders = {decode_into(Part::scheduling, &Scheduling::volumes,
                                   &decode_persistent_volume)},

@@ -32,6 +32,8 @@ struct Decoder {
     std::function<std::unique_ptr<DecodedObjects>()> make;
     /// For pods: the values of the label kubevirt.io that it needs; empty for all objects.
     std::vector<std::string_view> roles = {};
+    /// It keeps no object whose JSON lacks all of these words. Empty: any object.
+    std::vector<std::string_view> words = {};
 };
 
 struct KnownKind {

@@ -16,6 +16,7 @@ enum class Part : std::uint8_t {
     budgets,
     webhooks,
     records,
+    health,  ///< the members of Records that only the assessment needs
 };
 
 class Parts {
@@ -44,6 +45,8 @@ private:
 
 inline constexpr Parts placement_parts{Part::objects, Part::policies, Part::components,
                                        Part::scheduling};
+/// The least that the assessment needs.
+inline constexpr Parts health_parts{Part::records, Part::health};
 /// Everything in Objects.
 inline constexpr Parts object_parts = placement_parts.with({Part::plugins, Part::budgets});
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "kube/json/json.h"
+#include "kube/kubevirt/read_pod.h"
 #include "kube/objects/read_meta.h"
 
 namespace scout::cluster {
@@ -65,19 +66,37 @@ void see_times(Moment& moment, const Records& records) {
 
 }  // namespace
 
+[[nodiscard]] static Status read_json(kube::JsonValue value, StateChange& target) {
+    return kube::read_members(value, kube::Field{"action", target.action});
+}
+
 Result<VmRecord> decode_vm_record(kube::JsonObject& object) {
     VmRecord vm;
-    bool running = false;
-    std::string strategy;
+    std::optional<bool> running;
     auto status = object.read(
-        metadata(vm.meta, kube::Field{"creationTimestamp", vm.creation}),
-        kube::Nested{"spec", kube::Field{"running", running}, kube::Field{"runStrategy", strategy}},
+        metadata(vm.meta, kube::Field{"creationTimestamp", vm.creation},
+                 kube::Field{"deletionTimestamp", vm.deletion},
+                 kube::Field{"finalizers", vm.finalizers}),
+        kube::Nested{
+            "spec", kube::Field{"running", running}, kube::Field{"runStrategy", vm.run_strategy},
+            kube::Nested{"template", kube::Nested{"spec", kube::Field{"volumes", vm.volumes}}}},
         kube::Nested{
             "status", kube::Field{"printableStatus", vm.status},
             kube::Field{"conditions", vm.conditions},
+            kube::Field{"stateChangeRequests", vm.requests},
+            kube::Field{"snapshotInProgress", vm.snapshot},
+            kube::Field{"restoreInProgress", vm.restore},
             kube::Nested{"startFailure", kube::Field{"consecutiveFailCount", vm.start_failures},
                          kube::Field{"retryAfterTimestamp", vm.retry_after}}});
-    vm.kept_running = running || strategy == "Always" || vm.status == "Running";
+    if (running && (*running || vm.run_strategy.empty())) {
+        vm.run_strategy = kube::SharedText{*running ? "Always" : "Halted"};
+    }
+    vm.kept_running = vm.run_strategy == "Always" || vm.status == "Running";
+    std::erase_if(vm.volumes, [](const kube::VolumeRecord& each) { return each.claim.empty(); });
+    vm.volumes.shrink_to_fit();
+    if (!vm.deletion) {
+        vm.finalizers = std::vector<kube::SharedText>{};
+    }
     return kube::decoded(std::move(vm), std::move(status));
 }
 

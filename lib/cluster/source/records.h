@@ -13,6 +13,12 @@
 
 namespace scout::cluster {
 
+struct StateChange {
+    kube::SharedText action;  ///< Start or Stop
+
+    bool operator==(const StateChange&) const = default;
+};
+
 /// A kubevirt.io/v1 VirtualMachine.
 struct VmRecord {
     kube::ObjectMeta meta;
@@ -22,6 +28,13 @@ struct VmRecord {
     std::vector<kube::Condition> conditions = {};
     std::int64_t start_failures = 0;  ///< in a row
     std::optional<WallTime> retry_after = {};
+    kube::SharedText run_strategy = {};            ///< spec.running counts as Always or Halted
+    std::vector<kube::VolumeRecord> volumes = {};  ///< those with a claim
+    std::vector<StateChange> requests = {};        ///< status.stateChangeRequests
+    std::optional<WallTime> deletion = {};
+    std::vector<kube::SharedText> finalizers = {};  ///< kept only while it is being deleted
+    kube::SharedText snapshot = {};                 ///< status.snapshotInProgress
+    kube::SharedText restore = {};                  ///< status.restoreInProgress
 
     bool operator==(const VmRecord&) const = default;
 };
@@ -40,6 +53,13 @@ struct Records {
     std::vector<kube::PodRecord> launchers;
     std::vector<kube::PodRecord> handlers;  ///< virt-handler's pods
     std::vector<kube::SeenEvent> events;
+
+    // Part::health
+    /// The pods of KubeVirt, CDI and virt-scout that are not in `launchers` or `handlers`.
+    std::vector<kube::PodRecord> system_pods = {};
+    std::vector<kube::StatusRecord> kubevirt_statuses = {};
+    std::vector<kube::StatusRecord> data_volumes = {};
+    std::vector<kube::StatusRecord> claims = {};
 };
 
 /// The latest time that the records mention.

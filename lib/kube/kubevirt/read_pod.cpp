@@ -4,6 +4,18 @@
 #include <algorithm>
 
 namespace scout::kube {
+namespace {
+
+struct RunningState {
+    bool& there;
+};
+
+Status read_json(JsonValue /*value*/, RunningState& target) {
+    target.there = true;
+    return {};
+}
+
+}  // namespace
 
 Status read_json(JsonValue value, ContainerSpec& target) {
     return read_members(
@@ -13,10 +25,22 @@ Status read_json(JsonValue value, ContainerSpec& target) {
 
 Status read_json(JsonValue value, ContainerStatus& target) {
     auto& record = target.record;
-    return read_members(value, Field{"name", record.name}, Field{"imageID", target.image_id},
-                        Nested{"state", Nested{"terminated", Field{"exitCode", record.exit_code},
-                                               Field{"reason", record.reason},
-                                               Field{"finishedAt", record.finished}}});
+    RunningState running{record.running};
+    return read_members(
+        value, Field{"name", record.name}, Field{"imageID", target.image_id},
+        Field{"restartCount", record.restarts},
+        Nested{"state", Field{"running", running},
+               Nested{"waiting", Field{"reason", record.waiting},
+                      Field{"message", record.waiting_message}},
+               Nested{"terminated", Field{"exitCode", record.exit_code},
+                      Field{"reason", record.reason}, Field{"finishedAt", record.finished}}},
+        Nested{"lastState", Nested{"terminated", Field{"reason", record.last_reason},
+                                   Field{"finishedAt", record.last_finished}}});
+}
+
+Status read_json(JsonValue value, VolumeRecord& target) {
+    return read_members(value, Nested{"persistentVolumeClaim", Field{"claimName", target.claim}},
+                        Nested{"dataVolume", Field{"name", target.claim}});
 }
 
 Status read_json(JsonValue value, PodToleration& target) {

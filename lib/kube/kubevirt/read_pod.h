@@ -25,6 +25,7 @@ struct ContainerStatus {
 [[nodiscard]] Status read_json(JsonValue value, ContainerStatus& target);
 
 [[nodiscard]] Status read_json(JsonValue value, PodToleration& target);
+[[nodiscard]] Status read_json(JsonValue value, VolumeRecord& target);
 
 /// Whether no NoExecute taint ever evicts a pod with these tolerations.
 [[nodiscard]] bool tolerates_every_no_execute(const std::vector<PodToleration>& tolerations);

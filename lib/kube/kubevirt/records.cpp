@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 
 #include "kube/kubevirt/read_migration_settings.h"
 #include "kube/kubevirt/read_pod.h"
@@ -109,6 +110,12 @@ std::optional<WallTime> end_of_launcher(const PodRecord& pod) noexcept {
                                 Nested{"targetState", Field{"syncAddress", target.target_sync}});
 }
 
+[[nodiscard]] static Status read_json(JsonValue value, VolumeStatus& target) {
+    return read_members(value, Field{"name", target.name}, Field{"phase", target.phase},
+                        Field{"message", target.message},
+                        Nested{"hotplugVolume", Field{"attachPodName", target.pod}});
+}
+
 [[nodiscard]] static Status read_json(JsonValue value, Manager& target) {
     return read_members(value, Field{"manager", target.name},
                         Field{"subresource", target.subresource}, Field{"time", target.at});
@@ -174,6 +181,16 @@ SharedText first_of(const std::vector<Manager>& managers) {
 }
 
 bool is_asked_about(const SeenEvent& event) {
+    constexpr std::array<std::string_view, 3> storage_and_kubevirt{
+        "DataVolume", "PersistentVolumeClaim", "KubeVirt"};
+    const auto name = event.name.view();
+    const bool of_workload = event.kind == "DaemonSet" || event.kind == "ReplicaSet";
+    if (event.warning &&
+        (std::ranges::count(storage_and_kubevirt, event.kind.view()) > 0 ||
+         (of_workload && name.starts_with("virt-")) ||
+         (event.kind == "Pod" && (name.starts_with("importer-") || name.starts_with("cdi-"))))) {
+        return true;
+    }
     constexpr std::array<std::string_view, 5> kinds{"Node", "Pod", "VirtualMachine",
                                                     "VirtualMachineInstance",
                                                     "VirtualMachineInstanceMigration"};
@@ -199,6 +216,8 @@ Result<VmiRecord> decode_vmi_record(JsonObject& object) {
             Nested{"annotations", Field{"kubevirt.io/eviction-source", vmi.eviction_source}},
             Nested{"labels", Field{"kubevirt.io/outdatedLauncherImage", vmi.outdated_launcher}}),
         Nested{"spec", Field{"evictionStrategy", vmi.eviction_strategy},
+               Field{"terminationGracePeriodSeconds", vmi.shutdown_grace},
+               Field{"startStrategy", vmi.start_strategy}, Field{"volumes", vmi.volumes},
                Nested{"domain", Nested{"memory", Field{"guest", guest_memory}},
                       Nested{"resources", Nested{"requests", Field{"memory", requested_memory}}}}},
         Nested{"status", Field{"phase", vmi.phase}, Field{"reason", vmi.reason},
@@ -206,7 +225,11 @@ Result<VmiRecord> decode_vmi_record(JsonObject& object) {
                Field{"selinuxContext", vmi.selinux_context}, Field{"conditions", vmi.conditions},
                Field{"activePods", active_pods}, Field{"phaseTransitionTimestamps", vmi.phases},
                Field{"migrationMethod", vmi.migration_method}, Field{"migratedVolumes", migrated},
-               Field{"migrationState", vmi.move}});
+               Field{"migrationState", vmi.move}, Field{"volumeStatus", vmi.hotplugged}});
+    std::erase_if(vmi.volumes, [](const VolumeRecord& each) { return each.claim.empty(); });
+    std::erase_if(vmi.hotplugged, [](const VolumeStatus& each) { return each.phase.empty(); });
+    vmi.volumes.shrink_to_fit();
+    vmi.hotplugged.shrink_to_fit();
     if (vmi.memory.empty()) {
         vmi.memory = requested;
     }
@@ -239,21 +262,30 @@ Result<MoveRecord> decode_move_record(JsonObject& object) {
 Result<PodRecord> decode_pod_record(JsonObject& object) {
     PodRecord pod;
     std::vector<ContainerStatus> states;
+    std::vector<ContainerStatus> init_states;
     std::vector<ContainerSpec> specs;
+    std::vector<VolumeRecord> volumes;
     auto status = object.read(
-        metadata(pod.meta,
-                 Nested{"labels", Field{"kubevirt.io", pod.role},
-                        Field{"kubevirt.io/created-by", pod.vmi_uid},
-                        Field{"kubevirt.io/migrationJobUID", pod.migration_uid}},
-                 Nested{"annotations", Field{"kubevirt.io/domain", pod.vmi_name}},
-                 Field{"creationTimestamp", pod.creation}, Field{"deletionTimestamp", pod.deletion},
-                 Field{"deletionGracePeriodSeconds", pod.deletion_grace}),
+        metadata(
+            pod.meta,
+            Nested{"labels", Field{"kubevirt.io", pod.role},
+                   Field{"app.kubernetes.io/name", pod.app}, Field{"cdi.kubevirt.io", pod.cdi_role},
+                   Field{"kubevirt.io/created-by", pod.vmi_uid},
+                   Field{"kubevirt.io/migrationJobUID", pod.migration_uid}},
+            Nested{"annotations", Field{"kubevirt.io/domain", pod.vmi_name}},
+            Field{"creationTimestamp", pod.creation}, Field{"deletionTimestamp", pod.deletion},
+            Field{"deletionGracePeriodSeconds", pod.deletion_grace}),
         Nested{"spec", Field{"nodeName", pod.node}, Field{"containers", specs},
-               Field{"tolerations", pod.tolerations}},
+               Field{"tolerations", pod.tolerations}, Field{"volumes", volumes}},
         Nested{"status", Field{"phase", pod.phase}, Field{"reason", pod.reason},
                Field{"message", pod.message}, Field{"conditions", pod.conditions},
-               Field{"containerStatuses", states}});
+               Field{"containerStatuses", states}, Field{"initContainerStatuses", init_states}});
     pod.containers = containers_of(states, specs);
+    pod.init_containers = containers_of(init_states, {});
+    if (pod.vmi_uid.empty()) {
+        std::ranges::copy_if(volumes, std::back_inserter(pod.volumes),
+                             [](const VolumeRecord& each) { return !each.claim.empty(); });
+    }
     return decoded(std::move(pod), std::move(status));
 }
 
@@ -274,8 +306,21 @@ Result<NodeRecord> decode_node_record(JsonObject& object) {
     return decoded(std::move(node), std::move(status));
 }
 
+Result<StatusRecord> decode_status_record(JsonObject& object) {
+    StatusRecord record;
+    auto status = object.read(
+        metadata(record.meta, Field{"creationTimestamp", record.creation},
+                 Field{"deletionTimestamp", record.deletion}),
+        Nested{"spec", Nested{"workloadUpdateStrategy",
+                              Field{"workloadUpdateMethods", record.update_methods}}},
+        Nested{"status", Field{"phase", record.phase}, Field{"conditions", record.conditions},
+               Field{"progress", record.progress}, Field{"restartCount", record.restarts}});
+    return decoded(std::move(record), std::move(status));
+}
+
 Result<SeenEvent> decode_seen_event(JsonObject& object) {
     SeenEvent event;
+    SharedText type;
     EventTimes times;
     EventObject about{event};
     const auto source = [&event](std::string_view name) {
@@ -284,12 +329,13 @@ Result<SeenEvent> decode_seen_event(JsonObject& object) {
     auto status = object.read(
         metadata(event.meta, Nested{"annotations", Field{"starved_resource", event.starved}}),
         Field{"involvedObject", about}, Field{"regarding", about}, Field{"reason", event.reason},
-        Field{"message", event.message}, Field{"note", event.message},
+        Field{"type", type}, Field{"message", event.message}, Field{"note", event.message},
         Field{"reportingComponent", event.reporter}, Field{"reportingController", event.reporter},
         source("source"), source("deprecatedSource"), Field{"lastTimestamp", times.last},
         Field{"deprecatedLastTimestamp", times.last}, Field{"firstTimestamp", times.first},
         Field{"deprecatedFirstTimestamp", times.first}, Field{"eventTime", times.event},
         Nested{"series", Field{"lastObservedTime", times.series}});
+    event.warning = type == "Warning";
     event.at = times.when();
     event.first = times.first.value_or(times.event.value_or(event.at));
     if (!is_asked_about(event)) {

@@ -26,6 +26,22 @@ struct MoveState : MigrationState {
     bool operator==(const MoveState&) const = default;
 };
 
+/// One of a VM's or VMI's volumes.
+struct VolumeRecord {
+    SharedText claim;  ///< a PersistentVolumeClaim or DataVolume; empty for other volumes
+
+    bool operator==(const VolumeRecord&) const = default;
+};
+
+struct VolumeStatus {
+    SharedText name;
+    SharedText phase;
+    SharedText message;
+    SharedText pod;  ///< the name of its attachment pod
+
+    bool operator==(const VolumeStatus&) const = default;
+};
+
 /// A kubevirt.io/v1 VirtualMachineInstance (dossier §9.2).
 struct VmiRecord {
     ObjectMeta meta;
@@ -48,6 +64,10 @@ struct VmiRecord {
     bool controlled = false;                 ///< as of Vmi
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
+    std::optional<std::chrono::seconds> shutdown_grace = {};  ///< terminationGracePeriodSeconds
+    SharedText start_strategy = {};
+    std::vector<VolumeRecord> volumes = {};
+    std::vector<VolumeStatus> hotplugged = {};  ///< the entries of status.volumeStatus with a phase
 
     bool operator==(const VmiRecord&) const = default;
 };
@@ -83,6 +103,12 @@ struct ContainerRecord {
     std::optional<std::int64_t> exit_code;
     SharedText reason;  ///< of its end: Completed, Error, OOMKilled, …
     std::optional<WallTime> finished;
+    bool running = false;
+    SharedText waiting = {};  ///< the reason why it waits: CrashLoopBackOff, ErrImagePull, …
+    SharedText waiting_message = {};
+    std::int64_t restarts = 0;
+    SharedText last_reason = {};  ///< of the end before its latest restart
+    std::optional<WallTime> last_finished = {};
 
     bool operator==(const ContainerRecord&) const = default;
 };
@@ -114,6 +140,10 @@ struct PodRecord {
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;  ///< when the kubelet's patience ends
     std::optional<std::chrono::seconds> deletion_grace;
+    std::vector<ContainerRecord> init_containers = {};
+    SharedText app = {};                     ///< label app.kubernetes.io/name
+    SharedText cdi_role = {};                ///< label cdi.kubevirt.io: importer, …
+    std::vector<VolumeRecord> volumes = {};  ///< those with a claim; not kept for launchers
 
     [[nodiscard]] bool is_final() const noexcept;
     bool operator==(const PodRecord&) const = default;
@@ -151,8 +181,24 @@ struct SeenEvent {
     WallTime at;           ///< the last time that it happened; the epoch if not told
     WallTime first = {};   ///< the first time
     SharedText host = {};  ///< the node of the component that reports it
+    bool warning = false;  ///< its type is Warning
 
     bool operator==(const SeenEvent&) const = default;
+};
+
+/// The status of an object of any kind, such as a DataVolume, a claim or the KubeVirt object.
+struct StatusRecord {
+    ObjectMeta meta;
+    SharedText phase;
+    std::vector<Condition> conditions;
+    SharedText progress;        ///< of a DataVolume: "45.0%"
+    std::int64_t restarts = 0;  ///< of a DataVolume's importer
+    /// Of the KubeVirt object: spec.workloadUpdateStrategy.workloadUpdateMethods.
+    std::vector<SharedText> update_methods;
+    std::optional<WallTime> creation;
+    std::optional<WallTime> deletion;
+
+    bool operator==(const StatusRecord&) const = default;
 };
 
 /// Errors of each: invalid, with the path of what is wrong.
@@ -160,6 +206,7 @@ struct SeenEvent {
 [[nodiscard]] Result<MoveRecord> decode_move_record(JsonObject& object);
 [[nodiscard]] Result<PodRecord> decode_pod_record(JsonObject& object);
 [[nodiscard]] Result<NodeRecord> decode_node_record(JsonObject& object);
+[[nodiscard]] Result<StatusRecord> decode_status_record(JsonObject& object);
 /// Of an Event about what no answer needs only its name is kept.
 [[nodiscard]] Result<SeenEvent> decode_seen_event(JsonObject& object);
 
