@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+// The DataVolumes, claims and hotplugged volumes of a VM.
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "assess/assessment.h"
+#include "assess/facts.h"
+#include "assess/vm_facts.h"
+#include "cluster/source/collection.h"
+#include "kube/kubevirt/records.h"
+#include "kube/objects/meta.h"
+
+namespace scout::assess {
+namespace {
+
+constexpr std::int64_t repeated_imports = 3;
+
+Problem disk_problem(const VmFacts& vm, std::string_view kind, const kube::StatusRecord& disk) {
+    Problem problem{
+        .code = Code::vm_down,
+        .cause = "disk-not-ready",
+        .summary = "a disk that does not become ready",
+        .text = fmt::format("The VM waits for the {} {}, which is in the phase '{}'.", kind,
+                            disk.meta.name, disk.phase.view()),
+        .fix = "repair what the disk's conditions and Events name",
+        .commands = {vm.all->commands().kubectl(fmt::format(
+            "describe {} {}", kind == "DataVolume" ? "dv" : "pvc", kubectl_name(disk.meta)))},
+        .since = disk.creation};
+    if (const auto* pod = vm.index->importer(vm, disk.meta.name)) {
+        problem.evidence = vm.all->evidence_of(*pod);
+    }
+    for (const auto& condition : disk.conditions) {
+        if (!kube::is_true(&condition) && !condition.message.empty()) {
+            problem.evidence.push_back(
+                quote(fmt::format("{} {}", kind, disk.meta.name), condition));
+        }
+    }
+    const kube::ObjectMeta any_uid{.space = disk.meta.space, .name = disk.meta.name};
+    vm.all->add_warnings("DataVolume", any_uid, std::nullopt, problem.evidence);
+    vm.all->add_warnings("PersistentVolumeClaim", any_uid, std::nullopt, problem.evidence);
+    if (auto known = problem; apply_signature(known) && known.cause != "unschedulable") {
+        problem = std::move(known);
+        problem.cause = "disk-" + problem.cause.substr(problem.cause.starts_with("disk-") ? 5 : 0);
+        problem.summary = "a disk that is not ready because of " + problem.summary;
+    }
+    return problem;
+}
+
+bool has_import_failed(const VmFacts& vm, const kube::StatusRecord& volume) {
+    const auto* running = kube::find_condition(volume.conditions, "Running");
+    const auto* pod = vm.index->importer(vm, volume.meta.name);
+    const auto backs_off = [](const kube::ContainerRecord& each) {
+        return each.waiting.view().ends_with("BackOff") || each.waiting.view().starts_with("Err");
+    };
+    return volume.phase == "Failed" ||
+           (volume.restarts >= repeated_imports && !kube::is_true(running)) ||
+           (pod != nullptr && std::ranges::any_of(pod->containers, backs_off));
+}
+
+/// Whether the volume is filled only when a pod uses it, or when its owner uploads an image.
+bool waits_for_user(const VmFacts& vm, const kube::StatusRecord& volume) {
+    const bool on_first_use =
+        volume.phase == "WaitForFirstConsumer" || volume.phase == "PendingPopulation";
+    return on_first_use || (volume.phase == "UploadReady" && !vm.should_run());
+}
+
+DiskState state_of_data_volume(const VmFacts& vm, const kube::StatusRecord& volume) {
+    if (waits_for_user(vm, volume)) {
+        return {};
+    }
+    const bool transfers =
+        volume.phase.view().ends_with("InProgress") || volume.phase == "UploadReady";
+    // The transfer of a volume that waited for its first consumer begins with the VMI.
+    const auto since =
+        std::max(volume.creation, vm.vmi == nullptr ? std::nullopt : vm.vmi->creation);
+    if (has_import_failed(vm, volume) ||
+        vm.all->is_overdue(since, transfers ? usual::disk_transfer : usual::disk_preparation)) {
+        return {.problem = disk_problem(vm, "DataVolume", volume)};
+    }
+    return {.preparing = true};
+}
+
+Problem missing_claim(const VmFacts& vm, std::string_view name) {
+    return {.code = Code::vm_down,
+            .cause = "disk-missing",
+            .summary = "a claim that does not exist",
+            .text = fmt::format("The VM uses the PersistentVolumeClaim {}, which does not exist.",
+                                name),
+            .fix = "create or restore the claim, or remove the volume from the VM",
+            .evidence = vm.evidence(std::nullopt)};
+}
+
+DiskState state_of_disk(const VmFacts& vm, std::string_view name) {
+    const auto* volume = vm.index->data_volume(vm, name);
+    if (volume != nullptr && volume->phase != "Succeeded") {
+        return state_of_data_volume(vm, *volume);
+    }
+    const auto* claim = vm.index->claim(vm, name);
+    const bool starts = vm.vmi != nullptr || vm.should_run();
+    const auto since = vm.vmi == nullptr ? vm.last_change() : vm.vmi->creation;
+    if (claim == nullptr) {
+        const bool is_reported = vm.vm != nullptr && vm.vm->status == "ErrorPvcNotFound";
+        const bool is_absent = vm.all->has_all("PersistentVolumeClaim") &&
+                               (is_reported || cluster::has_whole_lists(vm.all->dump()));
+        return starts && is_absent && vm.all->is_overdue(since, usual::reaction)
+                   ? DiskState{.problem = missing_claim(vm, name)}
+                   : DiskState{};
+    }
+    if (claim->phase == "Bound" || claim->phase.empty() || (claim->phase == "Pending" && !starts)) {
+        return {};
+    }
+    // A claim that binds on first use is pending because its pod is, not the other way round.
+    auto problem = disk_problem(vm, "PersistentVolumeClaim", *claim);
+    const bool is_cause =
+        claim->phase != "Pending" || !problem.evidence.empty() || vm.launcher() == nullptr;
+    return is_cause && vm.all->is_overdue(since, usual::start)
+               ? DiskState{.problem = std::move(problem)}
+               : DiskState{};
+}
+
+void assess_claim(const VmFacts& vm, const kube::StatusRecord& claim, Subject& out) {
+    if (claim.deletion) {
+        out.add({.code = Code::vm_unhealthy,
+                 .cause = "disk-deleted",
+                 .summary = "a claim that is being deleted",
+                 .text = fmt::format("The PersistentVolumeClaim {} was deleted. It disappears when "
+                                     "the VM stops, and the VM cannot migrate.",
+                                     claim.meta.name),
+                 .fix = "set the reclaim policy of its PersistentVolume to Retain, and copy the "
+                        "data before you stop the VM",
+                 .since = claim.deletion});
+    } else if (claim.phase != "Bound" && !claim.phase.empty() &&
+               vm.all->is_overdue(claim.creation, usual::disk_transfer)) {
+        auto problem = disk_problem(vm, "PersistentVolumeClaim", claim);
+        problem.code = Code::vm_unhealthy;
+        problem.text = fmt::format("The VM's PersistentVolumeClaim {} is in the phase '{}'.",
+                                   claim.meta.name, claim.phase.view());
+        out.add(std::move(problem));
+    }
+}
+
+void assess_hotplug(const VmFacts& vm, const kube::VolumeStatus& volume, Subject& out) {
+    const auto* pod = vm.index->system_pod(vm, volume.pod.view());
+    const bool is_attached = volume.phase == "Ready" || volume.phase == "MemoryDumpCompleted" ||
+                             volume.phase == "MemoryDumpInProgress";
+    if (is_attached && (pod == nullptr || pod->phase == "Running")) {
+        return;
+    }
+    const auto since = pod == nullptr ? vm.last_change() : pod->creation;
+    if (!vm.all->is_overdue(since, usual::start) || disks_before_start(vm).preparing) {
+        set_state(out, State::changing, out.status);
+        return;
+    }
+    Problem problem{
+        .code = Code::vm_unhealthy,
+        .cause = "hotplug",
+        .summary = "a hotplugged volume that is not attached",
+        .text = fmt::format("The hotplugged volume {} has been in the phase '{}'{}.",
+                            volume.name.view(), volume.phase.view(), vm.all->duration_since(since)),
+        .fix = "repair what the Events of its attachment pod or its claim name",
+        .commands = {vm.all->commands().kubectl(pod == nullptr
+                                                    ? "describe vmi " + kubectl_name(vm.meta())
+                                                    : "describe pod " + kubectl_name(pod->meta))},
+        .since = since};
+    if (pod != nullptr) {
+        problem.evidence = vm.all->evidence_of(*pod);
+    }
+    if (!volume.message.empty()) {
+        problem.evidence.push_back(
+            fmt::format("volume {}: {}", volume.name.view(), volume.message.view()));
+    }
+    std::ranges::move(vm.evidence(since), std::back_inserter(problem.evidence));
+    out.add(std::move(problem));
+}
+
+}  // namespace
+
+DiskState disks_before_start(const VmFacts& vm) {
+    DiskState out;
+    for (const auto& volume : vm.vmi == nullptr ? vm.vm->volumes : vm.vmi->volumes) {
+        auto state = state_of_disk(vm, volume.claim.view());
+        if (state.problem) {
+            return state;
+        }
+        out.preparing = out.preparing || state.preparing;
+    }
+    return out;
+}
+
+void assess_disks(const VmFacts& vm, Subject& out) {
+    for (const auto& volume : vm.vmi->volumes) {
+        if (const auto* claim = vm.index->claim(vm, volume.claim.view())) {
+            assess_claim(vm, *claim, out);
+        }
+    }
+    for (const auto& volume : vm.vmi->hotplugged) {
+        assess_hotplug(vm, volume, out);
+    }
+}
+
+}  // namespace scout::assess

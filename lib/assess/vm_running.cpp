@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+// A VM whose VMI is in the phase Running.
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "assess/assessment.h"
+#include "assess/facts.h"
+#include "assess/vm_facts.h"
+#include "cluster/source/collection.h"
+#include "kube/kubevirt/records.h"
+#include "kube/objects/meta.h"
+
+namespace scout::assess {
+namespace {
+
+/// As long as Kubernetes keeps Events by default.
+constexpr std::chrono::hours crash_memory{1};
+
+const kube::ContainerRecord* compute_of(const kube::PodRecord& pod) {
+    const auto found = std::ranges::find_if(
+        pod.containers, [](const auto& each) { return each.name == "compute"; });
+    return found == pod.containers.end() ? nullptr : &*found;
+}
+
+bool has_guest_ended(const kube::PodRecord& pod) {
+    const auto* compute = compute_of(pod);
+    return pod.is_final() || (compute != nullptr && compute->exit_code);
+}
+
+void assess_pause(const VmFacts& vm, const kube::Condition& paused, Subject& out) {
+    const auto since = time_of(paused);
+    if (paused.reason == "PausedByUser") {
+        set_state(out, State::healthy, "paused");
+        return;
+    }
+    if (paused.reason == "PausedByMigrationMonitor" &&
+        (vm.is_migrating() || !vm.all->is_overdue(since, usual::reaction))) {
+        set_state(out, State::changing, "paused");
+        return;
+    }
+    Problem problem{
+        .code = Code::vm_down,
+        .cause = "paused",
+        .summary = "a pause that its owner did not ask for",
+        .text = fmt::format("The VM has been paused{}, and its owner did not ask for that.",
+                            vm.all->duration_since(since)),
+        .fix =
+            "make sure that no migration has left a copy of the VM running elsewhere, then unpause "
+            "it",
+        .commands = {vm.virtctl("unpause vmi")},
+        .since = since,
+        .evidence = vm.evidence(std::nullopt)};
+    problem.evidence.insert(problem.evidence.begin(), quote("the VMI", paused));
+    if (paused.reason == "PausedIOError") {
+        problem.cause = "io-error";
+        problem.summary = "an I/O error on a disk";
+        problem.text = fmt::format("The VM has been paused{} because of an I/O error on a disk.",
+                                   vm.all->duration_since(since));
+        problem.fix =
+            "restore the storage, or enlarge the claim if its volume is full, then unpause the VM";
+    }
+    out.status = "paused";
+    out.add(std::move(problem));
+}
+
+/// KubeVirt normally fails such a VMI within seconds.
+void assess_ended_launcher(const VmFacts& vm, const kube::PodRecord* pod, Subject& out) {
+    const auto since = pod == nullptr ? vm.last_change() : kube::end_of_launcher(*pod);
+    if (!vm.all->is_overdue(since, usual::reaction)) {
+        set_state(out, State::changing, vm.is_migrating() ? "migrating" : "stopping");
+        return;
+    }
+    out.status = "down";
+    out.add({.code = Code::vm_down,
+             .cause = "launcher-gone",
+             .summary = "a VMI that is Running without a launcher",
+             .text = fmt::format("The VMI is still Running, but its launcher {}.",
+                                 pod == nullptr ? "pod does not exist" : "has ended"),
+             .fix = "make sure that no QEMU process of the VM is left on the node, then delete the "
+                    "VMI; otherwise the VM could run twice",
+             .commands = {vm.query("why")},
+             .since = since,
+             .evidence = vm.evidence(std::nullopt),
+             .root = vm.roots->controller});
+}
+
+void assess_deleted_launcher(const VmFacts& vm, const kube::PodRecord& pod, Subject& out) {
+    if (!vm.all->is_overdue(pod.deletion, usual::reaction)) {
+        set_state(out, State::changing, vm.is_migrating() ? "migrating" : "stopping");
+        return;
+    }
+    out.status = "stopping";
+    out.add({.code = Code::vm_stuck,
+             .cause = "launcher-terminating",
+             .summary = "a launcher pod that does not terminate",
+             .text = fmt::format("The launcher pod {} has outlasted its grace period{}.",
+                                 pod.meta.name, vm.all->duration_since(pod.deletion)),
+             .fix = "check the kubelet, the container runtime and the storage on the node; "
+                    "deleting the pod by force can run the VM twice",
+             .commands = {vm.all->commands().kubectl("describe pod " + kubectl_name(pod.meta))},
+             .since = pod.deletion,
+             .evidence = vm.evidence(std::nullopt)});
+}
+
+void assess_live_launcher(const VmFacts& vm, const kube::PodRecord& pod, Subject& out) {
+    const auto is_faulty = [](const kube::ContainerRecord& each) {
+        return !each.waiting.empty() || each.exit_code.value_or(0) != 0;
+    };
+    const auto* ready = kube::find_condition(pod.conditions, "Ready");
+    const auto* vmi_ready = vm.condition("Ready");
+    const bool disagrees = ready != nullptr && !kube::is_true(ready) && out.status == "running" &&
+                           (vmi_ready == nullptr || kube::is_true(vmi_ready)) &&
+                           vm.all->is_overdue(time_of(*ready), usual::readiness);
+    const bool is_odd = (pod.phase != "Running" && !pod.phase.empty()) ||
+                        std::ranges::any_of(pod.containers, is_faulty) ||
+                        std::ranges::any_of(pod.init_containers, is_faulty);
+    if (disagrees || (is_odd && vm.all->is_overdue(pod.creation, usual::start))) {
+        out.add({.code = Code::vm_unhealthy,
+                 .cause = "launcher-unhealthy",
+                 .summary = "a launcher pod that does not run properly",
+                 .text = fmt::format(
+                     "The VM runs, but its launcher pod {} is not healthy. Its phase is '{}'.",
+                     pod.meta.name, pod.phase.view()),
+                 .fix = "look at the pod's containers and Events",
+                 .commands = {vm.all->commands().kubectl("describe pod " + kubectl_name(pod.meta))},
+                 .evidence = vm.all->evidence_of(pod)});
+    }
+}
+
+void assess_launcher(const VmFacts& vm, Subject& out) {
+    const auto* pod = vm.launcher();
+    if (pod == nullptr) {
+        const auto* ready = vm.condition("Ready");
+        if ((ready != nullptr && ready->reason == "PodNotExists") ||
+            (vm.all->has_all("Pod") && cluster::has_whole_lists(vm.all->dump()))) {
+            assess_ended_launcher(vm, nullptr, out);
+        }
+    } else if (has_guest_ended(*pod)) {
+        assess_ended_launcher(vm, pod, out);
+    } else if (pod->deletion) {
+        assess_deleted_launcher(vm, *pod, out);
+    } else {
+        assess_live_launcher(vm, *pod, out);
+    }
+}
+
+/// Outside a migration, a VM has one launcher that has not ended.
+void assess_other_launchers(const VmFacts& vm, Subject& out) {
+    const auto* own = vm.launcher();
+    const auto is_other = [own](const kube::PodRecord* pod) {
+        return pod != own && pod->phase == "Running";
+    };
+    const auto other = std::ranges::find_if(vm.launchers, is_other);
+    if (own == nullptr || other == vm.launchers.end() || vm.is_migrating()) {
+        return;
+    }
+    const auto& pod = **other;
+    std::optional<WallTime> since = std::max({pod.creation, own->creation, pod.deletion});
+    since = std::max(since, vm.vmi->move ? vm.vmi->move->end : std::nullopt);
+    if (!vm.all->is_overdue(since, usual::start)) {
+        return;
+    }
+    Problem problem{
+        .code = Code::vm_unhealthy,
+        .cause = "launcher-left",
+        .summary = "an old launcher pod that does not end",
+        .text = fmt::format(
+            "The old launcher pod {} has not ended. KubeVirt starts no migration while it exists.",
+            pod.meta.name),
+        .fix = "delete the old pod, whose QEMU has ended",
+        .commands = {vm.all->commands().kubectl("delete pod " + kubectl_name(pod.meta))},
+        .since = since,
+        .evidence = vm.all->evidence_of(pod)};
+    if (!has_guest_ended(pod)) {
+        problem.code = Code::vm_runs_twice;
+        problem.cause = "two-launchers";
+        problem.summary = "two running launcher pods";
+        problem.text = fmt::format(
+            "The VM has two running launcher pods and no migration: {} on {}, and {} on {}. Both "
+            "may write to its disks.",
+            own->meta.name, own->node.view(), pod.meta.name, pod.node.view());
+        problem.fix = "find out which pod runs the guest, then delete the other one";
+        problem.commands = {};
+        for (const auto* each : {own, &pod}) {
+            problem.commands.push_back(vm.all->commands().kubectl(
+                fmt::format("exec {} -c compute -- virsh list", kubectl_name(each->meta))));
+        }
+    }
+    out.add(std::move(problem));
+}
+
+/// Warnings about migrations belong to the migrations.
+bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
+    const auto reason = event.reason.view();
+    return event.warning && !reason.contains("Migrat") && !reason.contains("Evacuation") &&
+           !vm.all->is_overdue(event.at, usual::readiness) &&
+           event.at - event.first > usual::readiness;
+}
+
+void assess_events(const VmFacts& vm, Subject& out) {
+    const kube::ObjectMeta any_uid{.space = vm.meta().space, .name = vm.meta().name};
+    for (const auto* event : vm.all->events_of("VirtualMachineInstance", any_uid)) {
+        if (event->warning && event->reason == "Stopped" &&
+            !vm.all->is_overdue(event->at, crash_memory)) {
+            out.add({.code = Code::vm_unhealthy,
+                     .cause = "crashed",
+                     .summary = "a recent crash",
+                     .text = "The VM crashed within the last hour, and was restarted.",
+                     .fix = "find the cause before it happens again",
+                     .commands = {vm.query("why")},
+                     .since = event->at,
+                     .evidence = {quote(*event)}});
+            return;
+        }
+        if (out.problems.empty() && is_lasting_warning(vm, *event)) {
+            Problem problem{.code = Code::vm_unhealthy,
+                            .cause = "warning-event",
+                            .summary = "a warning that keeps recurring",
+                            .text = fmt::format("The VM runs, but a warning has recurred{}.",
+                                                vm.all->duration_since(event->first)),
+                            .fix = "repair what the Event names",
+                            .since = event->first,
+                            .evidence = {quote(*event)}};
+            apply_signature(problem);
+            out.add(std::move(problem));
+        }
+    }
+}
+
+}  // namespace
+
+void assess_running(const VmFacts& vm, Subject& out) {
+    const bool migrates = vm.is_migrating();
+    set_state(out, migrates ? State::changing : State::healthy, migrates ? "migrating" : "running");
+    const auto* paused = kube::find_condition(vm.vmi->conditions, "Paused");
+    if (kube::is_true(paused)) {
+        assess_pause(vm, *paused, out);
+    }
+    assess_launcher(vm, out);
+    assess_other_launchers(vm, out);
+    assess_conditions(vm, out);
+    assess_disks(vm, out);
+    assess_events(vm, out);
+    const auto& nodes = vm.roots->without_handler;
+    if (const auto found = nodes.find(vm.vmi->node.view()); found != nodes.end()) {
+        out.add({.code = Code::vm_unhealthy,
+                 .cause = "no-handler",
+                 .summary = "a node on which virt-handler does not work",
+                 .text = "The VM runs, but KubeVirt cannot migrate or stop it without virt-handler "
+                         "on its node.",
+                 .fix = "repair virt-handler on the node",
+                 .root = found->second});
+    }
+}
+
+}  // namespace scout::assess
