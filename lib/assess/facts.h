@@ -62,6 +62,10 @@ struct Roots {
     std::string controller;  ///< set if virt-controller or virt-api does not work
 };
 
+[[nodiscard]] inline bool mentions(std::string_view text, std::string_view phrase) {
+    return text.find(phrase) != std::string_view::npos;
+}
+
 /// The condition's lastTransitionTime, if it has one.
 [[nodiscard]] std::optional<WallTime> time_of(const kube::Condition& condition);
 /// "VMI condition Ready is False (GuestNotRunning): …"

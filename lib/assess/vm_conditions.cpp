@@ -52,7 +52,7 @@ constexpr auto known_conditions = std::to_array<KnownCondition>({
 });
 
 bool names_an_error(std::string_view text) {
-    return text.contains("Fail") || text.contains("Error") || text.contains("Degraded");
+    return mentions(text, "Fail") || mentions(text, "Error") || mentions(text, "Degraded");
 }
 
 bool is_good(const kube::Condition& condition) {

@@ -199,7 +199,7 @@ void assess_other_launchers(const VmFacts& vm, Subject& out) {
 /// Warnings about migrations belong to the migrations.
 bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
     const auto reason = event.reason.view();
-    return event.warning && !reason.contains("Migrat") && !reason.contains("Evacuation") &&
+    return event.warning && !mentions(reason, "Migrat") && !mentions(reason, "Evacuation") &&
            !vm.all->is_overdue(event.at, usual::readiness) &&
            event.at - event.first > usual::readiness;
 }

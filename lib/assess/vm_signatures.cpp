@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "assess/assessment.h"
+#include "assess/facts.h"
 #include "assess/vm_facts.h"
 
 namespace scout::assess {
@@ -118,7 +119,7 @@ bool apply_signature(Problem& problem) {
     for (const auto& row : vm_signatures) {
         const auto matches = [&row](const std::string& quotation) {
             return std::ranges::any_of(row.phrases, [&quotation](std::string_view phrase) {
-                return !phrase.empty() && quotation.contains(phrase);
+                return !phrase.empty() && mentions(quotation, phrase);
             });
         };
         auto& evidence = problem.evidence;
