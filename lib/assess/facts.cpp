@@ -91,10 +91,11 @@ std::vector<const kube::SeenEvent*> Facts::events_of(std::string_view kind,
 
 void Facts::add_warnings(std::string_view kind, const kube::ObjectMeta& meta,
                          std::optional<WallTime> since, std::vector<std::string>& evidence) const {
-    constexpr std::size_t max_reasons = 2;
+    constexpr std::size_t max_reasons = 3;
     std::set<std::string_view> reasons;
     for (const auto* event : events_of(kind, meta)) {
-        if (event->warning && event->at >= since.value_or(WallTime{}) &&
+        const bool is_ours = event->reporter.view().starts_with("virt-scout");
+        if (event->warning && !is_ours && event->at >= since.value_or(WallTime{}) &&
             reasons.size() < max_reasons && reasons.insert(event->reason.view()).second) {
             evidence.push_back(quote(*event));
         }

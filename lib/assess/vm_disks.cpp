@@ -74,7 +74,7 @@ bool waits_for_user(const VmFacts& vm, const kube::StatusRecord& volume) {
 
 DiskState state_of_data_volume(const VmFacts& vm, const kube::StatusRecord& volume) {
     if (waits_for_user(vm, volume)) {
-        return {};
+        return {.preparing = vm.vmi == nullptr && !vm.should_run()};
     }
     const bool transfers =
         volume.phase.view().ends_with("InProgress") || volume.phase == "UploadReady";

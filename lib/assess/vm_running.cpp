@@ -204,11 +204,23 @@ bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
            event.at - event.first > usual::readiness;
 }
 
+/// virt-handler also reports a crash when it kills a guest that ignores its owner's stop.
+bool is_recent_crash(const VmFacts& vm, const kube::SeenEvent& event) {
+    if (!event.warning || event.reason != "Stopped" || vm.all->is_overdue(event.at, crash_memory)) {
+        return false;
+    }
+    const auto stopped_before = [&event](const kube::SeenEvent* each) {
+        return each->reason == "SuccessfulDelete" && each->at < event.at && !event.uid.empty() &&
+               mentions(each->message.view(), event.uid.view());
+    };
+    return vm.vm == nullptr ||
+           std::ranges::none_of(vm.all->events_of("VirtualMachine", vm.vm->meta), stopped_before);
+}
+
 void assess_events(const VmFacts& vm, Subject& out) {
     const kube::ObjectMeta any_uid{.space = vm.meta().space, .name = vm.meta().name};
     for (const auto* event : vm.all->events_of("VirtualMachineInstance", any_uid)) {
-        if (event->warning && event->reason == "Stopped" &&
-            !vm.all->is_overdue(event->at, crash_memory)) {
+        if (is_recent_crash(vm, *event)) {
             out.add({.code = Code::vm_unhealthy,
                      .cause = "crashed",
                      .summary = "a recent crash",

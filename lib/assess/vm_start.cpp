@@ -111,7 +111,11 @@ void assess_start(const VmFacts& vm, Subject& out) {
         return;
     }
     if (has_failed) {
-        problem.text = "The VM failed to start.";
+        problem.text = fmt::format("The VM failed to start{}.",
+                                   is_known ? " because of " + problem.summary : "");
+    } else if (is_known) {
+        problem.text = fmt::format("The VM has not started{} because of {}.",
+                                   vm.all->duration_since(since), problem.summary);
     }
     if (!is_known || problem.cause == "webhook") {
         problem.root = root_of_start(vm);

@@ -148,18 +148,20 @@ bool was_disrupted(const VmFacts& vm) {
             kube::is_true(kube::find_condition(pod->conditions, "DisruptionTarget")));
 }
 
+/// Whether the VMI failed before it ran, and not because its owner stopped it.
+bool has_start_failed(const VmFacts& vm) {
+    const auto& phases = vm.vmi->phases;
+    const auto is_running = [](const kube::PhaseTime& each) { return each.phase == "Running"; };
+    return vm.vmi->phase == "Failed" && !phases.empty() &&
+           std::ranges::none_of(phases, is_running) && (!vm.vmi->deletion || vm.should_run());
+}
+
 void assess_ended_vmi(const VmFacts& vm, Subject& out) {
     const bool failed = vm.vmi->phase == "Failed";
-    const auto& phases = vm.vmi->phases;
-    const bool never_ran = !phases.empty() && std::ranges::none_of(phases, [](const auto& each) {
-        return each.phase == "Running";
-    });
     const auto strategy = vm.vm == nullptr ? std::string_view{} : vm.vm->run_strategy.view();
     const bool restarts = strategy == "Always" || (failed && strategy == "RerunOnFailure");
     const auto since = vm.phase_time();
-    if (failed && never_ran) {
-        assess_start(vm, out);
-    } else if (strategy == "Halted" || (!failed && !restarts && !was_disrupted(vm))) {
+    if (strategy == "Halted" || (!failed && !restarts && !was_disrupted(vm))) {
         set_state(out, State::healthy, "stopped");
     } else if (restarts && !vm.all->is_overdue(since, usual::reaction)) {
         set_state(out, State::changing, "restarting");
@@ -213,6 +215,8 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
              .fix =
                  "bring the node back, or make sure that it is off and mark it as out of service",
              .root = lost->second});
+    } else if (has_start_failed(vm)) {
+        assess_start(vm, out);
     } else if (vm.vmi->deletion) {
         assess_deleted_vmi(vm, out);
     } else if (has_ended) {

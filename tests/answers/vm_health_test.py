@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`check` reports every VM that should work and does not, and no VM that is as its owner wants."""
+
+import unittest
+
+from cluster_builder import DAY, Cluster, ago, end_pod, set_condition, set_containers, set_phase
+from harness import AnswerTest
+
+HOUR = 3600
+
+
+class VmHealthTest(AnswerTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = Cluster()
+        self.cluster.nodes("n1", "n2")
+        self.cluster.vm("other", "n2")
+
+    def running(self):
+        self.vmi = self.cluster.vm("app", "n1")
+        self.vm = self.cluster.get("VirtualMachine", "app")
+        self.pod = self.cluster.launcher(self.vmi)
+
+    def starting(self, age):
+        self.vmi = self.cluster.vm("app", None, age=age)
+        self.vm = self.cluster.get("VirtualMachine", "app")
+        self.pod = self.cluster.launcher(self.vmi)
+
+    def without_vmi(self, strategy, status, age=HOUR):
+        self.starting(age)
+        self.cluster.objects.remove(self.vmi)
+        self.cluster.objects.remove(self.pod)
+        self.vm["spec"]["runStrategy"] = strategy
+        self.vm["status"] = {"printableStatus": status}
+
+    def data_volume(self, phase, age):
+        status = {"phase": phase}
+        return self.cluster.add("cdi.kubevirt.io/v1beta1", "DataVolume", "app-root", age=age, spec={}, status=status)
+
+    def findings(self):
+        report = self.answer("check", "--from", self.dump(self.cluster.objects))
+        names = {"vm/prod/app", "vmi/prod/app"}
+        codes = {"vm-down", "vm-stuck", "vm-runs-twice", "vm-unhealthy", "vm-needs-restart", "vm-outdated"}
+        return [f for f in report["findings"] if f["code"] in codes and names & set(f["subjects"])]
+
+    def assert_finding(self, code, cause, *words):
+        findings = self.findings()
+        self.assertEqual([(f["code"], f.get("cause") or f["text"].split("[")[1].split("]")[0]) for f in findings], [(code, cause)])
+        for word in words:
+            self.assertIn(word, str(findings))
+
+    def assert_healthy(self):
+        self.assertEqual(self.findings(), [])
+
+    def test_unschedulable(self):
+        self.starting(600)
+        self.cluster.unschedulable(self.pod, "0/2 nodes are available: 2 Insufficient example.com/gpu.", 600)
+        self.assert_finding("vm-down", "no-device", "example.com/gpu")
+        self.scoutctl("check", "--from", "dump.json", exit_code=1)
+
+    def test_a_start_gets_its_usual_time(self):
+        self.starting(30)
+        self.cluster.unschedulable(self.pod, "0/2 nodes are available: 2 Insufficient memory.", 30)
+        self.assert_healthy()
+
+    def test_a_message_that_no_signature_knows_is_quoted(self):
+        self.starting(HOUR)
+        self.cluster.bind(self.pod, "n1", HOUR)
+        self.cluster.event(self.pod, "Gremlins", "the flux is low", 60, "kubelet")
+        self.assert_finding("vm-down", "not-started", "the flux is low")
+
+    def test_pod_that_cannot_start(self):
+        cases = (
+            ("FailedAttachVolume", "Multi-Attach error for volume", "volume-in-use"),
+            ("FailedMount", "secret not found", "volume"),
+            ("FailedCreatePodSandBox", "no IP addresses available", "pod-network"),
+        )
+        for reason, message, cause in cases:
+            with self.subTest(cause):
+                self.setUp()
+                self.starting(600)
+                self.cluster.bind(self.pod, "n1", 600)
+                self.cluster.event(self.pod, reason, message, 60, "kubelet")
+                self.assert_finding("vm-down", cause, message)
+
+    def test_image_that_cannot_be_pulled(self):
+        self.starting(600)
+        self.cluster.bind(self.pod, "n1", 600)
+        set_containers(self.pod, {"waiting": {"reason": "ImagePullBackOff"}})
+        self.assert_finding("vm-down", "image-pull")
+
+    def test_no_pod(self):
+        self.starting(600)
+        self.cluster.objects.remove(self.pod)
+        set_phase(self.vmi, "Pending", 600)
+        self.assert_finding("vm-down", "no-pod")
+        set_condition(self.vmi, "Synchronized", False, 600, reason="FailedCreate", message="exceeded quota: memory")
+        self.assert_finding("vm-down", "quota")
+
+    def test_crash_loop(self):
+        self.without_vmi("Always", "CrashLoopBackOff", age=60)
+        self.vm["status"]["startFailure"] = {"consecutiveFailCount": 4}
+        self.assert_finding("vm-down", "crash-loop")
+
+    def test_no_vmi(self):
+        self.without_vmi("Always", "Stopped")
+        self.assert_finding("vm-down", "no-vmi")
+
+    def test_stopped_by_its_owner(self):
+        for strategy in ("Halted", "Manual", "RerunOnFailure"):
+            with self.subTest(strategy):
+                self.setUp()
+                self.without_vmi(strategy, "Stopped")
+                self.assert_healthy()
+
+    def test_waiting_for_a_disk(self):
+        self.without_vmi("Always", "Provisioning")
+        volume = self.data_volume("ImportInProgress", HOUR)
+        self.assert_healthy()
+        volume["status"]["phase"] = "ImportScheduled"
+        self.assert_finding("vm-down", "disk-not-ready", "app-root", "ImportScheduled")
+        container = {"name": "importer", "image": "importer"}
+        importer = self.cluster.add("v1", "Pod", "importer-app-root", spec={"containers": [container]}, status={})
+        importer["metadata"]["labels"] = {"cdi.kubevirt.io": "importer"}
+        set_containers(importer, {"waiting": {"reason": "ImagePullBackOff"}})
+        self.assert_finding("vm-down", "disk-image-pull")
+
+    def test_a_stopped_vm_may_wait_for_its_upload(self):
+        self.without_vmi("Halted", "Provisioning", age=DAY)
+        self.data_volume("UploadReady", DAY)
+        self.assert_healthy()
+
+    def test_paused(self):
+        self.running()
+        self.vm["status"]["printableStatus"] = "Paused"
+        set_condition(self.vmi, "Ready", False, HOUR, reason="ReadinessGatesNotReady")
+        set_condition(self.vmi, "Paused", True, HOUR, reason="PausedByUser")
+        self.assert_healthy()
+        set_condition(self.vmi, "Paused", True, 5, reason="PausedIOError")
+        self.assert_finding("vm-down", "io-error")
+
+    def test_stuck_stopping(self):
+        self.running()
+        self.vmi["metadata"]["deletionTimestamp"] = ago(60)
+        self.assert_healthy()
+        self.vmi["metadata"]["deletionTimestamp"] = ago(HOUR)
+        self.assert_finding("vm-stuck", "not-stopped")
+        self.vmi["spec"]["terminationGracePeriodSeconds"] = 2 * HOUR
+        self.assert_healthy()
+
+    def test_ended(self):
+        self.running()
+        self.vm["status"]["printableStatus"] = "Stopped"
+        end_pod(self.pod, HOUR)
+        set_phase(self.vmi, "Succeeded", HOUR)
+        self.assert_healthy()
+        set_condition(self.pod, "DisruptionTarget", True, HOUR, reason="EvictionByEvictionAPI")
+        self.assert_finding("vm-down", "ended")
+        self.vm["spec"]["runStrategy"] = "Always"
+        self.assert_finding("vm-down", "not-restarted")
+
+    def test_restart_required(self):
+        self.running()
+        set_condition(self.vm, "RestartRequired", True, DAY, message="a non-live-updatable field was changed")
+        self.assert_finding("vm-needs-restart", "restart-required", "virtctl restart app -n prod")
+
+    def test_a_migration_that_never_comes(self):
+        self.running()
+        set_condition(self.vmi, "VolumesChange", True, 2 * HOUR)
+        self.assert_finding("vm-stuck", "no-update-method", "workloadUpdateMethods")
+        self.cluster.kubevirt["spec"]["workloadUpdateStrategy"] = {"workloadUpdateMethods": ["LiveMigrate"]}
+        self.assert_finding("vm-stuck", "change-not-applied")
+        self.cluster.migration(self.vmi, "update", 5)
+        self.assert_healthy()
+
+    def test_two_launchers(self):
+        self.running()
+        second = self.cluster.render(self.vmi, "x9z8q", HOUR)
+        self.cluster.run(second, "n2", HOUR)
+        self.assert_finding("vm-runs-twice", "two-launchers", "virt-launcher-app-x9z8q")
+        end_pod(second, HOUR)
+        self.assert_healthy()
+        second["status"]["phase"] = "Running"
+        self.assert_finding("vm-unhealthy", "launcher-left")
+
+    def test_outdated_launcher(self):
+        self.running()
+        self.vmi["metadata"]["labels"]["kubevirt.io/outdatedLauncherImage"] = ""
+        self.assert_finding("vm-outdated", "no-update-method")
+        self.cluster.kubevirt["spec"]["workloadUpdateStrategy"] = {"workloadUpdateMethods": ["LiveMigrate"]}
+        self.assert_finding("vm-outdated", "update-stalled")
+        other = self.cluster.get("VirtualMachineInstance", "other")
+        self.cluster.migration(other, "update", 5, workloadUpdateMigration="")
+        self.assert_healthy()
+
+    def test_recent_crash(self):
+        self.running()
+        event = self.cluster.event(self.vmi, "Stopped", "The VirtualMachineInstance crashed.", 600, "virt-handler")
+        event["involvedObject"]["uid"] = "of-the-earlier-vmi"
+        self.assert_finding("vm-unhealthy", "crashed")
+        stop = "Stopped the virtual machine by deleting the virtual machine instance of-the-earlier-vmi"
+        self.cluster.event(self.vm, "SuccessfulDelete", stop, 630, kind="Normal")
+        self.assert_healthy()
+
+    def test_a_failed_start_is_reported_while_kubevirt_replaces_the_vmi(self):
+        self.starting(20)
+        self.vm["spec"]["runStrategy"] = "Always"
+        set_phase(self.vmi, "Failed", 1)
+        self.vmi["metadata"]["deletionTimestamp"] = ago(0)
+        self.cluster.event(self.vmi, "SyncFailed", "failed to configure vmi network", 2, "virt-handler")
+        self.assert_finding("vm-down", "domain-error", "vmi network")
+
+    def test_hotplugged_volume(self):
+        self.running()
+        volume = {"name": "data", "phase": "Ready", "hotplugVolume": {}}
+        self.vmi["status"]["volumeStatus"].append(volume)
+        self.assert_healthy()
+        volume["phase"] = "AttachedToNode"
+        self.assert_finding("vm-unhealthy", "hotplug")
+
+    def test_a_running_vm_without_its_vmi_is_unknown(self):
+        self.running()
+        self.cluster.objects.remove(self.vmi)
+        self.cluster.objects.remove(self.pod)
+        self.assert_healthy()
+        report = self.answer("check", "--from", "dump.json", exit_code=3)
+        unknown = [f["subjects"] for f in report["findings"] if f["code"] == "not-checked"]
+        self.assertIn(["vm/prod/app"], unknown)
+
+
+if __name__ == "__main__":
+    unittest.main()
