@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,8 @@
 #include <boost/json/object.hpp>
 #include <fmt/format.h>
 
+#include "assess/assessment.h"
+#include "assess/stuck.h"
 #include "cli/diagnosis/migrations_read.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/time_option.h"
@@ -33,7 +36,7 @@ struct StuckOptions {
 };
 
 struct StuckList {
-    std::vector<StuckAnswer> rows;  ///< by namespace and name
+    std::vector<StuckAnswer> rows;  ///< held drains, then VMs by namespace and name
     WallTime at;
     std::string scope;          ///< " in namespace shop"; empty without a filter
     std::size_t filtered = 0;   ///< rows that the filter removed
@@ -46,7 +49,7 @@ boost::json::object json_stuck(const StuckAnswer& stuck) {
     cancel["reason"] = json_text_or_null(stuck.cancel.reason);
     cancel["command"] = json_text_or_null(stuck.cancel.command);
     boost::json::object object;
-    object["vmi"] = json_text(stuck.vmi);
+    object["vmi"] = json_text_or_null(stuck.vmi);
     object["state"] = json_text(to_string(stuck.state));
     object["node"] = json_text_or_null(stuck.node);
     object["mark"] = json_text_or_null(stuck.mark);
@@ -59,6 +62,12 @@ boost::json::object json_stuck(const StuckAnswer& stuck) {
     object["waitingFor"] = json_text(shortened(stuck.waiting_for));
     object["advice"] = json_text(shortened(stuck.advice));
     object["cancel"] = std::move(cancel);
+    object["cause"] = json_text_or_null(stuck.cause);
+    boost::json::array commands;
+    for (const auto& command : stuck.commands) {
+        commands.push_back(json_text(command));
+    }
+    object["commands"] = std::move(commands);
     return object;
 }
 
@@ -89,6 +98,11 @@ Tone stuck_tone(migration::StuckState state) {
         case migration::StuckState::not_handed_over:
         case migration::StuckState::overdue:
         case migration::StuckState::no_migration:
+        case migration::StuckState::retrying:
+        case migration::StuckState::node_lost:
+        case migration::StuckState::drain_held:
+        case migration::StuckState::not_starting:
+        case migration::StuckState::vm_stuck:
             return Tone::bad;
     }
     return Tone::plain;
@@ -105,7 +119,6 @@ boost::json::value stuck_json(const StuckList& list) {
 /// Session::show() finds this by argument-dependent lookup.
 IncompleteForm incomplete_form(const StuckList& list) {
     auto entry = json_stuck({});
-    entry["vmi"] = nullptr;
     entry["state"] = "unknown";
     entry["waitingFor"] = "the input is incomplete";
     return {.instead = list.rows.empty() ? "It is unknown whether a VM or migration is stuck." : "",
@@ -116,15 +129,32 @@ std::string stuck_vm_count(std::size_t count) {
     return fmt::format("{} {}", count, count == 1 ? "VM is" : "VMs are");
 }
 
+/// "2 VMs are stuck or waiting", with the held drains.
+std::string stuck_counts(const StuckList& list, std::size_t migrating) {
+    std::set<std::string> drains;
+    std::size_t vms = 0;
+    for (const auto& row : list.rows) {
+        if (row.vmi.empty()) {
+            drains.insert(row.node);
+        } else {
+            ++vms;
+        }
+    }
+    const auto stuck = stuck_vm_count(vms - migrating) + " stuck or waiting" + list.scope;
+    if (drains.empty()) {
+        return vms == migrating ? "Nothing is stuck" + list.scope : stuck;
+    }
+    const auto held =
+        fmt::format("{} {} held", drains.size(), drains.size() == 1 ? "drain is" : "drains are");
+    return vms == migrating ? held : held + ", and " + stuck;
+}
+
 std::string stuck_headline(const StuckList& list, const TableStyle& style) {
     const auto when =
         list.at == WallTime{} ? ", but the objects have no timestamps" : " at " + rfc3339(list.at);
     const auto migrating = static_cast<std::size_t>(
         std::ranges::count(list.rows, migration::StuckState::being_moved, &StuckAnswer::state));
-    const auto stuck = list.rows.size() - migrating;
-    auto text = fmt::format(
-        "{}{}{}.", stuck == 0 ? "Nothing is stuck" : stuck_vm_count(stuck) + " stuck or waiting",
-        list.scope, when);
+    auto text = fmt::format("{}{}.", stuck_counts(list, migrating), when);
     if (list.selects_none) {
         text += fmt::format(" No VMs were found{}.", list.scope);
     }
@@ -183,21 +213,29 @@ std::string stuck_advice(const StuckList& list, const TableStyle& style) {
         std::string advice;
         std::string vms;
         std::string cancel;
+        std::vector<std::string> commands;  ///< the first VM's
+        bool commands_differ = false;
     };
     std::vector<Paragraph> paragraphs;
     for (const auto& row : list.rows) {
+        const auto name = row.vmi.empty() ? "node " + row.node : row.vmi;
         const auto same = std::ranges::find(paragraphs, row.advice, &Paragraph::advice);
         if (same == paragraphs.end()) {
-            paragraphs.push_back({row.advice, row.vmi, cancel_lines(row, style)});
+            paragraphs.push_back({row.advice, name, cancel_lines(row, style), row.commands});
         } else {
-            same->vms += ", " + row.vmi;
+            same->vms += ", " + name;
+            same->commands_differ = same->commands_differ || same->commands != row.commands;
             same->cancel += cancel_lines(row, style);
         }
     }
     std::string out;
     for (const auto& each : paragraphs) {
         out += "\n" + prose(each.vms, style, 0, Tone::strong) +
-               prose_field("Next step", each.advice, style) + each.cancel;
+               prose_field("Next step", each.advice, style);
+        for (const auto& command : each.commands) {
+            out += command_field(each.commands_differ ? "For example" : "Command", command, style);
+        }
+        out += each.cancel;
     }
     return out;
 }
@@ -216,9 +254,18 @@ int show_stuck_names(Session& session, const StuckList& list, const NameFilter& 
     std::vector<std::string> names;
     names.reserve(list.rows.size());
     for (const auto& row : list.rows) {
-        names.push_back(filter.ns.empty() ? row.vmi : row.vmi.substr(filter.ns.size() + 1));
+        if (!row.vmi.empty()) {
+            names.push_back(filter.ns.empty() ? row.vmi : row.vmi.substr(filter.ns.size() + 1));
+        }
     }
     return session.show_names("virtualmachineinstance.kubevirt.io", names);
+}
+
+std::vector<StuckAnswer> find_stuck_rows(const cluster::Dump& dump, WallTime at,
+                                         const migration::PrintedCommands& commands) {
+    return assess::with_assessed_rows(
+        cluster::stuck_moves(dump.records, at, migrations_were_read(dump), commands),
+        assess::assess(dump, at, commands));
 }
 
 int run_stuck(Session& session, const StuckOptions& options) {
@@ -228,20 +275,22 @@ int run_stuck(Session& session, const StuckOptions& options) {
     if (!asked) {
         return session.fail_with(asked.error());
     }
-    const auto dump = session.records();
+    const auto dump =
+        session.records(cluster::health_parts.with({cluster::Part::pods, cluster::Part::budgets}));
     const auto filter = dump ? session.vm_filter() : fail(dump.error());
     if (!filter) {
         return session.fail_with(Error{filter.error()}.within("stuck"));
     }
     const auto at = asked->value_or(dump->moment);
     const auto& selector = session.input().selection.selector;
-    StuckList list{.rows = cluster::stuck_moves(dump->records, at, migrations_were_read(*dump),
-                                                printed_commands(session.input())),
+    StuckList list{.rows = find_stuck_rows(*dump, at, printed_commands(session.input())),
                    .at = at,
                    .scope = (filter->ns.empty() ? "" : " in namespace " + filter->ns) +
                             (selector.empty() ? "" : " with labels " + selector)};
-    list.filtered = std::erase_if(
-        list.rows, [&filter](const StuckAnswer& row) { return !filter->includes(row.vmi); });
+    // A held drain belongs to no namespace, so no filter hides it.
+    list.filtered = std::erase_if(list.rows, [&filter](const StuckAnswer& row) {
+        return !row.vmi.empty() && !filter->includes(row.vmi);
+    });
     const auto selected = [&filter](const auto& vm) {
         return filter->includes(cluster::full_name(vm.meta));
     };

@@ -2,10 +2,16 @@
 scout_library(assess
     SOURCES
         assessment.cpp
+        component_pods.cpp
         components.cpp
         facts.cpp
+        kubevirt_status.cpp
         migrations.cpp
+        node_drains.cpp
+        node_handlers.cpp
+        node_selectors.cpp
         nodes.cpp
+        stuck.cpp
         vm_conditions.cpp
         vm_disks.cpp
         vm_facts.cpp
@@ -13,4 +19,5 @@ scout_library(assess
         vm_signatures.cpp
         vm_start.cpp
         vms.cpp
+        webhooks.cpp
     PUBLIC scout::base scout::migration scout::cluster)

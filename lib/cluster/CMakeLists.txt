@@ -30,7 +30,7 @@ scout_library(cluster
         policy/tune_plan.cpp policy/tuned_policy.cpp policy/kustomizations.cpp
         pressure/launcher_standing.cpp pressure/relief_facts.cpp pressure/relief_rules.cpp
         scheduler/launcher_amounts.cpp scheduler/missing_launchers.cpp scheduler/object_index.cpp
-        scheduler/read_guest_spec.cpp
+        scheduler/budget_advice.cpp scheduler/read_guest_spec.cpp
         scheduler/read_scheduling.cpp scheduler/scheduled_pod.cpp scheduler/scheduling_objects.cpp
         scheduler/target_quota.cpp scheduler/target_rendering.cpp scheduler/vm_scheduling.cpp
         source/byte_source.cpp source/collection.cpp source/dump_archive.cpp source/zip_links.cpp

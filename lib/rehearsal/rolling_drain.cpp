@@ -12,6 +12,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
 #include "cluster/policy/migration_numbers.h"
+#include "cluster/scheduler/budget_advice.h"
 #include "rehearsal/blockers.h"
 #include "rehearsal/state.h"
 
@@ -316,7 +317,7 @@ private:
             .vmi = one.name,
             .node = model_.node_name(state_.node_of(index)),
             .reasons = {fmt::format("PodDisruptionBudget {} allows no further disruption", name)},
-            .fix = fmt::format("relax PodDisruptionBudget {}, or add a replica", name)};
+            .fix = cluster::budget_advice(budget).fix};
         const auto waiting = std::ranges::find_if(pending_, [this, &one](std::size_t each) {
             return workload(each).budgets == one.budgets;
         });

@@ -100,8 +100,8 @@ class Cluster:
         self.add("storage.k8s.io/v1", "StorageClass", "shared", None, provisioner=DRIVER, volumeBindingMode="Immediate")
 
     def control_plane(self):
-        """The pods of virt-api and virt-controller, on a node that runs no VMs and has no object here."""
-        for name in ("virt-api", "virt-controller"):
+        """The pods of KubeVirt's Deployments, on a node that runs no VMs and has no object here."""
+        for name in ("virt-api", "virt-controller", "virt-operator"):
             spec = {"containers": [{"name": name, "image": name}]}
             pod = self.add("v1", "Pod", name, "kubevirt", spec=spec, status={})
             pod["metadata"]["labels"] = {"kubevirt.io": name}

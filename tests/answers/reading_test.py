@@ -12,6 +12,7 @@ from check_test import HealthyCluster
 from harness import AnswerTest, find, without
 
 LIVE = ("--live", "--kubeconfig", "config")
+HEALTH = {"datavolumes", "persistentvolumeclaims", "poddisruptionbudgets"}
 BASE = {
     "nodes",
     "kubevirts",
@@ -58,7 +59,7 @@ class ApiServerTest(ReadingCase):
 
     def test_commands_list_only_what_they_need(self):
         self.assertEqual(set(self.lists("nodes")), BASE | {"cpuprofiles", "scoutconfigs"})
-        self.assertEqual(set(self.lists("stuck")), BASE | {"events", "virtualmachines"})
+        self.assertEqual(set(self.lists("stuck")), BASE | HEALTH | {"events", "virtualmachines"})
         self.assertFalse({"events", "plugins", "poddisruptionbudgets"} & set(self.lists("where", "prod/web")))
         self.assertEqual(self.lists("protection")["pods"], 1)
 

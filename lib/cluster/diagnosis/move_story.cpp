@@ -108,7 +108,7 @@ std::optional<MoveCause> cause_of_state(migration::StuckState state) {
     if (among({being_moved, already_moved})) {
         return std::nullopt;
     }
-    if (among({queued, backing_off, stale_mark, stopping, two_active_pods, blocked})) {
+    if (among({queued, backing_off, stale_mark, retrying, stopping, two_active_pods, blocked})) {
         return MoveCause::waiting;
     }
     if (state == overdue) {

@@ -330,7 +330,6 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     auto& pod = out.pod;
     Spec spec;
     Amounted amounted;
-    std::optional<WallTime> deletion;
     std::string phase;
     std::vector<PodOwner> owners;
     PlainLabels labels{pod.labels};
@@ -340,7 +339,7 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     Amounts overhead{amounted.overhead};
     Amounts allocated{amounted.whole_allocated};
     auto status = object.read(
-        metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion},
+        metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", out.deletion},
                  Field{"ownerReferences", owners}),
         Nested{
             "spec", Field{"nodeName", pod.node}, Field{"nodeSelector", pod.node_selector},
@@ -355,7 +354,8 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
                Field{"initContainerStatuses", amounted.init_states},
                Field{"resources", amounted.whole_actual}, Field{"allocatedResources", allocated}});
     name_pod(out.meta, pod);
-    pod.deleting = deletion.has_value();
+    pod.deleting = out.deletion.has_value();
+    out.pending = phase == "Pending";
     take_spec(spec, pod);
     out.final = kube::is_final_phase(phase);
     const auto role = pod.labels.find("kubevirt.io");

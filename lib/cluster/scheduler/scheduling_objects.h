@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/result.h"
 #include "cluster/scheduler/guest_spec.h"
 #include "kube/objects/labelled.h"
@@ -58,7 +59,9 @@ struct ScheduledPod {
     kube::SharedText runtime_class = {};
     kube::SharedText controller = {};  ///< the kind of its controller; "Node" for a mirror pod
     bool ready = false;
+    bool pending = false;  ///< its phase
     Preferences preferences = {};
+    std::optional<WallTime> deletion = {};  ///< when its grace period ends
 
     /// What a new pod like this one would request.
     [[nodiscard]] const migration::scheduling::Resources& when_new() const {

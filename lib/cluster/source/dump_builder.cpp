@@ -196,7 +196,7 @@ void DumpBuilder::move_to(Dump& dump) {
         !lost_objects_of(dump, "")) {
         dump.webhooks = std::move(draft.webhooks);
     }
-    if (parts_.has(Part::scheduling)) {
+    if (parts_.has(Part::pods)) {
         draft.scheduling.knows_budgets =
             parts_.has(Part::budgets) && is_complete("PodDisruptionBudget");
         draft.objects.scheduling = std::make_shared<SchedulingObjects>(std::move(draft.scheduling));

@@ -144,7 +144,7 @@ std::vector<Decoder> pod_decoders() {
             decode_into(Part::components, &Objects::components, &kube::decode_component_pod,
                         {.keep = is_component, .recover = &recover_component},
                         {"virt-api", "virt-controller", "virt-handler"}),
-            decode_into(Part::scheduling, &SchedulingObjects::pods, &decode_scheduled_pod,
+            decode_into(Part::pods, &SchedulingObjects::pods, &decode_scheduled_pod,
                         {.recover = &recover_scheduled_pod}),
             decode_into(Part::records, &Records::launchers, &kube::decode_pod_record,
                         {.keep = of_launcher}, {"virt-launcher"}),

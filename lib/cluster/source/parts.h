@@ -12,7 +12,8 @@ enum class Part : std::uint8_t {
     policies,    ///< MigrationPolicies, and the namespaces that they select
     components,  ///< KubeVirt's own pods
     plugins,
-    scheduling,  ///< Objects::scheduling, without budgets
+    pods,        ///< Objects::scheduling with its pods
+    scheduling,  ///< the rest of Objects::scheduling, without budgets
     budgets,
     webhooks,
     records,
@@ -43,7 +44,7 @@ private:
     unsigned bits_ = 0;
 };
 
-inline constexpr Parts placement_parts{Part::objects, Part::policies, Part::components,
+inline constexpr Parts placement_parts{Part::objects, Part::policies, Part::components, Part::pods,
                                        Part::scheduling};
 /// The least that the assessment needs.
 inline constexpr Parts health_parts{Part::records, Part::health};

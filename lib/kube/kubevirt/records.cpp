@@ -299,6 +299,7 @@ Result<NodeRecord> decode_node_record(JsonObject& object) {
                  Nested{"annotations", Field{"kubevirt.io/heartbeat", handler}}),
         Nested{"spec", Field{"unschedulable", node.unschedulable}, Field{"taints", node.taints}},
         Nested{"status", Field{"conditions", conditions}});
+    node.handler_heartbeat = node.heartbeat;
     for (auto& each : conditions) {
         node.heartbeat = std::max(node.heartbeat, each.heartbeat);
         node.conditions.push_back(std::move(each.condition));

@@ -162,6 +162,7 @@ struct NodeRecord {
     std::vector<Condition> conditions;
     std::optional<WallTime> heartbeat;  ///< the latest of its conditions and of virt-handler
     std::optional<WallTime> creation;
+    std::optional<WallTime> handler_heartbeat = {};  ///< annotation kubevirt.io/heartbeat
 
     bool operator==(const NodeRecord&) const = default;
 };

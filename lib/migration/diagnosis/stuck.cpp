@@ -105,7 +105,7 @@ bool StuckJudge::judge_waiting() {
     if (!around_.node_there && around_.nodes_known && !vm_.node.empty()) {
         return set(
             StuckState::node_gone,
-            "nothing: the Node object " + vm_.node + " is gone, so VMIM " + move_->name +
+            "the Node object " + vm_.node + ", which is gone, so VMIM " + move_->name +
                 " stays Pending indefinitely",
             "delete the VMIM; evacuating and cancelling both fail until the Node exists again");
     }
@@ -284,6 +284,10 @@ std::optional<StuckAnswer> StuckJudge::judge() {
                 answer_.waiting_for + "; its launcher is being stopped: " + vm_.launcher_stop,
                 "keep the mark: the VM shuts down unless it migrates in time; see " +
                     around_.commands.query("where " + shell_word(vm_.vmi))));
+    }
+    // The mark is not stale while a drain still wants the VM to move.
+    if (answer_.state == StuckState::stale_mark && is_drained()) {
+        answer_.state = tries_.failed > 0 ? StuckState::retrying : StuckState::no_migration;
     }
     if (!vm_.mark.empty() && vm_.mark_since != WallTime{}) {
         answer_.since = vm_.mark_since;

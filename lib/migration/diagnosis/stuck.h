@@ -41,6 +41,12 @@ enum class StuckState : std::uint8_t {
     not_handed_over,   ///< the target pod is ready, and virt-handler does not get the migration
     overdue,           ///< Running for longer than its timeout allows
     no_migration,      ///< its node has the drain taint, and there is no migration
+    retrying,          ///< marked, its node is being drained, and its migrations have failed
+    // From the assessment.
+    node_lost,
+    drain_held,    ///< of a node, by a pod that is not a VM's
+    not_starting,  ///< the VM should run, and its start does not finish
+    vm_stuck,      ///< its stop, its deletion or a live change does not finish
 };
 [[nodiscard]] std::string_view to_string(StuckState state) noexcept;  // "stale-mark", …
 
@@ -145,6 +151,8 @@ struct StuckAnswer {
     std::string waiting_for;
     std::string advice;
     CancelOutlook cancel;
+    std::string cause = {};                  ///< the assessment's key; empty for other states
+    std::vector<std::string> commands = {};  ///< that carry out the advice, unless it has them
 };
 
 /// How long a phase may last before a migration that is not of a marked VM counts as stuck. Those

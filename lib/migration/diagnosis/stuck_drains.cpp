@@ -20,8 +20,7 @@ bool StuckJudge::judge_drain() {
     if (vm_.strategy == EvictionStrategy::live_migrate && !vm_.migratable) {
         return move_ == nullptr && (tainted || !vm_.not_migratable.empty()) &&
                set(StuckState::not_migratable,
-                   "nothing: " + node +
-                       ", and the VM blocks a drain because it cannot be migrated" +
+                   "a change to the VM, because " + node + " and the VM cannot be migrated" +
                        (vm_.not_migratable.empty() ? "" : ": " + vm_.not_migratable),
                    "to drain the node, remove what prevents the migration, or stop the VM");
     }
@@ -42,7 +41,7 @@ bool StuckJudge::judge_tainted(const std::string& node) {
     if (vm_.active_pods.size() > 1) {
         return set(StuckState::two_active_pods,
                    "one of " + std::to_string(vm_.active_pods.size()) +
-                       " launchers of the VM to end: " + node,
+                       " launchers of the VM to end; " + node,
                    advice_for_left());
     }
     if (judge_queue()) {
@@ -54,7 +53,7 @@ bool StuckJudge::judge_tainted(const std::string& node) {
                    advice_for_tries());
     }
     return set(StuckState::no_migration,
-               "a migration that has not been created: " + node +
+               "a migration that has not been created, although " + node +
                    (around_.moves_known ? "" : "; the input contains no migrations"),
                "read virt-controller's log and the VMI's Events, or migrate it: " +
                    around_.commands.action("migrate " + shell_word(vm_.vmi)));

@@ -51,6 +51,9 @@ private:
     [[nodiscard]] bool is_stopping() const {
         return !vm_.launcher_stop.empty() && vm_.mark == vm_.node;
     }
+    [[nodiscard]] bool is_drained() const {
+        return vm_.mark == vm_.node && (around_.cordoned || !around_.own_drain_taint.empty());
+    }
     [[nodiscard]] bool judge_sender();
     [[nodiscard]] bool judge_receiver();
     [[nodiscard]] bool judge_deletion();
@@ -90,7 +93,11 @@ private:
                                          "starts no migration; migrate it manually when needed";
     }
     [[nodiscard]] std::string advice_to_cancel(const std::string& otherwise) const {
-        return answer_.cancel.possible ? "to keep the VM on its node, cancel the mark" : otherwise;
+        if (!answer_.cancel.possible) {
+            return otherwise;
+        }
+        return is_drained() ? "to keep the VM on its node, end the drain and cancel the mark"
+                            : "to keep the VM on its node, cancel the mark";
     }
     [[nodiscard]] std::string advice_for_tries() const {
         return (answer_.cancel.possible ? advice_to_cancel({}) + "; " : std::string{}) +

@@ -63,10 +63,10 @@ std::string StuckJudge::cancel_command() const {
 void StuckJudge::judge_mark() {
     answer_.since = known(vm_.mark_since);
     if (vm_.mark != vm_.node) {
-        static_cast<void>(
-            set(StuckState::already_moved,
-                "nothing: the VM is on node " + vm_.node + ", but the mark names " + vm_.mark,
-                advice_for_moved()));
+        static_cast<void>(set(StuckState::already_moved,
+                              "the removal of its mark, because the VM is on node " + vm_.node +
+                                  ", but the mark names " + vm_.mark,
+                              advice_for_moved()));
     } else if (move_ != nullptr && !is_waiting(*move_)) {
         static_cast<void>(set(StuckState::being_moved,
                               "VMIM " + move_->name + ", which is " + move_->phase, "wait"));
@@ -86,21 +86,22 @@ void StuckJudge::judge_moveless_mark() {
                 "wait, and include the VMIMs in the input"));
     } else if (around_.nodes_known && !around_.node_there) {
         static_cast<void>(set(StuckState::node_gone,
-                              "nothing: the Node object " + vm_.node + " is gone",
+                              "the Node object " + vm_.node + ", which is gone",
                               "evacuating and cancelling both fail until the Node exists again"));
     } else if (vm_.strategy == EvictionStrategy::external) {
-        static_cast<void>(set(
-            StuckState::external,
-            "an external controller: KubeVirt does not migrate VMs with eviction strategy External",
-            advice_to_cancel("let that controller act, or migrate it")));
+        static_cast<void>(set(StuckState::external,
+                              "an external controller, because KubeVirt does not migrate VMs with "
+                              "eviction strategy External",
+                              advice_to_cancel("let that controller act, or migrate it")));
     } else if (vm_.strategy == EvictionStrategy::none) {
-        static_cast<void>(set(StuckState::unwanted,
-                              "nothing: KubeVirt does not migrate VMs with eviction strategy None",
-                              advice_to_cancel("migrate it manually")));
+        static_cast<void>(set(
+            StuckState::unwanted,
+            "a manual migration, because KubeVirt does not migrate VMs with eviction strategy None",
+            advice_to_cancel("migrate it manually")));
     } else if (!vm_.migratable) {
         static_cast<void>(
             set(StuckState::not_migratable,
-                "nothing: it cannot be migrated" +
+                "a change to the VM, because it cannot be migrated" +
                     (vm_.not_migratable.empty() ? std::string{} : ": " + vm_.not_migratable),
                 advice_to_cancel("remove what prevents the migration, or stop the VM")));
     } else if (vm_.active_pods.size() > 1) {
@@ -119,7 +120,8 @@ void StuckJudge::judge_stale_mark() {
         static_cast<void>(around_.moves_known
                               ? set(StuckState::stale_mark, "KubeVirt to create the first VMIM",
                                     advice_to_cancel("see virt-controller's log"))
-                              : set(StuckState::stale_mark, "unknown: no migrations were read",
+                              : set(StuckState::stale_mark,
+                                    "a migration, but the input contains no migrations",
                                     "use a dump that includes vmims (scoutctl collect -o FILE); " +
                                         advice_to_cancel("a migration may be in progress")));
         return;

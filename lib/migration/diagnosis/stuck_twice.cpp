@@ -28,7 +28,7 @@ bool StuckJudge::judge_sender() {
         "-n " + shell_word(vm_.vmi.substr(0, slash)) + " " + shell_word(vm_.vmi.substr(slash + 1));
     return set(
         StuckState::may_run_twice,
-        "manual action: VMIM " + last->name +
+        "manual action, because VMIM " + last->name +
             " migrated the VM to another cluster, but it is not halted in this one, so it may run "
             "twice",
         "confirm that the VM runs in the other cluster, then run in this one: " +
@@ -49,7 +49,7 @@ bool StuckJudge::judge_receiver() {
     }
     answer_.since = known(move_->created);
     return set(StuckState::may_run_twice,
-               "manual action: VMIM " + move_->name +
+               "manual action, because VMIM " + move_->name +
                    " receives into a running VM, and KubeVirt starts a second launcher, so the VM "
                    "may run twice",
                "delete the sending VMIM in the other cluster, then this one: " +

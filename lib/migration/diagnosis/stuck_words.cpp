@@ -51,6 +51,16 @@ std::string_view to_string(StuckState state) noexcept {
             return "overdue";
         case StuckState::no_migration:
             return "no-migration";
+        case StuckState::retrying:
+            return "retrying";
+        case StuckState::node_lost:
+            return "node-lost";
+        case StuckState::drain_held:
+            return "drain-held";
+        case StuckState::not_starting:
+            return "not-starting";
+        case StuckState::vm_stuck:
+            return "vm-stuck";
     }
     return "pending";
 }

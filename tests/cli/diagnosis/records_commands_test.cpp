@@ -84,7 +84,7 @@ TEST(StuckCommandTest, OfADumpWithoutMigrationsNoneIsSaidToBeMissing) {
         "  migrationState: {migrationUid: m, failureReason: too slow, completed: true}}\n");
     const auto path = folder.path().string();
     EXPECT_EQ(answer({"stuck", "--from", path}).at(0).at("waitingFor"),
-              "unknown: no migrations were read");
+              "a migration, but the input contains no migrations");
 
     folder.write("m.yaml",
                  "apiVersion: kubevirt.io/v1\nkind: VirtualMachineInstanceMigration\n"

@@ -87,7 +87,7 @@ TEST(StuckTest, WhereNoMigrationsWereReadNoneIsMissed) {
 
     answer = asked(marked(), {.moves_known = false, .now = noon});
     EXPECT_EQ(answer.state, StuckState::stale_mark);
-    EXPECT_EQ(answer.waiting_for, "unknown: no migrations were read");
+    EXPECT_EQ(answer.waiting_for, "a migration, but the input contains no migrations");
     EXPECT_THAT(answer.advice, HasSubstr("a dump that includes vmims"));
 }
 

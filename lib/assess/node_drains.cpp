@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// Pods that hold the drain of a node. A refused eviction leaves no trace in any object, so an old
+// cordon is the only sign of the drain. Launchers are assessed with their VMs.
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "assess/assessment.h"
+#include "assess/codes.h"
+#include "assess/facts.h"
+#include "assess/node_facts.h"
+#include "assess/vm_facts.h"
+#include "base/clock.h"
+#include "base/text/shell_word.h"
+#include "cluster/model/find_vmi.h"
+#include "cluster/scheduler/budget_advice.h"
+#include "cluster/scheduler/scheduling_objects.h"
+#include "migration/scheduler/label_selector.h"
+
+namespace scout::assess {
+namespace {
+
+std::optional<WallTime> cordoned_since(const NodeFacts& node) {
+    if (!node.node->unschedulable) {
+        return std::nullopt;
+    }
+    if (const auto* taint = node.taint("node.kubernetes.io/unschedulable");
+        taint != nullptr && taint->added) {
+        return taint->added;
+    }
+    for (const auto* event : node.all->events_of("Node", node.node->meta)) {
+        if (event->reason == "NodeNotSchedulable") {
+            return event->at;
+        }
+    }
+    return std::nullopt;
+}
+
+bool refuses_eviction(const cluster::DisruptionBudget& budget, const cluster::ScheduledPod& pod) {
+    // An unready pod may go while the application has all the healthy pods that it needs.
+    const bool is_exempt =
+        pod.pending || (!pod.ready && (budget.evicts_unhealthy || budget.allowed == 0));
+    return !is_exempt && budget.meta.space == pod.meta.space && budget.pods &&
+           migration::scheduling::matches(*budget.pods, pod.pod.labels);
+}
+
+std::optional<Problem> held_by_budget(const NodeFacts& node, const cluster::ScheduledPod& pod,
+                                      const cluster::DisruptionBudget& budget) {
+    auto [owner, fix] = cluster::budget_advice(budget);
+    const auto& commands = node.all->commands();
+    Problem problem{
+        .cause = "budget",
+        .summary = "a PodDisruptionBudget that allows no disruption",
+        .fix = std::move(fix),
+        .commands = {commands.kubectl("describe pdb " + kubectl_name(budget.meta))},
+        .evidence = {fmt::format("the eviction of pod {}, which PodDisruptionBudget {} refuses",
+                                 cluster::full_name(pod.meta), budget.meta.name)}};
+    const auto space = shell_word(pod.meta.space.view());
+    if (owner == cluster::BudgetOwner::longhorn) {
+        // Longhorn keeps the budget while VMs on the node have its volumes attached.
+        if (node.has_vms()) {
+            return std::nullopt;
+        }
+        problem.cause = "longhorn-budget";
+        problem.summary = "Longhorn volumes that still need the node";
+        problem.commands = {commands.kubectl(
+            fmt::format("get engines.longhorn.io,replicas.longhorn.io -n {} -l longhornnode={}",
+                        space, shell_word(node.name)))};
+    } else if (owner == cluster::BudgetOwner::rook) {
+        problem.cause = "rook-budget";
+        problem.summary = "a Ceph cluster that cannot spare the node";
+        problem.commands = {commands.kubectl("describe cephcluster -n " + space)};
+    } else if (owner == cluster::BudgetOwner::etcd) {
+        problem.cause = "etcd-budget";
+        problem.summary = "an etcd cluster that cannot spare the member";
+        problem.commands = {commands.kubectl("get pods -o wide -n " + space)};
+    }
+    return problem;
+}
+
+std::optional<Problem> held_by_pod(const NodeFacts& node, const cluster::ScheduledPod& pod,
+                                   const Budgets& exhausted) {
+    if (pod.launcher || pod.controller == "DaemonSet" || pod.controller == "Node") {
+        return std::nullopt;
+    }
+    if (!pod.deletion) {
+        const auto budget = std::ranges::find_if(
+            exhausted, [&pod](const auto* each) { return refuses_eviction(*each, pod); });
+        return budget == exhausted.end() ? std::nullopt : held_by_budget(node, pod, **budget);
+    }
+    if (!node.all->is_overdue(pod.deletion, usual::start)) {
+        return std::nullopt;
+    }
+    return Problem{
+        .cause = "pod-terminating",
+        .summary = "a pod that does not terminate",
+        .fix = "check the pod's finalizers and volumes, and the kubelet on the node",
+        .commands = {node.all->commands().kubectl("describe pod " + kubectl_name(pod.meta))},
+        .evidence = {fmt::format("the end of pod {}, which has outlasted its grace period{}",
+                                 cluster::full_name(pod.meta),
+                                 node.all->duration_since(pod.deletion))}};
+}
+
+}  // namespace
+
+Budgets exhausted_budgets(const Facts& facts) {
+    Budgets exhausted;
+    if (const auto& scheduling = facts.dump().objects.scheduling) {
+        for (const auto& budget : scheduling->budgets) {
+            if (budget.allowed.value_or(1) <= 0 && budget.pods &&
+                !budget.pods->labels.contains("kubevirt.io/created-by")) {
+                exhausted.push_back(&budget);
+            }
+        }
+    }
+    return exhausted;
+}
+
+void assess_drain(const NodeFacts& node, const Budgets& exhausted, Subject& out) {
+    const auto since = cordoned_since(node);
+    if (!since || !node.all->is_overdue(since, usual::drain)) {
+        return;
+    }
+    std::map<std::string, Problem> by_cause;
+    for (const auto* pod : node.pods) {
+        if (auto problem = held_by_pod(node, *pod, exhausted)) {
+            auto& first = by_cause.try_emplace(problem->cause, *problem).first->second;
+            if (first.evidence.front() != problem->evidence.front()) {
+                first.evidence.push_back(std::move(problem->evidence.front()));
+            }
+        }
+    }
+    for (auto& [cause, problem] : by_cause) {
+        problem.code = Code::drain_held;
+        problem.text = fmt::format("The node has been cordoned{}. A drain waits for {}.",
+                                   node.all->duration_since(since), problem.evidence.front());
+        problem.since = since;
+        out.add(std::move(problem));
+    }
+}
+
+}  // namespace scout::assess
