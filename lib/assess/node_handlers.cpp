@@ -61,9 +61,10 @@ Problem missing_handler(const NodeFacts& node) {
 std::optional<Problem> silent_handler(const NodeFacts& node, const kube::PodRecord* pod) {
     const auto heartbeat = node.node->handler_heartbeat;
     const auto& label = node.node->schedulable;
-    // Without the label, virt-handler no longer belongs on the node.
+    // The kubelet's heartbeat is the reference, because it comes from the same clock. Without the
+    // label, virt-handler no longer belongs on the node.
     const bool is_stale = heartbeat && (pod != nullptr || !label.empty()) &&
-                          node.all->is_overdue(heartbeat, usual::heartbeat);
+                          node.node->heartbeat > *heartbeat + usual::heartbeat;
     if (!is_stale && (label.empty() || label == "true")) {
         return std::nullopt;
     }
@@ -84,9 +85,7 @@ std::optional<Problem> silent_handler(const NodeFacts& node, const kube::PodReco
         problem.summary = "a virt-handler that sends no heartbeat";
         problem.text = fmt::format("virt-handler has sent no heartbeat from the node{}.",
                                    node.all->duration_since(heartbeat));
-        problem.fix =
-            "make sure that virt-handler runs and reaches the API server, and that the node's "
-            "clock is right";
+        problem.fix = "make sure that virt-handler runs and reaches the API server";
         problem.since = heartbeat;
     }
     return problem;

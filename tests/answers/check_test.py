@@ -18,6 +18,7 @@ class HealthyCluster(Cluster):
     def __init__(self):
         super().__init__()
         self.nodes("n1", "n2", "n3")
+        self.control_plane()
         self.config = self.add("virt-scout.io/v1alpha1", "ScoutConfig", "default", None, status={})
         self.config["spec"] = {"evacuation": {"mode": "act"}}
         set_condition(self.config, "Protecting", True, 60, reason="PreStopHook")

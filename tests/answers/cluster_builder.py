@@ -102,6 +102,8 @@ class Cluster:
     def control_plane(self):
         """The pods of KubeVirt's Deployments, on a node that runs no VMs and has no object here."""
         for name in ("virt-api", "virt-controller", "virt-operator"):
+            if any(name_of(each) == name for each in self.objects):
+                continue
             spec = {"containers": [{"name": name, "image": name}]}
             pod = self.add("v1", "Pod", name, "kubevirt", spec=spec, status={})
             pod["metadata"]["labels"] = {"kubevirt.io": name}

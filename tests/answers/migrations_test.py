@@ -471,6 +471,7 @@ class DrainTest(Case):
         other = find(cluster("Running", failed=False, began="09:59:30"), VMIM)
         other["spec"]["vmiName"] = "other"
         objects.append({"apiVersion": "kubevirt.io/v1", "kind": VMI, "metadata": {"name": "other", "namespace": "prod"}})
+        objects[-1]["status"] = {"phase": "Running"}
         self.assertEqual(self.states([*objects, other]), [("prod/app", "queued")])
         find(objects, VMI, "app")["status"]["evacuationNodeName"] = "n1"
         self.assertEqual(self.states([*objects, other]), [("prod/app", "queued")])

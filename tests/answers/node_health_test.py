@@ -22,7 +22,7 @@ class HealthTest(AnswerTest):
     def setUp(self):
         super().setUp()
         self.cluster = HealthyCluster()
-        self.cluster.control_plane()
+        self.cluster.add("policy/v1", "PodDisruptionBudget", "unused", spec={})
         self.whole = False
 
     def source(self):

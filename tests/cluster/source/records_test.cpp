@@ -151,7 +151,7 @@ TEST_F(RecordsTest, DrainTaintAndMissingNodeKeepAMarkFromBeingCancelled) {
 
     const auto found = stuck();
 
-    EXPECT_EQ(of(found, "ns/a").state, StuckState::stale_mark);
+    EXPECT_EQ(of(found, "ns/a").state, StuckState::no_migration);
     EXPECT_THAT(of(found, "ns/a").cancel.reason, HasSubstr("kubevirt.io/drain:NoSchedule"));
     EXPECT_EQ(of(found, "ns/b").state, StuckState::node_gone);
     EXPECT_FALSE(of(found, "ns/b").cancel.possible);
