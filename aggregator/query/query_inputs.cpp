@@ -36,7 +36,7 @@ std::vector<T> in_order(std::vector<std::shared_ptr<const T>> objects) {
 
 cluster::Dump dump_of(const QueryInputs& inputs) {
     cluster::Dump dump;
-    dump.moment = inputs.moment;
+    dump.objects.moment = dump.moment = inputs.moment;
     dump.objects.nodes = in_order(inputs.nodes);
     dump.objects.kubevirts = inputs.kubevirts;
     dump.objects.vmis = in_order(inputs.vmis);

@@ -51,6 +51,9 @@ std::string forecast_verdict(const cluster::MoveForecast& answer, const TableSty
         case MoveVerdict::pending:
             break;
     }
+    if (std::ranges::count(answer.reasons, "node-absent", &migration::MoveReason::code) > 0) {
+        return fmt::format("pending: {} cannot migrate to a node that does not exist", vm);
+    }
     return fmt::format("pending: the migration of {} would wait {}", vm,
                        answer.give_up_seconds
                            ? fmt::format("and time out after {} s", *answer.give_up_seconds)

@@ -36,6 +36,7 @@ struct MigrateOptions {
     bool dry_run = false;
     bool wait = false;
     bool cancel = false;
+    bool force = false;
 };
 
 struct Expectation {
@@ -49,12 +50,12 @@ Status check_migrate_options(const Session& session, const MigrateOptions& optio
     const bool to = !options.target_node.empty();
     const bool where = !options.target_selector.empty();
     const bool dump = !session.asks_live();
-    const bool alone =
-        named && !manifest && !to && !where && !options.dry_run && !options.wait && !dump;
+    const bool alone = named && !manifest && !to && !where && !options.dry_run && !options.wait &&
+                       !options.force && !dump;
     const std::array<Expectation, 7> expectations{
         {{!options.cancel || alone,
-          "--cancel needs a VM, and cannot be used with -f, --to, --where, --dry-run, --wait or "
-          "--from"},
+          "--cancel needs a VM, and cannot be used with -f, --to, --where, --dry-run, --wait, "
+          "--force or --from"},
          {manifest || named, "expected a VM, or -f and a manifest"},
          {!manifest || !named, "expected a VM, or -f and a manifest, found both"},
          {!manifest || !(to || where),
@@ -193,7 +194,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!request || !map) {
         return session.fail_with(request ? map.error() : request.error());
     }
-    const auto dump = session.objects_of_places();
+    const auto dump = session.objects_of_places({cluster::Part::idle_vms});
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
     }
@@ -211,7 +212,14 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (forecast->verdict == cluster::MoveVerdict::refused) {
         session.ignore_missing_nodes();
     }
-    if (options.dry_run || code != exit_code::can) {
+    if (forecast->may_be_forced) {
+        add_note(*forecast, migration::NoteKind::warning, "force",
+                 options.force && !options.dry_run
+                     ? "the migration is created because of --force, and it may fail"
+                     : "to try the migration anyway, use --force");
+    }
+    const bool forced = options.force && forecast->may_be_forced;
+    if (options.dry_run || (code != exit_code::can && !forced)) {
         return session.show(*forecast, &move_forecast_json,
                             options.dry_run ? &move_forecast_text : &not_created_text, code);
     }
@@ -248,6 +256,8 @@ void add_migrate_command(Commands& commands) {
     add_dry_run_flag(migrate, options.dry_run, "only check the migration, and create nothing");
     migrate.add_flag("--wait", options.wait,
                      "watch the migration until it ends; Ctrl-C leaves it running");
+    migrate.add_flag("--force", options.force,
+                     "migrate even if the outcome is unknown, or earlier migrations failed");
     migrate.add_flag("--cancel", options.cancel, "cancel the VM's migrations that are in progress");
     commands.add_namespace_option(migrate);
     commands.add_source_options(migrate);

@@ -145,7 +145,7 @@ std::string to_table(const MadeMove& move, const TableStyle& style) {
     }
     const auto& candidates = move.forecast.candidates;
     const bool expected =
-        std::find(candidates.begin(), candidates.end(), progress.node) != candidates.end();
+        candidates.empty() || std::ranges::find(candidates, progress.node) != candidates.end();
     return paint("migrated", Tone::good, style.colour) + " to " + shown(progress.node) + after +
            (progress.mode.empty() ? "" : " (" + shown(progress.mode) + ")") +
            (expected ? "" : ", which was not one of the candidates") + "\n";

@@ -61,7 +61,12 @@ Table reach_rows(const cluster::ClusterReach& answer, bool wide) {
         std::vector<std::string> cannot;
         cannot.reserve(reach.cannot.size());
         for (const auto& [code, nodes] : reach.cannot) {
-            cannot.push_back(fmt::format("{} {}", nodes, to_string(code)));
+            // Each node is in one column.
+            const auto gaps = reach.gaps_by_reason.find(code);
+            const auto rest = nodes - (gaps == reach.gaps_by_reason.end() ? 0 : gaps->second);
+            if (rest > 0) {
+                cannot.push_back(fmt::format("{} {}", rest, to_string(code)));
+            }
         }
         rows.push_back(
             {{.text = reach.vmi},

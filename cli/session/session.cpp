@@ -95,7 +95,7 @@ Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
 }
 
 Result<std::unique_ptr<Fleet>> Session::placing_fleet() {
-    return open_source(cluster::placement_parts, true, {});
+    return open_source(cluster::placement_parts.with({cluster::Part::idle_vms}), true, {});
 }
 
 Result<std::unique_ptr<Fleet>> Session::open_source(cluster::Parts parts, bool names_vms,

@@ -22,6 +22,7 @@ scout_library(cluster
         model/cpu_profile.cpp model/evacuation_rules.cpp model/find_vmi.cpp model/kubevirt_version.cpp
         model/name_list.cpp model/node_profile.cpp model/node_state.cpp model/object_references.cpp model/objects.cpp
         model/told_events.cpp model/vmi_calls.cpp
+        levels/same_cpu.cpp model/old_source_pod.cpp placement/recent_attempts.cpp
         placement/move_hindrances.cpp placement/upgrade_answer.cpp placement/vm_placement.cpp placement/vm_reach.cpp
         placement/not_migratable.cpp placement/vm_obstacles.cpp placement/vm_search.cpp
         placement/failed_migrations.cpp placement/migration_history.cpp placement/pending_vmi.cpp placement/rules.cpp

@@ -13,6 +13,7 @@
 #include "cluster/placement/pending_vmi.h"
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
+#include "cluster/policy/migration_numbers.h"
 #include "migration/scheduler/node_marks.h"
 
 namespace scout::rehearsal {
@@ -55,6 +56,14 @@ void take_protection(const cluster::VmProtection& protection, bool kubevirt_know
 bool is_migrating(const cluster::ObjectIndex& index, const kube::Vmi& vmi) {
     return (vmi.migration && !vmi.migration->completed) ||
            !std::ranges::all_of(index.migrations_of(vmi), &kube::Migration::is_final);
+}
+
+/// Whether its migration has no target pod yet, as during KubeVirt's back-off.
+bool is_migration_pending(const cluster::ObjectIndex& index, const kube::Vmi& vmi) {
+    return !(vmi.migration && !vmi.migration->completed) &&
+           std::ranges::none_of(index.migrations_of(vmi), [](const auto* move) {
+               return cluster::takes_place(move->phase.view());
+           });
 }
 
 void doubt_volumes(const cluster::SchedulingView& view, Workload& vm) {
@@ -202,6 +211,7 @@ void Model::add_budgets() {
 Guest Model::guest_of(const Workload& vm) const {
     const auto* node = vm.home == no_node ? nullptr : &objects().nodes[vm.home];
     Guest guest;
+    guest.home = vm.home;
     guest.vm = cluster::moving_vm(objects(), *vm.vmi, vm.launcher, node);
     guest.selectors = migration::target_pod(guest.vm);
     guest.cpu = migration::assumed_guest(guest.vm, guest.selectors, map_);
@@ -269,6 +279,7 @@ void Model::add_obstacles(Workload& vm) const {
     }
     if (under_way) {
         vm.is_migrating = true;
+        vm.is_pending = is_migration_pending(view_.index(), *vm.vmi);
         vm.may_need_less = true;
     }
 }

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/levels/same_cpu.h"
 #include "cluster/model/node_profile.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
@@ -129,6 +130,9 @@ NodeFits::NodeFits(const cluster::SchedulingView& view,
         drained.nodes != view.objects().nodes) {
         nodes_.emplace_back(std::move(drained), view, map);
     }
+    has_emulation_ = std::ranges::any_of(nodes_.back().objects.profiles, [](const auto& each) {
+        return each.profile.virt_type == "qemu";
+    });
 }
 
 const scheduling::Node& NodeFits::node(std::size_t at, bool drained) const {
@@ -184,6 +188,12 @@ std::string NodeFits::shape(const Arriving& arriving) {
             cpus_.push_back(*cpu);
         }
         out += fmt::format("{};", index);
+        if (guest->home != no_node && (has_emulation_ || cpu->virt_type == "qemu" ||
+                                       cpu->mode == migration::CpuMode::host_passthrough)) {
+            const auto& classes = nodes(false).classes;
+            scheduling::add_to_shape(
+                out, cluster::cpu_identity(classes.stock_of(classes.class_of(guest->home))));
+        }
     }
     const auto& stock = guest->selectors.stock;
     return out + fmt::format("{};{}", stock.impossible.has_value(), stock.not_told.has_value());

@@ -25,6 +25,7 @@ struct Guest {
     migration::GuestCpu cpu;
     const migration::GuestCpu* running = nullptr;  ///< as an agent reports it
     cluster::FailureEvidence failures = {};
+    std::size_t home = no_node;
 };
 
 /// A pod that needs a node.
@@ -69,6 +70,7 @@ private:
     const cluster::SchedulingView& view_;
     const migration::CpuMap* map_;
     std::deque<EmptyNodes> nodes_;  ///< one only if a drain changes no node
+    bool has_emulation_ = false;    ///< of any CPUProfile
     std::vector<migration::GuestCpu> cpus_;
     std::set<Fits> distinct_;
     std::map<std::string, const Fits*> by_shape_;

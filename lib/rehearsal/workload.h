@@ -61,6 +61,7 @@ struct Workload {
     std::string fix = {};                                  ///< for the obstacles
     std::vector<std::string> doubts = {};                  ///< why no node is certain
     bool is_migrating = false;                             ///< a doubt too; see all_doubts()
+    bool is_pending = false;                               ///< that migration has not started
     std::size_t moving_to = no_node;                       ///< the target of its present migration
     std::optional<std::size_t> target_pod = std::nullopt;  ///< that migration's, as a workload
     bool may_need_less = false;  ///< `next` may be stricter than the real target pod
@@ -71,7 +72,8 @@ struct Workload {
     [[nodiscard]] std::vector<std::string> all_doubts() const {
         auto out = doubts;
         if (is_migrating) {
-            out.emplace_back("it is migrating now");
+            out.emplace_back(is_pending ? "it has a migration that has not started"
+                                        : "it is migrating now");
         }
         return out;
     }

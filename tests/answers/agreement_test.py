@@ -9,7 +9,8 @@ import random
 import unittest
 from collections import Counter
 
-from cluster_builder import DAY, Cluster, name_of, uid_of
+from api_server import ApiServer
+from cluster_builder import CASCADE_LAKE, DAY, Cluster, ago, end_pod, name_of, set_condition, set_phase, uid_of
 from harness import AnswerTest
 
 FIRST_SEED = int(os.environ.get("AGREEMENT_SEED", "0"))
@@ -48,6 +49,18 @@ def stop_migrations(cluster, limit="parallelMigrationsPerCluster"):
     cluster.kubevirt["spec"]["configuration"]["migrations"] = {limit: 0}
 
 
+def fail(cluster, vmi, count, age=3000, reason="internal error: client socket is closed"):
+    """Adds failed migrations to n2, and returns them."""
+    migrations = [cluster.migration(vmi, f"{name_of(vmi)}-{age}-{i}", age - 100 * i) for i in range(count)]
+    for i, migration in enumerate(migrations):
+        cluster.fail_in_libvirt(migration, "n2", reason, age - 100 * i)
+    return migrations
+
+
+def stop_pod(cluster, name):
+    set_condition(cluster.get("Pod", name), "Ready", False, 60, reason="ContainersNotReady")
+
+
 def random_cluster(seed):
     """n1 runs one to three VMs. The seed's remainder makes sure that the rare cases occur in a short run."""
     rng = random.Random(seed)
@@ -71,6 +84,10 @@ def random_cluster(seed):
         if home == "n1" and seed % 3 == 1:
             for node in rng.sample(targets, rng.randint(1, len(targets))):
                 cluster.attach(vmi, node, 60, error="rpc error: timed out")
+        if home == "n1" and seed % 4 == 1:
+            fail(cluster, vmi, rng.randint(1, 2))
+    if seed % 7 == 2:
+        stop_pod(cluster, f"virt-handler-{rng.choice(['n1', *targets])}")
     if seed % 5 == 3:
         add_quota(cluster, rng.choice([3, 5, 9]))
     if seed % 8 == 6:
@@ -285,6 +302,196 @@ class KnownCasesTest(CommandsTest):
         plan = self.ask("drain-plan", "n1", exit_code=0)
         self.assertEqual((plan["verdict"], plan["noteCodes"]), ("blocks", ["eviction-refused"]))
         self.assertIn("blocks", self.lines("drain-plan", "n1", "--fail-on", "error", exit_code=1)[0])
+
+
+class VerdictsTest(CommandsTest):
+    """The VM `a` runs on n1. Each case must get the same verdict from every command."""
+
+    def setUp(self):
+        super().setUp()
+        self.reset()
+
+    def reset(self):
+        self.cluster = Cluster()
+        self.cluster.control_plane()
+        self.cluster.nodes("n1", "n2")
+        self.vmi = self.cluster.vm("a", "n1")
+
+    def expect(self, verdict, rule=None):
+        """Returns the answer of `where`."""
+        code, home = EXIT_CODES[verdict], self.vmi["status"]["nodeName"]
+        where = self.ask("where", "a", exit_code=code)
+        if rule:
+            self.assertIn(rule, [reason["rule"] for node in where["nodes"] for reason in node["reasons"]])
+        self.assertEqual(self.ask("where", "--all")["vms"][0]["verdict"], verdict)
+        self.ask("migrate", "a", "--dry-run", exit_code=code)
+        self.ask("drain-plan", home, "--fail-on", "error", exit_code=code)
+        self.ask("drain-plan", "--all", exit_code=code)
+        return where
+
+    def live(self, *words, exit_code, forbidden=()):
+        """Returns the answer, and the number of objects that the command created."""
+        with ApiServer(self.cluster.objects) as server:
+            server.failures = dict.fromkeys(forbidden, 403)
+            config = self.folder / "kubeconfig"
+            config.write_text(server.kubeconfig())
+            answer = self.answer(*words, "-n", "prod", "--kubeconfig", config, exit_code=exit_code)
+            return answer, len(server.created)
+
+    def succeed(self, age):
+        """The VM migrates to n2, and its old pod still runs."""
+        migration = self.cluster.migration(self.vmi, "moved", age + 20)
+        pod = self.cluster.target_pod(migration, age + 20)
+        self.cluster.run(pod, "n2", age + 10)
+        set_phase(migration, "Succeeded", age)
+        state = migration["status"]["migrationState"]
+        state |= {"migrationUid": uid_of(migration), "sourceNode": "n1", "targetNode": "n2", "targetPod": name_of(pod)}
+        state |= {"completed": True, "endTimestamp": ago(age)}
+        self.vmi["status"] |= {"nodeName": "n2", "migrationState": state}
+        self.vmi["status"]["activePods"][uid_of(pod)] = "n2"
+
+    def test_one_failure_is_a_note_and_two_lower_the_verdict(self):
+        fail(self.cluster, self.vmi, 1)
+        self.assertIn("past-failure", self.expect("can")["noteCodes"])
+        fail(self.cluster, self.vmi, 1, age=2000, reason="another cause")
+        self.expect("unknown", "repeated-failures")
+        self.assertNotEqual(self.scoutctl("check", "--from", self.dump(self.cluster.objects)).returncode, 0)
+        self.succeed(1000)
+        end_pod(self.cluster.launcher(self.vmi), 990)
+        self.expect("can")
+
+    def test_failures_before_the_handoff_count(self):
+        for age in (2000, 1000):
+            set_phase(self.cluster.migration(self.vmi, f"m{age}", age), "Failed", age - 300)
+        self.expect("unknown", "repeated-failures")
+
+    def test_cancelled_migrations_and_those_of_an_earlier_vmi_do_not_count(self):
+        set_phase(self.cluster.migration(self.vmi, "earlier", 2 * DAY), "Failed", 2 * DAY)
+        _, aborted = fail(self.cluster, self.vmi, 2)
+        aborted["status"]["migrationState"]["abortRequested"] = True
+        pending = self.cluster.migration(self.vmi, "pending", 100)
+        set_phase(pending, "Failed", 90)
+        set_condition(pending, "migrationAbortRequested", True, 90)
+        self.expect("can")
+
+    def test_a_refusal_in_an_event_counts_until_a_migration_gets_further(self):
+        for message in (
+            'Error creating a Migration: admission webhook "policy.example.com" denied the request',
+            'Error creating pod: pods "virt-launcher-a-" is forbidden: exceeded quota: memory',
+            "failed to render launch manifest: it needs a privileged namespace to run",
+        ):
+            with self.subTest(message):
+                self.reset()
+                self.cluster.event(self.vmi, "FailedCreate", message, 900)
+                self.expect("unknown", "refusal-event")
+                self.live("where", "a", exit_code=3)
+                self.live("where", "a", exit_code=0, forbidden=["events", "virtualmachines"])
+                fail(self.cluster, self.vmi, 1, age=500)
+                self.expect("can")
+
+    def test_other_events_are_no_refusal(self):
+        self.cluster.event(self.vmi, "FailedCreate", "Error creating pod: exceeded quota", DAY - 1)
+        self.cluster.event(self.vmi, "FailedCreate", "Error creating a Migration: in-flight migration detected", 60)
+        earlier = self.cluster.event(self.vmi, "FailedCreate", "Error creating a Migration: denied", 60)
+        earlier["involvedObject"]["uid"] = "another"
+        self.expect("can")
+
+    def test_the_old_pod_only_delays_the_next_migration(self):
+        self.succeed(2)
+        add_quota(self.cluster, 1)
+        self.assertIn("other-launcher", self.expect("can")["noteCodes"])
+
+    def test_an_old_pod_that_lingers_blocks(self):
+        self.succeed(600)
+        self.expect("cannot", "other-launcher")
+
+    def test_host_passthrough_needs_an_equal_cpu(self):
+        self.vmi["spec"]["domain"]["cpu"]["model"] = "host-passthrough"
+        self.assertIn("same-cpu", self.expect("can")["noteCodes"])
+        self.cluster.get("Node", "n2")["metadata"]["labels"]["cpu-feature.node.kubevirt.io/avx512vnni"] = "true"
+        self.expect("unknown", "cpu")
+
+    def test_host_passthrough_vms_on_different_cpus_get_their_own_verdicts(self):
+        self.cluster.node("n3", CASCADE_LAKE)
+        for vmi in (self.vmi, self.cluster.vm("b", "n3")):
+            vmi["spec"]["domain"]["cpu"]["model"] = "host-passthrough"
+        verdicts = {vm["vmi"]: vm["verdict"] for vm in self.ask("where", "--all")["vms"]}
+        self.assertEqual(verdicts, {"prod/a": "can", "prod/b": "unknown"})
+        self.assertEqual([vm["verdict"] for vm in self.ask("drain-plan", "n3")["vms"]], ["unknown"])
+
+    def test_an_emulated_guest_needs_an_equal_cpu(self):
+        set_condition(self.vmi, "SoftwareEmulation", True, DAY)
+        self.assertIn("same-cpu", self.expect("can")["noteCodes"])
+        self.cluster.get("Node", "n2")["metadata"]["labels"]["cpu-feature.node.kubevirt.io/avx512vnni"] = "true"
+        self.expect("unknown", "cpu")
+
+    def test_a_node_or_a_component_that_is_down(self):
+        for pod, verdict, rule in (
+            ("virt-handler-n2", "cannot", "node-handler"),
+            ("virt-handler-n1", "unknown", "source-node"),
+            ("virt-controller", "unknown", "kubevirt-down"),
+            ("virt-api", "unknown", "kubevirt-down"),
+        ):
+            with self.subTest(pod):
+                self.reset()
+                self.cluster.node("n3")["spec"]["taints"] = [{"key": "dedicated", "effect": "NoSchedule"}]
+                stop_pod(self.cluster, pod)
+                self.ask("where", "a", exit_code=EXIT_CODES[verdict])
+                self.ask("migrate", "a", "--dry-run", exit_code=EXIT_CODES[verdict])
+                self.ask("drain-plan", "n1", "--fail-on", "error", exit_code=EXIT_CODES[verdict])
+                self.assertEqual(self.ask("where", "a")["nodes"][0]["reasons"][0]["rule"], rule)
+
+    def test_a_missing_handler_counts_only_if_all_pods_were_read(self):
+        self.cluster.objects.remove(self.cluster.get("Pod", "virt-handler-n2"))
+        self.expect("can")
+        self.live("where", "a", exit_code=1)
+
+    def test_force_tries_after_repeated_failures(self):
+        for reason, exit_code in (("client socket is closed", 3), ("Unknown CPU model Skylake-Server-IBRS", 1)):
+            with self.subTest(reason):
+                self.reset()
+                fail(self.cluster, self.vmi, 2, reason=reason)
+                answer, created = self.live("migrate", "a", exit_code=exit_code)
+                self.assertEqual((created, "force" in answer["noteCodes"]), (0, True))
+                self.assertEqual(self.live("migrate", "a", "--force", "--dry-run", exit_code=exit_code)[1], 0)
+                self.assertEqual(self.live("migrate", "a", "--force", exit_code=0)[1], 1)
+
+    def test_force_does_not_override_a_refusal(self):
+        fail(self.cluster, self.vmi, 2)
+        self.cluster.cordon("n2", 60)
+        self.assertEqual(self.live("migrate", "a", "--force", exit_code=1)[1], 0)
+        self.reset()
+        fail(self.cluster, self.vmi, 2)
+        set_condition(self.vmi, "LiveMigratable", False, 60, reason="DisksNotLiveMigratable")
+        self.assertEqual(self.live("migrate", "a", "--force", exit_code=1)[1], 0)
+
+    def test_force_does_not_endanger_a_host_passthrough_guest(self):
+        self.cluster.node("n3", CASCADE_LAKE)
+        self.cluster.node("n4", CASCADE_LAKE)
+        self.cluster.vm("b", "n3")["spec"]["domain"]["cpu"]["model"] = "host-passthrough"
+        for target in ((), ("--to", "n1")):
+            answer, created = self.live("migrate", "b", "--force", *target, exit_code=3)
+            self.assertEqual((created, answer["reasons"][0]["code"]), (0, "guest-at-risk"))
+        self.assertEqual(self.live("migrate", "b", "--to", "n4", exit_code=0)[1], 1)
+
+    def test_where_all_counts_each_node_in_one_column(self):
+        fail(self.cluster, self.vmi, 1, reason="Unknown CPU model Skylake-Server-IBRS")
+        (vm,) = self.ask("where", "--all")["vms"]
+        self.assertEqual((vm["gaps"], vm["cannot"]), (1, [{"code": "model", "nodes": 1}]))
+        self.assertIn(["prod/a", "cannot", *"0010"], map(str.split, self.lines("where", "--all", exit_code=0)))
+
+    def test_a_pending_migration_is_not_called_running(self):
+        self.cluster.migration(self.vmi, "m", 60)
+        self.assertIn("has not started", self.ask("drain-plan", "n1")["vms"][0]["why"])
+
+    def test_a_stopped_vm_and_a_mistyped_node_are_named(self):
+        self.cluster.add("kubevirt.io/v1", "VirtualMachine", "off", spec={"runStrategy": "Halted"})
+        run = self.scoutctl("where", "off", "--from", self.dump(self.cluster.objects), exit_code=2)
+        self.assertIn("prod/off is stopped", run.stderr)
+        self.cluster.node("worker-1")
+        (reason,) = self.ask("migrate", "a", "--to", "worker-9", "--dry-run", exit_code=1)["reasons"]
+        self.assertEqual(reason["code"], "node-absent")
+        self.assertIn("'worker-1'", reason["text"])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A mock API server on loopback that lists objects, with pages and selectors."""
+"""A mock API server on loopback that lists objects, with pages and selectors, and records new ones."""
 
 import json
 import re
@@ -24,13 +24,13 @@ def plural(kind):
 
 
 def selects(query, item):
-    """Supports the selectors KEY=VALUE, KEY in (A,B) and metadata.name=NAME."""
+    """Supports the selectors KEY=VALUE, KEY in (A,B), metadata.name=NAME and reason=REASON."""
     metadata = item["metadata"]
     if "labelSelector" in query:
         key, values = re.fullmatch(r"(\S+?)(?:=| in \()(.*?)\)?", query["labelSelector"]).groups()
         if metadata.get("labels", {}).get(key) not in values.split(","):
             return False
-    return query.get("fieldSelector") in (None, f"metadata.name={metadata['name']}")
+    return query.get("fieldSelector") in (None, f"metadata.name={metadata['name']}", f"reason={item.get('reason')}")
 
 
 def as_served(item):
@@ -65,6 +65,17 @@ class Handler(BaseHTTPRequestHandler):
             metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
             answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
             answer |= {"apiVersion": stored[0]["apiVersion"], "kind": f"{stored[0]['kind']}List"} if stored else {}
+        self.respond(code, answer)
+
+    def do_POST(self):
+        item = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        metadata = item["metadata"]
+        metadata.setdefault("name", f"{metadata.get('generateName')}{len(self.server.created)}")
+        metadata |= {"namespace": urlsplit(self.path).path.split("/")[-2], "uid": metadata["name"]}
+        self.server.created.append(item)
+        self.respond(201, item)
+
+    def respond(self, code, answer):
         body = json.dumps(answer).encode()
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))
@@ -85,7 +96,7 @@ class ApiServer(ThreadingHTTPServer):
 
     def __init__(self, objects):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.objects, self.failures, self.requests = objects, {}, []
+        self.objects, self.failures, self.requests, self.created = objects, {}, [], []
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
     def __exit__(self, *_):

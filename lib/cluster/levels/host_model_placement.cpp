@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/levels/node_classes.h"
+#include "cluster/levels/same_cpu.h"
 #include "cluster/model/node_profile.h"
 #include "cluster/model/node_state.h"
 
@@ -33,6 +34,9 @@ Result<migration::Placement> place_host_model(const Objects& objects, std::strin
             continue;
         }
         auto answer = by_class[classes.class_of(i)];
+        if (needs_same_cpu(answer)) {
+            compare_with_source(guest, state.stock, classes.stock_of(classes.class_of(i)), answer);
+        }
         if (classes.is_of_kubevirt(i)) {
             for (auto& closed : why_closed(target, rules.selectors)) {
                 migration::refuse(answer, std::move(closed));

@@ -33,6 +33,10 @@ public:
         return classes_[class_of(node)].of_kubevirt;
     }
 
+    [[nodiscard]] const migration::StockNode& stock_of(std::size_t node_class) const {
+        return classes_[node_class].stock;
+    }
+
     /// Of each class, what both layers say of that guest's CPU there. arm64 has no CPU models to
     /// compare: the verdict is the gate's, unless labels show that the nodes' CPUs may differ.
     [[nodiscard]] std::vector<migration::Comparison> compare(

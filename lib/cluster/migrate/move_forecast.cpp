@@ -7,9 +7,12 @@
 #include <set>
 #include <utility>
 
+#include "base/text/edit_distance.h"
+#include "cluster/levels/same_cpu.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
+#include "cluster/placement/failed_migrations.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_obstacles.h"
 #include "cluster/placement/vm_placement.h"
@@ -124,6 +127,14 @@ std::string why_of(const migration::Comparison& answer) {
     return out + (answer.reasons.size() > most ? "; …" : "");
 }
 
+/// Whether only an earlier failure refuses the node. Its cause may have been repaired since.
+bool is_refused_by_history(const migration::Comparison& answer) {
+    return answer.gate != Verdict::cannot &&
+           std::ranges::all_of(answer.reasons, [](const auto& reason) {
+               return reason.layer == migration::Layer::stock || reason.rule == past_failure_rule;
+           });
+}
+
 /// The entries of those lists that name nothing in `present`.
 std::vector<std::string> absent_names(const std::vector<std::vector<std::string>>& lists,
                                       const std::set<std::string_view>& present) {
@@ -155,6 +166,11 @@ std::string absent_text(const Objects& objects, const MoveWish& wish) {
     const auto no_labels = absent_names(named.hostnames, hostnames);
     const std::string label{migration::hostname_label};
     std::string text = no_names.empty() ? "" : "there is no node " + first_names(no_names);
+    if (no_names.size() == 1) {
+        const auto near =
+            nearest(no_names.front(), std::vector<std::string>(names.begin(), names.end()));
+        text += near.empty() ? "" : "; did you mean '" + near + "'?";
+    }
     if (!no_labels.empty()) {
         text += (text.empty() ? "" : "; ") + ("no node has the label " + label) + "=" +
                 first_names(no_labels);
@@ -251,7 +267,7 @@ private:
             tell("being-deleted",
                  "the VMI is being deleted: KubeVirt accepts the migration but does not start it");
         } else if (request_.crosses()) {
-            out_.uncertain = true;
+            out_.uncertain = out_.may_be_forced = true;
             tell("other-cluster",
                  std::string{"the target pod is created in the receiving cluster"} +
                      (request_.receive
@@ -268,7 +284,7 @@ private:
     void judge_running(const migration::CpuMap* map, const std::vector<Obstacle>& obstacles) {
         tell_waits(obstacles);
         if (source_ == nullptr) {
-            out_.uncertain = out_.reasons.empty();
+            out_.uncertain = out_.may_be_forced = out_.reasons.empty();
             tell("source-absent",
                  "node " + vmi_.node.str() + ", where the VMI runs, is missing from the input");
         } else if (out_.reasons.empty()) {
@@ -330,12 +346,17 @@ private:
         std::move(placement.notes.begin(), placement.notes.end(), std::back_inserter(out_.notes));
         out_.note_kinds.merge(placement.note_kinds);
         const auto met = sort_nodes(placement);
+        if (!dangerous_.empty()) {
+            tell_danger();
+            return;
+        }
         if (!out_.candidates.empty()) {
             out_.verdict = MoveVerdict::ok;
             gaps_.tell(out_);
             unknown_.tell(out_);
             return;
         }
+        out_.may_be_forced = unknown_nodes_ > 0 || may_be_repaired_;
         if (unknown_nodes_ > 0) {
             out_.uncertain = true;
         } else if (!gaps_.empty()) {
@@ -344,6 +365,18 @@ private:
             out_.give_up_seconds = request_.give_up_seconds;
         }
         tell_no_candidate(met);
+    }
+
+    /// The scheduler may choose any matching node, so one dangerous node is enough.
+    void tell_danger() {
+        out_.uncertain = true;
+        tell("guest-at-risk",
+             "KubeVirt may choose " + first_names(dangerous_) + ", where the guest may crash" +
+                 (out_.candidates.empty() ? ""
+                                          : "; use --to with a node that has the same CPU: " +
+                                                first_names(out_.candidates)));
+        out_.candidates.clear();
+        unknown_.tell(out_);
     }
 
     /// For a VM with an obstacle: says whether it would also lack a target without that obstacle.
@@ -379,6 +412,11 @@ private:
 
     void sort_in(const migration::NodeAnswer& answer) {
         const auto& found = answer.comparison;
+        if (found.gate != Verdict::cannot && endangers_guest(found)) {
+            dangerous_.push_back(answer.node);
+        }
+        may_be_repaired_ =
+            may_be_repaired_ || (found.verdict == Verdict::cannot && is_refused_by_history(found));
         if (found.verdict == Verdict::can) {
             out_.candidates.push_back(answer.node);
         } else if (found.verdict == Verdict::unknown) {
@@ -421,6 +459,8 @@ private:
     NodeGroups gaps_;
     NodeGroups unknown_;
     std::size_t unknown_nodes_ = 0;
+    std::vector<std::string> dangerous_;
+    bool may_be_repaired_ = false;
 };
 
 }  // namespace

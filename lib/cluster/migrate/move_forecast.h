@@ -39,6 +39,8 @@ struct MoveForecast {
     bool uncertain =
         false;  ///< the outcome is not known; `verdict` is pending and predicts nothing
     migration::NoteKinds note_kinds{};
+    /// It is not `ok`, but it may succeed, and a failure would leave the guest running.
+    bool may_be_forced = false;
 };
 
 /// Judges as place_vmi() does. Errors: invalid, if several VMIs are meant. Pure.

@@ -22,6 +22,14 @@ std::string listed(const std::vector<const kube::Vmi*>& vmis) {
 }
 
 Error no_such_vmi(const Objects& objects, std::string_view name, std::string_view node) {
+    for (const auto& vm : objects.idle_vms) {
+        if (node.empty() && (vm.meta.name == name || full_name(vm.meta) == name)) {
+            const auto state = vm.status == "Stopped" ? std::string{"is stopped"}
+                                                      : "has the status " + vm.status.str();
+            return {Errc::not_found, "VirtualMachine " + full_name(vm.meta) + " " + state +
+                                         ", and only a running VM can migrate"};
+        }
+    }
     std::vector<std::string> names;
     for (const auto& vmi : objects.vmis) {
         names.push_back(vmi.meta.name);

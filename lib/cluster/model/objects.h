@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/result.h"
 #include "cluster/model/cpu_profile.h"
 #include "kube/kubevirt/component_pod.h"
@@ -16,6 +17,7 @@
 #include "kube/kubevirt/migration.h"
 #include "kube/kubevirt/migration_policy.h"
 #include "kube/kubevirt/plugin.h"
+#include "kube/kubevirt/records.h"
 #include "kube/kubevirt/scout_config.h"
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/labelled.h"
@@ -25,6 +27,12 @@
 namespace scout::cluster {
 
 struct SchedulingObjects;
+
+/// A VirtualMachine that does not report that it is running.
+struct IdleVm {
+    kube::ObjectMeta meta;
+    kube::SharedText status;  ///< status.printableStatus
+};
 
 /// What is known of one cluster, wherever it came from: the informers of an aggregator, or a dump.
 /// In the order of namespaces and names. What a source does not tell is absent, never assumed.
@@ -46,6 +54,10 @@ struct Objects {
     /// The CPUs that agents report for running guests, by NAMESPACE/NAME. Placement assumes the CPU
     /// of any other VMI.
     std::map<std::string, migration::GuestCpu, std::less<>> running_cpus = {};
+    std::vector<kube::SeenEvent> refusals = {};  ///< the FailedCreate Events of VMIs
+    std::vector<IdleVm> idle_vms = {};
+    WallTime moment = {};   ///< as Dump::moment; the epoch if it is not known
+    bool all_pods = false;  ///< a pod that is not in the input does not exist
 };
 
 /// The KubeVirt object that is in force: the one with a phase (dossier §10), or the only one, for

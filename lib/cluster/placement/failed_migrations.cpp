@@ -277,6 +277,9 @@ void FailedMigrations::add_last_failure(const kube::Vmi& vmi, FailureEvidence& o
                                  {"unsafeMigrationOverride"}}};
         return;
     }
+    if (!out.repeated.empty()) {
+        return;
+    }
     constexpr std::size_t longest = 200;
     out.notes.push_back(
         (move.name.empty() ? "the last migration of " + vmi.meta.name : migration_title(move)) +
@@ -296,6 +299,8 @@ FailureEvidence FailedMigrations::against(const kube::Vmi& subject,
         }
     }
     add_others(vmi, cpu, out);
+    out.repeated = attempts_.repeated_failures(vmi);
+    out.refused = attempts_.refusal(vmi);
     add_last_failure(vmi, out);
     return out;
 }

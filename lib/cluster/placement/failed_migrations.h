@@ -12,12 +12,15 @@
 
 #include "cluster/model/objects.h"
 #include "cluster/placement/migration_history.h"
+#include "cluster/placement/recent_attempts.h"
 #include "migration/cpu/guest.h"
 #include "migration/cpu/libvirt_refusal.h"
 #include "migration/placement/comparison.h"
 
 /// What failed migrations prove about the next one. They are better evidence than labels. Pure.
 namespace scout::cluster {
+
+inline constexpr std::string_view past_failure_rule = "past-failure";
 
 /// Whether the migration failed in a way that a retry would repeat.
 [[nodiscard]] bool is_lasting_failure(const kube::MigrationState& state);
@@ -33,6 +36,8 @@ struct FailureEvidence {
     std::map<std::size_t, Finding> by_node;
     std::optional<Finding> elsewhere;  ///< for all other nodes
     std::vector<std::string> notes;
+    std::string repeated = {};  ///< RecentAttempts::repeated_failures()
+    std::string refused = {};   ///< RecentAttempts::refusal()
 
     /// Takes it into the truth layer of the node's answer.
     void judge(std::size_t node, migration::Comparison& answer) const;
@@ -69,6 +74,7 @@ private:
     void add_last_failure(const kube::Vmi& vmi, FailureEvidence& out) const;
 
     const Objects& objects_;
+    RecentAttempts attempts_{objects_};
     std::vector<EndedMigration> ended_;
     std::unordered_map<const kube::Vmi*, std::vector<std::size_t>> by_vmi_;  ///< in ended_
     std::map<std::pair<std::string_view, std::string_view>, const kube::Vmi*> vmis_;

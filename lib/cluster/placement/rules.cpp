@@ -14,12 +14,14 @@
 
 #include "cluster/model/node_state.h"
 #include "cluster/model/objects.h"
+#include "cluster/placement/failed_migrations.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_obstacles.h"
 #include "cluster/scheduler/target_quota.h"
 #include "cluster/scheduler/vm_scheduling.h"
 #include "kube/objects/node.h"
 #include "migration/core/verdict.h"
+#include "migration/labels/labels.h"
 #include "migration/placement/cheapest_change.h"
 #include "migration/placement/comparison.h"
 #include "migration/placement/named_target.h"
@@ -77,6 +79,18 @@ void check_quota(const VmToCheck& vm, std::vector<Obstacle>& out) {
     }
 }
 
+void check_control_plane(const VmToCheck& vm, std::vector<Obstacle>& out) {
+    if (vm.index == nullptr) {
+        return;
+    }
+    for (const auto component : vm.index->down_in_cluster()) {
+        out.push_back({.effect = Obstacle::Effect::doubt,
+                       .code = "kubevirt-down",
+                       .text = "no " + std::string{to_string(component)} +
+                               " pod is ready, and no migration starts without one"});
+    }
+}
+
 // Rules for a pod on a node. They allocate nothing on a node that they accept.
 
 /// The key of a rule that reads only the node and the pod's selectors.
@@ -93,6 +107,17 @@ void check_open(const Pod& pod, const NodeToCheck& node, Comparison& answer) {
 
 void open_key(const Pod& pod, RuleKey& key) {
     key.shape += pod.tolerates_cordon ? 'y' : 'n';
+}
+
+/// KubeVirt changes the node's label only some minutes after virt-handler has failed.
+void check_handler(const Pod& pod, const NodeToCheck& node, Comparison& answer) {
+    if (pod.view->index().is_handler_down(node.object->meta.name) &&
+        node.object->labels.find(migration::label::schedulable) == "true") {
+        migration::refuse(answer, {.code = ReasonCode::unschedulable,
+                                   .layer = Layer::stock,
+                                   .text = "the node has no ready virt-handler pod",
+                                   .keys = {"virt-handler"}});
+    }
 }
 
 void check_selectors(const Pod& pod, const NodeToCheck& node, Comparison& answer) {
@@ -273,6 +298,28 @@ void failures_key(const Pod& pod, RuleKey& key) {
     }
 }
 
+void check_repeats(const Pod& pod, const NodeToCheck& /*node*/, Comparison& answer) {
+    if (pod.failures != nullptr && !pod.failures->repeated.empty() &&
+        answer.verdict != Verdict::cannot) {
+        doubt(answer, pod.failures->repeated);
+    }
+}
+
+void repeats_key(const Pod& pod, RuleKey& key) {
+    key.shape += pod.failures == nullptr || pod.failures->repeated.empty() ? 'n' : 'y';
+}
+
+void check_refusal(const Pod& pod, const NodeToCheck& /*node*/, Comparison& answer) {
+    if (pod.failures != nullptr && !pod.failures->refused.empty() &&
+        answer.verdict != Verdict::cannot) {
+        doubt(answer, pod.failures->refused);
+    }
+}
+
+void refusal_key(const Pod& pod, RuleKey& key) {
+    key.shape += pod.failures == nullptr || pod.failures->refused.empty() ? 'n' : 'y';
+}
+
 constexpr unsigned cases(std::initializer_list<Case> list) {
     unsigned bits = 0;
     for (const auto each : list) {
@@ -306,11 +353,14 @@ constexpr auto list = std::to_array<Rule>({
     {.id = "target-pod", .cases = local_migrations, .vm = check_rendering},
     {.id = "several-kubevirts", .cases = local_migrations, .vm = check_kubevirts},
     {.id = "source-node", .cases = local_migrations, .vm = check_source},
+    {.id = "kubevirt-down", .cases = local_migrations, .vm = check_control_plane},
     {.id = "paused", .cases = local_migrations, .vm = check_paused},
     {.id = "limit-zero", .cases = local_migrations, .vm = check_limit},
     {.id = migration::quota_rule, .cases = local_vms, .vm = check_quota},
 
     {.id = "node-closed", .cases = vms, .node = check_open, .key = open_key},
+    {.id = "node-handler", .cases = vms, .node = check_handler, .key = same_for_all,
+     .needs_scheduling = true},
     {.id = "selectors", .cases = migrations, .node = check_selectors, .key = same_for_all},
     {.id = "scheduler", .cases = pods, .node = check_filters, .key = filters_key,
      .needs_scheduling = true},
@@ -321,7 +371,10 @@ constexpr auto list = std::to_array<Rule>({
     {.id = "attach-error", .cases = vms, .node = check_attachments, .key = attachments_key},
     {.id = "node-pressure", .cases = vms, .node = check_pressure, .key = pressure_key},
     {.id = "unchecked", .cases = migrations, .node = check_fields, .key = fields_key},
-    {.id = "past-failure", .cases = migrations, .node = check_failures, .key = failures_key},
+    {.id = past_failure_rule, .cases = migrations, .node = check_failures, .key = failures_key},
+    {.id = "repeated-failures", .cases = local_migrations, .node = check_repeats,
+     .key = repeats_key},
+    {.id = "refusal-event", .cases = local_migrations, .node = check_refusal, .key = refusal_key},
 });
 // clang-format on
 

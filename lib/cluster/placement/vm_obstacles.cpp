@@ -7,6 +7,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
+#include "cluster/model/old_source_pod.h"
 #include "cluster/placement/not_migratable.h"
 #include "cluster/placement/rules.h"
 #include "migration/labels/labels.h"
@@ -122,6 +123,9 @@ void check_source(const VmToCheck& vm, std::vector<Obstacle>& out) {
         out.push_back({Effect::doubt, "source-handler",
                        "virt-handler on " + node.meta.name +
                            " may be down: the node has kubevirt.io/schedulable=false"});
+    } else if (vm.index != nullptr && vm.index->is_handler_down(node.meta.name)) {
+        out.push_back({Effect::doubt, "source-handler",
+                       "the VM's node " + node.meta.name + " has no ready virt-handler pod"});
     }
 }
 
@@ -188,8 +192,17 @@ void check_launchers(const VmToCheck& vm, std::vector<Obstacle>& out) {
     const auto [begin, end] = all.launchers_.equal_range(vmi.meta.uid);
     for (auto each = begin; each != end; ++each) {
         const auto& pod = *each->second;
-        if (&pod != current && pod.meta.space == vmi.meta.space &&
-            !all.unfinished_.contains(pod.migration_uid)) {
+        if (&pod == current || pod.meta.space != vmi.meta.space ||
+            all.unfinished_.contains(pod.migration_uid)) {
+            continue;
+        }
+        if (is_about_to_end(*vm.objects, vmi, pod.meta.name, pod.node.view())) {
+            out.push_back({Effect::note, "other-launcher",
+                           full_name(vmi.meta) +
+                               " has just migrated: its next migration starts "
+                               "when the old pod " +
+                               pod.meta.name + " has ended"});
+        } else {
             // Otherwise it may be the target of a migration that is missing from the input.
             certain = certain || pod.deletion || pod.migration_uid.empty() ||
                       all.migrations_.contains(pod.migration_uid);

@@ -139,6 +139,7 @@ void apply_to_reach(const std::vector<Obstacle>& obstacles, VmReach& reach) {
         reach.unknown += std::exchange(reach.can, 0);
         reach.targets.assign(reach.targets.size(), false);
         reach.gaps = 0;  // A gap needs a stock gate that certainly passes.
+        reach.gaps_by_reason.clear();
     }
 }
 
@@ -201,7 +202,10 @@ private:
             }
             const auto [verdict, reason, gap] = outcomes[i];
             reach.targets[i] = verdict == Verdict::can;
-            reach.gaps += gap ? 1U : 0U;
+            if (gap) {
+                ++reach.gaps;
+                ++reach.gaps_by_reason[reason];
+            }
             if (verdict == Verdict::cannot) {
                 ++reach.cannot[reason];
             } else {

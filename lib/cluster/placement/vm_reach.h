@@ -27,6 +27,7 @@ struct VmReach {
         cannot;  ///< each node once, by a reason that decides
     /// By index in Objects::nodes: whether it is one of the nodes that `can` counts.
     std::vector<bool> targets = {};
+    std::map<migration::ReasonCode, std::size_t> gaps_by_reason = {};  ///< a part of `cannot`
 
     /// Whether it can go anywhere.
     [[nodiscard]] migration::Verdict verdict() const noexcept;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/levels/same_cpu.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/vm_placement.h"
@@ -29,7 +30,21 @@ TscLabels tsc_labels_for(const migration::MovingVm& vm) noexcept {
 
 CpuDemand::CpuDemand(const migration::MovingVm& vm, const NodeClasses& of_nodes,
                      const migration::CpuMap* map)
-    : CpuDemand(migration::target_pod(vm), vm, of_nodes, map) {}
+    : CpuDemand(migration::target_pod(vm), vm, of_nodes, map) {
+    if (vm.source) {
+        source_ = migration::stock_node(*vm.source);
+    }
+    accept_same_cpu(answers);
+}
+
+void CpuDemand::accept_same_cpu(std::vector<Comparison>& by_class) {
+    for (std::size_t i = 0; source_ && i < by_class.size(); ++i) {
+        if (needs_same_cpu(by_class[i]) &&
+            compare_with_source(cpu, *source_, classes.stock_of(i), by_class[i])) {
+            by_same_cpu = true;
+        }
+    }
+}
 
 CpuDemand::CpuDemand(migration::TargetPod next, const migration::MovingVm& running,
                      const NodeClasses& of_nodes, const migration::CpuMap* map)
@@ -48,6 +63,7 @@ void CpuDemand::use_running_cpu(migration::GuestCpu running, const migration::Cp
     cpu = std::move(running);
     cpu.ties.reset();  // KubeVirt's LiveMigratable condition covers devices.
     auto actual = classes.compare(migration::prepare(cpu, pod.stock, map));
+    accept_same_cpu(actual);
     for (std::size_t i = 0; i < answers.size(); ++i) {
         if (answers[i].verdict != migration::Verdict::cannot ||
             actual[i].verdict == migration::Verdict::cannot) {
@@ -151,12 +167,23 @@ std::vector<migration::Note> VmSearch::notes() const {
     if (blocked_) {
         return {};  // Nothing else would change the answer.
     }
+    std::vector<migration::Note> out;
     if (view_ != nullptr) {
-        return scheduling_notes(*view_, target_);
-    }
-    return {{.kind = migration::NoteKind::assumption,
+        out = scheduling_notes(*view_, target_);
+    } else {
+        out.push_back(
+            {.kind = migration::NoteKind::assumption,
              .code = "scheduling-not-checked",
-             .text = "affinity, taints (except cordons) and free resources are not checked"}};
+             .text = "affinity, taints (except cordons) and free resources are not checked"});
+    }
+    if (demand_.by_same_cpu) {
+        out.push_back({.kind = migration::NoteKind::assumption,
+                       .code = "same-cpu",
+                       .text =
+                           "with host-passthrough or emulation, a target needs the same CPU as "
+                           "the VM's node: nodes with equal CPU labels are assumed to have it"});
+    }
+    return out;
 }
 
 }  // namespace scout::cluster

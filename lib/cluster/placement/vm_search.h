@@ -45,6 +45,12 @@ struct CpuDemand {
     std::vector<migration::Comparison> answers;  ///< by class
     std::vector<bool> carried;                   ///< by class: NodeClasses::carry() of the pod
     bool cpu_assumed = true;
+    bool by_same_cpu = false;  ///< a class is accepted only because it has the source's CPU
+
+private:
+    void accept_same_cpu(std::vector<migration::Comparison>& by_class);
+
+    std::optional<migration::StockNode> source_;  ///< of a migration within the cluster
 };
 
 /// A verdict without its sentences.

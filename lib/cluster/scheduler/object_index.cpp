@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "cluster/model/old_source_pod.h"
+
 namespace scout::cluster {
 namespace {
 
@@ -25,7 +27,12 @@ std::vector<const Object*> indexed_in(
 }  // namespace
 
 ObjectIndex::ObjectIndex(const Objects& objects)
-    : objects_(objects), kubevirt_(kubevirt_in_force(objects.kubevirts)) {
+    : objects_(objects),
+      kubevirt_(kubevirt_in_force(objects.kubevirts)),
+      components_(kubevirt_, objects.all_pods ? PodList::complete : PodList::partial) {
+    for (const auto& pod : objects.components) {
+        components_.add(pod);
+    }
     const auto& told = *objects.scheduling;
     for (const auto& each : told.wishes) {
         wishes_.emplace(each.meta.name, &each);
@@ -79,6 +86,33 @@ const ScheduledPod* ObjectIndex::pod_of(const kube::LauncherPod* launcher) const
 std::vector<const ScheduledPod*> ObjectIndex::pods_of(const kube::Vmi& vmi) const {
     auto found = indexed_in(launchers_, vmi.meta.uid, vmi.meta.space.view());
     return found.empty() ? indexed_in(launchers_, vmi.meta.name, vmi.meta.space.view()) : found;
+}
+
+const ScheduledPod* ObjectIndex::ending_pod_of(const kube::Vmi& vmi) const {
+    if (vmi.migration) {
+        for (const auto* each : pods_of(vmi)) {
+            if (each->launcher && is_about_to_end(objects_, vmi, each->meta.name, each->pod.node)) {
+                return each;
+            }
+        }
+    }
+    return nullptr;
+}
+
+bool ObjectIndex::is_handler_down(std::string_view node) const {
+    const auto state = components_.handler_on(node);
+    if (state == HandlerState::unknown || state == HandlerState::running) {
+        return false;
+    }
+    // A dump may have the pods of other nodes only.
+    const auto* pod = components_.handler_like(node);
+    return objects_.all_pods || (pod != nullptr && pod->node == node);
+}
+
+std::vector<kube::Component> ObjectIndex::down_in_cluster() const {
+    auto down = components_.down({});
+    std::erase(down, kube::Component::handler);
+    return down;
 }
 
 std::vector<const kube::Migration*> ObjectIndex::migrations_of(const kube::Vmi& vmi) const {

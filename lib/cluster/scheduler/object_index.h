@@ -7,6 +7,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/model/objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 
@@ -27,6 +28,8 @@ public:
     [[nodiscard]] const ScheduledPod* pod_of(const kube::LauncherPod* launcher) const;
     /// The VMI's launcher pods that have not ended.
     [[nodiscard]] std::vector<const ScheduledPod*> pods_of(const kube::Vmi& vmi) const;
+    /// The one of them that is_about_to_end().
+    [[nodiscard]] const ScheduledPod* ending_pod_of(const kube::Vmi& vmi) const;
     [[nodiscard]] std::vector<const kube::Migration*> migrations_of(const kube::Vmi& vmi) const;
     [[nodiscard]] std::vector<const ResourceQuota*> quotas_of(const kube::Vmi& vmi) const;
     [[nodiscard]] std::vector<const VolumeAttachment*> attach_errors(std::string_view volume) const;
@@ -35,6 +38,10 @@ public:
     [[nodiscard]] bool is_unfinished(std::string_view uid) const {
         return unfinished_.contains(uid);
     }
+    /// Whether the pods show that no virt-handler works on the node.
+    [[nodiscard]] bool is_handler_down(std::string_view node) const;
+    /// Those of virt-api and virt-controller of which the pods show that no replica works.
+    [[nodiscard]] std::vector<kube::Component> down_in_cluster() const;
     /// Whether any node lists the resource as allocatable.
     [[nodiscard]] bool is_offered(std::string_view name) const { return offered_.contains(name); }
     [[nodiscard]] bool knows_room() const noexcept { return !offered_.empty(); }
@@ -46,6 +53,7 @@ private:
 
     const Objects& objects_;
     const kube::KubeVirt* kubevirt_;
+    KubeVirtComponents components_;
     ByText<VmiWishes> wishes_;                ///< by name
     ByText<ScheduledPod> pods_;               ///< by name
     ByText<ScheduledPod> launchers_;          ///< by the VMI's uid, or else by its name

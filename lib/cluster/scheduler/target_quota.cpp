@@ -60,8 +60,9 @@ std::string quota_amount_text(std::string_view name, std::int64_t amount) {
     return std::to_string(amount) + (name == "cpu" || name.ends_with(".cpu") ? "m" : "");
 }
 
+/// `ending` is an earlier launcher of the same VMI, whose share is about to be free. May be null.
 std::optional<migration::Reason> quota_refusal(const ResourceQuota& quota, const ScheduledPod& pod,
-                                               bool first) {
+                                               const ScheduledPod* ending, bool first) {
     if (!std::ranges::all_of(quota.scopes,
                              [&pod](const auto& scope) { return in_quota_scope(scope, pod); })) {
         return std::nullopt;
@@ -72,7 +73,9 @@ std::optional<migration::Reason> quota_refusal(const ResourceQuota& quota, const
     for (const auto& [name, hard] : quota.hard) {
         const auto needed = scheduling::amount_of(usage, name);
         const auto used = scheduling::amount_of(quota.used, name);
-        if (needed > 0 && needed > hard - used) {
+        const auto freed =
+            ending == nullptr ? 0 : scheduling::amount_of(quota_usage(*ending), name);
+        if (needed > 0 && needed - freed > hard - used) {
             keys.push_back(name);
             amounts += name + ": needs " + quota_amount_text(name, needed) + ", " +
                        quota_amount_text(name, used) + " of " + quota_amount_text(name, hard) +
@@ -141,7 +144,8 @@ std::optional<migration::Reason> first_quota_refusal(const ObjectIndex& index, c
     }
     const auto pod = pod_for_quota(index, vmi, launcher, most);
     for (const auto* quota : quotas) {
-        if (auto reason = quota_refusal(*quota, pod, vmi.phase != "Running")) {
+        if (auto reason =
+                quota_refusal(*quota, pod, index.ending_pod_of(vmi), vmi.phase != "Running")) {
             return reason;
         }
     }

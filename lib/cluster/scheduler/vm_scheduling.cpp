@@ -50,6 +50,14 @@ SchedulingView::SchedulingView(const Objects& objects, const kube::Vmi* without)
 scheduling::Cluster SchedulingView::make_cluster(const kube::Vmi* without) {
     const auto& all = objects();
     auto cluster = scheduling_cluster(all.scheduling, all.nodes, all.namespaces);
+    std::set<std::pair<std::string_view, std::string_view>> ending;
+    for (const auto& vmi : all.vmis) {
+        if (const auto* pod = index_.ending_pod_of(vmi)) {
+            ending.emplace(pod->pod.space, pod->pod.name);
+        }
+    }
+    std::erase_if(cluster.pods,
+                  [&ending](const auto& pod) { return ending.contains({pod->space, pod->name}); });
     auto missing = missing_launchers(index_);
     if (index_.knows_room() && !missing.pods.empty()) {
         std::set<std::string> names;

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "cluster/source/collection.h"
 #include "cluster/source/dump_builder.h"
 #include "kube/http/http_transport.h"
 #include "kube/json/json.h"
@@ -39,7 +40,9 @@ public:
           progress_at_(clock_->steady()),
           reflector_(transport, *clock_, *this,
                      {.resource = objects.kind().resource,
-                      .selection = {.space = {}, .labels = objects.selector(), .fields = {}}},
+                      .selection = {.space = {},
+                                    .labels = objects.selector(),
+                                    .fields = objects.field_selector()}},
                      reflector_settings()) {}
 
     void start(TaskScope& scope) {
@@ -100,7 +103,7 @@ public:
         return (absence() == Absence::fatal && is_forbidden()) ||
                (absence() != Absence::silent && has_failed());
     }
-    [[nodiscard]] Absence absence() const { return objects_->kind().absence; }
+    [[nodiscard]] Absence absence() const { return objects_->absence(); }
 
     [[nodiscard]] Error error(std::chrono::milliseconds limit) const {
         if (!reflector_.trouble().empty()) {
@@ -232,7 +235,8 @@ Result<Dump> read_api_server(const ApiSource& source, Parts parts) {
         lister.report(dump);
     }
     builder.move_to(dump);
-    dump.moment = dump.latest = clock.wall();
+    dump.objects.moment = dump.moment = dump.latest = clock.wall();
+    dump.objects.all_pods = has_all_pods(dump);
     return dump;
 }
 

@@ -117,6 +117,15 @@ std::string KindObjects::selector() const {
                              : fmt::format("kubevirt.io in ({})", fmt::join(roles, ","));
 }
 
+std::string KindObjects::field_selector() const {
+    return decoded_.size() == 1 ? std::string{decoded_.front().decoder->fields} : std::string{};
+}
+
+Absence KindObjects::absence() const {
+    const auto is_optional = [](const Decoded& each) { return each.decoder->is_optional; };
+    return std::ranges::all_of(decoded_, is_optional) ? Absence::silent : kind_->absence;
+}
+
 Status KindObjects::add(kube::JsonObject& object) {
     std::string_view json;
     for (const auto& [decoder, objects] : decoded_) {

@@ -33,6 +33,9 @@ public:
     [[nodiscard]] const KnownKind& kind() const noexcept { return *kind_; }
     /// The label selector for all objects that a decoder needs.
     [[nodiscard]] std::string selector() const;
+    [[nodiscard]] std::string field_selector() const;
+    /// The kind's, or Absence::silent if only optional decoders need the kind.
+    [[nodiscard]] Absence absence() const;
 
     /// `object` must be the outermost one of its document. Errors: invalid.
     [[nodiscard]] Status add(kube::JsonObject& object);

@@ -43,6 +43,8 @@ Dump DumpReader::take() {
     builder_.move_to(dump);
     dump.moment = std::max(dump.moment, collection().time);
     dump.latest = std::max(dump.latest, collection().time);
+    dump.objects.moment = dump.moment;
+    dump.objects.all_pods = has_all_pods(dump);
     return dump;
 }
 

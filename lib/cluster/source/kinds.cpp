@@ -129,6 +129,39 @@ Decoder system_pod_decoder() {
     return decoder;
 }
 
+Decoder refusal_decoder() {
+    const auto is_refusal = [](const kube::SeenEvent& event) {
+        return event.kind == "VirtualMachineInstance" && event.reason == "FailedCreate";
+    };
+    auto decoder = decode_into(Part::refusals, &Objects::refusals, &kube::decode_seen_event,
+                               {.keep = is_refusal});
+    decoder.words = {"FailedCreate"};
+    decoder.fields = "reason=FailedCreate";
+    decoder.is_optional = true;
+    return decoder;
+}
+
+Result<IdleVm> decode_idle_vm(kube::JsonObject& object) {
+    auto vm = decode_vm_record(object);
+    if (!vm) {
+        return fail(std::move(vm.error()));
+    }
+    const bool halted = vm->status.empty() && vm->run_strategy == "Halted";
+    return IdleVm{.meta = std::move(vm->meta),
+                  .status = halted ? kube::SharedText{"Stopped"} : vm->status};
+}
+
+Decoder idle_vm_decoder() {
+    const auto is_idle = [](const IdleVm& vm) {
+        return !vm.status.empty() && vm.status != "Running" && vm.status != "Migrating" &&
+               vm.status != "Paused";
+    };
+    auto decoder =
+        decode_into(Part::idle_vms, &Objects::idle_vms, &decode_idle_vm, {.keep = is_idle});
+    decoder.is_optional = true;
+    return decoder;
+}
+
 std::vector<Decoder> pod_decoders() {
     using kube::PodRecord;
     const auto is_launcher = [](const kube::LauncherPod& pod) { return !pod.vmi_uid.empty(); };
@@ -184,7 +217,8 @@ std::vector<KnownKind> table_of_kinds() {
                                   &kube::decode_status_record)},
          .fields = kept::kubevirt_fields()},
         {.resource = v1_resource("kubevirt.io", "virtualmachines", "VirtualMachine", true),
-         .decoders = {decode_into(Part::records, &Records::vms, &decode_vm_record)},
+         .decoders = {decode_into(Part::records, &Records::vms, &decode_vm_record),
+                      idle_vm_decoder()},
          .fields = kept::vm_fields()},
         {.resource = api::virtual_machine_instances(),
          .decoders = {decode_into(Part::objects, &Objects::vmis, &kube::decode_vmi),
@@ -204,8 +238,10 @@ std::vector<KnownKind> table_of_kinds() {
         {.resource = api::pods(), .decoders = pod_decoders(), .fields = kept::pod_fields()},
         {.resource = api::events(),
          .decoders = {decode_into(
-             Part::records, &Records::events, &kube::decode_seen_event,
-             {.keep = [](const kube::SeenEvent& event) { return !event.kind.empty(); }})},
+                          Part::records, &Records::events, &kube::decode_seen_event,
+                          {.keep =
+                               [](const kube::SeenEvent& event) { return !event.kind.empty(); }}),
+                      refusal_decoder()},
          .fields = "regarding type reason note reportingController deprecatedSource eventTime "
                    "series deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount"},
         {.resource = api::plugins(),

@@ -34,6 +34,8 @@ struct Decoder {
     std::vector<std::string_view> roles = {};
     /// It keeps no object whose JSON lacks all of these words. Empty: any object.
     std::vector<std::string_view> words = {};
+    std::string_view fields = {};  ///< a field selector for the objects that it keeps
+    bool is_optional = false;      ///< answers are complete without its objects
 };
 
 struct KnownKind {

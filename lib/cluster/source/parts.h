@@ -16,7 +16,9 @@ enum class Part : std::uint8_t {
     budgets,
     webhooks,
     records,
-    health,  ///< the members of Records that only the assessment needs
+    health,    ///< the members of Records that only the assessment needs
+    refusals,  ///< Objects::refusals
+    idle_vms,  ///< Objects::idle_vms
 };
 
 class Parts {
@@ -44,10 +46,10 @@ private:
 };
 
 inline constexpr Parts placement_parts{Part::objects, Part::policies, Part::components,
-                                       Part::scheduling};
+                                       Part::scheduling, Part::refusals};
 /// The least that the assessment needs.
 inline constexpr Parts health_parts{Part::records, Part::health};
-/// Everything in Objects.
+/// Everything in Objects but `idle_vms`.
 inline constexpr Parts object_parts = placement_parts.with({Part::plugins, Part::budgets});
 
 }  // namespace scout::cluster
