@@ -223,7 +223,13 @@ Guest Model::guest_of(const Workload& vm) const {
 
 void Model::render(Workload& vm) {
     const bool migrates = arrival_ == Arrival::migration;
-    const auto guest = migrates ? guest_of(vm) : Guest{};
+    auto guest = migrates ? guest_of(vm) : Guest{};
+    // These hold for every node, so the scheduler's choice of a node does not matter.
+    for (auto* doubt : {&guest.failures.repeated, &guest.failures.refused}) {
+        if (!doubt->empty()) {
+            vm.doubts.push_back(std::exchange(*doubt, {}));
+        }
+    }
     auto target = migrates ? cluster::render_target(view_.index(), *vm.vmi, vm.launcher,
                                                     guest.selectors, cluster())
                            : cluster::render_restart(view_, *vm.vmi);

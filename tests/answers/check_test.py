@@ -110,7 +110,7 @@ class DumpTest(Findings, AnswerTest):
         end("first", "Failed", 3000)
         self.check(0, [])
         end("second", "Failed", 2000)
-        self.check(1, [("migration-failing", "vmi/prod/web")])
+        self.check(1, [("migration-failing", "vmi/prod/web"), ("not-checked",)])
         end("third", "Succeeded", 1000)
         self.check(0, [])
 

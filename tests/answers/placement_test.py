@@ -89,12 +89,27 @@ class PlacementTest(AnswerTest):
         return self.configuration().setdefault("developerConfiguration", {})
 
 
+def remove_earlier_failures(objects):
+    """Leaves the last of the sample's three failed migrations, and returns the others."""
+    earlier = [find(objects, MIGRATION, f"kubevirt-evacuation-f{i}") for i in (0, 1)]
+    for each in earlier:
+        objects.remove(each)
+    return earlier
+
+
 class FailedMigrationsTest(PlacementTest):
     sample = "can-after-it-failed-there/dump.yaml"
 
     def setUp(self):
         super().setUp()
         add_node(self.objects, "n3")
+        self.earlier = remove_earlier_failures(self.objects)
+
+    def test_repeated_refusals_leave_no_other_node_certain(self):
+        self.objects += self.earlier
+        nodes = self.nodes()
+        self.assertEqual((nodes["n2"]["verdict"], nodes["n2"]["gap"]), ("cannot", True))
+        self.assertEqual([reason["rule"] for reason in nodes["n3"]["reasons"]], ["repeated-failures"])
 
     def fail_with(self, reason):
         for each in self.objects:
@@ -572,6 +587,7 @@ class WhereAllTest(PlacementTest):
         self.assertLessEqual(codes | {"can", "unknown"}, seen)
 
     def test_a_volume_that_does_not_attach(self):
+        remove_earlier_failures(self.objects)
         add_node(self.objects, "n3")
         find(self.objects, VMI)["spec"]["volumes"] = self.add_volume("data", None)
         self.assertEqual(self.verdicts()["n3"], "can")

@@ -59,7 +59,10 @@ class ApiServerTest(ReadingCase):
     def test_commands_list_only_what_they_need(self):
         self.assertEqual(set(self.lists("nodes")), BASE | {"cpuprofiles", "scoutconfigs"})
         self.assertEqual(set(self.lists("stuck")), BASE | {"events", "virtualmachines"})
-        self.assertFalse({"events", "plugins", "poddisruptionbudgets"} & set(self.lists("where", "prod/web")))
+        self.server.requests.clear()
+        self.assertFalse({"plugins", "poddisruptionbudgets"} & set(self.lists("where", "prod/web")))
+        selectors = {query.get("fieldSelector") for resource, query in self.server.requests if resource == "events"}
+        self.assertEqual(selectors, {"reason=FailedCreate"})
         self.assertEqual(self.lists("protection")["pods"], 1)
 
     def test_forbidden_attachments_matter_for_a_vm_with_a_claim(self):

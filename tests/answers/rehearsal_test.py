@@ -214,7 +214,7 @@ class RehearsalTest(AnswerTest):
     def test_a_migration_before_its_hand_over_is_unknown(self):
         self.nodes(64, 64, 64)
         self.cluster.migration(self.cluster.vm("app", "n1"), "waiting", 4000)
-        self.assertIn("it is migrating now", self.expect("unknown")["unknowns"][0])
+        self.assertIn("has not started", self.expect("unknown")["unknowns"][0])
 
     def test_a_pod_on_a_node_that_is_not_ready_is_unknown(self):
         _, _, down = self.nodes(64, 64, 64)

@@ -359,7 +359,7 @@ constexpr auto list = std::to_array<Rule>({
     {.id = migration::quota_rule, .cases = local_vms, .vm = check_quota},
 
     {.id = "node-closed", .cases = vms, .node = check_open, .key = open_key},
-    {.id = "node-handler", .cases = vms, .node = check_handler, .key = same_for_all,
+    {.id = "node-handler", .cases = local_vms, .node = check_handler, .key = same_for_all,
      .needs_scheduling = true},
     {.id = "selectors", .cases = migrations, .node = check_selectors, .key = same_for_all},
     {.id = "scheduler", .cases = pods, .node = check_filters, .key = filters_key,

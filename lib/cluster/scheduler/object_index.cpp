@@ -29,7 +29,8 @@ std::vector<const Object*> indexed_in(
 ObjectIndex::ObjectIndex(const Objects& objects)
     : objects_(objects),
       kubevirt_(kubevirt_in_force(objects.kubevirts)),
-      components_(kubevirt_, objects.all_pods ? PodList::complete : PodList::partial) {
+      // Dumps often lack the pods of virt-api and virt-controller, so their absence proves nothing.
+      components_(kubevirt_, PodList::partial) {
     for (const auto& pod : objects.components) {
         components_.add(pod);
     }
