@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/levels/same_cpu.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/vm_search.h"
 #include "migration/labels/label_profile.h"
@@ -84,8 +85,12 @@ TEST(NodeClassesTest, AClassAnswersAsEachOfItsNodesByAllOfItsLabels) {
                                             .facts = facts,
                                             .labels = state.labels,
                                             .labels_derived = false};
-            ASSERT_EQ(demand.answers[classes.class_of(i)],
-                      migration::compare(demand.cpu, demand.pod.stock, alone, &map))
+            auto expected = migration::compare(demand.cpu, demand.pod.stock, alone, &map);
+            if (needs_same_cpu(expected)) {
+                compare_with_source(demand.cpu, migration::stock_node(*vm.source), state.stock,
+                                    expected);
+            }
+            ASSERT_EQ(demand.answers[classes.class_of(i)], expected)
                 << "round " << round << ", node " << i;
         }
     }
