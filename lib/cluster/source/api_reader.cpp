@@ -103,7 +103,9 @@ public:
         return (absence() == Absence::fatal && is_forbidden()) ||
                (absence() != Absence::silent && has_failed());
     }
-    [[nodiscard]] Absence absence() const { return objects_->absence(); }
+    [[nodiscard]] Absence absence() const {
+        return objects_->is_optional() ? Absence::silent : objects_->kind().absence;
+    }
 
     [[nodiscard]] Error error(std::chrono::milliseconds limit) const {
         if (!reflector_.trouble().empty()) {

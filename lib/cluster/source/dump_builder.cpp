@@ -121,9 +121,9 @@ std::string KindObjects::field_selector() const {
     return decoded_.size() == 1 ? std::string{decoded_.front().decoder->fields} : std::string{};
 }
 
-Absence KindObjects::absence() const {
-    const auto is_optional = [](const Decoded& each) { return each.decoder->is_optional; };
-    return std::ranges::all_of(decoded_, is_optional) ? Absence::silent : kind_->absence;
+bool KindObjects::is_optional() const {
+    return std::ranges::all_of(decoded_,
+                               [](const auto& each) { return each.decoder->is_optional; });
 }
 
 Status KindObjects::add(kube::JsonObject& object) {

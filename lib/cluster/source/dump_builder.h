@@ -34,8 +34,8 @@ public:
     /// The label selector for all objects that a decoder needs.
     [[nodiscard]] std::string selector() const;
     [[nodiscard]] std::string field_selector() const;
-    /// The kind's, or Absence::silent if only optional decoders need the kind.
-    [[nodiscard]] Absence absence() const;
+    /// Whether only optional decoders need the kind. Its absence is not reported then.
+    [[nodiscard]] bool is_optional() const;
 
     /// `object` must be the outermost one of its document. Errors: invalid.
     [[nodiscard]] Status add(kube::JsonObject& object);

@@ -26,7 +26,8 @@ DumpReader::DumpReader(const DumpLimits& limits, Onlooker onlooker, Parts parts)
 
 Dump DumpReader::take() {
     for (auto& each : collection().losses()) {
-        if (builder_.find({}, each.kind) != nullptr) {
+        const auto* objects = builder_.find({}, each.kind);
+        if (objects != nullptr && !objects->is_optional()) {
             walk_.leave_out(std::move(each));
         }
     }
