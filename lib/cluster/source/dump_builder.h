@@ -33,6 +33,9 @@ public:
     [[nodiscard]] const KnownKind& kind() const noexcept { return *kind_; }
     /// The label selector for all objects that a decoder needs.
     [[nodiscard]] std::string selector() const;
+    [[nodiscard]] std::string field_selector() const;
+    /// Whether only optional decoders need the kind. Its absence is not reported then.
+    [[nodiscard]] bool is_optional() const;
 
     /// `object` must be the outermost one of its document. Errors: invalid.
     [[nodiscard]] Status add(kube::JsonObject& object);

@@ -26,7 +26,8 @@ DumpReader::DumpReader(const DumpLimits& limits, Onlooker onlooker, Parts parts)
 
 Dump DumpReader::take() {
     for (auto& each : collection().losses()) {
-        if (builder_.find({}, each.kind) != nullptr) {
+        const auto* objects = builder_.find({}, each.kind);
+        if (objects != nullptr && !objects->is_optional()) {
             walk_.leave_out(std::move(each));
         }
     }
@@ -43,6 +44,8 @@ Dump DumpReader::take() {
     builder_.move_to(dump);
     dump.moment = std::max(dump.moment, collection().time);
     dump.latest = std::max(dump.latest, collection().time);
+    dump.objects.moment = dump.moment;
+    dump.objects.all_pods = has_all_pods(dump);
     return dump;
 }
 

@@ -17,7 +17,9 @@ enum class Part : std::uint8_t {
     budgets,
     webhooks,
     records,
-    health,  ///< the members of Records that only the assessment needs
+    health,    ///< the members of Records that only the assessment needs
+    refusals,  ///< Objects::refusals
+    idle_vms,  ///< Objects::idle_vms
 };
 
 class Parts {
@@ -44,11 +46,11 @@ private:
     unsigned bits_ = 0;
 };
 
-inline constexpr Parts placement_parts{Part::objects, Part::policies, Part::components, Part::pods,
-                                       Part::scheduling};
+inline constexpr Parts placement_parts{Part::objects, Part::policies,   Part::components,
+                                       Part::pods,    Part::scheduling, Part::refusals};
 /// The least that the assessment needs.
 inline constexpr Parts health_parts{Part::records, Part::health};
-/// Everything in Objects.
+/// Everything in Objects but `idle_vms`.
 inline constexpr Parts object_parts = placement_parts.with({Part::plugins, Part::budgets});
 
 }  // namespace scout::cluster
