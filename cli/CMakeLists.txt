@@ -18,7 +18,8 @@ scout_library(cli
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
         check/page.cpp check/page_data.cpp check/page_events.cpp check/page_server.cpp
         diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
-        diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
+        diagnosis/why_headline.cpp diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_outcome.cpp
+        diagnosis/why_present.cpp diagnosis/why_text.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
         evacuation/source_webhook.cpp
         listing/listing.cpp

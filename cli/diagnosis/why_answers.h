@@ -7,8 +7,10 @@
 
 #include <boost/json/value.hpp>
 
+#include "cli/diagnosis/why_present.h"
 #include "cli/output/style.h"
 #include "cluster/diagnosis/move_story.h"
+#include "migration/diagnosis/causes.h"
 #include "migration/diagnosis/printed_commands.h"
 #include "migration/placement/comparison.h"
 
@@ -23,7 +25,9 @@ struct VmWhy {
     std::optional<migration::MoveDiagnosis> not_started = std::nullopt;
     NodeReasons nodes = {};
     migration::PrintedCommands commands = {};
+    std::optional<PresentState> present = std::nullopt;  ///< none if no objects were read
 
+    [[nodiscard]] migration::CauseText cause_text() const;
     /// The latest migration that failed or is stuck, unless a later one succeeded. May be null.
     [[nodiscard]] const cluster::PastMove* troubled_move() const;
 };

@@ -13,12 +13,14 @@
 #include "cli/diagnosis/time_option.h"
 #include "cli/diagnosis/why_details.h"
 #include "cli/diagnosis/why_history.h"
+#include "cli/diagnosis/why_present.h"
 #include "cli/output/progress.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/diagnosis/start_failure.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/source/parts.h"
 
 namespace scout::cli {
 namespace {
@@ -191,13 +193,15 @@ std::string history_hint(const Session& session, const History& history, const s
 
 int why_from_objects(Session& session, const WhySubject& subject, std::optional<WallTime> asked) {
     History history(session);
-    const auto dump = session.records();
+    const auto dump = session.records(cluster::health_parts);
     const auto at = dump ? asked.value_or(dump->moment) : WallTime{};
     auto error = dump ? Error{Errc::not_found, {}} : Error{dump.error()}.within("why");
     for (const auto& name : subject.vms) {
         if (dump) {
             auto answer = explain_vm(session, name, dump->records, at, history);
             if (answer) {
+                answer->present =
+                    present_state(*dump, answer->story, at, printed_commands(session.input()));
                 return show_vm_why(session, std::move(*answer));
             }
             error = std::move(answer.error());
@@ -208,7 +212,7 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
             if (!dump) {
                 session.tell("only the aggregator's history is shown: " + dump.error().message);
             }
-            return show_vm_why(session, {.story = std::move(*kept)});
+            return show_vm_why(session, {.story = with_inferred_fate(std::move(*kept))});
         }
     }
     if (dump && subject.migration) {
@@ -241,7 +245,7 @@ int why_from_aggregator(Session& session, const WhySubject& subject) {
     if (!subject.vms.empty()) {
         auto story = ask_for_vm(session, subject.vms);
         if (story) {
-            return show_vm_why(session, {.story = std::move(*story)});
+            return show_vm_why(session, {.story = with_inferred_fate(std::move(*story))});
         }
         if (!subject.migration) {
             return session.fail_with(story.error());

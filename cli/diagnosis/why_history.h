@@ -14,4 +14,7 @@ void add_history(cluster::CauseStory& story, const cluster::CauseStory& history,
 /// Takes the cause of a failed migration from the history if the objects do not show one.
 void add_history(cluster::PastMove& move, const cluster::CauseStory& history);
 
+/// Sets `survived` and `replaced`, which the aggregator does not send, from its migrations.
+[[nodiscard]] cluster::CauseStory with_inferred_fate(cluster::CauseStory history);
+
 }  // namespace scout::cli

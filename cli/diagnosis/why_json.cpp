@@ -7,6 +7,7 @@
 
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
+#include "cli/diagnosis/why_outcome.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
 
@@ -66,6 +67,26 @@ boost::json::object json_act(const cluster::OwnAct& act) {
     return object;
 }
 
+boost::json::value json_present_problems(const PresentState& present) {
+    boost::json::array list;
+    for (const auto& [subject, problem] : present.problems) {
+        boost::json::object object;
+        object["subject"] = json_text(subject);
+        object["code"] = json_text(assess::info_of(problem.code).name);
+        object["cause"] = json_text(problem.cause);
+        object["text"] = json_text(shortened(problem.text));
+        object["since"] = json_rfc3339(problem.since);
+        object["evidence"] = json_sentences(problem.evidence);
+        object["fix"] = json_text_or_null(problem.fix);
+        auto& commands = object["commands"].emplace_array();
+        for (const auto& command : problem.commands) {
+            commands.push_back(json_text(command));
+        }
+        list.push_back(std::move(object));
+    }
+    return list;
+}
+
 boost::json::object json_story(const cluster::CauseStory& answer) {
     auto object = json_answer();
     object["vmi"] = json_text(answer.vmi);
@@ -102,6 +123,10 @@ boost::json::value to_json(const VmWhy& answer) {
         add_diagnosis_keys(object["notStarted"].emplace_object(), answer.not_started);
     }
     object["nodes"] = json_node_reasons(answer.nodes);
+    const auto outcome = outcome_of(answer);
+    object["outcome"] = json_text_or_null(outcome ? to_string(*outcome) : "");
+    object["nextStep"] = json_text_or_null(answer.cause_text().next_step);
+    object["problems"] = answer.present ? json_present_problems(*answer.present) : nullptr;
     return object;
 }
 

@@ -12,6 +12,7 @@
 #include "base/text/shell_word.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
+#include "cli/diagnosis/why_headline.h"
 #include "cli/output/prose.h"
 #include "migration/diagnosis/causes.h"
 
@@ -210,70 +211,27 @@ std::string cause_code_text(const migration::CauseAnswer& answer) {
                        answer.certain ? "certain" : "not certain");
 }
 
-/// What happened to a VM that has a cause.
-std::string outcome_text(const CauseStory& story) {
-    const auto& answer = story.answer;
-    const bool runs = story.vmi_phase == "Running";
-    if (answer.cause == Cause::start_failure) {
-        return story.vmi + " failed to start";
+std::string present_problem_lines(const VmWhy& answer, const TableStyle& style) {
+    if (!answer.present) {
+        return {};
     }
-    if (answer.ended) {
-        // A Running VMI may have restarted or migrated, or its status may lag.
-        return fmt::format("{}{} ended{}", runs || story.survived ? "A launcher pod of " : "",
-                           story.vmi, with_prefix(" at ", story.ended));
+    std::string out;
+    for (const auto& [subject, problem] : answer.present->problems) {
+        auto evidence = problem.evidence;
+        evidence.resize(style.wide ? evidence.size()
+                                   : std::min(evidence.size(), max_evidence_lines));
+        out += "\n" +
+               prose_field("Problem",
+                           fmt::format("{}, {}: {}", assess::info_of(problem.code).name, subject,
+                                       problem.text),
+                           style) +
+               evidence_lines(evidence, problem.evidence.size() - evidence.size(), style) +
+               prose_field("Fix", problem.fix, style);
+        for (const auto& command : problem.commands) {
+            out += command_field("Run", command, style);
+        }
     }
-    if (answer.cause == Cause::io_error) {
-        return story.vmi + " is paused";
-    }
-    return story.vmi +
-           (answer.cause == Cause::node_unresponsive ? " may be down" : " is being stopped");
-}
-
-std::string no_cause_verdict(const VmWhy& answer) {
-    const auto& story = answer.story;
-    std::string text;
-    if (story.answer.ended) {
-        text = fmt::format("A launcher pod of {} ended{} because the VM migrated away", story.vmi,
-                           with_prefix(" at ", story.ended));
-    } else if (story.vmi_phase == "Running") {
-        text = fmt::format("{} is running{}", story.vmi, with_prefix(" on ", story.node));
-    } else {
-        text = fmt::format("Nothing shows that {} ended{}", story.vmi,
-                           with_prefix("; its VMI is ", story.vmi_phase));
-    }
-    const auto* move = answer.troubled_move();
-    return text +
-           (move == nullptr ? "" : fmt::format(", but a migration {}", failed_or_stuck(*move)));
-}
-
-std::string vm_headline(const VmWhy& answer, const CauseText& cause, const TableStyle& style) {
-    const auto& story = answer.story;
-    const auto line = [&style](const std::string& text, Tone tone) {
-        return prose(text + ".", style, 0, tone) + "\n";
-    };
-    if (answer.not_started) {
-        return line(fmt::format("{} does not start: {}", story.vmi, answer.not_started->summary),
-                    Tone::bad);
-    }
-    if (!story.answer.cause) {
-        return line(no_cause_verdict(answer), Tone::strong);
-    }
-    const bool runs = story.vmi_phase == "Running";
-    if (cause.reason.empty() && !story.answer.ended) {
-        return line(
-            runs ? fmt::format(
-                       "The VMI {} is Running, but it is unknown whether a launcher pod ended",
-                       story.vmi)
-                 : fmt::format("It is unknown whether or why {} ended", story.vmi),
-            Tone::doubtful);
-    }
-    const auto reason =
-        cause.reason.empty()
-            ? " for an unknown reason"
-            : fmt::format("{} because {}", story.answer.certain ? "" : ", probably", cause.reason);
-    return line(outcome_text(story) + reason +
-                    (runs && story.answer.ended ? ". The VMI is Running now" : ""),
-                Tone::bad);
+    return out;
 }
 
 std::string launcher_lines(const VmWhy& answer, const CauseText& cause, const TableStyle& style) {
@@ -295,6 +253,12 @@ std::string launcher_lines(const VmWhy& answer, const CauseText& cause, const Ta
 
 }  // namespace
 
+CauseText VmWhy::cause_text() const {
+    return migration::describe_cause(
+        story.answer, {.vmi = story.vmi, .vmi_phase = story.vmi_phase, .node = story.node},
+        commands);
+}
+
 const cluster::PastMove* VmWhy::troubled_move() const {
     const cluster::PastMove* found = nullptr;
     for (const auto& move : story.moves) {
@@ -314,21 +278,23 @@ const cluster::PastMove* VmWhy::troubled_move() const {
 }
 
 std::string to_table(const VmWhy& answer, const TableStyle& style) {
-    const auto& story = answer.story;
-    const auto cause = migration::describe_cause(
-        story.answer, {.vmi = story.vmi, .vmi_phase = story.vmi_phase, .node = story.node},
-        answer.commands);
-    auto out = vm_headline(answer, cause, style);
+    const auto cause = answer.cause_text();
+    const auto headline = why_headline(answer);
+    auto out = prose(headline.text, style, 0, headline.tone) + "\n";
     if (answer.not_started) {
         out += diagnosis_lines(*answer.not_started, answer.nodes, style);
         // A launcher that ended earlier is a second finding.
         const bool ended = answer.story.answer.ended && !cause.reason.empty();
-        return ended || style.wide ? out + "\n" + launcher_lines(answer, cause, style) : out;
+        out += ended || style.wide ? "\n" + launcher_lines(answer, cause, style) : "";
+        return out + present_problem_lines(answer, style);
     }
-    out += launcher_lines(answer, cause, style);
+    out += launcher_lines(answer, cause, style) + present_problem_lines(answer, style);
     const auto* troubled = answer.troubled_move();
     for (const auto& move : answer.story.moves) {
-        if (move.diagnosis && (style.wide || &move == troubled)) {
+        // The lines above already say why the VM stopped.
+        const bool is_explained = move.diagnosis && answer.story.answer.ended &&
+                                  move.diagnosis->cause == migration::MoveCause::vm_stopped;
+        if (move.diagnosis && (style.wide || (&move == troubled && !is_explained))) {
             out += "\n" +
                    prose(fmt::format("Migration {} {}.", move.name, failed_or_stuck(move)), style,
                          0, Tone::bad) +

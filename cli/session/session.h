@@ -139,7 +139,7 @@ public:
     /// `more` is read in the same pass.
     [[nodiscard]] Result<cluster::Dump> objects_of_places(cluster::Parts more = {});
     /// The same as who looks back needs it. What cannot be used is told on stderr.
-    [[nodiscard]] Result<cluster::Dump> records();
+    [[nodiscard]] Result<cluster::Dump> records(cluster::Parts more = {});
     /// The webhook configurations of the dump that protected_fleet() has read, if it has all.
     [[nodiscard]] const std::optional<std::vector<cluster::WebhookConfiguration>>& webhooks()
         const noexcept {

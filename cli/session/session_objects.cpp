@@ -107,8 +107,8 @@ Result<cluster::Dump> Session::objects_of_places(cluster::Parts more) {
     return dump;
 }
 
-Result<cluster::Dump> Session::records() {
-    return told({cluster::Part::records});
+Result<cluster::Dump> Session::records(cluster::Parts more) {
+    return told(more.with({cluster::Part::records}));
 }
 
 Result<cluster::Dump> Session::told(cluster::Parts parts) {

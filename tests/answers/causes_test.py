@@ -291,7 +291,7 @@ class KubeVirtReportTest(CauseTest):
         self.expect([node(), looping], "start-failure", "4 times", at(160))
         self.expect([node(), looping, event(VMI, "SyncFailed", "no EFI OVMF roms", 0)], "start-failure", "OVMF", "CrashLoopBackOff")
         self.expect([node(), vm(conditions=[condition("Failure", "True", 0, "FailedCreate", "denied")])], "start-failure", "denied")
-        self.expect([node(), vm(printableStatus="Stopped")], "unknown", "Stopped")
+        self.expect([node(), vm(printableStatus="Stopped")], None, "Stopped")
 
     def test_a_silent_node(self):
         self.expect([node(), vmi("Failed", reason="NodeUnresponsive"), pod("Running")], "node-unresponsive", at(0), certain=True)
@@ -348,10 +348,12 @@ class LostAfterMigrationTest(CauseTest):
     def test_the_loss_is_reported_with_its_source_pod(self):
         survived = [*self.preempted(-160), self.migrated(-150, to="n1")]
         for state, objects in (("failed", self.failed()), ("replaced", self.replaced())):
-            for stop in ([killing(-15)], self.preempted(-15, POD)):
+            for stop, cause in (([killing(-15)], "pod-delete"), (self.preempted(-15, POD), "preemption")):
                 with self.subTest(state=state, stop=stop[0]["reason"]):
                     lost = [*objects, *survived, *stop, self.migrated(-1), *self.migration_events()]
-                    self.assertEqual(self.expect(lost, "migration-failure", at(0), certain=False)["pod"], POD)
+                    answer = self.expect(lost, cause, at(-15), certain=False)
+                    self.assertEqual(answer["pod"], POD)
+                    self.assertIn(f"KubeVirt failed the VMI at {at(0)}", answer["evidence"][1])
                     earlier = self.expect(lost, "preemption", at(-160), name=self.EARLIER)
                     self.assertNotEqual(earlier.get("ended"), at(0))
 
@@ -359,9 +361,13 @@ class LostAfterMigrationTest(CauseTest):
         lost = [*self.failed(nodeName="n2"), killing(-15), self.migrated(-1), *self.migration_events()]
         self.expect(lost, "migration-failure", certain=False)
 
-    def test_the_aggregators_record_of_the_source_pod_does_not_decide(self):
+    def test_nothing_shows_what_stopped_the_source_pod(self):
+        self.expect([*self.failed(), self.migrated(-1), *self.migration_events()], "migration-failure", at(0), certain=False)
+
+    def test_the_aggregators_record_of_the_source_pod_does_not_hide_the_loss(self):
         recorded = event(VMI, "LauncherEnded", f"its launcher {POD} on n1 ended: pod-delete; the pod was deleted", 58)
-        self.expect([*self.replaced(), killing(-15), self.migrated(-1), *self.migration_events(), recorded], "migration-failure")
+        lost = [*self.replaced(), killing(-15), self.migrated(-1), *self.migration_events(), recorded]
+        self.assert_mentions(self.expect(lost, "pod-delete", certain=False), "KubeVirt failed the VMI")
 
     def test_a_survived_stop_does_not_explain_a_later_end(self):
         self.expect([*self.failed(), *self.preempted(-160), self.migrated(-150, to="n1")], "unknown", certain=False)

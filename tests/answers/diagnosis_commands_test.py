@@ -31,8 +31,7 @@ class DumpTest(AnswerTest):
 
     def test_why_leads_with_the_cause_and_ends_with_advice(self):
         lines = self.scoutctl("why", "shop/db", "--from", NIGHT).stdout.splitlines()
-        self.assertEqual(lines[0], "A launcher pod of shop/db ended at 2026-03-02T02:51:01Z because node n1 was low on "
-                                   "ephemeral-storage. The VMI is Running now.")
+        self.assertRegex(lines[0], "^shop/db was restarted.* 2026-03-02T02:51:01Z because node n1 was low on ephemeral-storage")
         self.assertRegex(lines[-1], r"^Run: +scoutctl protection shop/db --from ")
 
     def test_an_empty_stuck_list_names_its_filter(self):
@@ -115,10 +114,28 @@ class ClusterTest(AnswerTest):
         self.assertEqual((answer["cause"], answer["vmiPhase"]), ("liveness", "Running"))
         self.assertNotEqual(self.answer("why", "app", "--live", *flags, exit_code=0)["cause"], "liveness")
 
+    def test_why_takes_the_outcome_from_the_history(self):
+        move = {"name": "m", "phase": "Succeeded", "source": "n2", "target": "n1", "createdUnixMs": "980000",
+                "endedUnixMs": "995000", "request": {"by": "preemption"}}
+        for moves, outcome in (([move], "survived"), ([], "restarted"), ([move | {"phase": "Failed"}], "restarted"),
+                               ([move | {"source": "n1", "target": "n2"}], "restarted"),
+                               ([move | {"createdUnixMs": "1000", "endedUnixMs": "5000"}], "restarted")):
+            kept = {path: end | {"vmiPhase": "Running", "moves": moves} for path, end in self.kept_end("app").items()}
+            flags = self.serve(load("complete/dump.yaml"), kept)
+            for source in ([], ["--aggregator", "kube:"]):
+                with self.subTest(moves=moves, source=source):
+                    self.assertEqual(self.answer("why", "prod/app", *source, *flags, exit_code=0)["outcome"], outcome)
+
+    def test_why_lists_each_kind_once(self):
+        flags = self.serve(load("complete/dump.yaml"))
+        self.assertEqual(self.answer("why", "app", "--live", *flags, exit_code=0)["problems"], [])
+        lists = [path for path in self.requests if "watch=" not in path and path.partition("?")[0].rpartition("/")[2] in PLURALS]
+        self.assertEqual(len(lists), len(set(lists)), lists)
+
     def test_why_finds_a_deleted_vm(self):
         flags = self.serve(load("complete/dump.yaml"), self.kept_end("old"))
         self.assertRegex(self.scoutctl("why", "old", *flags, exit_code=0).stdout,
-                         "^prod/old ended at .* because its liveness probe failed")
+                         "^prod/old is down.* ended at .* because its liveness probe failed")
         self.assertIn("without --live", self.scoutctl("why", "old", "--live", *flags, exit_code=2).stderr)
 
     def test_why_gives_the_aggregators_advice_for_a_signature(self):

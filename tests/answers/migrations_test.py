@@ -87,6 +87,19 @@ class FailureTest(Case):
         self.assertRegex(table, r"(?s)no-node-fits.*Insufficient memory.*n2: cannot.*Next step")
         self.assertIn("Insufficient memory", self.stuck(objects)[0]["failure"])
 
+    def test_an_abort_by_stall_detection(self):
+        settings = {"completionTimeoutPerGiB": 150, "progressTimeout": 150}
+        for gates, end, cause in (([], "09:51:10", "unknown"), (["MigrationStallDetection"], "09:50:10", "unknown"),
+                                  (["MigrationStallDetection"], "09:51:10", "timeout")):
+            with self.subTest(gates=gates, end=end):
+                objects = cluster("Running", failureReason=ABORTED, migrationConfiguration=settings,
+                                  startTimestamp=at("09:50:00"), endTimestamp=at(end))
+                find(objects, "KubeVirt")["spec"] = {"configuration": {"developerConfiguration": {"featureGates": gates}}}
+                answer = self.why(objects)
+                self.assertEqual(answer["cause"], cause)
+                self.assertEqual("maxDowntimeMs" in answer["nextStep"], cause == "timeout")
+                self.assertNotIn("progressTimeout", answer["nextStep"])
+
     def test_failure_reasons(self):
         for reason, cause, words in [
             ("operation failed: guest CPU doesn't match specification: missing features: hle", "cpu-refused", "hle"),
@@ -98,6 +111,9 @@ class FailureTest(Case):
             (CLOSED, "network", "firewalls"),
             ("TLS handshake failed: certificate expired", "network", "TLS"),
             ("Unsafe migration: Migration without shared storage is unsafe", "volume", "Block"),
+            ("Volume migration cannot be performed because the destination volume is smaller", "volume", "enlarge"),
+            ("job 'migration out' failed: Channel error: Input/output error", "network", "the target or the network"),
+            ("job 'migration out' failed in post-copy phase", "post-copy-failed", "may be lost"),
             ("Target pod is down", "target-pod-died", "target pod"),
             ("Unable to read from monitor: Connection reset by peer", "unknown", "logs"),
             ("operation failed: job 'migration out' unexpectedly failed", "unknown", "logs"),

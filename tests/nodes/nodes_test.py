@@ -244,7 +244,7 @@ class WhyTest(NodesTest):
             with self.subTest(name):
                 self.expect_end(name, "pod-delete", evidence="somebody deleted the pod")
         self.expect_moved("moved")
-        self.expect_cause("moved", None)
+        self.expect_cause("moved", "pod-delete")
 
     def test_drain(self):
         self.scene.add_vm("vm", strategy="None")

@@ -237,24 +237,41 @@ void take_vm(CauseFacts& facts, const Records& records, const LauncherSeen& laun
 }
 
 /// A migration that took the VM away from this launcher.
-std::string moved_to(const Records& records, const LauncherSeen& launcher) {
+const kube::MoveState* move_away(const Records& records, const LauncherSeen& launcher) {
     const auto target = [&launcher](const std::optional<kube::MoveState>& state) {
         const bool took =
             state && state->completed && !state->failed && state->source_pod == launcher.name;
-        return took ? &state->target_node : nullptr;
+        return took ? &*state : nullptr;
     };
     for (const auto& move : records.moves) {
         if (move.meta.space == launcher.space && move.vmi_name == launcher.vmi_name &&
             move.phase == "Succeeded") {
-            if (const auto* node = target(move.state)) {
-                return node->str();
+            if (const auto* state = target(move.state)) {
+                return state;
             }
         }
     }
     for (const auto& vmi : records.vmis) {
         if (vmi.meta.space == launcher.space && vmi.meta.name == launcher.vmi_name) {
-            if (const auto* node = target(vmi.move)) {
-                return node->str();
+            if (const auto* state = target(vmi.move)) {
+                return state;
+            }
+        }
+    }
+    return nullptr;
+}
+
+/// The VM's launchers have the same limit, unless its specification has changed.
+std::string compute_memory_limit(const Records& records, const LauncherSeen& launcher) {
+    for (const auto& pod : records.launchers) {
+        const bool counts = launcher.pod != nullptr ? pod.meta.name == launcher.name
+                                                    : pod.vmi_name == launcher.vmi_name;
+        if (!counts || pod.meta.space != launcher.space) {
+            continue;
+        }
+        for (const auto& container : pod.containers) {
+            if (container.name == "compute") {
+                return container.memory_limit.str();
             }
         }
     }
@@ -348,7 +365,11 @@ migration::CauseFacts cause_facts(const Records& records, const LauncherSeen& la
     take_vm(facts, records, launcher, vmi);
     take_node(facts, records, launcher.pod);
     add_cause_events(facts, records, launcher, vmi);
-    facts.moved_to = moved_to(records, launcher);
+    if (const auto* move = move_away(records, launcher)) {
+        facts.moved_to = move->target_node.str();
+        facts.moved_at = move->start.value_or(WallTime{});
+    }
+    facts.memory_limit = compute_memory_limit(records, launcher);
     return facts;
 }
 

@@ -2,6 +2,7 @@
 #include "cluster/diagnosis/cause_story.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <set>
 #include <utility>
@@ -202,14 +203,21 @@ void add_gone(const Records& records, const Subject& subject, const kube::VmiRec
     }
 }
 
-/// The end of its pod, or the last Event of a pod that is gone.
+/// The end of its pod. For a pod that is gone, its stop or else its last Event: a taint or a drain
+/// also reports on pods that ended long ago.
 WallTime last_seen(const Records& records, const LauncherSeen& launcher) {
     if (launcher.pod != nullptr) {
         return end_of(*launcher.pod).value_or(WallTime::max());
     }
     WallTime last;
     for (const auto& event : records.events) {
-        last = is_about_launcher(event, launcher) ? std::max(last, event.at) : last;
+        if (!is_about_launcher(event, launcher)) {
+            continue;
+        }
+        if (event.reason == "Killing" && event.message.view().ends_with("container compute")) {
+            return event.at;
+        }
+        last = std::max(last, event.at);
     }
     return last;
 }
@@ -257,6 +265,7 @@ void tell(CauseStory& story, const LauncherSeen& launcher, const migration::Caus
     story.pod_phase = launcher.pod == nullptr ? std::string{} : launcher.pod->phase.str();
     story.ended = launcher.pod == nullptr ? std::nullopt : end_of(*launcher.pod);
     story.survived = was_survived(facts);
+    story.replaced = !story.vmi_phase.empty() && !facts.vmi_there;
     if (launcher.pod == nullptr && !story.survived && answer.cause &&
         facts.vmi_ended_at != WallTime{}) {
         story.ended = facts.vmi_ended_at;
@@ -280,8 +289,29 @@ void tell_earlier_vmi(CauseStory& story, const Records& records, const kube::Vmi
                                .of_earlier_vmi = true};
     const auto facts = cause_facts(records, earlier, &vmi);
     auto answer = migration::find_cause(facts);
-    if (answer.cause.value_or(migration::Cause::unknown) != migration::Cause::unknown) {
+    // The time of an end is worth telling even without its cause.
+    if (answer.cause.value_or(migration::Cause::unknown) != migration::Cause::unknown ||
+        (answer.cause && migration::is_dated(facts.vmi_ended_at))) {
         tell(story, earlier, facts, std::move(answer));
+    }
+}
+
+/// A VirtualMachine of which no VMI left a trace has not ended.
+void tell_without_launcher(CauseStory& story, const migration::CauseFacts& facts) {
+    auto& answer = story.answer;
+    if (migration::is_dated(facts.vmi_ended_at)) {
+        story.ended = facts.vmi_ended_at;
+    }
+    if (answer.cause != migration::Cause::unknown ||
+        std::ranges::count(facts.events, migration::EvidenceObject::vmi,
+                           &migration::Evidence::object) > 0) {
+        return;
+    }
+    answer.ended = false;
+    constexpr std::array<std::string_view, 6> may_have_vmi{"",       "Starting",  "Running",
+                                                           "Paused", "Migrating", "Stopping"};
+    if (std::ranges::count(may_have_vmi, facts.vm_status) == 0) {
+        answer.cause.reset();
     }
 }
 
@@ -306,8 +336,9 @@ void tell_launcher(CauseStory& story, const Records& records, const Subject& sub
         }
         auto answer = migration::find_cause(facts);
         // Perhaps a target that never ran, unless the VMI ended with it.
-        const bool gone =
-            launcher.pod == nullptr && !(facts.vmi_there && facts.vmi_ended_at != WallTime{});
+        const bool gone = launcher.pod == nullptr &&
+                          !(facts.vmi_there && facts.vmi_ended_at != WallTime{}) &&
+                          !migration::was_stopped_before_leaving(facts);
         const bool has_cause = answer.cause && !(gone && answer.cause == migration::Cause::unknown);
         if (!has_cause && (told != &none || (gone && subject.pod.empty()))) {
             continue;
@@ -328,6 +359,9 @@ void tell_launcher(CauseStory& story, const Records& records, const Subject& sub
         facts.perhaps_unseen = std::move(unseen.perhaps);
     }
     story.answer = migration::find_cause(facts);
+    if (vmi == nullptr && launchers.empty() && subject.pod.empty()) {
+        tell_without_launcher(story, facts);
+    }
     if (vmi != nullptr && !facts.unseen.empty() &&
         story.answer.cause == migration::Cause::unknown) {
         tell_earlier_vmi(story, records, *vmi);

@@ -46,6 +46,7 @@ struct CauseStory {
     std::vector<PastMove> moves;  ///< the youngest first
     std::vector<OwnAct> acts;     ///< the latest first
     bool survived = false;        ///< the guest left that launcher by migration
+    bool replaced = false;        ///< that launcher belonged to a VMI before the present one
 };
 
 /// Of a VM ("NAMESPACE/NAME", a name that only one has, or a uid) or one of its launcher pods, also

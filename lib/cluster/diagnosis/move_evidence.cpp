@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "cluster/diagnosis/cause_events.h"
+#include "cluster/model/kubevirt_version.h"
+#include "cluster/model/objects.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/diagnosis/requester.h"
 
@@ -167,7 +169,9 @@ const kube::MoveState* state_of_move(const kube::MoveRecord& move, const kube::V
     return move.state ? &*move.state : nullptr;
 }
 
-MoveEvidence::MoveEvidence(const Records& records) {
+MoveEvidence::MoveEvidence(const Records& records)
+    : stall_detection_(
+          gate_enabled(kubevirt_in_force(records.kubevirts), "MigrationStallDetection")) {
     for (const auto& event : records.events) {
         events_.emplace(std::pair{event.space.view(), event.name.view()}, &event);
     }
@@ -286,6 +290,7 @@ MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRec
     MoveInputs out;
     out.vmi = move.meta.space.str() + "/" + move.vmi_name.str();
     out.name = move.meta.name;
+    out.stall_detection = stall_detection_;
     add_move_status(move, out);
     if (const auto* state = state_of_move(move, vmi)) {
         add_move_state(*state, out);

@@ -47,6 +47,7 @@ private:
     /// By the namespace and the name of their object.
     std::multimap<std::pair<std::string_view, std::string_view>, const kube::SeenEvent*> events_;
     std::unordered_map<std::string_view, const kube::PodRecord*> targets_;  ///< by migration UID
+    bool stall_detection_ = false;
 };
 
 }  // namespace scout::cluster

@@ -67,6 +67,17 @@ bool is_deleted_before(const kube::PodRecord* pod, const kube::MoveRecord& move)
            *pod->deletion - pod->deletion_grace.value_or(std::chrono::seconds{0}) <= *move.creation;
 }
 
+/// The same for a pod that is gone, by the Event of its stop.
+bool was_stopped_before(const Records& records, const LauncherSeen& gone,
+                        const kube::MoveRecord& move) {
+    return gone.pod == nullptr && move.creation &&
+           std::ranges::any_of(records.events, [&gone, &move](const kube::SeenEvent& event) {
+               return event.reason == "Killing" && is_about_launcher(event, gone) &&
+                      event.message.view().ends_with("container compute") &&
+                      told_lately(event, move);
+           });
+}
+
 /// In its kubelet's words.
 bool says_shutdown(const kube::NodeRecord& node) {
     const auto* const ready = kube::find_condition(node.conditions, "Ready");
@@ -161,7 +172,9 @@ migration::RequestAnswer requester_of(const Records& records, const kube::MoveRe
     facts.of_now = !move.is_final();
     const auto source = source_of(records, move, vmi);
     facts.ending = ending_told(records, source, move.creation);
-    facts.pod_deleted = is_deleted_before(source.pod, move);
+    facts.pod_deleted =
+        is_deleted_before(source.pod, move) ||
+        (facts.ending == migration::Cause::unknown && was_stopped_before(records, source, move));
     facts.node_shutting_down = is_node_shutting_down(records, move, vmi);
     if (vmi != nullptr) {
         constexpr std::array<std::string_view, 2> plugging{"HotMemoryChange", "MigrationRequired"};

@@ -11,6 +11,14 @@
 namespace scout::migration {
 namespace {
 
+/// The objects do not always show that the kernel killed QEMU.
+std::string crash_advice(const std::string& memory_limit) {
+    return "look for an OOM kill or a crash of QEMU in the node's kernel log (journalctl -k)" +
+           (memory_limit.empty() ? std::string{}
+                                 : ", because the launcher has a memory limit of " + memory_limit) +
+           "; then read virt-handler's log and the guest's logs";
+}
+
 /// Weighs what was said.
 class Judgement {
 public:
@@ -39,6 +47,11 @@ private:
     }
     [[nodiscard]] bool is_deletion(Deletion whose) const {
         return facts_.vmi_deleting && deletion_of(facts_) == whose;
+    }
+    /// Only Events remain of a VMI that failed, and none shows that anything stopped it.
+    [[nodiscard]] bool crashed_unasked() const {
+        return said_.guest_failed && !facts_.pod_there && !facts_.vmi_there && !is_stopped() &&
+               std::ranges::count(facts_.events, "Rebooted", &Evidence::reason) == 0;
     }
     void say(std::string sentence) { said_.say(std::move(sentence)); }
     void contradict(const std::string& sentence) {
@@ -97,6 +110,14 @@ void Judgement::judge_told() {
         const bool same = vote.cause == first.cause &&
                           (vote.resource.empty() || vote.resource == answer_.resource);
         if (!same) {
+            answer_.certain = false;
+            contradicted_ = true;
+        }
+    }
+    for (const auto& vote : said_.hinted) {
+        // An OOM kill of the launcher contradicts any other cause.
+        if (vote.weight == Weight::container && vote.resource == "memory" &&
+            vote.cause != first.cause) {
             answer_.certain = false;
             contradicted_ = true;
         }
@@ -162,6 +183,10 @@ void Judgement::judge_silence() {
         judge_unseen();
         return;
     }
+    if (was_stopped_before_leaving(facts_)) {
+        answer_.cause = Cause::unknown;
+        return;
+    }
     if (has_left(facts_) || !goes()) {
         const auto perhaps = has_left(facts_) ? std::string{} : facts_.perhaps_unseen;
         if (!perhaps.empty()) {
@@ -184,7 +209,7 @@ void Judgement::judge_silence() {
         }
         return;
     }
-    answer_.cause = Cause::unknown;
+    answer_.cause = crashed_unasked() ? Cause::guest_crash : Cause::unknown;
     if (!facts_.events_known) {
         say("no Events were read, so the kubelet's reports are missing");
     }
@@ -205,7 +230,7 @@ CauseAnswer Judgement::judge() {
         said_.guest_ended && !is_stopped() && !is_deletion(Deletion::perhaps_owners);
     if (!said_.told.empty()) {
         judge_told();
-    } else if (goes() && !has_left(facts_) && !by_itself && !said_.hinted.empty()) {
+    } else if (goes() && !has_only_migrated(facts_) && !by_itself && !said_.hinted.empty()) {
         judge_hints();
     } else {
         judge_silence();
@@ -220,6 +245,12 @@ CauseAnswer Judgement::judge() {
     if (!facts_.perhaps_of.empty()) {
         doubt_owner();
     }
+    const bool unexplained = answer_.cause == Cause::unknown ||
+                             (answer_.cause == Cause::guest_crash && said_.told.empty());
+    if (unexplained && said_.guest_failed && !is_stopped()) {
+        answer_.advice = crash_advice(facts_.memory_limit);
+    }
+    answer_.lost_at_handover = said_.lost_at_handover;
     answer_.ended = said_.ended;
     answer_.evidence = std::move(said_.evidence);
     return std::move(answer_);

@@ -81,6 +81,8 @@ struct CauseFacts {
     bool deletion_rewritten = false;
     bool told_to_stop = false;  ///< its launcher was, by whomever
     std::vector<ContainerEnd> ends;
+    /// Of the container compute. If the pod is gone, that of the VM's present launcher.
+    std::string memory_limit;
 
     bool vmis_known = false;  ///< VMIs are among what was read
     bool vmi_there = false;   ///< that of this very launcher
@@ -98,6 +100,7 @@ struct CauseFacts {
     std::string eviction_strategy;               ///< of the VMI, or else of the cluster
     std::string not_migratable;                  ///< the reason; empty: it is, or not known
     std::string moved_to;  ///< the node to which a migration from this launcher took the VM
+    WallTime moved_at;     ///< when that migration's transfer began; the epoch: not known
     /// The node that this very VMI runs on after this launcher has ended: it moved, as a VMI never
     /// starts anew.
     std::string runs_on;
@@ -134,8 +137,9 @@ struct CauseAnswer {
     bool certain = false;
     bool ended = false;                            ///< the launcher does not run any more
     std::vector<std::string> contradictions = {};  ///< those items of `evidence`
-    std::string advice = {};  ///< of the deciding signature; empty: that of the cause
-    bool unseen = false;      ///< the cause is unknown for the reason in CauseFacts::unseen
+    std::string advice = {};        ///< of the deciding signature; empty: that of the cause
+    bool unseen = false;            ///< the cause is unknown for the reason in CauseFacts::unseen
+    bool lost_at_handover = false;  ///< KubeVirt failed the VMI after the guest had migrated
 };
 
 [[nodiscard]] CauseAnswer find_cause(const CauseFacts& facts);

@@ -107,7 +107,8 @@ std::string descheduler_eviction(const CauseFacts& facts, WallTime stop) {
 void infer_pod_deletion(const CauseFacts& facts, Testimony& out) {
     const auto* stop = launcher_stop(facts);
     const bool removed = facts.pod_there ? facts.deletion_rewritten : facts.pods_known;
-    if (stop == nullptr || !removed || !is_dated(facts.vmi_ended_at) || !out.hinted.empty()) {
+    const bool is_over = is_dated(facts.vmi_ended_at) || has_left(facts);
+    if (stop == nullptr || !removed || !is_over || !out.hinted.empty()) {
         return;
     }
     const auto said = "the launcher was told to stop at " + rfc3339(stop->at) +
@@ -188,7 +189,7 @@ std::string strategy_detail(const CauseFacts& facts) {
 
 void add_deletions(const CauseFacts& facts, Testimony& out) {
     const bool by_owner = facts.vmi_deleting && add_vmi_deletion(facts, out);
-    if (has_left(facts)) {
+    if (has_only_migrated(facts)) {
         return;
     }
     if (out.told.empty() && out.ended && !facts.pod_there) {

@@ -154,9 +154,21 @@ void add_guest_failure(const CauseFacts& facts, Testimony& out) {
     }
 }
 
+/// The vote for what stopped a migration's source pod. Without one, the migration is the cause.
+Vote stop_of_source(const Testimony& said) {
+    for (const auto* votes : {&said.told, &said.hinted}) {
+        const auto found = std::ranges::find_if(
+            *votes, [](const Vote& vote) { return vote.cause != Cause::owner_delete; });
+        if (found != votes->end()) {
+            return *found;
+        }
+    }
+    return {.cause = Cause::migration_failure};
+}
+
 /// virt-controller fails a VMI whose source pod is gone before the VMI names its new node
-/// (updateStatus() in pkg/virt-controller/watch/vmi/lifecycle.go). The guest had survived what
-/// stopped that pod, so the earlier votes remain only as evidence.
+/// (updateStatus() in pkg/virt-controller/watch/vmi/lifecycle.go). The cause is what stopped that
+/// pod, or else the migration.
 void add_lost_handover(const CauseFacts& facts, Testimony& out) {
     const auto ended = facts.vmi_ended_at;
     const auto* failure = last_report(facts, EvidenceObject::vmi, "FailedMigration");
@@ -168,12 +180,23 @@ void add_lost_handover(const CauseFacts& facts, Testimony& out) {
         migrated_after_stop(facts)) {
         return;
     }
-    out.told.clear();
+    auto vote = facts.pod.empty() ? Vote{.cause = Cause::migration_failure} : stop_of_source(out);
+    const auto loss = "KubeVirt failed the VMI at " + rfc3339(ended) +
+                      ", after the guest had reached its migration's target; it does so if the "
+                      "source pod disappears before the VMI names the new node";
+    std::erase(out.evidence, vote.evidence);
+    out.evidence.insert(out.evidence.begin(), loss);
+    if (vote.evidence.empty()) {
+        vote.evidence = loss;
+    } else {
+        vote.advice =
+            "migrate a VM before its pod is deleted, and check the load on virt-handler and "
+            "virt-api, which delayed the end of the migration";
+    }
+    out.say(vote.evidence);
+    out.told = {std::move(vote)};
+    out.lost_at_handover = true;
     out.doubtful = true;  // KubeVirt does not report why it failed the VMI
-    out.tell(Cause::migration_failure,
-             "KubeVirt failed the VMI at " + rfc3339(ended) +
-                 ", after the guest had reached its migration's target; it does so if the source "
-                 "pod disappears before the VMI names the new node");
     out.say(cite(*handover));
     out.say(cite("migration event", failure->reason, failure->message, failure->at));
 }

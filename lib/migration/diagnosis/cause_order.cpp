@@ -106,6 +106,22 @@ bool migrated_after_stop(const CauseFacts& facts) noexcept {
            });
 }
 
+bool was_stopped_before_leaving(const CauseFacts& facts) noexcept {
+    const auto* stop = launcher_stop(facts);
+    const auto stopped = stop != nullptr ? stop->at : facts.pod_deleted_at;
+    if (!is_dated(stopped) || (facts.moved_to.empty() && facts.runs_on.empty())) {
+        return false;
+    }
+    if (is_dated(facts.moved_at)) {
+        return stopped <= facts.moved_at;
+    }
+    // KubeVirt keeps only the last five migrations.
+    return std::ranges::any_of(facts.events, [stopped](const Evidence& event) {
+        return event.reason == "EvacuationBegan" && event.at >= stopped &&
+               event.at <= stopped + handover_window;
+    });
+}
+
 Deletion deletion_of(const CauseFacts& facts) noexcept {
     const auto ended = end_of_guest(facts);
     const auto deleted = facts.vmi_deleted_at;

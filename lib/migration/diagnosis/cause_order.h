@@ -37,6 +37,10 @@ inline constexpr std::chrono::seconds clocks_differ{5};
 /// Whether Events show that the guest left this launcher after its stop, and ended only later.
 [[nodiscard]] bool migrated_after_stop(const CauseFacts& facts) noexcept;
 
+/// Whether the launcher was stopped before a migration took its guest away. The source of any other
+/// migration is stopped afterwards, if at all.
+[[nodiscard]] bool was_stopped_before_leaving(const CauseFacts& facts) noexcept;
+
 /// Whose a deletion of the VMI is. KubeVirt deletes what a VirtualMachine or a replica set controls
 /// once it is final, in the same second, and before its launcher has ended (syncRunStrategy() of
 /// its pkg/virt-controller/watch/vm/vm.go, cleanFinishedVmis() of watch/replicaset/replicaset.go),

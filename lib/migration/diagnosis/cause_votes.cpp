@@ -21,6 +21,7 @@ bool has(std::string_view text, std::string_view part) {
 /// How long before a launcher's stop each kind of report can still explain it.
 constexpr std::chrono::seconds kill_window{30};
 constexpr std::chrono::seconds node_window{300};
+constexpr std::chrono::seconds default_toleration{300};
 
 bool is_final(std::string_view phase) {
     return phase == "Failed" || phase == "Succeeded";
@@ -56,6 +57,36 @@ std::string cite_pod_status(const CauseFacts& facts) {
     return cite("pod status", facts.pod_reason, facts.pod_message, at);
 }
 
+/// The kubelet posts SystemOOM only when the whole node ran out of memory.
+const Evidence* node_oom_near(const CauseFacts& facts, WallTime end) {
+    const auto found = std::ranges::find_if(facts.events, [end](const Evidence& event) {
+        return event.object == EvidenceObject::node && event.reason == "SystemOOM" &&
+               (has(event.message, "qemu") || has(event.message, "virt-launcher")) &&
+               std::chrono::abs(event.at - end) <= kill_window;
+    });
+    return found == facts.events.end() ? nullptr : &*found;
+}
+
+std::string not_ready_text(const std::string& node, const CauseCondition& ready) {
+    return "node " + node + " is not ready" +
+           (is_dated(ready.since) ? " since " + rfc3339(ready.since) : "") + ": " +
+           cite(ready.reason, {}, ready.message);
+}
+
+/// Cites that the node was not ready when Kubernetes removed the pod; empty if it was ready. Pods
+/// tolerate such a node for 5 min by default.
+std::string outage_before(const CauseFacts& facts, WallTime removal) {
+    const auto& ready = facts.node_not_ready;
+    if (ready && (!is_dated(removal) || ready->since <= removal)) {
+        return not_ready_text(facts.node, *ready);
+    }
+    const auto found = std::ranges::find_if(facts.events, [removal](const Evidence& event) {
+        return event.reason == "NodeNotReady" &&
+               std::chrono::abs(removal - default_toleration - event.at) <= kill_window;
+    });
+    return found == facts.events.end() ? std::string{} : cite(*found);
+}
+
 /// Asks them one after the other.
 class Hearing {
 public:
@@ -69,6 +100,7 @@ private:
     void hear_events();
     void hear_containers();
     void hear_node();
+    void blame_outage();
     void weigh(const EndSignature& row, const Evidence& report, const std::string& said);
     void hear_probe(Blame blame, const Evidence& event);
     void hear_oom(Blame blame, const Evidence& event);
@@ -140,6 +172,10 @@ void Hearing::hear_status() {
                           .message = facts_.pod_message,
                           .at = facts_.pod_reason == "Evicted" ? facts_.disrupted_at : WallTime{}};
     if (const auto* row = find_signature(status)) {
+        if (row->cause == Cause::kubelet_readmission && !facts_.guest_ran.value_or(true)) {
+            out_.tell(Cause::start_failure, said);  // It was the pod's first admission.
+            return;
+        }
         weigh(*row, status, said);
         if (row->cause == Cause::kubelet_readmission && facts_.node_closed) {
             say("node " + facts_.node + " does not have kubevirt.io/schedulable=true");
@@ -225,6 +261,11 @@ void Hearing::hear_containers() {
                           " (exit code " + std::to_string(end.exit_code) + "), ";
         if (!end.is_launcher()) {
             say(said + "which does not end the launcher");
+        } else if (const auto* oom = node_oom_near(facts_, end.at);
+                   oom != nullptr && end.memory_limit) {
+            out_.hint(Cause::node_pressure,
+                      said + "when the whole node ran out of memory; " + cite(*oom), "memory",
+                      Weight::container);
         } else if (end.memory_limit) {
             out_.tell(Cause::own_limit, said + "and has its own memory limit", "memory", end.at);
         } else {
@@ -238,7 +279,8 @@ void Hearing::hear_containers() {
 /// A condition that holds now counts only if it began before the end.
 void Hearing::hear_node() {
     if (has_lost_node(facts_)) {
-        out_.hint(Cause::node_removed, "there is no Node object " + facts_.node);
+        hint_unless(has_left(facts_) ? "the VM had left it" : "", Cause::node_removed,
+                    "there is no Node object " + facts_.node);
         return;
     }
     const auto since = [](const CauseCondition& condition) {
@@ -257,8 +299,7 @@ void Hearing::hear_node() {
         return;
     }
     const auto& ready = *facts_.node_not_ready;
-    const auto said = "node " + facts_.node + " is not ready" + since(ready) + ": " +
-                      cite(ready.reason, {}, ready.message);
+    const auto said = not_ready_text(facts_.node, ready);
     const auto late = out_.ended || is_final(facts_.vmi_phase) ? mismatch(ready) : std::string{};
     if (const auto* row = find_signature({.source = EvidenceSource::condition,
                                           .object = EvidenceObject::node,
@@ -272,6 +313,31 @@ void Hearing::hear_node() {
     }
 }
 
+/// Kubernetes itself taints a node that is not ready, and removes its pods.
+void Hearing::blame_outage() {
+    const auto is_removal = [](const Vote& vote) {
+        return vote.cause == Cause::taint || vote.cause == Cause::garbage_collection;
+    };
+    const auto is_by_hand = [this](const CauseTaint& taint) {
+        return !taint.name.starts_with("node.kubernetes.io/") &&
+               !began_after_stop(facts_, taint.added);
+    };
+    const auto removal = std::ranges::find_if(out_.told, is_removal);
+    if (removal == out_.told.end() || facts_.disruption == "DeletionByDeviceTaintManager" ||
+        std::ranges::any_of(facts_.node_taints, is_by_hand)) {
+        return;
+    }
+    const auto at = removal->at;
+    if (auto said = outage_before(facts_, at); !said.empty()) {
+        const bool shuts_down =
+            std::ranges::count(out_.hinted, Cause::node_shutdown, &Vote::cause) > 0;
+        std::erase_if(out_.told, is_removal);
+        out_.doubtful = out_.doubtful || shuts_down || !facts_.node_not_ready;
+        out_.tell(shuts_down ? Cause::node_shutdown : Cause::node_unresponsive, std::move(said), {},
+                  at);
+    }
+}
+
 Testimony Hearing::hear_all() {
     out_.ended = has_ended(facts_);
     hear_status();
@@ -280,6 +346,7 @@ Testimony Hearing::hear_all() {
     hear_containers();
     add_guest_end(facts_, out_);
     hear_node();
+    blame_outage();
     add_deletions(facts_, out_);
     add_guest_reports(facts_, out_);
     return std::move(out_);
@@ -303,6 +370,10 @@ std::string left_text(const CauseFacts& facts) {
 
 bool has_left(const CauseFacts& facts) noexcept {
     return !facts.moved_to.empty() || !facts.runs_on.empty();
+}
+
+bool has_only_migrated(const CauseFacts& facts) noexcept {
+    return has_left(facts) && !was_stopped_before_leaving(facts);
 }
 
 bool has_lost_node(const CauseFacts& facts) noexcept {

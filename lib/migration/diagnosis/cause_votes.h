@@ -54,6 +54,7 @@ struct Testimony {
     bool guest_crashed = false;
     bool doubtful = false;  ///< what was told may be over, or may have had another origin
     bool ended = false;     ///< the launcher does not run any more
+    bool lost_at_handover = false;
     bool recorded = false;  ///< the cause is from the aggregator's Event, with its details
 
     /// Once, however many say it.
@@ -70,6 +71,8 @@ struct Testimony {
 [[nodiscard]] std::string left_text(const CauseFacts& facts);
 /// Its VM runs elsewhere.
 [[nodiscard]] bool has_left(const CauseFacts& facts) noexcept;
+/// Its VM runs elsewhere, and nothing had stopped the launcher before.
+[[nodiscard]] bool has_only_migrated(const CauseFacts& facts) noexcept;
 /// There is no Node object of its node any more: nobody is there who could tell that it ended.
 [[nodiscard]] bool has_lost_node(const CauseFacts& facts) noexcept;
 

@@ -71,8 +71,9 @@ constexpr auto end_cause_texts = std::to_array<EndCauseText>({
      "check the volume's storage and free space, then unpause the VM"},
     {Cause::start_failure, "start-failure", "the guest could not be launched",
      "fix the error that the evidence shows"},
-    {Cause::node_unresponsive, "node-unresponsive", "{node} stopped reporting",
-     "check the node; the guest may still run, so fence the node before you start the VM elsewhere",
+    {Cause::node_unresponsive, "node-unresponsive", "{node} stopped reporting or was not ready",
+     "if the node is still down, bring it back, or make sure that it is off and then taint it "
+     "node.kubernetes.io/out-of-service; while the node runs, that taint can run the VM twice",
      AdviceCommand::describe_node},
     {Cause::migration_failure, "migration-failure", "a failed migration left no running guest",
      "if the guest reached its target, check the load on virt-handler and virt-api; "
@@ -126,6 +127,15 @@ constexpr auto move_cause_texts = std::to_array<MoveCauseText>({
      "wait for the other migration to end, then migrate again"},
     {MoveCause::waiting, "waiting", "wait"},
     {MoveCause::cancelled_by_scout, "cancelled-by-virt-scout", ""},
+    {MoveCause::post_copy_failed, "post-copy-failed",
+     "repair the migration network, or turn allowPostCopy off; restart the VM if it is down or "
+     "paused"},
+    {MoveCause::post_copy_unsupported, "post-copy-unsupported",
+     "let the launcher use userfaultfd on the target (the sysctl vm.unprivileged_userfaultfd and "
+     "the seccomp profile), or turn allowPostCopy off"},
+    {MoveCause::device_not_released, "device-not-released",
+     "check that the guest runs and supports PCI hot-unplug, and that its driver releases the "
+     "device; then migrate again"},
 });
 
 const EndCauseText& text_of_cause(Cause cause) noexcept {
@@ -199,6 +209,13 @@ std::string timeout_step(const MoveInputs& move) {
     } else if (move.failure.find("is not completed after") == std::string::npos) {
         step += " or " + progress;
     }
+    if (move.stall_detection && !settings.allow_workload_disruption) {
+        const auto downtime =
+            "raise maxDowntimeMs" +
+            (move.settings ? " (it was " + std::to_string(settings.max_downtime.count()) + ")"
+                           : "");
+        step = move.ended_before_timeouts() ? downtime : step + ", or " + downtime;
+    }
     if (!settings.bandwidth.is_zero()) {
         step += ", or raise bandwidthPerMigration";
     }
@@ -251,6 +268,9 @@ CauseText describe_cause(const CauseAnswer& answer, const CauseSubject& subject,
                          const PrintedCommands& commands) {
     const auto& row = text_of_cause(answer.cause.value_or(Cause::unknown));
     const bool exact = !answer.advice.empty();
+    if (!exact && answer.cause == Cause::unknown && answer.ended) {
+        return {.next_step = "read the logs of the kubelet and of virt-handler on the VM's node"};
+    }
     return {.reason = fill_reason(row.reason, subject.node, answer.resource),
             .next_step = exact ? answer.advice : std::string{row.step},
             .command = exact ? "" : advice_command(row.command, subject, commands)};

@@ -2,6 +2,7 @@
 #include "migration/diagnosis/move_diagnosis.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <initializer_list>
 #include <utility>
@@ -114,10 +115,14 @@ MaybeDiagnosis aborted_transfer(const MoveInputs& move) {
                                                  : cite_without_time(*requested));
     }
     auto found = by_role(move, MoveRole::aborted);
-    if (!found ||
-        (move.ran && move.settings &&
-         *move.ran < std::min(move.settings->progress, move.settings->completion_per_gib))) {
+    // The default of stallProgressTimeout.
+    constexpr std::chrono::seconds shortest_stall{40};
+    const bool stalled = move.stall_detection && move.ran >= shortest_stall;
+    if (!found || (move.ended_before_timeouts() && !stalled)) {
         return std::nullopt;
+    }
+    if (move.ended_before_timeouts()) {
+        found->summary = "the transfer stalled, and switching over would pause the guest too long";
     }
     found->evidence.push_back(
         "nobody requested the abort" +
@@ -130,7 +135,10 @@ MaybeDiagnosis lost_target(const MoveInputs& move) {
 }
 
 MaybeDiagnosis lost_connection(const MoveInputs& move) {
-    return mentions(move.failure, {"monitor"}) ? std::nullopt : by_role(move, MoveRole::connection);
+    // The target's QEMU also exits when its stream breaks.
+    const bool crashed = mentions(move.failure, {"monitor"}) &&
+                         !mentions(move.failure, {"load of migration failed: Input/output error"});
+    return crashed ? std::nullopt : by_role(move, MoveRole::connection);
 }
 
 std::string_view awaited_step(const MoveInputs& move) {

@@ -35,6 +35,9 @@ enum class MoveCause : std::uint8_t {
     waiting,  ///< for KubeVirt's queue, its back-off, a backup or an earlier launcher
     /// virt-scout cancelled it, and the evidence shows no obstacle that has a cause of its own.
     cancelled_by_scout,
+    post_copy_failed,
+    post_copy_unsupported,
+    device_not_released,
 };
 [[nodiscard]] std::string_view to_string(MoveCause cause) noexcept;  // "no-node-fits", …
 /// Returns `unknown` for a name that this version does not have.
@@ -76,6 +79,12 @@ struct MoveInputs {
     std::optional<std::chrono::seconds> ran;    ///< duration of a transfer that has ended
     std::optional<MigrationSettings> settings;  ///< that it ran with
     std::vector<Evidence> clues;                ///< statuses, then Events with the latest first
+    bool stall_detection = false;               ///< the feature gate MigrationStallDetection is on
+
+    /// The transfer ended before the progress timeout or the completion timeout could.
+    [[nodiscard]] bool ended_before_timeouts() const {
+        return ran && settings && *ran < settings->progress && *ran < settings->completion_per_gib;
+    }
 };
 
 [[nodiscard]] MoveDiagnosis diagnose_move(const MoveInputs& move, const PrintedCommands& commands);

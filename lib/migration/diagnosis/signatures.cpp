@@ -130,6 +130,28 @@ constexpr std::string_view make_room = "free capacity on a node, or change the V
 // KubeVirt's pkg/virt-controller/watch/migration/migration.go and pkg/virt-handler.
 // clang-format off
 constexpr auto moves = std::to_array<MoveSignature>({
+    {stated, {failure, "", "failed in post-copy phase"}, MoveCause::post_copy_failed,
+     "the migration failed in post-copy mode, so the guest may be lost"},
+    {stated, {failure, "", "Postcopy is not supported"}, MoveCause::post_copy_unsupported,
+     "the target cannot use userfaultfd, which post-copy needs"},
+    {stated, {failure, "", "failed to wait for host-devices detach"},
+     MoveCause::device_not_released, "the guest did not release an SR-IOV device"},
+    {stated, {failure, "", "does not match source"}, MoveCause::device_refused,
+     "a device on the target differs from the source's", any_stage,
+     "correct the difference that the message names, such as the MTU of the target's network; "
+     "otherwise only a restart moves the VM"},
+    {stated, {failure, "", "destination volume is smaller|No space left on device"},
+     MoveCause::volume, "the destination volume is too small or full", any_stage,
+     "enlarge the destination's claim, or migrate to a larger one; a Filesystem volume needs room "
+     "for its own overhead"},
+    {stated, {failure, "", "domain with I/O error|failed due to I/O error"}, MoveCause::volume,
+     "a disk of the VM has an I/O error", any_stage,
+     "restore the storage, or enlarge the claim if its volume is full; then unpause the VM and "
+     "migrate again"},
+    {stated, {failure, "", "Could not open '"}, MoveCause::volume,
+     "QEMU on the target could not open a disk", any_stage,
+     "check that the file exists on the target, and that its owner, mode and SELinux label let "
+     "the launcher's user write it"},
     {stated, {failure, "", "is not completed after"}, MoveCause::timeout,
      "the transfer did not converge in time"},
     {stated, {failure, "", "migration stuck for"}, MoveCause::timeout,
@@ -223,6 +245,9 @@ constexpr auto moves = std::to_array<MoveSignature>({
      "Connection refused|Connection reset by peer|Connection timed out|No route to host|"
      "no route to host|connection refused|i/o timeout|Broken pipe"}, MoveCause::network,
      "the connection between source and target failed"},
+    {connection, {failure, "", "Channel error|load of migration failed: Input/output error"},
+     MoveCause::network,
+     "the connection broke during the transfer, because of the target or the network"},
     {retried, {vmim, "FailedHandOver"}, MoveCause::hand_over,
      "virt-controller cannot hand the migration over to virt-handler", MoveStage::pod_ready},
     {refusal_advice, {failure, "", "extra features"}, MoveCause::cpu_refused, "", any_stage,

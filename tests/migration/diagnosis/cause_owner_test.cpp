@@ -229,7 +229,10 @@ TEST(CauseOwnerTest, WhatKubeVirtCallsACrashMayBeTheEndOfItsLauncher) {
     auto gone = crashed("", 0);
     gone.pod_there = gone.vmi_there = false;
     gone.ends.clear();
-    EXPECT_EQ(find_cause(gone).cause, Cause::unknown);
+    EXPECT_EQ(find_cause(gone).cause, Cause::guest_crash);
+    EXPECT_FALSE(find_cause(gone).certain);
+    gone.events.push_back(facts.events.back());
+    EXPECT_EQ(find_cause(gone).cause, Cause::unknown) << "the node was rebooted";
 }
 
 TEST(CauseOwnerTest, ACrashIsNoMoreThanWhatElseMayHaveEndedIt) {
