@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/node_name.h"
+#include "cli/cpu/default_model.h"
 #include "cli/cpu/host_documents.h"
 #include "cli/cpu/profile_output.h"
 #include "cli/listing/listing.h"
@@ -17,6 +19,8 @@
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
+#include "cli/session/printed_commands.h"
+#include "fleet/dump_fleet.h"
 
 namespace scout::cli {
 namespace {
@@ -26,6 +30,16 @@ namespace json = boost::json;
 struct BaselineOptions {
     std::vector<std::string> hosts;  ///< node names, or paths of documents
 };
+
+struct BaselineAnswer {
+    migration::Baseline baseline;
+    std::optional<DefaultModel> as_default = {};
+};
+
+/// The hosts have models in common, but nothing shows which is the best.
+bool is_unranked(const migration::Baseline& baseline) {
+    return !baseline.model && !baseline.vendor.empty() && !baseline.common.empty();
+}
 
 /// The custom baseline as the `cpu` field of a VM. Null if it is not known.
 json::value cpu_stanza(const migration::Baseline& baseline) {
@@ -46,7 +60,8 @@ json::value cpu_stanza(const migration::Baseline& baseline) {
     return object;
 }
 
-json::value baseline_json(const migration::Baseline& answer) {
+json::value baseline_json(const BaselineAnswer& whole) {
+    const auto& answer = whole.baseline;
     auto object = json_answer();
     object["model"] = answer.model ? json_text(*answer.model) : nullptr;
     object["vendor"] = json_text_or_null(answer.vendor);
@@ -67,6 +82,7 @@ json::value baseline_json(const migration::Baseline& answer) {
     object["custom"] = cpu_stanza(answer);
     object["map"] = json_text_or_null(answer.map);
     object["assumed"] = answer.assumed;
+    add_default_model_keys(object, whole.as_default);
     return object;
 }
 
@@ -104,12 +120,17 @@ std::string custom_cpu_lines(const migration::Baseline& answer, const TableStyle
            "\n" + to_yaml_text(stanza);
 }
 
-std::string baseline_text(const migration::Baseline& answer, const TableStyle& style) {
+std::string baseline_text(const BaselineAnswer& whole, const TableStyle& style) {
+    const auto& answer = whole.baseline;
     const auto basis = cpu_basis_lines(answer.map, answer.assumed, style);
     const auto vendor = answer.vendor.empty() ? "" : field("Vendor", answer.vendor, style);
     const auto common =
         answer.common.empty() ? "" : field("Common", some_names(answer.common, style), style);
     const auto details = "\n" + vendor + field("Reason", answer.reason, style) + common + basis;
+    if (is_unranked(answer)) {
+        return prose("The best CPU model for these hosts is unknown.", style, 0, Tone::doubtful) +
+               details;
+    }
     if (!answer.model) {
         return prose("No CPU model is known to run on all of these hosts.", style, 0, Tone::bad) +
                details;
@@ -118,11 +139,12 @@ std::string baseline_text(const migration::Baseline& answer, const TableStyle& s
     return prose(fmt::format("{} is the best CPU model that runs on {}.", *answer.model,
                              hosts < 2 ? "this host" : fmt::format("each of the {} hosts", hosts)),
                  style, 0, Tone::strong) +
-           details + losses_table(answer, style) + custom_cpu_lines(answer, style);
+           details + losses_table(answer, style) + custom_cpu_lines(answer, style) +
+           (whole.as_default ? default_model_text(*whole.as_default, style) : "");
 }
 
-Result<migration::Baseline> baseline_of_documents(Session& session,
-                                                  const std::vector<std::string>& paths) {
+Result<BaselineAnswer> baseline_of_documents(Session& session,
+                                             const std::vector<std::string>& paths) {
     if (const auto missing = std::ranges::find_if_not(paths, exists); missing != paths.end()) {
         return fail(
             Errc::not_found,
@@ -132,11 +154,22 @@ Result<migration::Baseline> baseline_of_documents(Session& session,
     if (!documents) {
         return fail(documents.error());
     }
-    return make_baseline(documents->hosts, documents->map);
+    return make_baseline(documents->hosts, documents->map).map([](migration::Baseline baseline) {
+        return BaselineAnswer{.baseline = std::move(baseline)};
+    });
 }
 
-Result<migration::Baseline> baseline_of_nodes(Session& session,
-                                              const std::vector<std::string>& arguments) {
+/// Null if the source is an aggregator alone, or the objects cannot be read.
+const cluster::Objects* objects_behind(Fleet& source) {
+    const auto* dump = dynamic_cast<const fleet::DumpFleet*>(&source);
+    if (auto* live = dynamic_cast<ClusterFleet*>(&source); live != nullptr && live->objects()) {
+        dump = live->objects()->get();
+    }
+    return dump == nullptr ? nullptr : &dump->objects();
+}
+
+Result<BaselineAnswer> baseline_of_nodes(Session& session,
+                                         const std::vector<std::string>& arguments) {
     std::vector<std::string> nodes;
     for (const auto& argument : arguments) {
         const auto& name = nodes.emplace_back(node_name(argument));
@@ -159,7 +192,17 @@ Result<migration::Baseline> baseline_of_nodes(Session& session,
             return fail(Errc::not_found, "no nodes found" + scope_text(session, *filter));
         }
     }
-    return query_fleet(session, opened, [&nodes](Fleet& fleet) { return fleet.baseline(nodes); });
+    auto baseline =
+        query_fleet(session, opened, [&nodes](Fleet& fleet) { return fleet.baseline(nodes); });
+    if (!baseline) {
+        return fail(std::move(baseline.error()));
+    }
+    BaselineAnswer answer{.baseline = *std::move(baseline)};
+    if (const auto* objects = objects_behind(**opened)) {
+        answer.as_default =
+            plan_default_model(answer.baseline, *objects, printed_commands(session.input()));
+    }
+    return answer;
 }
 
 int run_baseline(Session& session, const BaselineOptions& options) {
@@ -170,8 +213,10 @@ int run_baseline(Session& session, const BaselineOptions& options) {
     const bool documents = !session.asks_dump() && std::ranges::any_of(options.hosts, exists);
     const auto answer = documents ? baseline_of_documents(session, options.hosts)
                                   : baseline_of_nodes(session, options.hosts);
-    return answer ? session.show(*answer, &baseline_json, &baseline_text)
-                  : session.fail_with(answer.error());
+    return answer
+               ? session.show(*answer, &baseline_json, &baseline_text,
+                              is_unranked(answer->baseline) ? exit_code::unknown : exit_code::can)
+               : session.fail_with(answer.error());
 }
 
 }  // namespace

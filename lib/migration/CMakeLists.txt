@@ -3,7 +3,7 @@ scout_library(migration
     SOURCES
         core/feature_set.cpp core/interner.cpp core/label_syntax.cpp core/quantity.cpp core/verdict.cpp
         cpu/baseline.cpp cpu/cpu_map.cpp cpu/cpu_truth.cpp cpu/effective_set.cpp cpu/guest.cpp cpu/profile.cpp
-        cpu/feature_fit.cpp cpu/upgrade_impact.cpp
+        cpu/feature_fit.cpp cpu/model_order.cpp cpu/upgrade_impact.cpp
         cpu/libvirt_refusal.cpp
         diagnosis/cause_deletion.cpp diagnosis/cause_guest.cpp
         diagnosis/cause.cpp diagnosis/cause_order.cpp diagnosis/cause_votes.cpp diagnosis/causes.cpp

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "migration/cpu/cpu_truth.h"
+#include "migration/cpu/model_order.h"
 
 namespace scout::migration {
 namespace {
@@ -60,6 +61,10 @@ const FeatureSet* map_features(const CpuMap* map, std::string_view model) {
 /// Larger is better: known to the map, size, own vendor; then the lower name.
 std::optional<std::string> best_model(const std::vector<std::string>& common,
                                       const std::string& vendor, const CpuMap* map) {
+    if (std::ranges::none_of(
+            common, [map](const auto& name) { return map_features(map, name) != nullptr; })) {
+        return most_capable_model(common);
+    }
     const auto rank = [&vendor, map](const std::string& name) {
         const MapModel* model = map != nullptr ? map->find(name) : nullptr;
         const bool own = model != nullptr && model->vendor == vendor;
@@ -126,8 +131,8 @@ std::vector<std::string> common_models(const std::vector<Host>& hosts) {
 
 std::string choice_text(const std::string& model, const FeatureSet& common, const CpuMap* map) {
     if (map == nullptr) {
-        return "usable on every host; the common models were not ranked by size because there is "
-               "no cpu_map";
+        return "the newest model that is usable on every host, by its name, because there is no "
+               "cpu_map";
     }
     FeatureSet unranked;
     for (const auto& name : common) {
@@ -136,7 +141,7 @@ std::string choice_text(const std::string& model, const FeatureSet& common, cons
         }
     }
     if (map->find(model) == nullptr) {
-        return "usable on every host; the common models were not ranked by size because the "
+        return "the newest of the models that are usable on every host, by its name, because the "
                "cpu_map knows none of them";
     }
     const auto ranked = common.size() - unranked.size();
@@ -210,7 +215,10 @@ Baseline find_baseline(const std::vector<NamedProfile>& profiles, const CpuMap* 
     out.vendor = hosts.front().vendor;
     out.model = best_model(out.common, out.vendor, map);
     if (!out.model) {
-        out.reason = "no named model is usable on every host";
+        out.reason = out.common.empty()
+                         ? "no named model is usable on every host"
+                         : "some of the common models cannot be ranked by name, and there is no "
+                           "cpu_map that knows them; name one with --cpu-map";
         return out;
     }
     out.reason = choice_text(*out.model, out.common, map);

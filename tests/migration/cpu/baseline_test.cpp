@@ -112,6 +112,14 @@ TEST(BaselineTest, SaysWhichModelsItDidNotRank) {
     EXPECT_THAT(find_baseline({{"a", mixed}}, nullptr).reason, HasSubstr("there is no cpu_map"));
 }
 
+TEST(BaselineTest, RanksWellKnownModelsWithoutAMap) {
+    const auto known = host({.usable = {"Broadwell-noTSX", "Skylake-Server", "Westmere"}});
+    const auto unknown = host({.usable = {"Newest", "Westmere"}});
+
+    EXPECT_EQ(find_baseline({{"a", known}}, nullptr).model, "Skylake-Server");
+    EXPECT_EQ(find_baseline({{"a", unknown}}, nullptr).model, std::nullopt);
+}
+
 TEST(BaselineTest, SaysWhereABareCpuStandsForItsHost) {
     const auto map = test::small_map();
     auto bare = host({.model = "Small"});

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <boost/json/object.hpp>
+
+#include "cli/output/style.h"
+#include "cluster/model/objects.h"
+#include "migration/cpu/baseline.h"
+#include "migration/diagnosis/printed_commands.h"
+
+namespace scout::cli {
+
+/// What it takes to make the baseline the cluster's default CPU model.
+struct DefaultModel {
+    std::string patch;    ///< a command; empty if it is the default already, or a node rules it out
+    bool is_set = false;  ///< it is the default already
+    std::vector<std::string> nodes_without_model;  ///< also nodes that accept no VMs right now
+    std::optional<std::vector<std::string>> vms;   ///< to restart; nothing if no VMI was read
+};
+
+/// Returns nothing without a model or a KubeVirt object.
+[[nodiscard]] std::optional<DefaultModel> plan_default_model(
+    const migration::Baseline& baseline, const cluster::Objects& objects,
+    const migration::PrintedCommands& commands);
+
+void add_default_model_keys(boost::json::object& object, const std::optional<DefaultModel>& plan);
+[[nodiscard]] std::string default_model_text(const DefaultModel& plan, const TableStyle& style);
+
+}  // namespace scout::cli
