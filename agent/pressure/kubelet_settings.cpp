@@ -14,7 +14,7 @@ std::string no_kubelet_files(const pressure::KubeletConfigPlaces& places) {
     return (place.empty()
                 ? std::string{"no configuration file is set"}
                 : "expected the kubelet's configuration at " + place.string() + ", found no file") +
-           ": apply the overlay for your distribution, or set kubelet-config to the kubelet's "
+           ": set the Helm value distribution, or set kubelet-config to the kubelet's "
            "--config, or kubelet-config-dir to its --config-dir";
 }
 

@@ -49,7 +49,7 @@ void PeerTrust::update(const std::vector<preflight::Peer>& peers, WallTime now) 
         if (now + peer_trust_notice > expiry && now >= entry.next_warning) {
             entry.next_warning = now + std::chrono::days{1};
             spdlog::warn(
-                "the trust in a peer {}; renew its CA and import it again (docs/preflight.md) "
+                "the trust in a peer {}; renew its CA and run 'scoutctl trust import' again "
                 "peer={} expiry={}",
                 now < expiry ? "expires soon" : "has expired", log_value(peer.name),
                 rfc3339(expiry));

@@ -58,8 +58,8 @@ Task<Result<std::string>> ClusterQuestions::answer(Question question) {
     const auto& query = *question.query;
     if (query.needs_preflight && !context_.preflight.check) {
         co_return fail(Errc::not_found,
-                       "pre-flight is not installed in this cluster; install it with: kubectl "
-                       "apply -k daemonset/overlays/preflight");
+                       "pre-flight is not installed in this cluster; set the Helm chart's "
+                       "value preflight.enabled=true");
     }
     if (auto valid = check_parameters(question); !valid) {
         co_return fail(std::move(valid.error()));

@@ -25,7 +25,7 @@ std::string why_none(const kube::ApiError& failure) {
     constexpr unsigned not_found = 404;
     // Of what nobody serves there is no Status object with a reason.
     return failure.status == not_found && failure.reason.empty()
-               ? "the query API of virt-scout is not installed (daemonset/query-api)"
+               ? "the query API of virt-scout is not installed; see 'scoutctl doctor'"
                : failure.error.message;
 }
 

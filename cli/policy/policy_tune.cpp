@@ -192,7 +192,7 @@ Status ensure_ended(ApiServer& server, cluster::TuneCalls& calls) {
         return fail(
             Errc::refused,
             "the policy would never expire: no aggregator of virt-scout 0.3.0 or later responds at "
-            "query.virt-scout.io (daemonset/query-api); use --without-aggregator to create it "
+            "query.virt-scout.io (see 'scoutctl doctor'); use --without-aggregator to create it "
             "anyway, and delete it later with 'policy tune --end'");
     }
     return {};

@@ -169,7 +169,8 @@ Finding agent_missing(const Installation& installation, const std::string& node)
     if (installation.input.distribution == Distribution::openshift) {
         fix = apply_manifests(installation);
         fix.text =
-            "OpenShift admits the agent only with the SCC that its overlay grants. " + fix.text;
+            "OpenShift admits the agent only with the SCC that distribution=openshift grants. " +
+            fix.text;
     }
     return {.code = "agent-missing",
             .message = "VMs are not protected on nodes that have no agent pod.",

@@ -51,7 +51,7 @@ Fix add_soft_thresholds(const Installation& installation, const std::string& nod
     if (plan.add.empty()) {
         return {.text =
                     "No threshold is proposed, for the reasons above. Resolve them, and run "
-                    "the check again. Proactive migration (docs/pressure.md) needs no soft "
+                    "the check again. Proactive migration needs no soft "
                     "threshold."};
     }
     return configure_eviction(installation, node, plan, threshold_caution(plan, plans));
@@ -180,9 +180,8 @@ Finding kubelet_unread(const Installation& installation, const fleet::AgentStatu
     auto fix = apply_manifests(installation);
     fix.text = fmt::format(
         "The agent must reach its kubelet on port 10250. Before Kubernetes 1.33 it needs the "
-        "kubelet's files instead, which {}. {}",
-        helm_release(installation) ? "the values distribution and kubelet.configFile select"
-                                   : "an overlay mounts (see daemonset/overlays/kubelet-config)",
+        "kubelet's files instead, which the chart's values distribution and kubelet.configFile "
+        "select. {}",
         fix.text);
     Finding finding{.code = "kubelet-config-unread",
                     .status = Severity::unknown,

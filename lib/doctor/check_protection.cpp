@@ -38,7 +38,8 @@ Fix turn_evacuation_on(const Installation& installation) {
     }
     if (installation.config == nullptr) {
         fix.commands.push_back(
-            installation.commands.kubectl("create -f daemonset/scoutconfig.yaml"));
+            R"(echo '{"apiVersion":"virt-scout.io/v1alpha1","kind":"ScoutConfig","metadata":{"name":"default"},"spec":{}}' | )" +
+            installation.commands.kubectl("create -f -"));
     }
     fix.commands.push_back(installation.commands.kubectl(
         R"(patch scoutconfig default --type merge -p '{"spec":{"evacuation":{"mode":"act"}}}')"));

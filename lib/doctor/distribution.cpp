@@ -57,16 +57,16 @@ constexpr KubeletFormat other_format{
 
 /// In the order of the enumeration.
 constexpr auto distribution_table = std::to_array<DistributionInfo>({
-    {"harvester", "overlays/harvester", {"images"}, rke2_format},
-    {"openshift", "overlays/openshift", {"images"}, openshift_format},
-    {"talos", "overlays/talos", {}, talos_format},
-    {"rke2", "overlays/rke2", {"images"}, rke2_format},
-    {"k3s", "overlays/k3s", {"images"}, k3s_format},
-    {"k0s", "overlays/k0s", {"pods", "images"}, k0s_format},
-    {"gke", "overlays/gke", {}, gke_format},
-    {"eks", "base", {}, eks_format},
-    {"kubeadm", "overlays/kubeadm", {}, kubeadm_format},
-    {"other", "base", {}, other_format},
+    {"harvester", {"images"}, rke2_format},
+    {"openshift", {"images"}, openshift_format},
+    {"talos", {}, talos_format},
+    {"rke2", {"images"}, rke2_format},
+    {"k3s", {"images"}, k3s_format},
+    {"k0s", {"pods", "images"}, k0s_format},
+    {"gke", {}, gke_format},
+    {"eks", {}, eks_format},
+    {"kubeadm", {}, kubeadm_format},
+    {"other", {}, other_format},
 });
 static_assert(distribution_table.size() == static_cast<std::size_t>(Distribution::other) + 1);
 

@@ -35,7 +35,6 @@ struct KubeletFormat {
 
 struct DistributionInfo {
     std::string_view name;
-    std::string_view manifests;  ///< the folder under daemonset/
     /// The agent's volumes whose paths in daemonset/base are wrong here.
     std::array<std::string_view, 2> moved_volumes;
     KubeletFormat kubelet;

@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "base/version.h"
+#include "cluster/model/kubevirt_version.h"
 #include "doctor/helm_release.h"
 
 namespace scout::doctor {
@@ -19,20 +21,67 @@ std::string harvester_remark(const Installation& installation) {
                : "";
 }
 
-/// The stock overlays would undo these changes.
-std::string customization_remark(const Installation& installation) {
-    std::string remark;
+constexpr std::string_view stock_image = "docker.io/library/virt-scout";
+
+std::string chart_file(std::string_view chart_version) {
+    return shell_word(fmt::format("virt-scout-{}.tgz", chart_version));
+}
+
+/// The chart's values for the distribution and the namespace, as "KEY=VALUE,…".
+std::string place_values(const Installation& installation) {
+    auto values = fmt::format("distribution={}", info_of(installation.input.distribution).name);
+    if (installation.ns != default_namespace) {
+        values += ",namespace.name=" + installation.ns;
+    }
+    return values;
+}
+
+/// The chart that matches the running image, and the flags that keep that image.
+std::string chart_with_image(const Installation& installation) {
     auto image = image_of(installation.deployment);
     image = image.empty() ? image_of(installation.daemon_set) : image;
-    if (!image.empty() && !image.starts_with("virt-scout:") &&
-        !image.starts_with("docker.io/library/virt-scout:")) {
-        remark +=
-            fmt::format(" First set your image, {}, there (see daemonset/overlays/image).", image);
+    const auto at = std::min(image.find('@'), image.size());
+    const auto colon = std::min(image.find(':', image.rfind('/', at) + 1), at);
+    const auto repository = image.substr(0, colon);
+    const auto tag = colon < at ? image.substr(colon + 1, at - colon - 1) : "";
+    const auto release = tag.substr(0, tag.find("-libvirt"));
+    const std::string own = version;
+    // A registry may use other tags than virt-scout's versions.
+    const bool is_release = release.starts_with(own.substr(0, own.find('.') + 1)) &&
+                            cluster::parse_kubevirt_version(release);
+    const auto chart = is_release ? release : own;
+    auto out = chart_file(chart);
+    const auto add = [&out](std::string_view key, const std::string& value) {
+        out += " --set-string " + shell_word(fmt::format("image.{}={}", key, value));
+    };
+    if (!repository.empty() && repository != stock_image && repository != "virt-scout") {
+        add("repository", repository);
     }
+    if (at < image.size()) {
+        add("digest", image.substr(at + 1));
+    } else if (!tag.empty() && tag != chart) {
+        add("tag", tag);
+    }
+    return out;
+}
+
+/// For an installation that Helm does not manage. The chart renders the same objects as kustomize.
+Fix apply_rendered_chart(const Installation& installation, bool with_query_api) {
+    auto values = place_values(installation) + ",scoutConfig.create=false";
     if (has_argument(installation.deployment, "--listen-peers")) {
-        remark += " Combine it with daemonset/overlays/preflight, which is in use.";
+        values += ",preflight.enabled=true";
     }
-    return remark;
+    if (!with_query_api) {
+        values += ",queryApi.enabled=false";
+    }
+    return {
+        .text =
+            "If you keep your own manifests, apply them again. Otherwise apply the "
+            "chart's, in the folder that has the chart.",
+        .commands = {fmt::format(
+            "helm template virt-scout {} -n kube-system --include-crds --no-hooks --set {} | {}",
+            chart_with_image(installation), shell_word(values),
+            installation.commands.kubectl("apply -f -"))}};
 }
 
 }  // namespace
@@ -56,18 +105,8 @@ Fix apply_manifests(const Installation& installation) {
                 ? ""
                 : fmt::format("distribution={}", info_of(distribution).name));
     }
-    const auto folder = info_of(distribution).manifests;
-    if (installation.ns != default_namespace) {
-        return {
-            .text = fmt::format("Apply daemonset/overlays/namespace, with its namespace set to "
-                                "{} and its resource set to ../../{}.{}",
-                                installation.ns, folder, customization_remark(installation)),
-            .commands = {installation.commands.kubectl("apply -k daemonset/overlays/namespace")}};
-    }
-    return {
-        .text = fmt::format("Apply daemonset/{} from virt-scout's source folder.{}", folder,
-                            customization_remark(installation)),
-        .commands = {installation.commands.kubectl(fmt::format("apply -k daemonset/{}", folder))}};
+    return apply_rendered_chart(installation,
+                                installation.input.find("APIService", api_service_name) != nullptr);
 }
 
 Fix apply_webhooks(const Installation& installation) {
@@ -93,27 +132,19 @@ Fix apply_query_api(const Installation& installation) {
     if (const auto release = helm_release(installation)) {
         return release->upgrade("Enable the query API.", "queryApi.enabled=true");
     }
-    if (installation.ns != default_namespace) {
-        return {.text = fmt::format("Once an aggregator is ready, apply the query API with its "
-                                    "namespace set to {}.",
-                                    installation.ns),
-                .commands = {installation.commands.kubectl(
-                    "apply -k daemonset/overlays/namespace/query-api")}};
-    }
-    return {.text = "Once an aggregator is ready, apply the query API.",
-            .commands = {installation.commands.kubectl("apply -k daemonset/query-api")}};
+    auto fix = apply_rendered_chart(installation, true);
+    fix.text = "Once an aggregator is ready, register the query API. " + fix.text;
+    return fix;
 }
 
 Fix install(const Installation& installation) {
-    auto fix = apply_manifests(installation);
-    fix.text =
-        "Make the image available to the nodes. Then install the Helm chart (see "
-        "docs/install.md), or use kustomize. " +
-        fix.text;
-    fix.commands.push_back(installation.kubectl(
-        fmt::format("rollout status deployment/{} daemonset/{}", aggregator_name, agent_name)));
-    fix.commands.push_back(apply_query_api(installation).commands.front());
-    return fix;
+    return {
+        .text =
+            "Make the image available to the nodes. Then run Helm in the folder that has "
+            "the chart. Leave out evacuation.mode=act to install without VM protection.",
+        .commands = {fmt::format("helm{} install virt-scout {} -n kube-system --wait --set {}",
+                                 installation.input.helm_access, chart_file(version),
+                                 shell_word(place_values(installation) + ",evacuation.mode=act"))}};
 }
 
 Fix read_aggregator_log(const Installation& installation, std::string_view what) {

@@ -22,8 +22,9 @@ Fix HelmRelease::upgrade(std::string_view advice, std::string_view settings) con
 }
 
 Fix HelmRelease::upgrade_to(std::string_view advice, std::string_view new_chart) const {
-    return {.text = fmt::format("{} See docs/install.md for the CRDs and the image. Run Helm in "
-                                "the folder that has the chart.",
+    return {.text = fmt::format("{} First make its image available to the nodes, and apply the "
+                                "output of 'helm show crds' with 'kubectl apply --server-side "
+                                "--force-conflicts'. Run Helm in the folder that has the chart.",
                                 advice),
             .commands = {fmt::format("helm{} upgrade {} {} -n {} --reset-then-reuse-values", access,
                                      shell_word(name), shell_word(new_chart), shell_word(ns))}};

@@ -4,6 +4,7 @@
 import base64
 import copy
 import functools
+import itertools
 import json
 import operator
 import shlex
@@ -117,6 +118,12 @@ class Installed(Cluster):
         self.objects.remove(self.get(kind, name))
 
 
+def helm_values(command):
+    words = shlex.split(command)
+    lists = [value for flag, value in itertools.pairwise(words) if flag in ("--set", "--set-string")]
+    return dict(each.split("=", 1) for values in lists for each in values.split(","))
+
+
 def mark_nodes(cluster, labels=None, annotations=None, **info):
     for node in [o for o in cluster.objects if o["kind"] == "Node"]:
         node["status"]["nodeInfo"] |= info
@@ -201,7 +208,9 @@ class DoctorTest(DoctorCase):
             report["kubelet"] = DEFAULT_KUBELET
         off = self.expect(0, "evacuation-off", "cluster-strategy-none", "kubelet-hard-thresholds",
                           "kubelet-no-shutdown-grace")
-        self.assertEqual(off["fix"]["commands"][0], "kubectl create -f daemonset/scoutconfig.yaml")
+        echo, manifest, *rest = shlex.split(off["fix"]["commands"][0])
+        self.assertEqual([echo, *rest], ["echo", "|", "kubectl", "create", "-f", "-"])
+        self.assertEqual(json.loads(manifest)["metadata"], {"name": "default"})
         self.assertEqual(self.found[2]["nodes"], NODES)
         self.assertTrue(self.table().startswith("virt-scout is healthy, but VM protection is off: 4 warnings.\n"))
 
@@ -209,9 +218,9 @@ class DoctorTest(DoctorCase):
         self.cluster = Cluster()
         self.cluster.node("n1")
         mark_nodes(self.cluster, kubeletVersion="v1.33.1+k3s1")
-        commands = self.expect(1, "not-installed")["fix"]["commands"]
-        self.assertEqual(commands[::2], ["kubectl apply -k daemonset/overlays/k3s",
-                                         "kubectl apply -k daemonset/query-api"])
+        (command,) = self.expect(1, "not-installed")["fix"]["commands"]
+        self.assertRegex(command, r"^helm install virt-scout virt-scout-[\d.]+\.tgz -n kube-system ")
+        self.assertEqual(helm_values(command), {"distribution": "k3s", "evacuation.mode": "act"})
         self.assertEqual((self.report["installed"], len(self.report["findings"])), (False, 1))
 
     def test_a_dump_without_workloads_does_not_show_whether_it_is_installed(self):
@@ -284,7 +293,12 @@ class DoctorTest(DoctorCase):
         self.assertIn("HTTP 503", self.found[1]["message"])
         self.cluster.remove("APIService", API)
         unknown = self.expect(3, "kubelets-unknown", "api-service-missing")
-        self.assertEqual(unknown["fix"]["commands"], ["kubectl apply -k daemonset/query-api"])
+        self.assertNotIn("queryApi.enabled", helm_values(*unknown["fix"]["commands"]))
+        # Other fixes must not register it: a firewall may be the reason why it is absent.
+        self.cluster.remove("Service", AGGREGATOR)
+        findings = self.answer("doctor", "--from", self.write())["findings"]
+        fix = next(each["fix"] for each in findings if each["code"] == "service-missing")
+        self.assertEqual(helm_values(*fix["commands"])["queryApi.enabled"], "false")
 
     def test_replicas(self):
         for wanted, ready, exit_code, code in ((2, 1, 0, "aggregator-degraded"), (2, 0, 1, "aggregator-down"),
@@ -381,7 +395,8 @@ class DoctorTest(DoctorCase):
         container = self.cluster.deployment["spec"]["template"]["spec"]["containers"][0]
         for image, custom in ((container["image"], False), ("virt-scout:0.7.0", False), ("r.example/virt-scout:1", True)):
             container["image"] = image
-            self.assertEqual("overlays/image" in self.expect(1, "service-missing")["fix"]["text"], custom, image)
+            values = helm_values(*self.expect(1, "service-missing")["fix"]["commands"])
+            self.assertEqual("image.repository" in values, custom, image)
 
     def test_what_agents_report(self):
         report = self.cluster.reports["n2"]
@@ -497,7 +512,7 @@ class DoctorTest(DoctorCase):
                 self.cluster.remove("Service", AGGREGATOR)
                 self.cluster.reports["n1"]["kubelet"] = DEFAULT_KUBELET | {"shutdownGraceSeconds": 300}
                 fix = self.expect(1, "service-missing", "kubelet-hard-thresholds")["fix"]
-                self.assertEqual(fix["commands"], [f"kubectl apply -k daemonset/overlays/{folder}"])
+                self.assertEqual(helm_values(*fix["commands"]), {"distribution": name, "scoutConfig.create": "false"})
                 self.assertEqual(self.report["distribution"], name)
                 config = functools.reduce(operator.getitem, place, yaml.safe_load(self.found[1]["fix"]["config"]))
                 self.assertEqual(sorted(config["evictionSoft"]), sorted(MEMORY + DISKS))
@@ -511,8 +526,23 @@ class DoctorTest(DoctorCase):
         self.cluster.api["spec"]["service"]["namespace"] = "virt-scout"
         self.cluster.remove("Service", AGGREGATOR)
         fix = self.expect(1, "service-missing", "api-service-wrong-service")["fix"]
-        self.assertEqual(fix["commands"], ["kubectl apply -k daemonset/overlays/namespace"])
-        self.assertIn("registry.example/virt-scout", fix["text"])
+        values = helm_values(*fix["commands"])
+        self.assertEqual(values["namespace.name"], "infra-virt-scout")
+        self.assertEqual(values["image.repository"], "registry.example/virt-scout")
+
+    def test_a_fix_keeps_the_running_image(self):
+        self.cluster.remove("Service", AGGREGATOR)
+        for image, chart, values in (
+            ("docker.io/library/virt-scout:0.7.0", "0.7.0.tgz", {}),
+            ("r.example:5000/scout:0.7.0-libvirt", "0.7.0.tgz", {"repository": "r.example:5000/scout", "tag": "0.7.0-libvirt"}),
+            ("r.example:5000/scout@sha256:ab", ".tgz", {"repository": "r.example:5000/scout", "digest": "sha256:ab"}),
+        ):
+            self.cluster.deployment["spec"]["template"]["spec"]["containers"][0]["image"] = image
+            findings = self.answer("doctor", "--from", self.write())["findings"]
+            (command,) = next(each["fix"]["commands"] for each in findings if each["code"] == "service-missing")
+            self.assertIn(chart, command)
+            kept = {key[6:]: value for key, value in helm_values(command).items() if key.startswith("image.")}
+            self.assertEqual(kept, values)
 
     def test_names_stay_text(self):
         pod = self.cluster.get("Pod", f"{AGENT}-n2")

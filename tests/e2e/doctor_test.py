@@ -6,8 +6,10 @@ usage: doctor_test.py BIN LAUNCHERS BED [unittest options]
 """
 
 import json
+import os
 import subprocess
 
+from charts import HELMS, build
 from cluster import ROOT, ClusterTest
 from daemons import DaemonsTest
 from stories import run_stories
@@ -31,13 +33,18 @@ class DoctorTest(ClusterTest):
     def run_printed(self, command):
         """The command names the kubeconfig that doctor was given."""
         self.assertIn(f"--kubeconfig {self.kubeconfig}", command)
-        subprocess.run(["sh", "-c", f'{command} --cache-dir "$0"', self.state / "kubectl"], cwd=ROOT,
+        path = os.pathsep.join([*(str(helm.parent) for helm in HELMS[-1:]), os.environ["PATH"]])
+        subprocess.run(["sh", "-c", command], cwd=self.state, env=os.environ | {"HOME": str(self.state), "PATH": path},
                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=120, check=True)
 
     def test_printed_fixes_work(self):
         found = self.findings(1)
         self.assertEqual(list(found), ["not-installed"])
-        self.run_printed(found["not-installed"]["fix"]["commands"][0])
+        if HELMS:
+            build(self.state)
+            # The command waits for pods, and nothing runs them here.
+            self.run_printed(found["not-installed"]["fix"]["commands"][0] + " --dry-run=client")
+        self.kubectl("apply", "-k", str(ROOT / "daemonset/base"))
         self.kubectl("wait", "--for=condition=Established", "crd/scoutconfigs.virt-scout.io",
                      "crd/cpuprofiles.virt-scout.io")
 
@@ -50,6 +57,11 @@ class DoctorTest(ClusterTest):
             for command in found[code]["fix"]["commands"]:
                 self.run_printed(command)
         self.assertFalse(set(fixed) & set(self.findings(1)))
+
+        if HELMS:
+            self.kubectl("delete", "service", "-n", "virt-scout", "virt-scout-aggregator")
+            self.run_printed(*self.findings(1)["service-missing"]["fix"]["commands"])
+            self.assertFalse({"service-missing", *fixed} & set(self.findings(1)))
 
         # The agent's account may list nothing.
         found = self.findings(3, self.kubeconfig_of("virt-scout-agent", "agent"))

@@ -20,7 +20,8 @@ namespace {
 constexpr const char* mode_advice =
     R"(kubectl patch scoutconfig default --type merge -p '{"spec":{"evacuation":{"mode":"act"}}}')";
 constexpr const char* install_advice =
-    "if virt-scout is installed, kubectl create -f daemonset/scoutconfig.yaml and then: ";
+    "run 'scoutctl doctor', which prints the commands that install virt-scout or turn it on";
+constexpr const char* down_advice = "run 'scoutctl doctor' to see why virt-scout is down";
 constexpr const char* agent_advice = "check virt-scout's agent on its node";
 constexpr const char* upgrade_advice =
     "finish the upgrade of virt-scout; scoutctl doctor lists the old agents";
@@ -47,7 +48,7 @@ std::optional<StopHolder> mode_obstacle(const EvacuationRules& rules, bool has_c
                       .why = "neither a ScoutConfig nor the Plugin " +
                              std::string{hook_plugin_name} +
                              " was found, so nothing shows that virt-scout holds stops",
-                      .advice = std::string{install_advice} + mode_advice};
+                      .advice = install_advice};
 }
 
 /// What the leader's condition Protecting says about the agents.
@@ -90,7 +91,16 @@ bool has_old_leader(const kube::ScoutConfig& config) {
            (condition->reason == "NotWritten" && !message.starts_with("new launchers get"));
 }
 
-StopHolder without_any_hook(const kube::LauncherPod& launcher) {
+StopHolder without_status(bool is_down) {
+    if (is_down) {
+        return {.why = "virt-scout is down: its ScoutConfig has no status", .advice = down_advice};
+    }
+    return {
+        .why = "no ScoutConfig status was read, so it is not known whether its node has an agent",
+        .advice = "run 'scoutctl doctor' to check the agents"};
+}
+
+StopHolder without_any_hook(const kube::LauncherPod& launcher, bool is_down) {
     if (launcher.stop_hook == kube::StopHook::other) {
         return {.mechanism = Mechanism::none,
                 .why = "its launcher has a preStop hook that virt-scout's cannot be combined with",
@@ -100,7 +110,8 @@ StopHolder without_any_hook(const kube::LauncherPod& launcher) {
             .why =
                 "its launcher has no preStop hook: the pod was created before evacuation.mode was "
                 "act, or while the aggregator was down",
-            .advice = std::string{get_hook_advice},
+            .advice = (is_down ? std::string{down_advice} + ", and then " : "") +
+                      std::string{get_hook_advice},
             .needs_hook = true};
 }
 
@@ -135,6 +146,7 @@ StopHolders::StopHolders(const EvacuationRules& rules, const kube::ScoutConfig* 
           mode_obstacle(rules, config != nullptr, own_hook(plugin) != nullptr, complete)),
       plugin_works_(rules.hooks && own_hook(plugin) != nullptr),
       plugin_unread_(rules.hooks && !plugin_works_ && !complete),
+      is_down_(config != nullptr && config->conditions.empty()),
       agents_known_(config != nullptr &&
                     kube::find_condition(config->conditions, "Protecting") != nullptr),
       left_out_(left_out_by(plugin)) {
@@ -174,12 +186,7 @@ StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* lau
                 .advice = agent_advice};
     }
     if (hooked && !agents_known_ && !plugin_works_) {
-        return {.why =
-                    "no ScoutConfig status was read, so it is not known whether its node has an "
-                    "agent",
-                .advice =
-                    "kubectl get scoutconfig default || kubectl create -f "
-                    "daemonset/scoutconfig.yaml"};
+        return without_status(is_down_);
     }
     if (hooked && (more_old_agents_ || old_agents_.contains(node))) {
         return with_old_agent(node);
@@ -201,7 +208,7 @@ StopHolder StopHolders::find(std::string_view node, const kube::LauncherPod* lau
         return {.why = "its launcher pod was not read, so it is not known to have the preStop hook",
                 .advice = "use a dump that includes pods: scoutctl collect -o FILE"};
     }
-    return without_any_hook(*launcher);
+    return without_any_hook(*launcher, is_down_);
 }
 
 }  // namespace scout::cluster

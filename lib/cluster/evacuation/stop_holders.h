@@ -49,7 +49,8 @@ private:
     std::optional<StopHolder> cluster_obstacle_;
     bool plugin_works_ = false;
     bool plugin_unread_ = false;  ///< the gate is on, and the Plugin may exist
-    bool agents_known_ = false;   ///< the leader has reported which nodes lack an agent
+    bool is_down_ = false;       ///< a ScoutConfig exists, and no aggregator has written its status
+    bool agents_known_ = false;  ///< the leader has reported which nodes lack an agent
     NodeNames without_agent_;
     NodeNames old_agents_;          ///< nodes whose agent does not answer preStop hooks
     bool more_old_agents_ = false;  ///< other nodes may have such an agent too

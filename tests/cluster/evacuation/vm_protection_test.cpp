@@ -179,7 +179,7 @@ const std::vector<Row> obstacles{
          all.plugins.clear();
      },
      ProtectionVerdict::no_hook, "neither a ScoutConfig nor the Plugin virt-scout was found",
-     "kubectl create -f daemonset/scoutconfig.yaml and then: kubectl patch scoutconfig"},
+     "scoutctl doctor"},
     {"a dump without the ScoutConfig", [](auto& all) { all.configs.clear(); },
      ProtectionVerdict::guarded, "45 s", ""},
     {"a ScoutConfig of another name", [](auto& all) { all.configs.front().meta.name = "other"; },
