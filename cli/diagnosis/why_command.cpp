@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "cli/diagnosis/log_evidence.h"
 #include "cli/diagnosis/name_candidates.h"
 #include "cli/diagnosis/time_option.h"
 #include "cli/diagnosis/why_details.h"
@@ -107,16 +108,18 @@ void drop_vmi_commands(cluster::CauseStory& story) {
     }
 }
 
-int show_vm_why(Session& session, VmWhy answer) {
+int show_vm_why(Session& session, VmWhy answer, const cluster::Records& records = {}) {
     if (answer.story.vmi_phase.empty() && !session.style().incomplete) {
         drop_vmi_commands(answer.story);
     }
     answer.commands = printed_commands(session.input());
-    return session.show(with_node_reasons(session, std::move(answer)));
+    return show_with_logs(session, with_node_reasons(session, std::move(answer)), records);
 }
 
-int show_migration_why(Session& session, cluster::MoveStory story) {
-    return session.show(with_node_reasons(session, MoveWhy{.story = std::move(story)}));
+int show_migration_why(Session& session, cluster::MoveStory story,
+                       const cluster::Records& records = {}) {
+    return show_with_logs(session, with_node_reasons(session, MoveWhy{.story = std::move(story)}),
+                          records);
 }
 
 /// The VM's name, or the launcher pod's if the user named the pod.
@@ -175,7 +178,7 @@ int explain_migration(Session& session, const cluster::MoveName& name,
     if (const auto kept = history.find(story->vmi)) {
         add_history(story->move, *kept);
     }
-    return show_migration_why(session, std::move(*story));
+    return show_migration_why(session, std::move(*story), records);
 }
 
 /// Explains where else a VM that was not found may be known.
@@ -198,7 +201,7 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
         if (dump) {
             auto answer = explain_vm(session, name, dump->records, at, history);
             if (answer) {
-                return show_vm_why(session, std::move(*answer));
+                return show_vm_why(session, std::move(*answer), dump->records);
             }
             error = std::move(answer.error());
         }
@@ -208,7 +211,8 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
             if (!dump) {
                 session.tell("only the aggregator's history is shown: " + dump.error().message);
             }
-            return show_vm_why(session, {.story = std::move(*kept)});
+            const cluster::Records none;
+            return show_vm_why(session, {.story = std::move(*kept)}, dump ? dump->records : none);
         }
     }
     if (dump && subject.migration) {

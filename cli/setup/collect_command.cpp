@@ -17,16 +17,19 @@
 #include "cli/backend/api_server.h"
 #include "cli/backend/run_task.h"
 #include "cli/output/progress.h"
+#include "cli/output/prose.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "collect/collect.h"
 #include "collect/dump_file.h"
+#include "collect/logs.h"
 
 namespace scout::cli {
 namespace {
 
 struct CollectOptions {
     std::string file;
+    bool logs = false;
 };
 
 Status check_collect_options(const CollectOptions& options, const DumpRequest& input) {
@@ -53,7 +56,33 @@ Status check_collect_options(const CollectOptions& options, const DumpRequest& i
     return {};
 }
 
-Result<cluster::Collection> collect_with(Session& session, const collect::Write& write) {
+/// Reads the objects once more, to know which logs matter. Missing logs are only warnings.
+std::vector<std::string> collect_log_items(Session& session, const kube::ClusterAccess& access) {
+    const auto dump = cluster::read_source(
+        cluster::ApiSource{
+            .access = access, .clock = session.clock(), .limit = std::chrono::minutes{5}},
+        {cluster::Part::records});
+    if (!dump) {
+        session.tell("warning: no logs were read: " + dump.error().message);
+        return {};
+    }
+    ApiServer server(access, session.clock());
+    const auto timeout = access.request_timeout.value_or(std::chrono::seconds{10});
+    auto logs = collect::collect_logs(dump->records, [&server, timeout](const std::string& path) {
+        return server.get_once(path, timeout);
+    });
+    for (const auto& warning : logs.warnings) {
+        session.tell("warning: " + warning);
+    }
+    session.tell(
+        fmt::format("kept the error lines of {}; logs can hold sensitive text, so review "
+                    "the ScoutPodLog items before you share the dump",
+                    count_of(logs.items.size(), "log")));
+    return std::move(logs.items);
+}
+
+Result<cluster::Collection> collect_with(Session& session, bool with_logs,
+                                         const collect::Write& write) {
     constexpr std::chrono::seconds page_timeout{60};
     const auto access = access_to_change(session.input().access);
     if (!access) {
@@ -80,11 +109,14 @@ Result<cluster::Collection> collect_with(Session& session, const collect::Write&
             (void)run_task(server.loop, pause.wait(wait));
         }
     };
+    const auto logs = with_logs ? collect_log_items(session, *access) : std::vector<std::string>{};
     Progress progress("collecting", session.progress());
-    return collect::collect(get, write, session.clock(),
-                            [&progress](std::string_view resource, std::size_t count) {
-                                progress.say(fmt::format("collecting {}: {}", resource, count));
-                            });
+    return collect::collect(
+        get, write, session.clock(),
+        [&progress](std::string_view resource, std::size_t count) {
+            progress.say(fmt::format("collecting {}: {}", resource, count));
+        },
+        logs);
 }
 
 /// Prints the summary and returns the exit code.
@@ -120,12 +152,13 @@ int report_collection(const Session& session, const cluster::Collection& collect
     return exit_code::unknown;
 }
 
-int collect_to_stdout(Session& session) {
+int collect_to_stdout(Session& session, bool with_logs) {
     bool closed = false;
-    const auto collection = collect_with(session, [&session, &closed](std::string_view text) {
-        closed = session.show_text(text) != exit_code::can;
-        return closed ? Status{fail(Errc::unavailable, "stdout is closed")} : Status{};
-    });
+    const auto collection =
+        collect_with(session, with_logs, [&session, &closed](std::string_view text) {
+            closed = session.show_text(text) != exit_code::can;
+            return closed ? Status{fail(Errc::unavailable, "stdout is closed")} : Status{};
+        });
     if (!collection) {
         // show_text() has reported its own failure.
         return closed ? exit_code::error
@@ -134,14 +167,14 @@ int collect_to_stdout(Session& session) {
     return report_collection(session, *collection, "stdout");
 }
 
-int collect_to_file(Session& session, const std::string& path) {
+int collect_to_file(Session& session, const std::string& path, bool with_logs) {
     auto file = collect::DumpFile::open(path);
     std::size_t bytes = 0;
     const auto write = [&file, &bytes](std::string_view text) {
         bytes += text.size();
         return file->write(text);
     };
-    const auto collection = file ? collect_with(session, write) : fail(file.error());
+    const auto collection = file ? collect_with(session, with_logs, write) : fail(file.error());
     if (auto written = collection ? file->commit() : fail(collection.error()); !written) {
         return session.fail_with(std::move(written.error()).within("collect"));
     }
@@ -156,8 +189,8 @@ int run_collect(Session& session, const CollectOptions& options) {
     if (auto checked = check_collect_options(options, session.input()); !checked) {
         return session.fail_with(std::move(checked.error()).within("collect"));
     }
-    return options.file == "-" ? collect_to_stdout(session)
-                               : collect_to_file(session, options.file);
+    return options.file == "-" ? collect_to_stdout(session, options.logs)
+                               : collect_to_file(session, options.file, options.logs);
 }
 
 }  // namespace
@@ -175,6 +208,9 @@ void add_collect_command(Commands& commands) {
         .add_option("-o,--output", options.file,
                     "JSON file to write, or - for stdout; a name that ends in .gz is compressed")
         ->type_name("FILE");
+    command.add_flag("--logs", options.logs,
+                     "also keep the errors that launchers and virt-handler logged about failed VMs "
+                     "and migrations; logs can hold sensitive text");
     commands.add_access_options(command);
 }
 

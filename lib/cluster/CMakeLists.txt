@@ -13,6 +13,7 @@ scout_library(cluster
         evacuation/kubevirt_components.cpp evacuation/migration_overhead.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
+        logs/log_causes.cpp logs/log_lines.cpp logs/log_search.cpp logs/pod_logs.cpp
         manifest/block_yaml.cpp manifest/no_break_spaces.cpp
         manifest/json_stream.cpp manifest/manifest_values.cpp manifest/manifests.cpp manifest/pasted_text.cpp
         manifest/support_bundle.cpp manifest/text_encoding.cpp manifest/yaml_json.cpp manifest/yaml_scalar.cpp

@@ -97,7 +97,11 @@ public:
         add(boost::json::serialize(item));
     }
 
-    [[nodiscard]] Status finish(const cluster::Collection& collection) {
+    [[nodiscard]] Status finish(const cluster::Collection& collection,
+                                const std::vector<std::string>& more_items) {
+        for (const auto& item : more_items) {
+            add(item);
+        }
         pending_ += cluster::encode_collection(collection) + "\n]}\n";
         return flush();
     }
@@ -223,7 +227,8 @@ void record(cluster::CollectedKind result, std::vector<cluster::CollectedKind>& 
 }  // namespace
 
 Result<cluster::Collection> collect(const Get& get, const Write& write, const Clock& clock,
-                                    const cluster::LiveProgress& progress) {
+                                    const cluster::LiveProgress& progress,
+                                    const std::vector<std::string>& more_items) {
     // The start, so that a slow run does not make the nodes' heartbeats look old.
     cluster::Collection collection{.time = clock.wall(), .kinds = {}};
     Collector collector(get, write, progress);
@@ -235,7 +240,7 @@ Result<cluster::Collection> collect(const Get& get, const Write& write, const Cl
         record(*std::move(result), collection.kinds);
     }
     collector.collect_status();
-    if (auto written = collector.finish(collection); !written) {
+    if (auto written = collector.finish(collection, more_items); !written) {
         return fail(std::move(written.error()));
     }
     return collection;

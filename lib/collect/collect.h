@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/result.h"
@@ -20,9 +21,10 @@ using Write = std::function<Status(std::string_view text)>;
 /// Writes a cluster's objects as one JSON List, one page at a time. A kind without objects becomes
 /// an empty typed list, and the last item is the returned Collection. A kind that cannot be listed
 /// is recorded there. Errors: nodes cannot be listed, the connection or the credentials were lost,
-/// or `write` failed.
+/// or `write` failed. `more_items` are JSON objects to add to the list.
 [[nodiscard]] Result<cluster::Collection> collect(const Get& get, const Write& write,
                                                   const Clock& clock,
-                                                  const cluster::LiveProgress& progress);
+                                                  const cluster::LiveProgress& progress,
+                                                  const std::vector<std::string>& more_items = {});
 
 }  // namespace scout::collect

@@ -55,6 +55,10 @@ class Handler(BaseHTTPRequestHandler):
             code = 403
         if "watch" in query and code == 200:
             code = self.server.watch_status
+        if resource == "log" and code == 200:
+            code = self.send_log(*url.path.split("/")[4:7:2], query)
+            if code == 200:
+                return
         if url.path.startswith("/apis/query.virt-scout.io"):
             code = 404
         answer = {"kind": "Status", "code": code, "message": "refused"}
@@ -71,11 +75,32 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
+    def send_log(self, namespace, name, query):
+        """Like the kubelet, it takes the last lines first, and then applies the time and the size."""
+        pods = [o for o in self.server.objects if o["kind"] == "Pod" and o["metadata"]["name"] == name]
+        if not any(pod["metadata"]["namespace"] == namespace for pod in pods):
+            return 404
+        if query.get("container") not in [each["name"] for each in pods[0]["spec"]["containers"]]:
+            return 400
+        lines = self.server.logs.get(name, [])[-int(query.get("tailLines", 0)) :]
+        body = b"".join(
+            (f"{time} ".encode() if query.get("timestamps") == "true" else b"") + text + b"\n"
+            for time, text in lines
+            if time >= query.get("sinceTime", "")
+        )[: int(query.get("limitBytes", 0)) or None]
+        self.send_response(200)
+        self.send_header("Content-Type", "text/plain")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+        return 200
+
 
 class ApiServer(ThreadingHTTPServer):
     """`failures` maps a resource, or a resource and the offset of a page, to an HTTP status.
 
     A list of statuses fails that many requests. If `allowed` is set, other resources get 403.
+    `logs` maps a pod's name to its lines, each a time and bytes. Their resource is `log`.
     """
 
     request_queue_size = 64
@@ -86,6 +111,7 @@ class ApiServer(ThreadingHTTPServer):
     def __init__(self, objects):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.failures, self.requests = objects, {}, []
+        self.logs = {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
     def __exit__(self, *_):

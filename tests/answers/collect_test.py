@@ -126,8 +126,8 @@ class CollectTest(AnswerTest):
         self.server = self.enterContext(ApiServer(self.cluster.objects))
         (self.folder / "config").write_text(self.server.kubeconfig())
 
-    def collect(self, name="dump.json", exit_code=0):
-        return self.scoutctl("collect", "-o", name, "--kubeconfig", "config", exit_code=exit_code)
+    def collect(self, name="dump.json", exit_code=0, flags=()):
+        return self.scoutctl("collect", *flags, "-o", name, "--kubeconfig", "config", exit_code=exit_code)
 
     def items(self):
         return json.loads((self.folder / "dump.json").read_text())["items"]
@@ -143,7 +143,7 @@ class CollectTest(AnswerTest):
         return live.returncode
 
     def test_the_dump_gives_the_live_answers(self):
-        summary = self.collect().stderr
+        summary = self.collect(flags=["--logs"]).stderr
         self.assertRegex(summary, r"wrote \d+ objects to dump.json \(nodes 4, .*virtualmachineinstances 4, ")
         collected = {resource for resource, _ in self.server.requests}
         for query in QUERIES:

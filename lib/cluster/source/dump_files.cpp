@@ -59,7 +59,8 @@ bool is_open_to_us(const fs::path& folder) {
 
 /// Adds the files of a folder at any depth, and folders that cannot be read, so that they are told
 /// of as such. Links to folders are not followed.
-Status add_folder(const fs::path& folder, std::size_t limit, std::vector<FoundPath>& to) {
+Status add_folder(const fs::path& folder, std::size_t limit, const OtherFiles& others,
+                  std::vector<FoundPath>& to) {
     const auto first = static_cast<std::ptrdiff_t>(to.size());
     std::error_code error;
     fs::recursive_directory_iterator at(folder, fs::directory_options::skip_permission_denied,
@@ -69,7 +70,8 @@ Status add_folder(const fs::path& folder, std::size_t limit, std::vector<FoundPa
         const bool closed =
             at->is_directory(of_entry) && !at->is_symlink(of_entry) && !is_open_to_us(at->path());
         const bool is_file =
-            at->is_regular_file(of_entry) && is_dump_name(at->path().filename().string());
+            at->is_regular_file(of_entry) &&
+            (is_dump_name(at->path().filename().string()) || others.wants(at->path().native()));
         if (!closed && !is_file) {
             continue;
         }
@@ -85,7 +87,8 @@ Status add_folder(const fs::path& folder, std::size_t limit, std::vector<FoundPa
     return {};
 }
 
-Result<std::vector<FoundPath>> find_paths(const std::vector<fs::path>& paths, std::size_t limit) {
+Result<std::vector<FoundPath>> find_paths(const std::vector<fs::path>& paths, std::size_t limit,
+                                          const OtherFiles& others) {
     std::vector<FoundPath> out;
     for (const auto& path : paths) {
         std::error_code error;
@@ -94,7 +97,7 @@ Result<std::vector<FoundPath>> find_paths(const std::vector<fs::path>& paths, st
             return unreadable(path, error);
         }
         if (fs::is_directory(status)) {
-            if (auto added = add_folder(path, limit, out); !added) {
+            if (auto added = add_folder(path, limit, others, out); !added) {
                 return fail(std::move(added.error()));
             }
         } else if (out.size() < limit) {
@@ -118,8 +121,8 @@ struct StreamOrigin {
 class Unpacker {
 public:
     Unpacker(const DumpLimits& limits, const DumpProgress& progress,
-             const std::function<void(const DumpFile&)>& visit)
-        : limits_(limits), progress_(progress), visit_(visit) {}
+             const std::function<void(const DumpFile&)>& visit, const OtherFiles& others)
+        : limits_(limits), progress_(progress), visit_(visit), others_(others) {}
 
     Status read(const std::vector<FoundPath>& paths) {
         files_ = paths.size();
@@ -159,6 +162,10 @@ private:
         auto source = file_source(path);
         if (!source) {
             return fail(std::move(source.error()));
+        }
+        if (others_.wants(origin.place)) {
+            others_.read(origin.place, *source);
+            return {};
         }
         std::error_code error;
         const auto size = fs::file_size(path, error);
@@ -226,6 +233,8 @@ private:
         if (entry.is_file &&
             (entry.is_whole || name.empty() || is_dump_name(fs::path{name}.filename().string()))) {
             visit_fault(origin, read_stream(data, origin));
+        } else if (entry.is_file && others_.wants(origin.place)) {
+            others_.read(origin.place, data);
         } else {
             done_ += origin.size;
             advance(done_);
@@ -308,6 +317,7 @@ private:
     const DumpLimits& limits_;
     const DumpProgress& progress_;
     const std::function<void(const DumpFile&)>& visit_;
+    const OtherFiles& others_;
     Status within_limits_;
     std::size_t entries_ = 0;
     std::size_t unpacked_ = 0;
@@ -321,12 +331,13 @@ private:
 
 Status read_dump_files(const std::vector<fs::path>& paths, const DumpLimits& limits,
                        const DumpProgress& progress,
-                       const std::function<void(const DumpFile&)>& visit) {
-    const auto found = find_paths(paths, limits.files);
+                       const std::function<void(const DumpFile&)>& visit,
+                       const OtherFiles& others) {
+    const auto found = find_paths(paths, limits.files, others);
     if (!found) {
         return fail(found.error());
     }
-    return Unpacker(limits, progress, visit).read(*found);
+    return Unpacker(limits, progress, visit, others).read(*found);
 }
 
 }  // namespace scout::cluster

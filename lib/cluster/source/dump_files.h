@@ -5,9 +5,11 @@
 #include <filesystem>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
+#include "cluster/source/byte_source.h"
 #include "cluster/source/dump.h"
 #include "kube/json/padded_text.h"
 
@@ -22,6 +24,14 @@ struct DumpFile {
     std::function<void(std::size_t)> reached;
 };
 
+/// Further files of folders and archives, such as logs. They are passed on as streams.
+struct OtherFiles {
+    std::function<bool(std::string_view place)> is_wanted;
+    std::function<void(std::string_view place, const ByteSource& bytes)> read;
+
+    [[nodiscard]] bool wants(std::string_view place) const { return is_wanted && is_wanted(place); }
+};
+
 /// Visits the files behind these paths, in their order. A path is a file of any name, a folder, an
 /// archive, a pipe, or "-" for standard input. Folders and archives are searched at any depth for
 /// .yaml, .yml, .json, .zip, .tar and .tgz, each perhaps compressed. Links are
@@ -29,6 +39,7 @@ struct DumpFile {
 /// Errors: not_found and unavailable for a path; invalid (too many files, archives too large).
 [[nodiscard]] Status read_dump_files(const std::vector<std::filesystem::path>& paths,
                                      const DumpLimits& limits, const DumpProgress& progress,
-                                     const std::function<void(const DumpFile&)>& visit);
+                                     const std::function<void(const DumpFile&)>& visit,
+                                     const OtherFiles& others = {});
 
 }  // namespace scout::cluster
