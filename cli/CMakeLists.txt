@@ -15,6 +15,7 @@ scout_library(cli
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
         check/check_input.cpp check/check_output.cpp
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
+        cpu/default_model.cpp diagnosis/log_evidence.cpp output/plugin_wording.cpp session/plugin_output.cpp
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
         check/page.cpp check/page_data.cpp check/page_events.cpp check/page_server.cpp
         diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp

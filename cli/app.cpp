@@ -15,6 +15,7 @@
 #include "cli/help_format.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
+#include "cli/session/plugin_output.h"
 
 namespace scout::cli {
 namespace {
@@ -138,6 +139,9 @@ int run(int argc, const char* const* argv, Surroundings surroundings) {
         const auto names =
             complete_names(app, {words.begin() + 3, words.end()}, words[2], *surroundings.clock);
         return surroundings.write(names) ? exit_code::can : exit_code::error;
+    }
+    if (argc > 0 && is_plugin(argv[0])) {
+        print_as_plugin(surroundings, app, words);
     }
     auto fault = option_without_value(words);
     try {

@@ -215,6 +215,7 @@ std::string page_data(const CheckInput& input, const Report& report) {
     }
     json::object out;
     out["version"] = version;
+    out["whereCommand"] = "scoutctl where";
     out["time"] = input.dump.latest == WallTime{} ? "" : rfc3339(input.dump.latest);
     out["namespace"] = input.ns;
     out["findings"] = described::write(report.findings, described::Empty::keep);

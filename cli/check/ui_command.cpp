@@ -8,6 +8,7 @@
 #include "cli/check/check_input.h"
 #include "cli/check/page_data.h"
 #include "cli/check/page_server.h"
+#include "cli/output/plugin_wording.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 
@@ -25,7 +26,9 @@ Result<std::string> gather_page_data(const Session& unused) {
     if (!input) {
         return fail(input.error());
     }
-    return page_data(*input, check::examine(*input));
+    const auto data = page_data(*input, check::examine(*input));
+    const auto* wording = session.plugin_wording();
+    return wording == nullptr ? data : wording->apply(data);
 }
 
 int run_ui(Session& session, const UiOptions& options) {

@@ -39,6 +39,8 @@ inline constexpr std::string_view cannot_write =
 using OpenFleet =
     std::function<Result<std::unique_ptr<Fleet>>(const Settings&, const AccessRequest&)>;
 
+class PluginWording;
+
 /// What the process is attached to.
 struct Surroundings {
     bool colour = false;      ///< stdout takes colours
@@ -46,9 +48,10 @@ struct Surroundings {
     bool watched = false;     ///< stdout is a terminal: what is written there shows the progress
     std::size_t columns = 0;  ///< width of the terminal; 0: no limit
     OpenFleet open_fleet;
-    const Clock* clock = nullptr;                 ///< for `debug watch`; outlives the run
-    std::function<bool(std::string_view)> write;  ///< to stdout; false: it is full or gone
-    std::function<void(std::string_view)> tell;   ///< a line to stderr
+    const Clock* clock = nullptr;                      ///< for `debug watch`; outlives the run
+    std::function<bool(std::string_view)> write;       ///< to stdout; false: it is full or gone
+    std::function<void(std::string_view)> tell;        ///< a line to stderr
+    std::shared_ptr<PluginWording> wording = nullptr;  ///< set under `kubectl scout`
 };
 
 /// Objects of a cluster that are asked in the aggregator's place, as the command line has it.
@@ -223,6 +226,8 @@ public:
     /// For an answer that no further object could change.
     void ignore_gaps() { gaps_.emplace(); }
 
+    /// Null unless the program runs as `kubectl scout`.
+    [[nodiscard]] PluginWording* plugin_wording() const { return surroundings_.wording.get(); }
     /// A line on stderr.
     void tell(std::string_view line) const;
     /// Says the error on stderr; always exit_code::error.

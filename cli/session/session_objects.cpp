@@ -7,6 +7,7 @@
 
 #include "cli/output/progress.h"
 #include "cli/output/text.h"
+#include "cli/session/plugin_output.h"
 #include "cli/session/session.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
@@ -150,6 +151,9 @@ Result<cluster::Dump> Session::read_checked(cluster::Parts parts) {
                 "this command needs to list nodes cluster-wide, which you are not allowed to do "
                 "(HTTP 403)";
         }
+    }
+    if (dump && surroundings_.wording) {
+        keep_messages(*surroundings_.wording, *dump);
     }
     // A command that reads twice answers from its first input.
     if (dump && !gaps_) {

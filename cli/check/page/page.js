@@ -350,7 +350,7 @@ function vmRows(vm) {
     labelled("Unknown", vm.unknown > 0 && count(vm.unknown, "node")),
     labelled("Protection", vm.why),
     labelled("Advice", vm.advice),
-    muted("For each node's reasons, run ", el("code", {}, "scoutctl where"), " with this VM."),
+    muted("For each node's reasons, run ", el("code", {}, data.whereCommand), " with this VM."),
   );
   return [line, detailRow(5, details)];
 }
