@@ -313,7 +313,7 @@ void add_findings(const ProtectionCount::FindingCounts& counts, std::vector<Metr
                            "Subjects with a finding of scoutctl check, by code and severity.",
                            MetricType::Gauge, {});
     for (const auto& [code, count] : counts) {
-        const auto info = check::info_of(code);
+        const auto info = assess::info_of(code);
         auto& metric = findings.metric.emplace_back();
         metric.label = {{"code", std::string{info.name}},
                         {"severity", std::string{to_string(info.severity)}}};

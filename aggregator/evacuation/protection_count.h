@@ -36,7 +36,7 @@ public:
     /// By migration::ProtectionVerdict.
     using Counts = std::array<std::size_t, migration::protection_verdicts>;
     /// The number of subjects by code; a finding about the whole cluster counts as one.
-    using FindingCounts = std::map<check::Code, std::size_t>;
+    using FindingCounts = std::map<assess::Code, std::size_t>;
 
     ProtectionCount(const asio::any_io_executor& loop, ClusterObjects& objects,
                     std::function<bool()> leads, BlockingPool& pool, const Clock& clock);
