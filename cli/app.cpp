@@ -52,8 +52,8 @@ bool is_plugin(std::string_view program) {
 
 Result<Format> format_of(const Settings& settings, const CommandInfo& command) {
     const auto text = settings.output.value_or("table");
-    if (text == "html" && command.has_html) {
-        return Format::html;
+    if ((text == "html" || text == "junit") && command.has_html) {
+        return text == "html" ? Format::html : Format::junit;
     }
     if (text != "name" && text != "junit" && text != "html") {
         return parse_format(text);

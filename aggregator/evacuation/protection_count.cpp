@@ -134,7 +134,7 @@ ProtectionCount::FindingCounts Moment::count_findings(check::Input input) const 
     if (has_migrations) {
         counts.emplace(Code::migration_failing, 0);
     }
-    const auto report = check::examine(input);
+    const auto report = check::examine(input, {.with_details = false});
     for (auto& [code, count] : counts) {
         count = check::count_subjects(report, code);
     }

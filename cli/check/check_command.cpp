@@ -2,10 +2,16 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "assess/codes.h"
+#include "base/text/edit_distance.h"
+#include "check/check.h"
 #include "cli/check/check_input.h"
 #include "cli/check/check_output.h"
 #include "cli/check/page.h"
@@ -17,6 +23,8 @@ namespace {
 
 struct HealthCheckOptions {
     std::string fail_on = "error";
+    std::vector<std::string> codes;
+    std::string cause;
 };
 
 /// Selects the findings that make the check fail.
@@ -43,23 +51,68 @@ Result<FailOn> parse_fail_on(const std::string& word) {
                 fmt::format("--fail-on must be error, warning, info or never, found '{}'", word));
 }
 
+Result<check::Options> parse_check_filter(const HealthCheckOptions& options) {
+    std::vector<std::string> names;
+    names.reserve(assess::code_infos.size());
+    for (const auto& info : assess::code_infos) {
+        names.emplace_back(info.name);
+    }
+    check::Options filter{.cause = options.cause};
+    for (const auto& word : options.codes) {
+        const auto found = std::ranges::find(names, word);
+        if (found == names.end()) {
+            const auto near = nearest(word, names);
+            return fail(
+                Errc::invalid,
+                fmt::format("--code: there is no code '{}'; {}", word,
+                            near.empty() ? fmt::format("the codes are {}", fmt::join(names, ", "))
+                                         : fmt::format("did you mean '{}'?", near)));
+        }
+        filter.codes.insert(static_cast<check::Code>(found - names.begin()));
+    }
+    return filter;
+}
+
+/// Causes are an open list, so only one that is near a present cause counts as a mistake.
+Status check_cause_spelling(const CheckInput& input, const check::Options& filter,
+                            const Report& report) {
+    if (filter.cause.empty() ||
+        std::ranges::count(report.findings, filter.cause, &check::Finding::cause) > 0) {
+        return {};
+    }
+    std::vector<std::string> causes;
+    for (auto& finding : check::examine(input, {.with_details = false}).findings) {
+        causes.push_back(std::move(finding.cause));
+    }
+    if (const auto near = nearest(filter.cause, causes); !near.empty() && near != filter.cause) {
+        return fail(Errc::invalid,
+                    fmt::format("--cause: no finding has the cause '{}'; did you mean '{}'?",
+                                filter.cause, near));
+    }
+    return {};
+}
+
 int check_exit_code(const CheckInput& input, const Report& report, const FailOn& fails) {
     if (input.missing.empty() && std::ranges::any_of(report.findings, fails)) {
         return exit_code::cannot;
     }
-    return std::ranges::count(report.findings, check::Severity::unknown,
-                              &check::Finding::severity) > 0
+    return report.hides_unknown || std::ranges::count(report.findings, check::Severity::unknown,
+                                                      &check::Finding::severity) > 0
                ? exit_code::unknown
                : exit_code::can;
 }
 
 int run_health_check(Session& session, const HealthCheckOptions& options) {
     const auto fails = parse_fail_on(options.fail_on);
-    const auto input = fails ? read_check_input(session) : fail(fails.error());
+    const auto filter = fails ? parse_check_filter(options) : fail(fails.error());
+    const auto input = filter ? read_check_input(session) : fail(filter.error());
     if (!input) {
         return session.fail_with(Error{input.error()}.within("check"));
     }
-    const auto report = check::examine(*input);
+    const auto report = check::examine(*input, *filter);
+    if (const auto spelled = check_cause_spelling(*input, *filter, report); !spelled) {
+        return session.fail_with(Error{spelled.error()}.within("check"));
+    }
     const auto code = check_exit_code(*input, report, *fails);
     if (session.format() == Format::html) {
         return session.show_text(check_page(*input, report), code);
@@ -67,8 +120,15 @@ int run_health_check(Session& session, const HealthCheckOptions& options) {
     if (session.format() == Format::junit) {
         return session.show_text(check_junit(report, *fails), code);
     }
-    const auto text = [&input](const Report& each, const TableStyle& style) {
-        return check_text(*input, each, style);
+    if (session.format() == Format::name) {
+        if (code == exit_code::unknown) {
+            session.tell("warning: the list may be incomplete, because some checks lack data");
+        }
+        return session.show_text(check_names(report), code);
+    }
+    const bool is_filtered = !options.codes.empty() || !options.cause.empty();
+    const auto text = [&input, is_filtered](const Report& each, const TableStyle& style) {
+        return check_text(*input, each, is_filtered, style);
     };
     return session.show(report, &check_json, text, code);
 }
@@ -81,15 +141,21 @@ void add_check_command(Commands& commands) {
                       .group = Group::diagnosis,
                       .summary = "Check the whole cluster, and rank the findings by harm",
                       .examples = "  scoutctl check\n"
+                                  "  scoutctl check --code drain-blocked --cause pinned -o name\n"
                                   "  scoutctl check --fail-on warning -o junit\n"
                                   "  scoutctl check --from must-gather/ -o html\n",
-                      .extra_format = Format::junit,
+                      .extra_format = Format::name,
                       .has_html = true},
                      &run_health_check);
     command
         .add_option("--fail-on", options.fail_on,
                     "exit with 1 if a finding has this severity or a higher one (default: error)")
         ->type_name("error|warning|info|never");
+    command.add_option("--code", options.codes, "report only findings with this code; repeatable")
+        ->type_name("CODE")
+        ->allow_extra_args(false);
+    command.add_option("--cause", options.cause, "report only findings with this cause")
+        ->type_name("CAUSE");
     commands.add_namespace_option(command);
     command.get_option("--namespace")
         ->description("report only the VMs of this namespace (default: all namespaces)");

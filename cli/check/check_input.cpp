@@ -98,8 +98,9 @@ Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
 
 void rehearse(CheckInput& input) {
     const auto& objects = input.dump.objects;
-    auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing);
-    auto drain = rehearsal::rehearse(objects, {.missing = input.missing}, input.map);
+    auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing, input.commands);
+    auto drain = rehearsal::rehearse(
+        objects, {.missing = input.missing, .commands = input.commands}, input.map);
     if (drain && failover) {
         input.drain = std::move(*drain);
         input.failover = std::move(*failover);

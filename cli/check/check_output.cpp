@@ -3,7 +3,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <sstream>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include <fmt/format.h>
@@ -11,14 +14,15 @@
 #include <pugixml.hpp>
 
 #include "base/text/described_json.h"
+#include "base/text/shell_word.h"
+#include "check/check.h"
+#include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
+#include "rehearsal/causes.h"
 
 namespace scout::cli {
 namespace {
-
-constexpr std::size_t max_findings_per_code = 5;
-constexpr std::size_t finding_indent = 2;
 
 Tone finding_tone(check::Severity severity) {
     if (severity == check::Severity::info) {
@@ -37,8 +41,11 @@ std::string checked_scope(const check::Input& input) {
                        input.ns.empty() ? "" : " in namespace " + input.ns);
 }
 
-std::string check_verdict(const check::Input& input, const check::Report& report,
+std::string check_verdict(const check::Input& input, const check::Report& report, bool is_filtered,
                           const TableStyle& style) {
+    if (report.findings.empty() && is_filtered) {
+        return prose(fmt::format("No finding matches in {}.", checked_scope(input)), style);
+    }
     if (report.findings.empty()) {
         return prose(fmt::format("No problems found in {}{}.", checked_scope(input),
                                  input.pressure.hears_agents ? "" : " (no agent reports)"),
@@ -56,18 +63,75 @@ std::string check_verdict(const check::Input& input, const check::Report& report
         parts.push_back(is_noun ? count_of(count, to_string(severity))
                                 : fmt::format("{} {}", count, to_string(severity)));
     }
-    return prose(fmt::format("Checked {}: {}.", checked_scope(input), fmt::join(parts, ", ")),
+    return prose(fmt::format("Checked {}: {}{}.{}", checked_scope(input), fmt::join(parts, ", "),
+                             is_filtered ? " selected" : "",
+                             input.missing.empty() ? "" : " The input is incomplete."),
                  style, 0, finding_tone(counts.begin()->first));
 }
 
-std::string finding_lines(const check::Finding& finding, const TableStyle& style) {
-    const auto subjects =
-        finding.subjects.empty() ? "" : ": " + some_names(finding.subjects, style);
-    return "\n" +
-           prose(fmt::format("{} {}{}", to_string(finding.severity), finding.code, subjects), style,
-                 0, finding_tone(finding.severity)) +
-           prose(finding.text, style, finding_indent) +
-           prose("Fix: " + finding.fix, style, finding_indent);
+/// "56 VMs block the upgrade: 39 have a ReadWriteOnce disk, …", if there are several.
+std::string blocker_summary(const check::Report& report, const TableStyle& style) {
+    std::vector<rehearsal::CauseCount> counts;
+    std::size_t pods = 0;
+    std::size_t vms = 0;
+    for (const auto& finding : report.findings) {
+        if (finding.code == info_of(check::Code::drain_blocked).name) {
+            counts.push_back({.key = finding.cause, .count = finding.subjects.size()});
+            for (const auto& subject : finding.subjects) {
+                ++(subject.starts_with("pod/") ? pods : vms);
+            }
+        }
+    }
+    if (vms + pods < 2) {
+        return {};
+    }
+    return prose(fmt::format("{} the upgrade: {}.", rehearsal::blockers_text(vms, pods),
+                             rehearsal::counts_text(counts)),
+                 style, 0, Tone::bad);
+}
+
+CauseEntry finding_entry(const check::Finding& finding, const TableStyle& style) {
+    const auto& subjects = finding.subjects;
+    const auto who = subjects.size() == 1 ? subjects.front() : check::count_subjects_text(subjects);
+    const auto affected = check::count_subjects_text(finding.affected);
+    CauseEntry entry{
+        .label =
+            fmt::format("{} {} ({})", to_string(finding.severity), finding.code, finding.cause),
+        .tone = finding_tone(finding.severity),
+        .brief = fmt::format("{}{}{}{}", who, who.empty() ? "" : ", ",
+                             affected.empty() ? "" : "affects " + affected + ", ", finding.summary),
+        .subjects = subjects,
+        .text = finding.text,
+        .fix = finding.fix,
+        .effect = affected.empty() ? "" : fmt::format("This affects {}.", affected),
+        .affected = finding.affected};
+    for (const auto& each : finding.details) {
+        entry.cases.push_back({.subject = each.subject,
+                               .text = each.text,
+                               .since = each.since.value_or(""),
+                               .evidence = each.evidence,
+                               .fix = each.fix,
+                               .commands = each.commands});
+        if (!style.wide && entry.cases.size() > 1) {
+            break;
+        }
+    }
+    return entry;
+}
+
+/// How to see what the screen leaves out.
+std::string check_footer(const check::Input& input, const check::Report& report,
+                         const TableStyle& style) {
+    const auto several = std::ranges::find_if(
+        report.findings, [](const check::Finding& each) { return each.subjects.size() > 1; });
+    if (several == report.findings.end()) {
+        return "\n" + prose("-o wide shows all details.", style);
+    }
+    const auto words = fmt::format("check --code {} --cause {} -o name{}", several->code,
+                                   shell_word(several->cause),
+                                   input.ns.empty() ? "" : " -n " + shell_word(input.ns));
+    return "\n" + prose("-o wide shows all details. To list the subjects of one finding:", style) +
+           "  " + shown(input.commands.query(words)) + "\n";
 }
 
 void add_finding_case(pugi::xml_node suite, const check::Finding& finding, const char* outcome) {
@@ -78,8 +142,14 @@ void add_finding_case(pugi::xml_node suite, const check::Finding& finding, const
     auto result = test.append_child(outcome);
     result.append_attribute("message") = printable(finding.text).c_str();
     auto text = fmt::format("{}\nFix: {}\n", printable(finding.text), printable(finding.fix));
-    for (const auto& subject : finding.subjects) {
-        text += fmt::format("{}\n", printable(subject));
+    for (const auto& detail : finding.details) {
+        text += detail.subject.empty() ? "" : printable(detail.subject) + "\n";
+        text += detail.text == finding.text ? "" : fmt::format("  {}\n", printable(detail.text));
+        for (const auto* lines : {&detail.evidence, &detail.commands}) {
+            for (const auto& line : *lines) {
+                text += fmt::format("  {}\n", printable(line));
+            }
+        }
     }
     result.text() = text.c_str();
 }
@@ -92,24 +162,42 @@ boost::json::value check_json(const check::Report& report) {
         valid_utf8(boost::json::serialize(described::write(report, described::Empty::keep))));
 }
 
-std::string check_text(const check::Input& input, const check::Report& report,
+std::string check_text(const check::Input& input, const check::Report& report, bool is_filtered,
                        const TableStyle& style) {
-    auto out = check_verdict(input, report, style);
-    std::map<std::string_view, std::size_t> counts;
-    std::size_t hidden = 0;
+    auto head = check_verdict(input, report, is_filtered, style) + blocker_summary(report, style);
+    if (report.hides_unknown) {
+        head += prose("Some checks lack data. --code not-checked shows them.", style, 0,
+                      Tone::doubtful);
+    }
+    std::vector<CauseEntry> entries;
+    entries.reserve(report.findings.size());
     for (const auto& finding : report.findings) {
-        if (++counts[finding.code] <= max_findings_per_code || style.wide) {
-            out += finding_lines(finding, style);
-        } else {
-            ++hidden;
+        entries.push_back(finding_entry(finding, style));
+    }
+    const auto footer = check_footer(input, report, style);
+    const auto used = std::min(screen_lines(head + footer, style), screen_height);
+    const auto body = fit_entries(entries, screen_height - used, style);
+    return head + body.text + (body.is_complete ? "" : footer);
+}
+
+std::string check_names(const check::Report& report) {
+    std::string text;
+    std::set<std::string_view> seen;
+    for (const auto& finding : report.findings) {
+        for (const std::string_view subject : finding.subjects) {
+            if (!seen.insert(subject).second) {
+                continue;
+            }
+            const auto kind = subject.substr(0, subject.find('/'));
+            const auto name = subject.substr(kind.size() + 1);
+            const auto slash = kind == "component" ? std::string_view::npos : name.find('/');
+            text += slash == std::string_view::npos
+                        ? fmt::format("{}/{}\n", kind, shell_word(name))
+                        : fmt::format("{}/{} -n {}\n", kind, shell_word(name.substr(slash + 1)),
+                                      shell_word(name.substr(0, slash)));
         }
     }
-    if (hidden > 0) {
-        out += "\n" + prose(fmt::format("Use -o wide to see {} with these codes.",
-                                        count_of(hidden, "more finding")),
-                            style);
-    }
-    return out;
+    return text;
 }
 
 std::string check_junit(const check::Report& report,

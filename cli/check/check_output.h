@@ -14,9 +14,12 @@ namespace scout::cli {
 
 [[nodiscard]] boost::json::value check_json(const check::Report& report);
 
-/// The verdict, then each finding. A report without findings is one line.
+/// The verdict, then each finding, on one screen. A report without findings is one line.
 [[nodiscard]] std::string check_text(const check::Input& input, const check::Report& report,
-                                     const TableStyle& style);
+                                     bool is_filtered, const TableStyle& style);
+
+/// Each subject once, as arguments for kubectl: "vmi/NAME -n NAMESPACE" or "node/NAME".
+[[nodiscard]] std::string check_names(const check::Report& report);
 
 /// One test case for each finding. Those that `fails` selects are failures; unknown ones are
 /// errors, and the rest are skipped.

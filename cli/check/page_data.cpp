@@ -16,6 +16,7 @@
 
 #include "base/text/described_json.h"
 #include "base/version.h"
+#include "check/check.h"
 #include "cli/check/page_events.h"
 #include "cli/evacuation/pressure_report.h"
 #include "cli/output/json_parts.h"
@@ -205,6 +206,23 @@ json::value page_pressure(const PressureListing& listing) {
     return out;
 }
 
+/// The page shows one detail of each finding.
+json::array page_findings(const Report& report) {
+    json::array out;
+    for (const auto& each : report.findings) {
+        out.push_back(json::object{
+            {"code", each.code},
+            {"severity", to_string(each.severity)},
+            {"subjects", described::write(each.subjects)},
+            {"text", each.text},
+            {"fix", each.fix},
+            {"cause", each.cause},
+            {"affected", check::count_subjects_text(each.affected)},
+            {"first", described::write(each.details.front(), described::Empty::keep)}});
+    }
+    return out;
+}
+
 }  // namespace
 
 std::string page_data(const CheckInput& input, const Report& report) {
@@ -217,7 +235,7 @@ std::string page_data(const CheckInput& input, const Report& report) {
     out["version"] = version;
     out["time"] = input.dump.latest == WallTime{} ? "" : rfc3339(input.dump.latest);
     out["namespace"] = input.ns;
-    out["findings"] = described::write(report.findings, described::Empty::keep);
+    out["findings"] = page_findings(report);
     out["drain"] = json::parse(valid_utf8(rehearsal::to_json(input.drain)));
     out["nodes"] = std::move(nodes);
     out["classes"] = PageClasses(input).to_json(strings);

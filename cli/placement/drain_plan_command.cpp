@@ -1,25 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
+#include "base/text/described_json.h"
 #include "base/text/duration.h"
 #include "base/text/shell_word.h"
+#include "cli/output/cause_entries.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
 #include "cli/output/prose.h"
 #include "cli/output/table_parts.h"
 #include "cli/output/text.h"
 #include "cli/placement/drain_rehearsal.h"
+#include "cli/placement/drain_tables.h"
 #include "cli/placement/placement_output.h"
 #include "cli/placement/placement_query.h"
 #include "cli/session/command_list.h"
@@ -41,6 +48,12 @@ std::string time_text(const std::optional<seconds>& time) {
     return time ? age_text(*time) : "-";
 }
 
+/// Blockers and shutdowns quote names and messages, which may hold any bytes.
+template <class List>
+json::value described_list(const List& list) {
+    return json::parse(valid_utf8(json::serialize(described::write(list, described::Empty::keep))));
+}
+
 json::value drain_json(const rehearsal::DrainPlan& answer) {
     auto object = json_answer();
     object["node"] = json_text(answer.node);
@@ -60,6 +73,8 @@ json::value drain_json(const rehearsal::DrainPlan& answer) {
     }
     object["verdict"] = json_text(to_string(answer.rehearsal.verdict));
     object["vms"] = std::move(vms);
+    object["blockers"] = described_list(answer.rehearsal.blockers);
+    object["shutdowns"] = described_list(answer.rehearsal.shutdowns);
     json::array targeted;
     for (const auto& [vmi, target] : answer.targeted) {
         targeted.push_back(json::object{{"vmi", json_text(vmi)}, {"target", json_text(target)}});
@@ -96,21 +111,25 @@ Cell drain_verdict(const rehearsal::DrainPlan& plan) {
         return std::ranges::count(plan.steps, in_drain, &DrainStep::in_drain) > 0;
     };
     if (!plan.targeted.empty()) {
-        return {.text = fmt::format("A drain of node {} blocks, but targeted migrations would work",
-                                    plan.node),
-                .tone = Tone::bad};
+        return {
+            .text = fmt::format("Node {} can be emptied only by targeted migrations", plan.node),
+            .tone = Tone::bad};
     }
     if (has_verdict(Verdict::cannot)) {
         return {.text = fmt::format("Node {} cannot be emptied by live migration", plan.node),
                 .tone = Tone::bad};
     }
     if (!waits_only_for_controllers(plan)) {
-        return {.text = fmt::format("A drain of node {} blocks", plan.node), .tone = Tone::bad};
+        return {.text = fmt::format("Node {} cannot be drained", plan.node), .tone = Tone::bad};
     }
     if (has_verdict(Verdict::unknown) || plan.rehearsal.verdict == rehearsal::Verdict::unknown) {
         return unknown_drain(plan);
     }
-    const auto can = fmt::format("Node {} can be emptied by live migration", plan.node);
+    const auto can = fmt::format("Node {} can be emptied by live migration{}", plan.node,
+                                 plan.takes == seconds{0} || has_strategy(InDrain::shut_down) ||
+                                         has_strategy(InDrain::awaited)
+                                     ? ""
+                                     : " in about " + age_text(plan.takes));
     if (has_strategy(InDrain::shut_down) || has_strategy(InDrain::awaited)) {
         return {.text = can + ", but not by a drain alone", .tone = Tone::doubtful};
     }
@@ -121,9 +140,19 @@ Cell drain_verdict(const rehearsal::DrainPlan& plan) {
     return {.text = can, .tone = Tone::good};
 }
 
-Table drain_rows(const rehearsal::DrainPlan& plan) {
+/// At most `count` VMs. Those that do not migrate or have a remark get the room first.
+Table drain_rows(const rehearsal::DrainPlan& plan, std::size_t count) {
     Table table({"VM", "VERDICT", "TARGET", "CANDIDATES", "START", "DURATION", "DETAILS"});
+    const auto remarks = static_cast<std::size_t>(
+        std::ranges::count_if(plan.steps, [](const auto& step) { return !step.why.empty(); }));
+    auto with_remark = std::min(remarks, count);
+    auto plain = count - with_remark;
     for (const auto& step : plan.steps) {
+        auto& room = step.why.empty() ? plain : with_remark;
+        if (room == 0) {
+            continue;
+        }
+        --room;
         table.add({{.text = step.vmi},
                    {.text = std::string{to_string(step.verdict)}, .tone = tone_of(step.verdict)},
                    {.text = step.target},
@@ -149,22 +178,54 @@ std::string targeted_commands(const rehearsal::DrainPlan& plan,
     return out;
 }
 
+/// As many VMs as fit on the screen between the two texts.
+std::string with_vm_rows(const std::string& above, const rehearsal::DrainPlan& plan,
+                         const std::string& below, const TableStyle& style) {
+    const auto all = plan.steps.size();
+    for (auto count = style.wide ? all : std::min(all, screen_height);; --count) {
+        auto text = above + (count == 0 ? "" : "\n" + drain_rows(plan, count).text(style));
+        if (count < all) {
+            text += prose(
+                fmt::format("-o wide shows {}, and all details.", count_of(all - count, "more VM")),
+                style);
+        }
+        text += below;
+        if (style.wide || count == 0 || screen_lines(text, style) <= screen_height) {
+            return text;
+        }
+    }
+}
+
 /// `code` is the exit code on complete input.
 std::string drain_table(const rehearsal::DrainPlan& plan, int code,
                         const migration::PrintedCommands& commands, const TableStyle& style) {
     if (!style.headers) {
-        return drain_rows(plan).text(style);
+        return drain_rows(plan, plan.steps.size()).text(style);
     }
+    auto others = plan.notes;  // The blockers have entries of their own.
+    std::erase_if(others, [&plan](const std::string& note) {
+        return code_of_note(plan.note_kinds, note) == "eviction-refused";
+    });
     // drain_plan() has already demoted the assumptions about VMs that cannot migrate.
-    const auto notes = relevant_notes(plan.notes, plan.note_kinds, true, style);
+    const auto notes = relevant_notes(others, plan.note_kinds, true, style);
     const bool unknown = style.incomplete || code == exit_code::unknown;
     if (plan.steps.empty() && !unknown && plan.rehearsal.blockers.empty()) {
         return prose(fmt::format("No VM runs on node {}.", plan.node), style) + notes;
     }
-    const auto verdict = unknown ? unknown_drain(plan) : drain_verdict(plan);
-    return prose(verdict.text, style, 0, verdict.tone) + prose("Plan: " + summary(plan), style) +
-           (plan.steps.empty() ? "" : "\n" + drain_rows(plan).text(style)) +
-           targeted_commands(plan, commands, style) + (notes.empty() ? "" : "\n" + notes);
+    auto verdict = unknown ? unknown_drain(plan) : drain_verdict(plan);
+    const auto& blockers = plan.rehearsal.blockers;
+    if (!blockers.empty()) {
+        verdict.text += fmt::format("; {} the drain", who_blocks(blockers));
+    }
+    const auto head = prose(verdict.text, style, 0, verdict.tone) +
+                      blocker_counts(blockers, style) + prose("Plan: " + summary(plan), style);
+    const auto tail =
+        targeted_commands(plan, commands, style) + (notes.empty() ? "" : "\n" + notes);
+    constexpr std::size_t least_vm_lines = 8;
+    const auto used = std::min(screen_lines(head + tail, style) + least_vm_lines, screen_height);
+    const auto causes =
+        fit_entries(drain_entries(blockers, plan.rehearsal.shutdowns), screen_height - used, style);
+    return with_vm_rows(head + causes.text, plan, tail, style);
 }
 
 int drain_plan_command(Session& session, const DrainPlanOptions& options) {
@@ -185,7 +246,8 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
         return session.fail_with(Error{dump.error()}.within("drain-plan"));
     }
     Progress progress(session.waits_for(), session.progress());
-    auto plan = rehearsal::drain_plan(dump->objects, node, *map, missing_drain_input(session));
+    auto plan = rehearsal::drain_plan(dump->objects, node, *map, missing_drain_input(session),
+                                      printed_commands(session.input()));
     progress.end();
     if (!plan) {
         return session.fail_with(Error{plan.error()}.within("drain-plan"));

@@ -11,6 +11,7 @@
 #include "cli/backend/offline.h"
 #include "cli/output/progress.h"
 #include "cli/placement/drain_tables.h"
+#include "cli/session/printed_commands.h"
 #include "rehearsal/rehearsal.h"
 
 namespace scout::cli {
@@ -33,7 +34,8 @@ Status check_drained_nodes(const std::vector<std::string>& nodes) {
 
 Result<rehearsal::Options> rehearsal_options(Session& session, const DrainPlanOptions& options,
                                              const migration::CpuMap* map) {
-    rehearsal::Options chosen{.missing = missing_drain_input(session)};
+    rehearsal::Options chosen{.missing = missing_drain_input(session),
+                              .commands = printed_commands(session.input())};
     chosen.nodes.resize(options.nodes.size());
     std::ranges::transform(options.nodes, chosen.nodes.begin(), node_name);
     chosen.max_unavailable = options.max_unavailable
@@ -168,7 +170,8 @@ int rehearse_drains(Session& session, const DrainPlanOptions& options) {
         const auto node = *options.fail == "any" ? std::string{} : node_name(*options.fail);
         return show_rehearsed(
             session, options,
-            rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session)));
+            rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session),
+                                 printed_commands(session.input())));
     }
     const auto chosen = rehearsal_options(session, options, *map);
     if (!chosen) {

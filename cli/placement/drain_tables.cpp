@@ -5,25 +5,30 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <map>
+#include <functional>
+#include <numeric>
 #include <set>
+#include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
+#include "rehearsal/causes.h"
 
 namespace scout::cli {
 namespace {
 
 using DrainVerdict = rehearsal::Verdict;
 
-/// Without -o wide, a list shows this many entries.
+/// Without -o wide, a proposed order shows this many nodes.
 constexpr std::size_t most_drain_entries = 12;
+/// The causes leave this many lines for the table of steps.
+constexpr std::size_t least_step_lines = 6;
 
 Cell drain_result(DrainVerdict verdict) {
     const auto tone = verdict == DrainVerdict::blocks ? Tone::bad : Tone::doubtful;
@@ -35,81 +40,83 @@ std::string drain_time(std::int64_t count) {
     return age_text(std::chrono::seconds{count});
 }
 
-std::string omitted_entries(std::size_t count, const TableStyle& style) {
-    return count == 0 ? "" : prose(fmt::format("{} more; -o wide shows all", count), style, 2);
+std::string omitted_steps(std::size_t count, const TableStyle& style) {
+    return count == 0 ? ""
+                      : prose(fmt::format("-o wide shows {}, and all details.",
+                                          count_of(count, "more step")),
+                              style);
 }
 
-/// A heading and its formatted entries. Empty if there are no entries.
-std::string drain_section(std::string_view heading, const std::vector<std::string>& entries,
-                          const TableStyle& style) {
-    if (entries.empty()) {
-        return {};
+/// The cases of each cause, the largest group first.
+using CaseGroups = std::vector<std::pair<std::string, std::vector<CauseCase>>>;
+
+void add_case(CaseGroups& groups, const std::string& cause, CauseCase each) {
+    auto group = std::ranges::find(groups, cause, &CaseGroups::value_type::first);
+    if (group == groups.end()) {
+        group = groups.insert(group, {cause, {}});
     }
-    const auto count = style.wide ? entries.size() : std::min(entries.size(), most_drain_entries);
-    auto text = "\n" + prose(heading, style, 0, Tone::strong);
-    for (std::size_t index = 0; index < count; ++index) {
-        text += entries[index];
-    }
-    return text + omitted_entries(entries.size() - count, style);
+    group->second.push_back(std::move(each));
 }
 
-std::vector<std::string> sentence_entries(std::vector<std::string> sentences,
-                                          const TableStyle& style) {
-    for (auto& sentence : sentences) {
-        sentence = prose(sentence, style, 2);
-    }
-    return sentences;
-}
-
-/// One entry for the blockers of a step that share their node, reasons and fix.
-std::vector<std::string> blocker_entries(const std::vector<rehearsal::Blocker>& blockers,
-                                         const TableStyle& style) {
-    std::map<std::tuple<std::size_t, std::string, std::vector<std::string>, std::string>,
-             std::vector<std::string>>
-        groups;
-    for (const auto& each : blockers) {
-        groups[{each.step, each.node, each.reasons, each.fix}].push_back(
-            each.pod ? fmt::format("pod {}", *each.pod) : each.vmi);
-    }
-    std::vector<std::string> entries;
-    entries.reserve(groups.size());
-    for (const auto& [key, names] : groups) {
-        const auto& [step, node, reasons, fix] = key;
-        auto text =
-            prose(fmt::format("{} on {}", some_names(names, style), node), style, 2, Tone::bad);
-        for (const auto& reason : reasons) {
-            text += prose(reason, style, 4);
+void add_entries(CaseGroups groups, bool blocks, std::vector<CauseEntry>& out) {
+    std::ranges::stable_sort(groups, std::greater{},
+                             [](const auto& group) { return group.second.size(); });
+    for (auto& [cause, cases] : groups) {
+        const auto& first = cases.front();
+        const auto count = cases.size();
+        const auto known = rehearsal::cause_of(cause);
+        CauseEntry entry{
+            .label = fmt::format("{} ({})", blocks ? "Blocked" : "Shut down", cause),
+            .tone = blocks ? Tone::bad : Tone::doubtful,
+            .brief = fmt::format("{} {}", count == 1 ? first.subject : std::to_string(count),
+                                 rehearsal::predicate(cause, count)),
+            .subjects = {},
+            .text = count == 1 ? first.text
+                               : fmt::format("They {}.", rehearsal::predicate(cause, count)),
+            .fix = first.fix};
+        for (const auto& each : cases) {
+            entry.subjects.push_back(each.subject);
+            if (each.fix != first.fix && !known.fix.empty()) {
+                entry.fix = blocks ? rehearsal::general_fix(cause) : std::string{known.fix};
+            }
         }
-        if (!fix.empty()) {
-            text += prose(fmt::format("Fix: {}", fix), style, 4);
+        entry.cases = std::move(cases);
+        out.push_back(std::move(entry));
+    }
+}
+
+/// One entry for the sentences that have the same label.
+void add_sentence(std::vector<CauseEntry>& entries, const std::string& label,
+                  const std::string& sentence) {
+    auto entry = std::ranges::find(entries, label, &CauseEntry::label);
+    if (entry == entries.end()) {
+        entry = entries.insert(entry, {.label = label,
+                                       .tone = Tone::doubtful,
+                                       .brief = sentence,
+                                       .subjects = {},
+                                       .text = sentence,
+                                       .fix = {}});
+    } else {
+        entry->effect = fmt::format("There are {} more.", entry->cases.size());
+    }
+    entry->cases.push_back({.subject = {}, .text = sentence});
+}
+
+/// Fits the entries between `head` and `tail`, and leaves room for some steps.
+std::string drain_screen(const std::string& head, std::vector<CauseEntry> entries,
+                         const std::vector<std::string>& unknowns, const std::string& tail,
+                         const TableStyle& style) {
+    for (const auto& sentence : unknowns) {
+        add_sentence(entries, "Not checked", sentence);
+    }
+    if (style.wide) {
+        for (auto& entry : entries) {
+            entry.effect.clear();
         }
-        entries.push_back(std::move(text));
     }
-    return entries;
-}
-
-std::vector<std::string> shutdown_entries(const rehearsal::Rehearsal& answer,
-                                          const TableStyle& style) {
-    std::map<std::string, std::vector<std::string>> by_reason;
-    for (const auto& each : answer.shutdowns) {
-        by_reason[each.reason].push_back(each.vmi);
-    }
-    std::vector<std::string> sentences;
-    sentences.reserve(by_reason.size());
-    for (const auto& [reason, names] : by_reason) {
-        sentences.push_back(fmt::format("{}: {}", some_names(names, style), reason));
-    }
-    return sentence_entries(std::move(sentences), style);
-}
-
-std::vector<std::string> warning_entries(const rehearsal::Rehearsal& answer,
-                                         const TableStyle& style) {
-    std::vector<std::string> sentences;
-    sentences.reserve(answer.warnings.size());
-    for (const auto& each : answer.warnings) {
-        sentences.push_back(each.text);
-    }
-    return sentence_entries(std::move(sentences), style);
+    const auto used = screen_lines(head + tail, style) + least_step_lines;
+    return head + fit_entries(entries, screen_height - std::min(used, screen_height), style).text +
+           tail;
 }
 
 std::string order_section(const rehearsal::Rehearsal& answer, const TableStyle& style) {
@@ -120,8 +127,8 @@ std::string order_section(const rehearsal::Rehearsal& answer, const TableStyle& 
     const auto heading =
         fmt::format("A better order ({}, {}, about {}):", to_string(order.verdict),
                     count_of(order.migrations, "migration"), drain_time(order.seconds));
-    return drain_section(
-        heading, {prose(some_names(order.nodes, style, most_drain_entries), style, 2)}, style);
+    return "\n" + prose(heading, style, 0, Tone::strong) +
+           prose(some_names(order.nodes, style, most_drain_entries), style, 2);
 }
 
 std::string rehearsal_headline(const rehearsal::Rehearsal& answer, const TableStyle& style) {
@@ -132,25 +139,33 @@ std::string rehearsal_headline(const rehearsal::Rehearsal& answer, const TableSt
         migrations += step.migrations.size();
     }
     const auto drain = fmt::format("drain of {}", count_of(nodes, "node"));
+    const auto time = "about " + drain_time(answer.seconds);
     if (answer.verdict == DrainVerdict::unknown) {
-        return prose(fmt::format("It is unknown whether the {} completes", drain), style, 0,
-                     Tone::doubtful);
+        return prose(fmt::format("It is unknown whether the {} completes; {}", drain,
+                                 answer.blockers.empty()
+                                     ? "its migrations would take " + time
+                                     : who_blocks(answer.blockers) + " it in the simulation"),
+                     style, 0, Tone::doubtful) +
+               blocker_counts(answer.blockers, style);
     }
     if (answer.verdict == DrainVerdict::blocks) {
         const auto first = std::ranges::min_element(answer.blockers, {}, &rehearsal::Blocker::step);
-        const auto place = first == answer.blockers.end()
-                               ? ""
-                               : fmt::format(" at step {}, on {}", first->step + 1, first->node);
-        return prose(fmt::format("The {} blocks{}", drain, place), style, 0, Tone::bad);
+        const auto place =
+            first == answer.blockers.end()
+                ? ""
+                : fmt::format(", first at step {} on {}", first->step + 1, first->node);
+        return prose(fmt::format("{} the {}{}", who_blocks(answer.blockers), drain, place), style,
+                     0, Tone::bad) +
+               blocker_counts(answer.blockers, style);
     }
     std::string caveat = answer.warnings.empty() ? "" : ", but check the warnings first";
     if (!answer.shutdowns.empty()) {
         caveat = fmt::format(", but shuts down {}", count_of(answer.shutdowns.size(), "VM"));
     }
-    return prose(fmt::format("The {} completes{}", drain, caveat), style, 0,
+    return prose(fmt::format("The {} completes in {}{}", drain, time, caveat), style, 0,
                  caveat.empty() ? Tone::good : Tone::doubtful) +
-           prose(fmt::format("Plan: {} in about {}, without the time to upgrade the nodes",
-                             count_of(migrations, "migration"), drain_time(answer.seconds)),
+           prose(fmt::format("That is the time for {}, without the time to upgrade the nodes.",
+                             count_of(migrations, "migration")),
                  style);
 }
 
@@ -178,24 +193,31 @@ std::vector<Cell> step_cells(std::size_t /*index*/, const rehearsal::NodeLoss& l
             {.text = target_names(loss.restarts, style)}};
 }
 
-/// The first steps, and the first of those that do not complete.
+/// The steps that fit below `above`. Those that do not complete get the room first.
 template <class Step>
-std::string step_rows(Table table, const std::vector<Step>& steps, const TableStyle& style) {
-    std::size_t omitted = 0;
-    std::size_t failing = 0;
-    for (std::size_t index = 0; index < steps.size(); ++index) {
-        const bool notable =
-            steps[index].verdict != DrainVerdict::completes && ++failing <= most_drain_entries;
-        if (style.wide || !style.headers || notable || index < most_drain_entries) {
+std::string with_step_rows(const std::string& above, const std::vector<std::string>& headers,
+                           const std::vector<Step>& steps, const TableStyle& style) {
+    std::vector<std::size_t> order(steps.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::ranges::stable_partition(order, [&steps](std::size_t index) {
+        return steps[index].verdict != DrainVerdict::completes;
+    });
+    const bool all = style.wide || !style.headers;
+    for (auto count = all ? steps.size() : std::min(steps.size(), screen_height);; --count) {
+        Table table(headers);
+        for (const auto index :
+             std::set(order.begin(), order.begin() + static_cast<std::ptrdiff_t>(count))) {
             table.add(step_cells(index, steps[index], style));
-        } else {
-            ++omitted;
+        }
+        if (!style.headers) {
+            return table.text(style);
+        }
+        auto text = above + (count == 0 ? "" : "\n" + table.text(style)) +
+                    omitted_steps(steps.size() - count, style);
+        if (all || count == 0 || screen_lines(text, style) <= screen_height) {
+            return text;
         }
     }
-    if (!style.headers) {
-        return table.text(style);
-    }
-    return steps.empty() ? "" : "\n" + table.text(style) + omitted_entries(omitted, style);
 }
 
 std::string failover_headline(const rehearsal::Failover& answer, const TableStyle& style) {
@@ -212,34 +234,80 @@ std::string failover_headline(const rehearsal::Failover& answer, const TableStyl
     return prose(fmt::format("{} cannot restart elsewhere if {} node fails",
                              count_of(answer.blockers.size(), "VM"),
                              answer.blockers.size() == 1 ? "its" : "their"),
-                 style, 0, Tone::bad);
+                 style, 0, Tone::bad) +
+           blocker_counts(answer.blockers, style);
 }
 
 }  // namespace
 
-std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle& style) {
-    auto rows = step_rows(Table({"STEP", "NODES", "RESULT", "MIGRATIONS", "DURATION", "TARGETS"}),
-                          answer.steps, style);
-    if (!style.headers) {
-        return rows;
+std::string blocker_counts(const std::vector<rehearsal::Blocker>& blockers,
+                           const TableStyle& style) {
+    std::vector<rehearsal::CauseCount> counts;
+    for (const auto& blocker : blockers) {
+        const auto found = std::ranges::find(counts, blocker.cause, &rehearsal::CauseCount::key);
+        if (found == counts.end()) {
+            counts.push_back({.key = blocker.cause, .count = 1});
+        } else {
+            ++found->count;
+        }
     }
-    return rehearsal_headline(answer, style) +
-           drain_section("Blockers:", blocker_entries(answer.blockers, style), style) +
-           drain_section("VMs that would be shut down:", shutdown_entries(answer, style), style) +
-           drain_section("Warnings:", warning_entries(answer, style), style) +
-           drain_section("Not checked:", sentence_entries(answer.unknowns, style), style) +
-           order_section(answer, style) + rows;
+    std::ranges::stable_sort(counts, std::greater{}, &rehearsal::CauseCount::count);
+    return blockers.size() < 2 ? "" : prose(rehearsal::counts_text(counts) + ".", style);
+}
+
+std::string who_blocks(const std::vector<rehearsal::Blocker>& blockers) {
+    const auto pods = static_cast<std::size_t>(
+        std::ranges::count_if(blockers, [](const auto& each) { return each.pod.has_value(); }));
+    return rehearsal::blockers_text(blockers.size() - pods, pods);
+}
+
+std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blockers,
+                                      const std::vector<rehearsal::Shutdown>& shutdowns) {
+    const auto sentence = [](const auto& each) {
+        return fmt::format("It is on {}, and {}.", each.node, rehearsal::predicate(each.cause, 1));
+    };
+    CaseGroups blocked;
+    for (const auto& each : blockers) {
+        add_case(blocked, each.cause,
+                 {.subject = each.pod ? "pod " + *each.pod : each.vmi,
+                  .text = sentence(each),
+                  .evidence = each.reasons,
+                  .fix = each.fix,
+                  .commands = each.commands});
+    }
+    CaseGroups stopped;
+    for (const auto& each : shutdowns) {
+        add_case(stopped, each.cause,
+                 {.subject = each.vmi,
+                  .text = sentence(each),
+                  .fix = each.fix,
+                  .commands = each.commands});
+    }
+    std::vector<CauseEntry> out;
+    add_entries(std::move(blocked), true, out);
+    add_entries(std::move(stopped), false, out);
+    return out;
+}
+
+std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle& style) {
+    auto entries = drain_entries(answer.blockers, answer.shutdowns);
+    for (const auto& warning : answer.warnings) {
+        add_sentence(
+            entries,
+            fmt::format("Warning ({})", warning.cause.empty() ? warning.code : warning.cause),
+            warning.text);
+    }
+    return with_step_rows(drain_screen(rehearsal_headline(answer, style), std::move(entries),
+                                       answer.unknowns, order_section(answer, style), style),
+                          {"STEP", "NODES", "RESULT", "MIGRATIONS", "DURATION", "TARGETS"},
+                          answer.steps, style);
 }
 
 std::string rehearsal_table(const rehearsal::Failover& answer, const TableStyle& style) {
-    auto rows =
-        step_rows(Table({"LOST NODE", "RESULT", "RESTARTS", "TARGETS"}), answer.steps, style);
-    if (!style.headers) {
-        return rows;
-    }
-    return failover_headline(answer, style) +
-           drain_section("Blockers:", blocker_entries(answer.blockers, style), style) +
-           drain_section("Not checked:", sentence_entries(answer.unknowns, style), style) + rows;
+    return with_step_rows(
+        drain_screen(failover_headline(answer, style), drain_entries(answer.blockers, {}),
+                     answer.unknowns, {}, style),
+        {"LOST NODE", "RESULT", "RESTARTS", "TARGETS"}, answer.steps, style);
 }
 
 }  // namespace scout::cli

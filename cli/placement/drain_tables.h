@@ -2,11 +2,24 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "cli/output/cause_entries.h"
 #include "cli/output/style.h"
 #include "rehearsal/rehearsal.h"
 
 namespace scout::cli {
+
+/// "39 have a ReadWriteOnce disk, 12 are pinned to a node", if there are several blockers.
+[[nodiscard]] std::string blocker_counts(const std::vector<rehearsal::Blocker>& blockers,
+                                         const TableStyle& style);
+/// "2 VMs and 1 pod block"
+[[nodiscard]] std::string who_blocks(const std::vector<rehearsal::Blocker>& blockers);
+
+/// One entry for each cause of the blockers and the shutdowns.
+[[nodiscard]] std::vector<CauseEntry> drain_entries(
+    const std::vector<rehearsal::Blocker>& blockers,
+    const std::vector<rehearsal::Shutdown>& shutdowns);
 
 /// The verdict, then what needs attention, then the steps.
 [[nodiscard]] std::string rehearsal_table(const rehearsal::Rehearsal& answer,

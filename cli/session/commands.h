@@ -35,7 +35,7 @@ struct CommandInfo {
     const char* examples = "";  ///< indented lines
     /// An output format that the command has beside table, wide, json and yaml.
     std::optional<Format> extra_format = std::nullopt;
-    bool has_html = false;  ///< the command also has -o html
+    bool has_html = false;  ///< the command also has -o html and -o junit
 };
 
 /// The options that commands share.

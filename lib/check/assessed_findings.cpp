@@ -1,34 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <string>
-
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "assess/assessment.h"
+#include "assess/codes.h"
 #include "check/findings.h"
+#include "check/input.h"
 
 namespace scout::check {
+namespace {
+
+/// A node's pressure is reported with the agents' signals, and a stuck or failed migration with its
+/// VM's other migrations.
+bool is_reported_elsewhere(const assess::Subject& subject, const Problem& problem) {
+    return problem.root == subject.id ||
+           (subject.kind == assess::Kind::migration && problem.root.starts_with("vmi/"));
+}
+
+}  // namespace
 
 void find_assessed_problems(const Input& input, Findings& out) {
     for (const auto& subject : input.assessment.subjects) {
-        const auto kind = subject.id.substr(0, subject.id.find('/'));
-        const std::string name{subject.name()};
         for (const auto& problem : subject.problems) {
-            if (problem.root.empty()) {
-                out.add(
-                    {.code = problem.code,
-                     .text = fmt::format("{} [{}] {}", problem.text, problem.cause,
-                                         fmt::join(problem.evidence, "; ")),
-                     .fix = fmt::format("{}: {}", problem.fix, fmt::join(problem.commands, "; "))},
-                    kind, name);
+            if (!is_reported_elsewhere(subject, problem)) {
+                out.add(problem, subject.id);
             }
         }
+        // Missing input has a finding of its own.
         if (subject.state == assess::State::unknown && input.missing.empty()) {
-            out.add({.code = Code::not_checked,
-                     .text = fmt::format("Its state is unknown, because the input lacks {}.",
-                                         subject.missing),
-                     .fix = "make a complete dump with: scoutctl collect -o FILE"},
-                    kind, name);
+            out.add(with_complete_input(
+                        input, {.code = Code::not_checked,
+                                .cause = "state",
+                                .summary = "a state that the input does not show",
+                                .text = fmt::format("The state is unknown, because the input "
+                                                    "lacks {}.",
+                                                    subject.missing)}),
+                    subject.id);
         }
     }
 }

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "check/check.h"
 
-#include <algorithm>
+#include <cstddef>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include "base/text/shell_word.h"
 #include "check/findings.h"
 #include "cluster/policy/move_policy.h"
 #include "cluster/policy/policy_lint.h"
@@ -19,65 +21,92 @@ namespace {
 
 void find_missing_input(const Input& input, Findings& out) {
     for (const auto& text : input.missing) {
-        out.add({.code = Code::missing_input,
-                 .text = fmt::format("The input is incomplete: {}.", text),
-                 .fix = input.dump.files > 0
-                            ? "make a complete dump with: scoutctl collect -o FILE"
-                            : "run the check as a user who may list these objects cluster-wide"});
-    }
-    for (const auto* unknowns : {&input.drain.unknowns, &input.failover.unknowns}) {
-        for (const auto& text : *unknowns) {
-            // Both rehearsals return the items of input.missing unchanged.
-            if (std::ranges::count(input.missing, text) == 0) {
-                out.add(
-                    {.code = Code::not_checked,
-                     .text = fmt::format("Drains and failover are not fully checked: {}.", text),
-                     .command = "drain-plan --all"});
-            }
-        }
+        out.add(with_complete_input(input,
+                                    {.code = Code::missing_input,
+                                     .cause = "incomplete",
+                                     .summary = "input that is incomplete",
+                                     .text = fmt::format("The input is incomplete: {}.", text)}));
     }
 }
 
-void find_policy_problems(const cluster::Objects& objects, Findings& out) {
+void find_policy_problems(const Input& input, Findings& out) {
+    const auto& objects = input.dump.objects;
     std::set<std::string_view> temporary;
     for (const auto& policy : objects.policies) {
         if (cluster::is_move_policy(policy)) {
             temporary.insert(policy.meta.name);
         }
     }
-    std::map<std::string, std::vector<std::string>> defects;
+    std::map<std::string, Problem> defects;  // The first defect of a policy is its cause.
     for (const auto& finding : cluster::lint_policies(objects).findings) {
+        const auto name = "migrationpolicy " + shell_word(finding.policy);
         if (temporary.contains(finding.policy)) {
             continue;
         }
         if (finding.code == "chooses-none") {
             out.add({.code = Code::policy_unused,
+                     .cause = std::string{finding.code},
+                     .summary = "selectors that match no VM",
                      .text = "The policy matches no VM.",
-                     .fix = "correct its selectors, or delete it"},
-                    "migrationpolicy", finding.policy);
-        } else {
-            defects[finding.policy].push_back(finding.text);
+                     .fix = "correct its selectors, or delete it",
+                     .commands = {input.commands.kubectl("delete " + name)}},
+                    "migrationpolicy/" + finding.policy);
+            continue;
+        }
+        const Problem first{
+            .code = Code::policy_ineffective,
+            .cause = std::string{finding.code},
+            .summary = "an ineffective setting",
+            .text = fmt::format("The policy does not do what it says: {}.", finding.text),
+            .fix = "correct the policy",
+            .commands = {input.commands.kubectl("edit " + name)}};
+        if (const auto [known, is_new] = defects.try_emplace(finding.policy, first); !is_new) {
+            known->second.evidence.push_back(finding.text);
         }
     }
-    for (const auto& [policy, texts] : defects) {
-        out.add({.code = Code::policy_ineffective,
-                 .text = fmt::format("The policy does not do what it says: {}.",
-                                     fmt::join(texts, "; ")),
-                 .fix = "correct it, and check the manifest with: scoutctl policy lint FILE"},
-                "migrationpolicy", policy);
+    for (auto& [policy, problem] : defects) {
+        out.add(std::move(problem), "migrationpolicy/" + policy);
     }
+}
+
+std::string_view subject_noun(std::string_view subject) {
+    const auto kind = subject.substr(0, subject.find('/'));
+    if (kind == "vmi" || kind == "vm") {
+        return "VM";
+    }
+    if (kind == "vmim") {
+        return "migration";
+    }
+    return kind == "migrationpolicy" ? "policy object" : kind;
 }
 
 }  // namespace
 
-Report examine(const Input& input) {
-    Findings findings(input);
+Report examine(const Input& input, const Options& options) {
+    Findings findings(input, options);
     find_missing_input(input, findings);
     find_assessed_problems(input, findings);
+    find_migration_problems(input, findings);
+    find_drain_problems(input, findings);
     find_vm_problems(input, findings);
     find_node_problems(input, findings);
-    find_policy_problems(input.dump.objects, findings);
-    return findings.report();
+    find_policy_problems(input, findings);
+    return findings.take_report();
+}
+
+std::string count_subjects_text(const std::vector<std::string>& subjects) {
+    std::map<std::string_view, std::size_t> counts;
+    for (const auto& subject : subjects) {
+        ++counts[subject_noun(subject)];
+    }
+    std::string text;
+    auto left = counts.size();
+    for (const auto& [noun, count] : counts) {
+        const auto* separator = --left == 0 ? " and " : ", ";
+        text += fmt::format("{}{} {}{}", text.empty() ? "" : separator, count, noun,
+                            count == 1 ? "" : "s");
+    }
+    return text;
 }
 
 std::size_t count_subjects(const Report& report, Code code) {

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "assess/codes.h"
 #include "check/input.h"
@@ -9,8 +12,19 @@
 
 namespace scout::check {
 
-/// Turns the answers into findings, groups equal ones and ranks them by harm. Pure.
-[[nodiscard]] Report examine(const Input& input);
+struct Options {
+    // Empty selects all. Missing input is always reported, and so is a selected effect of a root
+    // that is not selected.
+    std::set<Code> codes = {};
+    std::string cause = {};
+    bool with_details = true;  ///< false keeps one detail of each finding, to save memory
+};
+
+/// Turns the answers into problems, groups them by code and cause, and ranks them by harm. Pure.
+[[nodiscard]] Report examine(const Input& input, const Options& options = {});
+
+/// "3 VMs and 1 node"
+[[nodiscard]] std::string count_subjects_text(const std::vector<std::string>& subjects);
 
 /// How many different subjects have this code. The whole cluster counts as one.
 [[nodiscard]] std::size_t count_subjects(const Report& report, Code code);

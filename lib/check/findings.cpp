@@ -2,27 +2,122 @@
 #include "check/findings.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
-#include "base/text/shell_word.h"
+#include "assess/codes.h"
+#include "base/clock.h"
+#include "check/check.h"
+#include "check/report.h"
+#include "rehearsal/causes.h"
 
 namespace scout::check {
+namespace {
 
-void Findings::add(const Problem& problem) {
-    groups_.try_emplace({problem.code, problem.text, problem.fix, problem.command});
+bool has_drain_causes(Code code) {
+    return code == Code::drain_blocked || code == Code::drain_shuts_down ||
+           code == Code::no_failover || code == Code::vm_cannot_migrate;
 }
 
-void Findings::add(const Problem& problem, std::string_view kind, const std::string& name) {
+bool all_agree(const std::vector<Detail>& details, std::string Detail::* member) {
+    return std::ranges::all_of(details, [&details, member](const Detail& each) {
+        return each.*member == details.front().*member;
+    });
+}
+
+std::string common_text(Code code, const Finding& finding) {
+    const auto& details = finding.details;
+    if (all_agree(details, &Detail::text)) {
+        return details.front().text;
+    }
+    if (const auto count = finding.subjects.size(); count > 1) {
+        return has_drain_causes(code)
+                   ? fmt::format("{} {}.", count_subjects_text(finding.subjects),
+                                 rehearsal::predicate(finding.cause, count))
+                   : fmt::format("{} have this problem: {}.", count_subjects_text(finding.subjects),
+                                 finding.summary);
+    }
+    constexpr std::size_t max_sentences = 8;
+    std::string text = details.front().text;
+    for (std::size_t i = 1; i < std::min(details.size(), max_sentences); ++i) {
+        text += " " + details[i].text;
+    }
+    return details.size() > max_sentences
+               ? fmt::format("{} There are {} more.", text, details.size() - max_sentences)
+               : text;
+}
+
+std::string common_fix(Code code, const Finding& finding) {
+    const auto& first = finding.details.front();
+    if (finding.subjects.size() < 2 || all_agree(finding.details, &Detail::fix)) {
+        return first.fix;
+    }
+    if (has_drain_causes(code) && !rehearsal::cause_of(finding.cause).fix.empty()) {
+        return code == Code::drain_blocked ? rehearsal::general_fix(finding.cause)
+                                           : std::string{rehearsal::cause_of(finding.cause).fix};
+    }
+    return fmt::format("for {}, {}", first.subject, first.fix);
+}
+
+}  // namespace
+
+bool Findings::is_selected(const Problem& problem) const {
+    const auto& [codes, cause, with_details] = *options_;
+    return problem.code == Code::missing_input ||
+           ((codes.empty() || codes.contains(problem.code)) &&
+            (cause.empty() || cause == problem.cause));
+}
+
+bool Findings::is_in_namespace(std::string_view subject) const {
+    const auto name = subject.substr(subject.find('/') + 1);
     const auto slash = name.find('/');
-    if (!input_->ns.empty() && slash != std::string::npos && name.substr(0, slash) != input_->ns) {
+    return input_->ns.empty() || slash == std::string_view::npos ||
+           subject.starts_with("component/") || name.substr(0, slash) == input_->ns;
+}
+
+void Findings::add(Problem problem, const std::string& subject) {
+    if (!is_in_namespace(subject)) {
         return;
     }
-    auto subject = fmt::format("{}/{}", kind, name);
     subjects_[problem.code].insert(subject);
-    groups_[{problem.code, problem.text, problem.fix, problem.command}].insert(std::move(subject));
+    // A milder root must not hide its effect, or the exit code would change.
+    const auto severity = info_of(problem.code).severity;
+    const auto* root = roots_.problem_of(problem.root);
+    if (root != nullptr && info_of(root->code).severity <= severity && is_selected(*root)) {
+        if (!subject.empty()) {
+            groups_[{root->code, root->cause}].affected.insert(subject);
+        }
+        return;
+    }
+    if (!is_selected(problem)) {
+        hides_unknown_ = hides_unknown_ || severity == Severity::unknown;
+        return;
+    }
+    auto& group = groups_[{problem.code, problem.cause}];
+    if (!subject.empty()) {
+        group.subjects.insert(subject);
+    }
+    if (group.details.empty()) {
+        group.summary = std::move(problem.summary);
+    } else if (!options_->with_details) {
+        return;
+    }
+    group.details.push_back(
+        {.subject = subject,
+         .text = std::move(problem.text),
+         .since = problem.since ? std::optional{rfc3339(*problem.since)} : std::nullopt,
+         .evidence = std::move(problem.evidence),
+         .fix = std::move(problem.fix),
+         .commands = std::move(problem.commands)});
 }
 
 bool Findings::has(Code code, const std::string& vmi) const {
@@ -30,35 +125,57 @@ bool Findings::has(Code code, const std::string& vmi) const {
     return found != subjects_.end() && found->second.contains("vmi/" + vmi);
 }
 
-Report Findings::report() const {
-    std::map<Code, std::vector<Finding>> by_code;
-    for (const auto& [key, subjects] : groups_) {
-        const auto& [code, text, advice, command] = key;
-        auto fix = advice;
-        if (!command.empty()) {
-            std::string words{command};
-            if (!subjects.empty()) {
-                const auto& first = *subjects.begin();
-                words =
-                    fmt::format("{} {}", command, shell_word(first.substr(first.find('/') + 1)));
-            }
-            fix += fmt::format("{}for details, run: {}", fix.empty() ? "" : "; ",
-                               input_->commands.query(words));
-        }
-        by_code[code].push_back({.code = std::string{info_of(code).name},
-                                 .severity = info_of(code).severity,
-                                 .subjects = {subjects.begin(), subjects.end()},
-                                 .text = text,
-                                 .fix = std::move(fix)});
+Finding Findings::finding_of(Code code, const std::string& cause, Group group) {
+    Finding finding;
+    finding.code = info_of(code).name;
+    finding.severity = info_of(code).severity;
+    finding.subjects.assign(group.subjects.begin(), group.subjects.end());
+    finding.cause = cause;
+    finding.summary = std::move(group.summary);
+    std::ranges::set_difference(group.affected, group.subjects,
+                                std::back_inserter(finding.affected));
+    finding.details = std::move(group.details);
+    std::ranges::stable_sort(finding.details, {}, &Detail::subject);
+    finding.text = common_text(code, finding);
+    finding.fix = common_fix(code, finding);
+    std::unordered_set<std::string_view> seen;
+    for (const auto& detail : finding.details) {
+        std::ranges::copy_if(detail.commands, std::back_inserter(finding.commands),
+                             [&seen](const std::string& each) { return seen.insert(each).second; });
     }
-    Report report;
-    report.findings.reserve(groups_.size());
-    for (auto& [code, findings] : by_code) {
-        std::ranges::stable_sort(findings, std::greater{},
-                                 [](const Finding& each) { return each.subjects.size(); });
-        std::ranges::move(findings, std::back_inserter(report.findings));
+    return finding;
+}
+
+Report Findings::take_report() {
+    Report report{.findings = {}, .hides_unknown = hides_unknown_};
+    auto& findings = report.findings;
+    for (auto& [key, group] : groups_) {
+        if (group.details.empty()) {
+            continue;  // The root is outside the namespace.
+        }
+        auto finding = finding_of(key.first, key.second, std::move(group));
+        // Among the findings of one code, the largest comes first.
+        const auto place = std::ranges::find_if(findings, [&finding](const Finding& each) {
+            return each.code == finding.code && each.subjects.size() < finding.subjects.size();
+        });
+        findings.insert(place, std::move(finding));
     }
     return report;
+}
+
+Problem with_complete_input(const Input& input, Problem problem) {
+    if (input.dump.files == 0) {
+        problem.fix = "run the check as a user who may list these objects cluster-wide";
+    } else {
+        problem.fix = "make a complete dump, and check that";
+        problem.commands = {input.commands.action("collect -o dump.json")};
+    }
+    return problem;
+}
+
+bool is_known_to_stay(const Findings& findings, const std::string& vmi) {
+    return findings.has(Code::drain_blocked, vmi) || findings.has(Code::drain_shuts_down, vmi) ||
+           findings.has(Code::vm_cannot_migrate, vmi);
 }
 
 }  // namespace scout::check

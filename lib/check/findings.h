@@ -5,52 +5,72 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <tuple>
+#include <utility>
+#include <vector>
 
+#include "assess/assessment.h"
 #include "assess/codes.h"
+#include "check/check.h"
 #include "check/input.h"
 #include "check/report.h"
+#include "check/roots.h"
 
 namespace scout::check {
 
-/// A finding without its subjects. Equal problems are grouped.
-struct Problem {
-    Code code = Code::not_checked;
-    std::string text;
-    std::string fix = {};
-    /// The scoutctl command that shows details. It gets the first subject's name as its argument.
-    std::string_view command = {};
-};
+using assess::Problem;
 
-/// Collects findings. Refers to the input.
+/// Groups problems by code and cause. Refers to its arguments.
 class Findings {
 public:
-    explicit Findings(const Input& input) : input_(&input) {}
+    Findings(const Input& input, const Options& options)
+        : input_(&input), options_(&options), roots_(input) {}
 
-    /// A problem of the whole cluster.
-    void add(const Problem& problem);
-    /// `name` is NAMESPACE/NAME for a VM or a pod, which is skipped outside Input::ns.
-    void add(const Problem& problem, std::string_view kind, const std::string& name);
-    void add_vm(const Problem& problem, const std::string& vmi) { add(problem, "vmi", vmi); }
+    [[nodiscard]] const Roots& roots() const { return roots_; }
 
-    /// Whether a finding with this code names the VM.
+    /// An empty `subject` is the whole cluster. A namespaced one is skipped outside Input::ns. An
+    /// effect is only counted with its root.
+    void add(Problem problem, const std::string& subject = {});
+    void add_vm(Problem problem, const std::string& vmi) { add(std::move(problem), "vmi/" + vmi); }
+
+    /// Whether the VM has a problem with this code, shown or not.
     [[nodiscard]] bool has(Code code, const std::string& vmi) const;
 
-    [[nodiscard]] Report report() const;
+    [[nodiscard]] Report take_report();
 
 private:
+    struct Group {
+        std::string summary;
+        std::vector<Detail> details;
+        std::set<std::string> subjects;
+        std::set<std::string> affected;
+    };
+
+    [[nodiscard]] bool is_selected(const Problem& problem) const;
+    [[nodiscard]] bool is_in_namespace(std::string_view subject) const;
+    [[nodiscard]] static Finding finding_of(Code code, const std::string& cause, Group group);
+
     const Input* input_;
-    /// Subjects by code, text, fix and command.
-    std::map<std::tuple<Code, std::string, std::string, std::string_view>, std::set<std::string>>
-        groups_;
+    const Options* options_;
+    Roots roots_;
+    std::map<std::pair<Code, std::string>, Group> groups_;
     std::map<Code, std::set<std::string>> subjects_;
+    bool hides_unknown_ = false;
 };
 
-/// The problems of the assessment, without those that are effects of another.
 void find_assessed_problems(const Input& input, Findings& out);
-/// Migrations, drains, failover and protection.
+/// What `stuck` lists.
+void find_migration_problems(const Input& input, Findings& out);
+/// Drains, targets and failover.
+void find_drain_problems(const Input& input, Findings& out);
+/// Failing migrations and protection. It skips the VMs that the two above explain.
 void find_vm_problems(const Input& input, Findings& out);
 /// Pressure, launchers' memory and labels.
 void find_node_problems(const Input& input, Findings& out);
+
+/// Gives the problem the fix of reading more input.
+[[nodiscard]] Problem with_complete_input(const Input& input, Problem problem);
+
+/// Whether a finding already says that the VM does not leave its node by migration.
+[[nodiscard]] bool is_known_to_stay(const Findings& findings, const std::string& vmi);
 
 }  // namespace scout::check

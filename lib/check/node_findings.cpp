@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/text/byte_text.h"
+#include "base/text/shell_word.h"
 #include "check/findings.h"
 #include "fleet/pressure_status.h"
 #include "migration/core/quantity.h"
@@ -36,25 +40,48 @@ std::set<std::string> pressure_signs(const fleet::PressureNode& node) {
     return signs;
 }
 
-void find_pressure(const fleet::PressureNode& node, Findings& out) {
-    const auto status = fleet::pressure_status(node);
-    if (status == fleet::PressureStatus::unknown) {
-        out.add({.code = Code::not_checked,
-                 .text = "The node's pressure is unknown.",
-                 .fix = "check the kubelet and the agent on the node",
-                 .command = "pressure"},
-                "node", node.name);
-    } else if (status != fleet::PressureStatus::normal) {
-        const bool passed = status == fleet::PressureStatus::pressure;
-        out.add({.code = passed ? Code::node_under_pressure : Code::node_near_eviction,
-                 .text = fmt::format("The node {} an eviction threshold ({}), so the kubelet may "
-                                     "stop its VMs.",
-                                     passed ? "has passed" : "is near",
-                                     fmt::join(pressure_signs(node), ", ")),
-                 .fix = "free the resource, or migrate VMs off the node",
-                 .command = "pressure"},
-                "node", node.name);
+/// "memory", "pid" or "disk": the first of these that the signs show.
+std::string pressed_resource(const std::set<std::string>& signs) {
+    const auto has = [&signs](std::string_view condition, std::string_view signal) {
+        return std::ranges::any_of(signs, [condition, signal](const std::string& sign) {
+            return sign == condition || sign.find(signal) != std::string::npos;
+        });
+    };
+    if (has("MemoryPressure", "emory.")) {
+        return "memory";
     }
+    return has("PIDPressure", "pid.") ? "pid" : "disk";
+}
+
+void find_pressure(const fleet::PressureNode& node, const Input& input, Findings& out) {
+    const auto status = fleet::pressure_status(node);
+    if (status == fleet::PressureStatus::normal ||
+        (status == fleet::PressureStatus::unknown && !out.roots().lost_node(node.name).empty())) {
+        return;
+    }
+    Problem problem{
+        .code = Code::not_checked,
+        .cause = "pressure",
+        .summary = "pressure that is unknown",
+        .text = "The node's pressure is unknown.",
+        .fix = "check the kubelet and the agent on the node",
+        // Only an agent's report has more than the node's conditions.
+        .commands = {node.told ? input.commands.query("pressure " + shell_word(node.name))
+                               : input.commands.kubectl("describe node " + shell_word(node.name))},
+        .root = out.roots().lost_node(node.name)};
+    if (status != fleet::PressureStatus::unknown) {
+        const bool passed = status == fleet::PressureStatus::pressure;
+        const auto signs = pressure_signs(node);
+        problem.code = passed ? Code::node_under_pressure : Code::node_near_eviction;
+        problem.cause = pressed_resource(signs);
+        problem.summary =
+            fmt::format("{} pressure", problem.cause == "pid" ? "PID" : problem.cause);
+        problem.text =
+            fmt::format("The node {} an eviction threshold ({}), so the kubelet may stop its VMs.",
+                        passed ? "has passed" : "is near", fmt::join(signs, ", "));
+        problem.fix = "free the resource, or migrate VMs off the node";
+    }
+    out.add(std::move(problem), "node/" + node.name);
 }
 
 /// The memory limits of the launchers' compute containers, by pod UID.
@@ -78,6 +105,8 @@ void find_full_launchers(const Input& input, Findings& out) {
     const auto limits = launcher_limits(input.dump.records);
     const Problem problem{
         .code = Code::launcher_near_limit,
+        .cause = "memory-limit",
+        .summary = "a launcher pod near its memory limit",
         .text = fmt::format("The launcher pod is within {} of its memory limit, at which the "
                             "kernel kills the VM.",
                             byte_text(min_launcher_headroom)),
@@ -103,16 +132,33 @@ void find_full_launchers(const Input& input, Findings& out) {
     }
 }
 
+std::string label_advice(migration::FindingCode code) {
+    if (code == migration::FindingCode::unschedulable) {
+        return "make virt-handler work on the node, which then sets the label again";
+    }
+    if (code == migration::FindingCode::level) {
+        return "make sure that virt-scout's aggregator runs, which writes this label";
+    }
+    return "remove labels that were set by hand, and restart virt-handler on the node so that it "
+           "labels the node again";
+}
+
 void find_label_problems(const Input& input, Findings& out) {
     for (const auto& node : input.labels.nodes) {
         for (const auto& finding : node.findings) {
-            if (finding.severity != migration::Severity::note) {
-                out.add({.code = Code::node_labels,
-                         .text = fmt::format("The node's labels have a problem: {}.", finding.text),
-                         .fix = "correct the labels; for details, run: " +
-                                input.commands.query("labels --check")},
-                        "node", node.node);
+            if (finding.severity == migration::Severity::note) {
+                continue;
             }
+            const bool of_handler = finding.code == migration::FindingCode::unschedulable;
+            out.add({.code = Code::node_labels,
+                     .cause = std::string{to_string(finding.code)},
+                     .summary = "faulty labels",
+                     .text = fmt::format("The node's labels have a problem: {}.", finding.text),
+                     .fix = label_advice(finding.code),
+                     .commands = {input.commands.kubectl(
+                         fmt::format("get node {} --show-labels", shell_word(node.node)))},
+                     .root = of_handler ? out.roots().of_node(node.node) : std::string{}},
+                    "node/" + node.node);
         }
     }
 }
@@ -121,7 +167,7 @@ void find_label_problems(const Input& input, Findings& out) {
 
 void find_node_problems(const Input& input, Findings& out) {
     for (const auto& node : input.pressure.nodes) {
-        find_pressure(node, out);
+        find_pressure(node, input, out);
     }
     find_full_launchers(input, out);
     find_label_problems(input, out);

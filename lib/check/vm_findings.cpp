@@ -2,159 +2,23 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include "base/text/shell_word.h"
 #include "check/findings.h"
 #include "cluster/model/evacuation_rules.h"
 
-// The order of the functions matters: a VM's problem is reported under the first code that fits.
 namespace scout::check {
 namespace {
 
 using migration::ProtectionVerdict;
-using migration::StuckState;
 
 constexpr std::size_t repeated_failures = 2;
 constexpr std::chrono::hours failure_window{24};
-
-/// Whether a finding already says that the VM does not leave its node by migration.
-bool is_known_to_stay(const Findings& findings, const std::string& vmi) {
-    return findings.has(Code::drain_blocked, vmi) || findings.has(Code::drain_shuts_down, vmi) ||
-           findings.has(Code::vm_cannot_migrate, vmi);
-}
-
-void find_stuck_vms(const Input& input, Findings& out) {
-    for (const auto& stuck : input.stuck) {
-        if (stuck.state == StuckState::being_moved) {
-            continue;
-        }
-        const bool waits = stuck.state == StuckState::queued ||
-                           stuck.state == StuckState::external ||
-                           stuck.state == StuckState::already_moved;
-        out.add_vm(
-            {.code = waits ? Code::migration_waiting : Code::migration_stuck,
-             .text = fmt::format("The migration or evacuation is in state {}, and waits for: {}.",
-                                 to_string(stuck.state), stuck.waiting_for),
-             .fix = stuck.advice,
-             .command = "why"},
-            stuck.vmi);
-    }
-}
-
-void find_drain_blockers(const Input& input, Findings& out) {
-    for (const auto& blocker : input.drain.blockers) {
-        out.add({.code = Code::drain_blocked,
-                 .text = fmt::format("A rolling drain would hang at node {} (step {} of {}): {}.",
-                                     blocker.node, blocker.step + 1, input.drain.steps.size(),
-                                     fmt::join(blocker.reasons, "; ")),
-                 .fix = blocker.fix},
-                blocker.pod ? "pod" : "vmi", blocker.pod.value_or(blocker.vmi));
-    }
-    for (const auto& shutdown : input.drain.shutdowns) {
-        out.add_vm({.code = Code::drain_shuts_down,
-                    .text = fmt::format("A drain would shut the VM down: {}.", shutdown.reason),
-                    .fix = "to keep it running, make it migratable and set evictionStrategy: "
-                           "LiveMigrate in the VM's template",
-                    .command = "where"},
-                   shutdown.vmi);
-    }
-}
-
-Problem may_fail_problem() {
-    return {.code = Code::migration_may_fail,
-            .text = "KubeVirt may send the VM to a node where the migration fails.",
-            .fix =
-                "keep the VM off those nodes with a node selector, or give it a CPU model that "
-                "all nodes can run",
-            .command = "where"};
-}
-
-void find_limited_reach(const Input& input, Findings& out) {
-    for (const auto& vm : input.reach.vms) {
-        if (is_known_to_stay(out, vm.vmi)) {
-            continue;
-        }
-        if (vm.gaps > 0) {
-            out.add_vm(may_fail_problem(), vm.vmi);
-        } else if (vm.verdict() == migration::Verdict::cannot &&
-                   !out.has(Code::migration_stuck, vm.vmi)) {
-            out.add_vm({.code = Code::vm_cannot_migrate,
-                        .text = "The VM cannot migrate to any node now.",
-                        .command = "where"},
-                       vm.vmi);
-        } else if (vm.verdict() == migration::Verdict::unknown && input.missing.empty() &&
-                   input.drain.unknowns.empty()) {
-            out.add_vm({.code = Code::not_checked,
-                        .text = "It is unknown whether the VM can migrate.",
-                        .command = "where"},
-                       vm.vmi);
-        }
-    }
-}
-
-Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
-    if (warning.code == "pod-lost") {
-        return {.code = Code::drain_deletes_pod,
-                .text = "A drain would delete the pod, and no controller recreates it.",
-                .fix = "run it under a controller, or delete it before the drain"};
-    }
-    auto fix = "for details, run: " + input.commands.query("drain-plan --all");
-    if (warning.code == "may-hang") {
-        return {.code = Code::drain_may_block,
-                .text = fmt::format("A rolling drain may hang: {}.", warning.text),
-                .fix = std::move(fix)};
-    }
-    if (warning.code == "may-fail") {
-        return {.code = Code::migration_may_fail,
-                .text =
-                    "During a rolling drain, KubeVirt may send the VM to a node where the "
-                    "migration fails.",
-                .fix = std::move(fix)};
-    }
-    return {
-        .code = Code::drain_may_block,
-        .text = "A rolling drain may hang if the scheduler chooses other targets than expected.",
-        .fix = std::move(fix)};
-}
-
-void find_drain_risks(const Input& input, Findings& out) {
-    std::set<std::string_view> vms;
-    for (const auto& vm : input.reach.vms) {
-        vms.insert(vm.vmi);
-    }
-    for (const auto& warning : input.drain.warnings) {
-        const auto problem = drain_risk(warning, input);
-        if (warning.subjects.empty()) {
-            out.add(problem);
-        }
-        for (const auto& name : warning.subjects) {
-            if (problem.code == Code::drain_deletes_pod || !vms.contains(name)) {
-                out.add(problem, "pod", name);
-            } else if (!is_known_to_stay(out, name) && !out.has(Code::migration_may_fail, name)) {
-                out.add_vm(problem, name);
-            }
-        }
-    }
-}
-
-void find_lost_failover(const Input& input, Findings& out) {
-    for (const auto& blocker : input.failover.blockers) {
-        if (!out.has(Code::drain_blocked, blocker.vmi) &&
-            !out.has(Code::vm_cannot_migrate, blocker.vmi)) {
-            out.add_vm({.code = Code::no_failover,
-                        .text = "If its node failed, the VM could not restart on another node.",
-                        .fix = fmt::format("{}; for details, run: {}", blocker.fix,
-                                           input.commands.query("drain-plan --fail any"))},
-                       blocker.vmi);
-        }
-    }
-}
 
 /// How many of each VM's latest migrations failed. Cancelled ones do not count.
 std::map<std::string, std::size_t> recent_failures(const cluster::Dump& dump) {
@@ -183,10 +47,15 @@ void find_failing_migrations(const Input& input, Findings& out) {
         const auto found = failures.find(vm.vmi);
         if (found != failures.end() && found->second >= repeated_failures &&
             !out.has(Code::migration_stuck, vm.vmi) && !out.has(Code::drain_blocked, vm.vmi)) {
-            out.add_vm({.code = Code::migration_failing,
-                        .text = fmt::format("The VM's last {} migrations failed.", found->second),
-                        .command = "why"},
-                       vm.vmi);
+            out.add_vm(
+                {.code = Code::migration_failing,
+                 .cause = "repeated-failures",
+                 .summary = "migrations that keep failing",
+                 .text = fmt::format("The VM's last {} migrations failed.", found->second),
+                 .fix = "find the cause of the failures, and remove it before the next drain",
+                 .commands = {input.commands.query("why " + shell_word(vm.vmi))},
+                 .root = out.roots().lost_node_of(vm.vmi)},
+                vm.vmi);
         }
     }
 }
@@ -204,31 +73,71 @@ bool is_protection_off(const Input& input) {
            std::ranges::all_of(input.protection.vms, lacks_hook);
 }
 
-Problem protection_problem(const cluster::VmProtection& vm) {
-    const auto verdict = vm.answer.verdict;
-    if (verdict == ProtectionVerdict::unknown) {
-        return {.code = Code::not_checked,
-                .text = fmt::format("The VM's protection is unknown: {}.", vm.answer.why),
-                .fix = vm.advice,
-                .command = vm.advice.empty() ? "protection" : ""};
+std::string protection_summary(ProtectionVerdict verdict) {
+    switch (verdict) {
+        case ProtectionVerdict::too_big:
+            return "a migration that would take too long for a stopping pod";
+        case ProtectionVerdict::not_migratable:
+            return "no migration once the pod is stopping";
+        case ProtectionVerdict::strategy:
+            return "an eviction strategy that allows no migration";
+        case ProtectionVerdict::no_hook:
+            return "a launcher pod without the preStop hook";
+        case ProtectionVerdict::kubevirt_down:
+            return "a KubeVirt component that is down";
+        default:
+            return "protection that could not be checked";
     }
-    // The reason of a slow migration has the VM's own numbers, which would prevent grouping.
-    return {.code = Code::vm_unprotected,
-            .text = fmt::format("The VM would shut down if its node stopped its pod: {}.",
-                                verdict == ProtectionVerdict::too_big
-                                    ? "the migration would take too long"
-                                    : vm.answer.why),
-            .fix = vm.advice,
-            .command = "protection"};
+}
+
+Problem protection_problem(const cluster::VmProtection& vm,
+                           const migration::PrintedCommands& commands) {
+    const auto verdict = vm.answer.verdict;
+    const bool unknown = verdict == ProtectionVerdict::unknown;
+    Problem problem{
+        .code = unknown ? Code::not_checked : Code::vm_unprotected,
+        .cause = unknown ? "protection" : std::string{to_string(verdict)},
+        .summary = protection_summary(verdict),
+        .text = fmt::format("{}, because {}.",
+                            unknown ? "The VM's protection is unknown"
+                                    : "The VM would shut down if its node stopped its pod",
+                            vm.answer.why),
+        .fix = vm.advice};
+    // An aggregator's answer has no `advises_hook`.
+    if (vm.advises_hook || vm.advice == cluster::get_hook_advice) {
+        problem.fix = "migrate or restart the VM once, so that its new launcher gets the hook";
+        problem.commands = {commands.action("migrate " + shell_word(vm.vmi))};
+    } else if (vm.advice.empty() && unknown) {
+        problem.fix = "check the installation";
+        problem.commands = {commands.query("doctor")};
+    } else if (vm.advice.empty()) {
+        problem.fix = "make the VM migratable, or accept that it shuts down with its pod";
+        problem.commands = {commands.query("where " + shell_word(vm.vmi))};
+    }
+    return problem;
+}
+
+std::string protection_root(const cluster::VmProtection& vm, const Roots& roots) {
+    auto root = roots.lost_node_of(vm.vmi);
+    const auto verdict = vm.answer.verdict;
+    if (root.empty() && verdict == ProtectionVerdict::kubevirt_down) {
+        root = roots.of_workload(vm.vmi);
+        return root.empty() ? roots.with_code(Code::kubevirt_unhealthy) : root;
+    }
+    const bool needs_scout =
+        verdict == ProtectionVerdict::unknown || verdict == ProtectionVerdict::no_hook;
+    return root.empty() && needs_scout ? roots.with_code(Code::scout_down) : root;
 }
 
 void find_unprotected_vms(const Input& input, Findings& out) {
     if (is_protection_off(input)) {
         out.add({.code = Code::protection_off,
+                 .cause = "off",
+                 .summary = "protection that is off or not installed",
                  .text = "VM protection is off or not installed, so a VM shuts down when its node "
                          "stops its pod.",
                  .fix = "install virt-scout and set evacuation.mode to act",
-                 .command = "doctor"});
+                 .commands = {input.commands.query("doctor")}});
         return;
     }
     for (const auto& vm : input.protection.vms) {
@@ -237,7 +146,9 @@ void find_unprotected_vms(const Input& input, Findings& out) {
             verdict == ProtectionVerdict::not_migratable || verdict == ProtectionVerdict::strategy;
         if (verdict != ProtectionVerdict::guarded &&
             !(same_cause && is_known_to_stay(out, vm.vmi))) {
-            out.add_vm(protection_problem(vm), vm.vmi);
+            auto problem = protection_problem(vm, input.commands);
+            problem.root = protection_root(vm, out.roots());
+            out.add_vm(std::move(problem), vm.vmi);
         }
     }
 }
@@ -245,11 +156,6 @@ void find_unprotected_vms(const Input& input, Findings& out) {
 }  // namespace
 
 void find_vm_problems(const Input& input, Findings& out) {
-    find_stuck_vms(input, out);
-    find_drain_blockers(input, out);
-    find_limited_reach(input, out);
-    find_drain_risks(input, out);
-    find_lost_failover(input, out);
     find_failing_migrations(input, out);
     find_unprotected_vms(input, out);
 }

@@ -2,6 +2,8 @@
 #include "rehearsal/blockers.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -10,8 +12,7 @@
 #include <fmt/ranges.h>
 
 #include "cluster/model/name_list.h"
-#include "cluster/model/node_state.h"
-#include "migration/placement/cheapest_change.h"
+#include "rehearsal/causes.h"
 
 namespace scout::rehearsal {
 namespace {
@@ -73,33 +74,90 @@ std::string capacity_fix(const State& state, const scheduling::Pod& pod,
     return best;
 }
 
-/// The labels of the pod's node selector that a node lacks, if it lacks nothing else. Labels that
-/// KubeVirt or Kubernetes sets describe the node, so adding them is no fix.
-std::string label_fix(const State& state, const scheduling::Pod& pod,
-                      const migration::Placement& placement) {
-    const auto wanted = cluster::plain_labels(pod.node_selector);
-    for (const auto& [name, answer] : placement.nodes) {
-        const auto& labels = state.nodes()[state.model().node_index(name)].node->labels;
-        bool helps = std::ranges::all_of(answer.reasons, [](const auto& reason) {
-            return reason.code == migration::ReasonCode::selector;
-        });
-        std::vector<std::string> lacking;
-        for (const auto& [key, value] : wanted) {
-            if (labels.find(key) != value) {
-                helps = helps && !migration::is_of_kubevirt(key) &&
-                        key.find("kubernetes.io/") == std::string::npos;
-                lacking.push_back(migration::pair_text(key, value));
+std::string_view refusal_cause(const migration::Reason& reason) {
+    using migration::ReasonCode;
+    const auto is_of_node_state = [](const std::string& key) {
+        return key.starts_with("node.kubernetes.io/");
+    };
+    if (reason.code == ReasonCode::unschedulable && reason.keys.empty()) {
+        return "cordoned";
+    }
+    if (reason.code == ReasonCode::taint && std::ranges::any_of(reason.keys, is_of_node_state)) {
+        return "unavailable";
+    }
+    if (reason.code == ReasonCode::resources && !reason.keys.empty() &&
+        reason.keys.front().find('/') != std::string::npos) {
+        return "device";
+    }
+    return cause_of_refusal(reason.code);
+}
+
+/// Finds the node that needs the smallest change, and takes its hardest cause.
+void take_nearest(const migration::Placement& placement, Blocker& out) {
+    // Each is harder to change than all those before it.
+    constexpr auto causes = std::to_array<std::string_view>(
+        {"cordoned", "capacity", "taint", "pod-affinity", "selector", "device", "volume",
+         "stale-selector", "cpu", "unavailable", "platform", "not-migratable"});
+    auto least = std::numeric_limits<unsigned>::max();
+    out.cause = placement.nodes.empty() ? "no-other-node" : "unavailable";
+    for (const auto& [node, answer] : placement.nodes) {
+        unsigned cost = 0;
+        for (const auto& reason : answer.reasons) {
+            if (reason.code != migration::ReasonCode::not_comparable) {
+                cost |= 1U << (std::ranges::find(causes, refusal_cause(reason)) - causes.begin());
             }
         }
-        if (helps && !lacking.empty()) {
-            return fmt::format("label {} with {}, or remove that from the VM's node selector", name,
-                               fmt::join(lacking, ", "));
+        if (cost != 0 && cost < least) {
+            least = cost;
+            out.nearest = node;
+            out.cause = causes.at(static_cast<std::size_t>(std::bit_width(cost)) - 1);
         }
     }
-    return {};
+    // A label on that node would not be enough.
+    if (out.cause == "selector" && !std::has_single_bit(least)) {
+        out.nearest.clear();
+    }
 }
 
 }  // namespace
+
+bool has_pinning_affinity(const Model& model, const Workload& vm) {
+    const auto* wishes = model.view().index().wishes_of(*vm.vmi);
+    if (wishes == nullptr || !wishes->pod.node_terms || wishes->pod.node_terms->size() != 1) {
+        return false;
+    }
+    const auto& term = wishes->pod.node_terms->front();
+    if (term.expressions.size() + term.fields.size() != 1) {
+        return false;
+    }
+    const auto& only = term.fields.empty() ? term.expressions.front() : term.fields.front();
+    return only.op == "In" && only.values.size() == 1 &&
+           (only.key == hostname_label || only.key == "metadata.name");
+}
+
+std::string obstacle_cause(const Workload& vm) {
+    const bool shuts_down = vm.in_drain == cluster::InDrain::shut_down;
+    std::string_view main;
+    for (const auto& name : vm.obstacle_names) {
+        const auto cause = cause_of_obstacle(name);
+        const bool lasts = cause_of(cause).is_not_migratable;
+        // Shared storage does not help a VM that also has a device.
+        if (main.empty() ? lasts || !shuts_down : main == "rwo-disk" && lasts) {
+            main = cause;
+        }
+    }
+    if (main == "rwo-disk" && vm.vmi->traits.unshared_host_disk &&
+        vm.vmi->traits.unshared_claims.empty()) {
+        return "host-disk";
+    }
+    if (!main.empty()) {
+        return std::string{main};
+    }
+    if (shuts_down) {
+        return vm.strategy == "None" ? "no-strategy" : "not-migratable";
+    }
+    return vm.in_drain == cluster::InDrain::awaited ? "external-strategy" : "not-migratable";
+}
 
 Blocker explain_no_node(const State& state, std::size_t workload, std::size_t source) {
     const auto& model = state.model();
@@ -118,19 +176,24 @@ Blocker explain_no_node(const State& state, std::size_t workload, std::size_t so
     Blocker out{.vmi = one.name,
                 .node = model.node_name(source),
                 .reasons = grouped_reasons(placement),
-                .fix = capacity_fix(state, *one.next, placement)};
+                .fix = {}};
+    take_nearest(placement, out);
     if (!drained_too.empty()) {
         if (placement.nodes.empty()) {
             out.reasons.clear();
         }
         out.reasons.push_back(drained_too + ": the node is drained at the same time");
+        out.cause = "same-step";
         out.fix = fmt::format("drain {} and {} in separate steps", out.node, drained_too);
+    } else if (one.vmi != nullptr && model.node_count() > 1 &&
+               (one.vmi->node_selector.contains(hostname_label) ||
+                has_pinning_affinity(model, one))) {
+        out.cause = "pinned";
+    } else if (out.cause == "capacity") {
+        out.fix = capacity_fix(state, *one.next, placement);
     }
     if (out.fix.empty()) {
-        out.fix = label_fix(state, *one.next, placement);
-    }
-    if (out.fix.empty()) {
-        out.fix = migration::cheapest_change(placement).value_or("");
+        out.fix = general_fix(out.cause);
     }
     return out;
 }
@@ -156,10 +219,13 @@ std::map<std::string, std::vector<std::string>> Unknowns::by_subject() const {
     return out;
 }
 
-void Unknowns::append_to(std::vector<std::string>& sentences) const {
+void Unknowns::append_to(std::vector<std::string>& sentences, UnknownSubjects* subjects) const {
     for (const auto& [reason, names] : subjects_) {
         sentences.push_back(
             fmt::format("{}: {}", cluster::first_names({names.begin(), names.end()}, 3), reason));
+        if (subjects != nullptr) {
+            (*subjects)[sentences.back()].assign(names.begin(), names.end());
+        }
     }
 }
 

@@ -27,6 +27,7 @@
 #include "migration/placement/comparison.h"
 #include "migration/placement/notes.h"
 #include "rehearsal/blockers.h"
+#include "rehearsal/fixes.h"
 #include "rehearsal/model.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/rolling_drain.h"
@@ -164,17 +165,12 @@ private:
         if (!vm.obstacles.empty()) {
             step.why = clauses(vm.obstacles);
         } else if (blocker != blockers.end()) {
-            take_reasons(*blocker, step);
+            step.why = clauses(blocker->reasons);
         } else {
-            take_reasons(explain_no_node(state_, index, node_), step);
+            step.why = clauses(explain_no_node(state_, index, node_).reasons);
             step.verdict = vm.may_need_less ? VmVerdict::unknown : VmVerdict::cannot;
         }
         add_clause(step.why, clauses(doubts_[vm.name]));
-    }
-
-    static void take_reasons(const Blocker& blocker, DrainStep& step) {
-        step.why = clauses(blocker.reasons);
-        add_clause(step.why, blocker.fix.empty() ? "" : "fix: " + blocker.fix);
     }
 
     /// For a VM that only a user or another controller migrates.
@@ -184,7 +180,7 @@ private:
         const auto [target, best] =
             certain.fit == Fit::can ? certain : schedule(state_, index, Fit::unknown);
         if (best > Fit::unknown) {
-            take_reasons(explain_no_node(state_, index, node_), step);
+            step.why = clauses(explain_no_node(state_, index, node_).reasons);
             step.verdict = vm.may_need_less ? VmVerdict::unknown : VmVerdict::cannot;
             return;
         }
@@ -303,8 +299,8 @@ private:
 }  // namespace
 
 Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view node,
-                             const migration::CpuMap* map,
-                             const std::vector<std::string>& missing) {
+                             const migration::CpuMap* map, const std::vector<std::string>& missing,
+                             const migration::PrintedCommands& commands) {
     const auto found = cluster::find_node(objects, node);
     if (!found) {
         return fail(found.error());
@@ -317,6 +313,7 @@ Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view n
     add_limits(objects, plan);
     const Model model(objects, Arrival::migration, std::nullopt, map);
     PlanWriter(model, model.node_index(plan.node), map, plan).write(missing);
+    add_fixes(model, map, commands, plan.rehearsal.blockers, &plan.rehearsal.shutdowns);
     if (objects.vmis.empty()) {
         add_note(plan, NoteKind::warning, "no-vmis",
                  "no VMIs were found at all: include them in the dump, or check your permission "

@@ -50,7 +50,8 @@ struct DrainPlan {
 /// and errors are as for rehearse(). `map` may be null. Pure.
 [[nodiscard]] Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view node,
                                            const migration::CpuMap* map,
-                                           const std::vector<std::string>& missing = {});
+                                           const std::vector<std::string>& missing = {},
+                                           const migration::PrintedCommands& commands = {});
 
 /// "a drain migrates 2 of 4 VMs, in about 2m with 2 in parallel; 1 cannot migrate"
 [[nodiscard]] std::string summary(const DrainPlan& plan);

@@ -4,6 +4,7 @@
 
 #include "migration/scheduler/packing.h"
 #include "rehearsal/blockers.h"
+#include "rehearsal/fixes.h"
 #include "rehearsal/pod_checks.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/state.h"
@@ -44,7 +45,7 @@ public:
     }
 
     [[nodiscard]] Failover take() {
-        unknowns_.append_to(out_.unknowns);
+        unknowns_.append_to(out_.unknowns, &out_.unknown_subjects);
         return std::move(out_);
     }
 
@@ -111,7 +112,6 @@ private:
         if (target.fit == Fit::no) {
             auto& blocker = out_.blockers.emplace_back(explain_no_node(state_, index, node));
             blocker.step = out_.steps.size() - 1;
-            blocker.fix = blocker.fix.empty() ? "add a node that can run the VM" : blocker.fix;
             return Verdict::blocks;
         }
         loss.restarts.push_back({.vmi = vm.name, .target = model_.node_name(target.node)});
@@ -135,7 +135,8 @@ private:
 }  // namespace
 
 Result<Failover> fail_node(const cluster::Objects& objects, std::string_view node,
-                           const migration::CpuMap* map, const std::vector<std::string>& missing) {
+                           const migration::CpuMap* map, const std::vector<std::string>& missing,
+                           const migration::PrintedCommands& commands) {
     if (const auto found = cluster::find_node(objects, node); !node.empty() && !found) {
         return fail(found.error());
     }
@@ -150,6 +151,7 @@ Result<Failover> fail_node(const cluster::Objects& objects, std::string_view nod
         }
     }
     auto out = losses.take();
+    add_fixes(model, map, commands, out.blockers);
     std::ranges::copy(missing, std::back_inserter(out.unknowns));
     std::ranges::move(model.missing_input(), std::back_inserter(out.unknowns));
     out.verdict = worse(out.verdict, out.unknowns.empty() ? Verdict::completes : Verdict::unknown);

@@ -253,6 +253,7 @@ void Model::add_obstacles(Workload& vm) const {
     for (auto& each :
          migrates ? obstacles_.of(*vm.vmi, vm.launcher, true) : obstacles_.of_start(*vm.vmi)) {
         if (each.effect == Effect::blocks && migrates) {
+            vm.obstacle_names.emplace_back(each.key.empty() ? each.code : each.key);
             block(std::move(each.text),
                   each.fix.empty() ? "resolve this condition, or stop the VM" : each.fix);
         } else if (each.effect != Effect::note) {

@@ -11,6 +11,7 @@
 #include "base/text/described_json.h"
 #include "migration/placement/selector_syntax.h"
 #include "rehearsal/blockers.h"
+#include "rehearsal/fixes.h"
 #include "rehearsal/rolling_drain.h"
 
 namespace scout::rehearsal {
@@ -171,6 +172,7 @@ Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& optio
         out.proposed_order = better_order(model, *order, options.max_unavailable, out);
     }
     complete(model, steps, options.missing, out);
+    add_fixes(model, map, options.commands, out.blockers, &out.shutdowns);
     return out;
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "cluster/model/objects.h"
 #include "migration/cpu/cpu_map.h"
 #include "migration/cpu/profile.h"
+#include "migration/diagnosis/printed_commands.h"
 
 /// Simulates a rolling drain, or the loss of a node. Pure. Member names, in camelCase, are the JSON
 /// keys. VMs and pods are named NAMESPACE/NAME.
@@ -30,6 +32,7 @@ struct Options {
     bool propose_order = true;  ///< false saves a second simulation
     /// Input that the caller failed to read, one sentence each. The drain then never `completes`.
     std::vector<std::string> missing = {};
+    migration::PrintedCommands commands = {};
 };
 
 enum class Verdict : std::uint8_t { completes, blocks, unknown };
@@ -63,15 +66,24 @@ struct Blocker {
     std::string fix;
     std::optional<std::string> pod = std::nullopt;  ///< a pod that is not a launcher
     std::size_t step = 0;                           ///< index in Rehearsal::steps
+    std::string cause = {};                         ///< the main one; see causes.h
+    std::vector<std::string> commands = {};         ///< that carry the fix out, or show more
+    std::string nearest = {};  ///< the node that needs the smallest change; not in JSON
 };
-BOOST_DESCRIBE_STRUCT(Blocker, (), (vmi, node, reasons, fix, pod, step))
+BOOST_DESCRIBE_STRUCT(Blocker, (), (vmi, node, reasons, fix, pod, step, cause, commands))
 
 struct Shutdown {
     std::string vmi;
     std::string node;
     std::string reason;
+    std::string cause = {};
+    std::string fix = {};
+    std::vector<std::string> commands = {};
 };
-BOOST_DESCRIBE_STRUCT(Shutdown, (), (vmi, node, reason))
+BOOST_DESCRIBE_STRUCT(Shutdown, (), (vmi, node, reason, cause, fix, commands))
+
+/// The VMs and pods that a sentence of `unknowns` is about, by that sentence.
+using UnknownSubjects = std::map<std::string, std::vector<std::string>>;
 
 struct Warning {
     /// "other-choice": another legal target, or another order of the evictions, may block.
@@ -81,6 +93,7 @@ struct Warning {
     std::string code;
     std::vector<std::string> subjects;  ///< VMs or pods
     std::string text;
+    std::string cause = {};  ///< of may-hang: "terminating" or "cordoned-target"; not in JSON
 };
 BOOST_DESCRIBE_STRUCT(Warning, (), (code, subjects, text))
 
@@ -104,6 +117,7 @@ struct Rehearsal {
     std::vector<Warning> warnings;
     std::vector<std::string> unknowns;    ///< what could not be checked, one sentence each
     std::optional<Order> proposed_order;  ///< null: no better order was found
+    UnknownSubjects unknown_subjects;     ///< not in JSON
 };
 BOOST_DESCRIBE_STRUCT(Rehearsal, (),
                       (schema, verdict, seconds, steps, blockers, shutdowns, warnings, unknowns,
@@ -134,6 +148,7 @@ struct Failover {
     std::vector<NodeLoss> steps;
     std::vector<Blocker> blockers;  ///< VMs that cannot restart; `node` is the lost node
     std::vector<std::string> unknowns;
+    UnknownSubjects unknown_subjects;  ///< not in JSON
 };
 BOOST_DESCRIBE_STRUCT(Failover, (), (schema, verdict, steps, blockers, unknowns))
 
@@ -141,7 +156,8 @@ BOOST_DESCRIBE_STRUCT(Failover, (), (schema, verdict, steps, blockers, unknowns)
 /// `missing` and errors are as for rehearse().
 [[nodiscard]] Result<Failover> fail_node(const cluster::Objects& objects, std::string_view node,
                                          const migration::CpuMap* map,
-                                         const std::vector<std::string>& missing = {});
+                                         const std::vector<std::string>& missing = {},
+                                         const migration::PrintedCommands& commands = {});
 
 /// Every key is present; an empty optional is written as null.
 [[nodiscard]] std::string to_json(const Rehearsal& rehearsal);

@@ -13,6 +13,7 @@
 #include "cluster/model/name_list.h"
 #include "cluster/policy/migration_numbers.h"
 #include "rehearsal/blockers.h"
+#include "rehearsal/causes.h"
 #include "rehearsal/state.h"
 
 namespace scout::rehearsal {
@@ -76,7 +77,7 @@ public:
     [[nodiscard]] const Unknowns& unknowns() const { return unknowns_; }
 
     [[nodiscard]] Rehearsal take() {
-        unknowns_.append_to(out_.unknowns);
+        unknowns_.append_to(out_.unknowns, &out_.unknown_subjects);
         if (!lost_.empty()) {
             auto text =
                 "the drain deletes pods that have no controller (kubectl drain needs --force): " +
@@ -84,8 +85,9 @@ public:
             out_.warnings.push_back(
                 {.code = "pod-lost", .subjects = std::move(lost_), .text = std::move(text)});
         }
-        warn_may_hang(terminating_, "the drain waits for pods that are already terminating");
-        warn_may_hang(to_cordoned_,
+        warn_may_hang(terminating_, "terminating",
+                      "the drain waits for pods that are already terminating");
+        warn_may_hang(to_cordoned_, "cordoned-target",
                       "these VMs migrate to nodes that are cordoned now, so the upgrade must "
                       "uncordon those nodes");
         return std::move(out_);
@@ -137,12 +139,15 @@ private:
         doubt(workload(index), reason);
     }
 
-    void warn_may_hang(const std::set<std::string>& names, std::string_view text) {
+    void warn_may_hang(const std::set<std::string>& names, std::string cause,
+                       std::string_view text) {
         if (!names.empty()) {
             std::vector<std::string> subjects(names.begin(), names.end());
             auto sentence = fmt::format("{}: {}", text, cluster::first_names(subjects, 3));
-            out_.warnings.push_back(
-                {.code = "may-hang", .subjects = std::move(subjects), .text = std::move(sentence)});
+            out_.warnings.push_back({.code = "may-hang",
+                                     .subjects = std::move(subjects),
+                                     .text = std::move(sentence),
+                                     .cause = std::move(cause)});
         }
     }
 
@@ -179,7 +184,8 @@ private:
                  .node = model_.node_name(state_.node_of(index)),
                  .reason =
                      fmt::format("its eviction strategy is {}{}", one.strategy,
-                                 one.strategy == "None" ? "" : ", and it is not live-migratable")});
+                                 one.strategy == "None" ? "" : ", and it is not live-migratable"),
+                 .cause = obstacle_cause(one)});
         } else if (one.object != nullptr && !one.object->launcher && !one.pod->deleting) {
             if (one.role == Role::vanishes) {
                 lost_.push_back(one.name);
@@ -282,17 +288,22 @@ private:
                         .node = model_.node_name(source),
                         .reasons = vm.obstacles,
                         .fix = vm.fix};
-        if (explains_ && vm.obstacles.empty()) {
+        if (!vm.obstacles.empty()) {
+            blocker.cause = obstacle_cause(vm);
+            if (auto fix = general_fix(blocker.cause); !fix.empty()) {
+                blocker.fix = std::move(fix);
+            }
+        } else if (explains_) {
             if (const auto target = schedule(state_, index); target.fit == Fit::fails) {
                 blocker.reasons = {"the scheduler prefers a node where the migration fails",
                                    explain_node(state_, index, target.node)};
+                blocker.cause = "failing-target";
                 blocker.fix = fmt::format(
-                    "migrate the VM to a compatible node first, keep it off {} with a node "
-                    "affinity, or stop it",
+                    "keep the VM off {} with a node affinity, or migrate it to a compatible node "
+                    "before the drain",
                     model_.node_name(target.node));
             } else {
                 blocker = explain_no_node(state_, index, source);
-                blocker.fix = blocker.fix.empty() ? "stop the VM before the drain" : blocker.fix;
             }
         }
         if (vm.in_drain == cluster::InDrain::unknown) {
@@ -320,13 +331,14 @@ private:
         const auto waiting = std::ranges::find_if(pending_, [this, &one](std::size_t each) {
             return workload(each).budgets == one.budgets;
         });
+        blocker.cause = "budget";
         if (one.budgets.size() > 1) {
             blocker.reasons = {
                 fmt::format("PodDisruptionBudgets {} and {} both select the pod, so the API server "
                             "refuses to evict it",
                             name, cluster::full_name(budgets_[one.budgets[1]].meta))};
-            blocker.fix =
-                "change the selectors so that only one PodDisruptionBudget selects the pod";
+            blocker.cause = "several-budgets";
+            blocker.fix = general_fix(blocker.cause);
         } else if (!budget.allowed) {
             doubt(one, fmt::format("PodDisruptionBudget {} has no status", name));
             return;

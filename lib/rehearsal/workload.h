@@ -59,6 +59,7 @@ struct Workload {
     std::optional<std::int64_t> seconds = std::nullopt;    ///< of one migration
     std::vector<std::string> obstacles = {};               ///< they hold for every node
     std::string fix = {};                                  ///< for the obstacles
+    std::vector<std::string> obstacle_names = {};          ///< their keys, or else their codes
     std::vector<std::string> doubts = {};                  ///< why no node is certain
     bool is_migrating = false;                             ///< a doubt too; see all_doubts()
     std::size_t moving_to = no_node;                       ///< the target of its present migration

@@ -10,6 +10,7 @@ from sources_test import SourceTest
 
 HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
 MIB = 1 << 20
+FINDING_KEYS = ["code", "severity", "subjects", "text", "fix", "cause", "summary", "commands", "affected", "details"]
 
 
 class HealthyCluster(Cluster):
@@ -44,7 +45,9 @@ class Findings:
         findings = answer["findings"]
         self.assertEqual([(each["code"], *each["subjects"]) for each in findings], expected, findings)
         for each in findings:
-            self.assertEqual(list(each), ["code", "severity", "subjects", "text", "fix"])
+            self.assertEqual(list(each), FINDING_KEYS)
+            self.assertRegex(each["cause"], "^[a-z-]+$")
+            self.assertEqual({detail["subject"] for detail in each["details"]}, set(each["subjects"]) or {""})
             self.assertTrue(each["text"] and each["fix"], each)
         return findings
 
@@ -69,9 +72,9 @@ class DumpTest(Findings, AnswerTest):
     def test_a_vm_that_hangs_the_third_drain_is_named_once(self):
         self.cluster.pinned("db", "n3")
         (finding,) = self.check(1, [("drain-blocked", "vmi/prod/db")])
-        self.assertIn("node n3 (step 3 of 3)", finding["text"])
-        self.assertIn("kubernetes.io/hostname", finding["text"] + finding["fix"])
-        self.assertIn("\nerror drain-blocked: vmi/prod/db\n", self.text(exit_code=1))
+        self.assertIn("n3 (step 3 of 3)", finding["text"])
+        self.assertIn("kubernetes.io/hostname", finding["commands"][0])
+        self.assertIn("\nerror drain-blocked (pinned): vmi/prod/db\n", self.text(exit_code=1))
         self.check(0, [("drain-blocked", "vmi/prod/db")], "--fail-on", "never")
         self.check(0, [], "-n", "other")
 
@@ -100,7 +103,8 @@ class DumpTest(Findings, AnswerTest):
 
     def test_a_launcher_without_the_hook(self):
         del self.cluster.launcher(self.cluster.web)["spec"]["containers"][0]["lifecycle"]
-        self.check(0, [("vm-unprotected", "vmi/prod/web")])
+        (finding,) = self.check(0, [("vm-unprotected", "vmi/prod/web")])
+        self.assertEqual((finding["cause"], finding["commands"]), ("no-hook", ["scoutctl migrate prod/web"]))
 
     def test_only_recent_failures_in_a_row_count(self):
         def end(name, phase, age):

@@ -53,11 +53,11 @@ class DrainCommandTest(AnswerTest):
                 self.assertIn(error, self.table(*words.split(), exit_code=2))
 
     def test_the_table_leads_with_the_verdict(self):
-        self.assertRegex(self.table("--all", exit_code=0), "^The drain of 3 nodes completes\n")
+        self.assertRegex(self.table("--all", exit_code=0), "^The drain of 3 nodes completes in about ")
         self.assertRegex(self.table("n1", "n2", "n3", exit_code=1),
-                         r"(?s)^The drain of 3 nodes blocks at step 1, on n1\n.*prod/app on n1\n.*Fix: .*STEP")
+                         r"(?s)^1 VM blocks the drain of 3 nodes, first at step 1 on n1\n.*prod/app\n.*Fix: .*STEP")
         self.vmi["spec"]["evictionStrategy"] = "None"
-        self.assertRegex(self.table("--all", exit_code=0), r"(?s)^[^\n]*but shuts down 1 VM\n.*  prod/app: ")
+        self.assertRegex(self.table("--all", exit_code=0), r"(?s)^[^\n]*but shuts down 1 VM\n.*no-strategy.: prod/app")
 
     def test_after_changes_the_upgraded_nodes(self):
         answer = self.ask("--all", "--after", SAMPLES / "amd-epyc.xml", exit_code=1)
@@ -66,7 +66,7 @@ class DrainCommandTest(AnswerTest):
     def test_node_loss(self):
         self.assertRegex(self.table("--fail", "node/n1", exit_code=0), "^If node n1 fails, its VMs can restart")
         self.cluster.vm("pinned", "n2", selector={"kubernetes.io/hostname": "n2"})
-        self.assertRegex(self.table("--fail", "any", exit_code=1), r"(?s)^1 VM cannot restart.*prod/pinned on n2")
+        self.assertRegex(self.table("--fail", "any", exit_code=1), r"(?s)^1 VM cannot restart.*prod/pinned\n.* on n2")
 
     def test_gaps_make_the_verdict_unknown(self):
         self.cluster.objects = without(self.cluster.objects, "Pod")

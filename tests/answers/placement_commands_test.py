@@ -160,12 +160,12 @@ class NoteTest(PlacementCommandTest):
 class DrainTest(PlacementCommandTest):
     def test_the_first_line_says_whether_the_node_can_be_emptied(self):
         self.vmi["spec"]["evictionStrategy"] = "LiveMigrate"
-        self.assertEqual(self.lines("drain-plan", "node/n1")[0], "Node n1 can be emptied by live migration")
+        self.assertRegex(self.lines("drain-plan", "node/n1")[0], "^Node n1 can be emptied by live migration in about")
         self.assertEqual(self.lines("drain-plan", "n2"), ["No VM runs on node n2."])
         self.vmi["spec"]["evictionStrategy"] = "None"
         self.assertIn("but not by a drain alone", self.lines("drain-plan", "n1")[0])
         find(self.objects, "Node", "n2")["spec"] = {"unschedulable": True}
-        self.assertEqual(self.lines("drain-plan", "n1")[0], "Node n1 cannot be emptied by live migration")
+        self.assertRegex(self.lines("drain-plan", "n1")[0], "^Node n1 cannot be emptied by live migration")
 
 
 if __name__ == "__main__":

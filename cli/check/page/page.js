@@ -121,15 +121,21 @@ function subjectLink(key, subject) {
   return button(`${key}:${name}`, name, find, { class: "link" });
 }
 
+const commandLines = (commands) => commands.map((command) => paragraph(el("code", {}, command)));
+
 function findingsSection() {
   if (data.findings.length === 0) return paragraph(status("ok", "No findings."));
   const [shown, pager] = paged("findings", data.findings, "Findings");
-  const items = shown.map(({ code, severity, subjects, text, fix }) => {
-    const key = `finding:${code}:${subjects[0]}`;
+  const items = shown.map(({ code, severity, subjects, text, fix, cause, affected, first }) => {
+    const key = `finding:${code}:${cause}:${subjects[0]}`;
     const body = [
       nameList(key, subjects, (subject) => subjectLink(key, subject)),
       paragraph(text, " ", el("code", { class: "muted" }, code)),
       labelled("Fix", fix),
+      labelled("Affects", affected),
+      subjects.length > 1 && labelled(first.subject, first.text),
+      labelled("Evidence", first.evidence[0] ?? ""),
+      commandLines(first.commands),
     ];
     return el("div", { class: "finding" }, status(severity, severity), el("div", {}, body));
   });
@@ -169,12 +175,13 @@ function stepRows(step, index, total) {
     "Blockers",
     3,
   );
-  const details = blockers.map(({ vmi, pod, node, reasons, fix }) =>
+  const details = blockers.map(({ vmi, pod, node, reasons, fix, commands }) =>
     notice(
       "error",
       paragraph(el("strong", {}, vmi || `Pod ${pod}`), ` cannot leave ${node}.`),
       reasons.map((reason) => paragraph(reason)),
       labelled("Fix", fix),
+      commandLines(commands),
     ),
   );
   if (view.open.has(key)) details.push(stepDetails(key, step));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -165,6 +166,23 @@ std::optional<migration::Reason> exceeded_quota(const ObjectIndex& index, const 
 bool may_exceed_quota(const ObjectIndex& index, const kube::Vmi& vmi,
                       const kube::LauncherPod* launcher) {
     return first_quota_refusal(index, vmi, launcher, true).has_value();
+}
+
+void raise_quota_limits(const ObjectIndex& index, const kube::Vmi& vmi,
+                        const kube::LauncherPod* launcher, QuotaLimits& limits) {
+    const auto pod = pod_for_quota(index, vmi, launcher, true);
+    const auto usage = quota_usage(pod);
+    for (const auto* quota : index.quotas_of(vmi)) {
+        if (const auto refusal = quota_refusal(*quota, pod, false)) {
+            for (const auto& name : refusal->keys) {
+                const auto used = scheduling::amount_of(quota->used, name);
+                const auto room =
+                    std::numeric_limits<std::int64_t>::max() - std::max<std::int64_t>(used, 0);
+                auto& limit = limits[quota][name];
+                limit = std::max(limit, used + std::min(scheduling::amount_of(usage, name), room));
+            }
+        }
+    }
 }
 
 }  // namespace scout::cluster

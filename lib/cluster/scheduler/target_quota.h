@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "cluster/model/objects.h"
@@ -22,5 +23,12 @@ namespace scout::cluster {
 /// The same for the most that the next launcher may request, where that is not certain.
 [[nodiscard]] bool may_exceed_quota(const ObjectIndex& index, const kube::Vmi& vmi,
                                     const kube::LauncherPod* launcher);
+
+/// New hard limits, by quota.
+using QuotaLimits = std::map<const ResourceQuota*, migration::scheduling::Resources>;
+
+/// Adds the limits under which the VMI's next launcher fits, unless `limits` has higher ones.
+void raise_quota_limits(const ObjectIndex& index, const kube::Vmi& vmi,
+                        const kube::LauncherPod* launcher, QuotaLimits& limits);
 
 }  // namespace scout::cluster

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <cstddef>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "assess/codes.h"
+#include "base/text/shell_word.h"
+#include "check/findings.h"
+#include "check/input.h"
+#include "cluster/placement/vm_reach.h"
+#include "migration/core/verdict.h"
+#include "rehearsal/causes.h"
+#include "rehearsal/rehearsal.h"
+
+// The order of the functions matters: a VM's problem is reported under the first code that fits.
+namespace scout::check {
+namespace {
+
+/// "The SUBJECT has a host device, so EFFECT."
+Problem with_cause(Code code, std::string_view cause, std::string_view subject,
+                   std::string_view effect) {
+    const auto known = rehearsal::cause_of(cause);
+    return {
+        .code = code,
+        .cause = std::string{cause},
+        .summary = std::string{known.summary},
+        .text = fmt::format("The {} {}, so {}.", subject, rehearsal::predicate(cause, 1), effect),
+        .fix = std::string{known.fix}};
+}
+
+Problem blocker_problem(Code code, const rehearsal::Blocker& blocker, std::string_view effect,
+                        const Roots& roots) {
+    auto problem = with_cause(code, blocker.cause, blocker.pod ? "pod" : "VM", effect);
+    problem.fix = blocker.fix;
+    problem.commands = blocker.commands;
+    problem.evidence = blocker.reasons;
+    // The VM's own specification still blocks the drain when its node is back.
+    if (code != Code::drain_blocked || !rehearsal::cause_of(blocker.cause).is_own) {
+        problem.root = roots.lost_node_of(blocker.pod.value_or(blocker.vmi));
+    }
+    if (problem.root.empty() && blocker.cause == "unavailable") {
+        problem.root = roots.of_node(blocker.nearest);
+    }
+    return problem;
+}
+
+void find_drain_blockers(const Input& input, Findings& out) {
+    for (const auto& blocker : input.drain.blockers) {
+        const auto effect = fmt::format("a rolling drain would hang on {} (step {} of {})",
+                                        blocker.node, blocker.step + 1, input.drain.steps.size());
+        out.add(blocker_problem(Code::drain_blocked, blocker, effect, out.roots()),
+                blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
+    }
+    for (const auto& shutdown : input.drain.shutdowns) {
+        auto problem =
+            with_cause(Code::drain_shuts_down, shutdown.cause, "VM", "a drain would shut it down");
+        problem.fix = shutdown.fix;
+        problem.commands = shutdown.commands;
+        problem.root = out.roots().lost_node_of(shutdown.vmi);
+        out.add_vm(std::move(problem), shutdown.vmi);
+    }
+}
+
+Problem may_fail_problem() {
+    const auto cause = rehearsal::cause_of("failing-target");
+    return {.code = Code::migration_may_fail,
+            .cause = std::string{cause.key},
+            .summary = "a target where the migration fails",
+            .text = "KubeVirt may send the VM to a node where the migration fails.",
+            .fix = std::string{cause.fix}};
+}
+
+/// The cause is the one that excludes the most nodes.
+Problem no_target_problem(const cluster::VmReach& vm) {
+    const auto most = std::ranges::max_element(
+        vm.cannot, {}, [](const auto& each) -> std::size_t { return each.second; });
+    const auto cause =
+        most == vm.cannot.end() ? "no-other-node" : rehearsal::cause_of_refusal(most->first);
+    return with_cause(Code::vm_cannot_migrate, cause, "VM", "it cannot migrate now");
+}
+
+void find_limited_reach(const Input& input, Findings& out) {
+    for (const auto& vm : input.reach.vms) {
+        if (is_known_to_stay(out, vm.vmi)) {
+            continue;
+        }
+        Problem problem;
+        if (vm.gaps > 0) {
+            problem = may_fail_problem();
+        } else if (vm.verdict() == migration::Verdict::cannot &&
+                   !out.has(Code::migration_stuck, vm.vmi)) {
+            problem = no_target_problem(vm);
+        } else if (vm.verdict() == migration::Verdict::unknown && input.missing.empty() &&
+                   input.drain.unknowns.empty()) {
+            problem = {.code = Code::not_checked,
+                       .cause = "targets",
+                       .summary = "targets that could not be checked",
+                       .text = "It is unknown whether the VM can migrate.",
+                       .fix = "see what is unknown about each node"};
+        } else {
+            continue;
+        }
+        problem.commands = {input.commands.query("where " + shell_word(vm.vmi))};
+        problem.root = problem.code == Code::not_checked ? out.roots().of_workload(vm.vmi)
+                                                         : out.roots().lost_node_of(vm.vmi);
+        out.add_vm(std::move(problem), vm.vmi);
+    }
+}
+
+Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
+    if (warning.code == "pod-lost") {
+        return {.code = Code::drain_deletes_pod,
+                .cause = "no-controller",
+                .summary = "a pod without a controller",
+                .text = "A drain would delete the pod, and no controller recreates it.",
+                .fix = "run it under a controller, or delete it before the drain"};
+    }
+    if (warning.cause == "terminating") {
+        return {.code = Code::drain_may_block,
+                .cause = warning.cause,
+                .summary = "a pod that is already terminating",
+                .text = "A drain waits for the pod, which is already terminating.",
+                .fix = "if the pod does not disappear, look at its finalizers and its kubelet"};
+    }
+    if (warning.cause == "cordoned-target") {
+        return {.code = Code::drain_may_block,
+                .cause = warning.cause,
+                .summary = "a target that is cordoned now",
+                .text = "A rolling drain would migrate the VM to a node that is cordoned now.",
+                .fix = "make sure that the upgrade uncordons each node after its drain"};
+    }
+    auto problem =
+        warning.code == "may-fail"
+            ? may_fail_problem()
+            : Problem{.code = Code::drain_may_block,
+                      .cause = warning.code,
+                      .summary = "few targets, which other VMs may take first",
+                      .text =
+                          "A rolling drain may hang if the scheduler chooses other targets "
+                          "than expected.",
+                      .fix = "add capacity, or migrate the VMs with the fewest targets first"};
+    problem.evidence = {warning.text};
+    problem.commands = {input.commands.query("where --all")};
+    return problem;
+}
+
+void find_drain_risks(const Input& input, Findings& out) {
+    std::set<std::string_view> vms;
+    for (const auto& vm : input.reach.vms) {
+        vms.insert(vm.vmi);
+    }
+    for (const auto& warning : input.drain.warnings) {
+        auto problem = drain_risk(warning, input);
+        if (warning.subjects.empty()) {
+            out.add(problem);
+        }
+        for (const auto& name : warning.subjects) {
+            problem.root = out.roots().lost_node_of(name);
+            if (problem.code == Code::drain_deletes_pod || !vms.contains(name)) {
+                out.add(problem, "pod/" + name);
+            } else if (!is_known_to_stay(out, name) && !out.has(Code::migration_may_fail, name)) {
+                out.add_vm(problem, name);
+            }
+        }
+    }
+}
+
+void find_lost_failover(const Input& input, Findings& out) {
+    for (const auto& blocker : input.failover.blockers) {
+        if (!out.has(Code::drain_blocked, blocker.vmi) &&
+            !out.has(Code::vm_cannot_migrate, blocker.vmi)) {
+            const auto effect = fmt::format("it could not restart if {} failed", blocker.node);
+            out.add_vm(blocker_problem(Code::no_failover, blocker, effect, out.roots()),
+                       blocker.vmi);
+        }
+    }
+}
+
+/// The root of the first subject, if each has one.
+std::string common_root(const std::vector<std::string>& names, const Roots& roots) {
+    const auto has_root = [&roots](const std::string& name) {
+        return !roots.of_workload(name).empty();
+    };
+    return !names.empty() && std::ranges::all_of(names, has_root) ? roots.of_workload(names.front())
+                                                                  : std::string{};
+}
+
+void find_drain_unknowns(const Input& input, Findings& out) {
+    // Both rehearsals return the items of input.missing unchanged.
+    std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
+    const auto add = [&out, &seen](const auto& answer) {
+        for (const auto& text : answer.unknowns) {
+            if (!seen.insert(text).second) {
+                continue;
+            }
+            const auto names = answer.unknown_subjects.find(text);
+            out.add({.code = Code::not_checked,
+                     .cause = "drain",
+                     .summary = "drains and failover that are not fully checked",
+                     .text = "Drains and failover are not fully checked.",
+                     .fix = "supply what the evidence names, or check again when it has passed",
+                     .evidence = {text},
+                     .root = names == answer.unknown_subjects.end()
+                                 ? std::string{}
+                                 : common_root(names->second, out.roots())});
+        }
+    };
+    add(input.drain);
+    add(input.failover);
+}
+
+}  // namespace
+
+void find_drain_problems(const Input& input, Findings& out) {
+    find_drain_unknowns(input, out);
+    find_drain_blockers(input, out);
+    find_limited_reach(input, out);
+    find_drain_risks(input, out);
+    find_lost_failover(input, out);
+}
+
+}  // namespace scout::check

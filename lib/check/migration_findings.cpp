@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "assess/codes.h"
+#include "base/text/shell_word.h"
+#include "check/findings.h"
+#include "check/input.h"
+#include "migration/diagnosis/printed_commands.h"
+#include "migration/diagnosis/stuck.h"
+
+namespace scout::check {
+namespace {
+
+using migration::StuckState;
+
+std::string stuck_summary(StuckState state) {
+    using enum StuckState;
+    constexpr auto summaries = std::to_array<std::pair<StuckState, std::string_view>>({
+        {stale_mark, "an evacuation that does not start"},
+        {already_moved, "an evacuation mark for a node that it has left"},
+        {external, "an evacuation that waits for an external controller"},
+        {unwanted, "an evacuation mark that its eviction strategy ignores"},
+        {not_migratable, "an evacuation although it cannot migrate"},
+        {node_gone, "a node that no longer exists"},
+        {two_active_pods, "a migration that waits for an old launcher pod"},
+        {synchronizing, "a migration that hears nothing from the other cluster"},
+        {queued, "a migration that waits for a free slot"},
+        {backing_off, "a migration that KubeVirt delays after failures"},
+        {blocked, "a migration that a condition blocks"},
+        {no_selinux, "a migration that lacks an SELinux context"},
+        {unschedulable, "a target pod that no node accepts"},
+        {handed_off, "a migration that virt-handler does not start"},
+        {pending, "a migration that does not start"},
+        {deleting, "a migration whose deletion does not finish"},
+        {may_run_twice, "a guest that may also run in another cluster"},
+        {stopping, "a launcher that is being stopped without a migration"},
+        {target_not_ready, "a target pod that does not become ready"},
+        {not_handed_over, "a migration that does not reach virt-handler"},
+        {overdue, "a migration that has outlasted its timeout"},
+        {no_migration, "no migration although its node is being drained"},
+    });
+    const auto* found =
+        std::ranges::find(summaries, state, &std::pair<StuckState, std::string_view>::first);
+    return std::string{found == summaries.end() ? "a migration that does not succeed"
+                                                : found->second};
+}
+
+/// StuckAnswer::waiting_for is written for a table column.
+std::string waiting_evidence(std::string_view waiting_for) {
+    for (const std::string_view label : {"nothing: ", "unknown: "}) {
+        if (waiting_for.starts_with(label)) {
+            return std::string{waiting_for.substr(label.size())};
+        }
+    }
+    return fmt::format("it waits for {}", waiting_for);
+}
+
+Problem stuck_problem(const migration::StuckAnswer& stuck,
+                      const migration::PrintedCommands& commands) {
+    const bool waits = stuck.state == StuckState::queued || stuck.state == StuckState::external ||
+                       stuck.state == StuckState::already_moved;
+    const auto summary = stuck_summary(stuck.state);
+    Problem problem{.code = waits ? Code::migration_waiting : Code::migration_stuck,
+                    .cause = std::string{to_string(stuck.state)},
+                    .summary = summary,
+                    .text = fmt::format("The VM has {}.", summary),
+                    .fix = stuck.advice.empty() ? "wait, and check again" : stuck.advice,
+                    .since = stuck.since,
+                    .evidence = {waiting_evidence(stuck.waiting_for)}};
+    const bool only_marked = stuck.state == StuckState::stale_mark ||
+                             stuck.state == StuckState::already_moved ||
+                             stuck.state == StuckState::unwanted;
+    if (only_marked && stuck.cancel.possible && !stuck.cancel.command.empty()) {
+        problem.commands = {stuck.cancel.command};
+    } else if (!stuck.move.empty()) {
+        problem.commands = {
+            commands.kubectl(fmt::format("describe vmim {} -n {}", shell_word(stuck.move),
+                                         shell_word(stuck.vmi.substr(0, stuck.vmi.find('/')))))};
+    }
+    std::erase_if(problem.commands, [&stuck](const std::string& command) {
+        return stuck.advice.find(command) != std::string::npos;
+    });
+    return problem;
+}
+
+}  // namespace
+
+void find_migration_problems(const Input& input, Findings& out) {
+    for (const auto& stuck : input.stuck) {
+        if (stuck.state != StuckState::being_moved) {
+            auto problem = stuck_problem(stuck, input.commands);
+            if (stuck.state != StuckState::may_run_twice) {
+                problem.root = out.roots().of_workload(stuck.vmi);
+            }
+            out.add_vm(std::move(problem), stuck.vmi);
+        }
+    }
+}
+
+}  // namespace scout::check

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "migration/core/verdict.h"
+
+/// Why a VM or a pod does not leave its node. docs/upgrades.md lists the causes.
+namespace scout::rehearsal {
+
+struct Cause {
+    std::string_view key;
+    std::string_view summary;  ///< a noun phrase: what the VM has
+    std::string_view fix;      ///< without names; may be empty
+    /// The VM's own specification is the cause, whatever the state of the nodes.
+    bool is_own = false;
+    bool is_not_migratable = false;         ///< KubeVirt reports it in the condition LiveMigratable
+    std::string_view state = {};            ///< what the VM is, if that reads better than `summary`
+    std::string_view kubevirt_reason = {};  ///< of that condition
+};
+
+/// A key that is not listed gets a general summary, and no fix.
+[[nodiscard]] Cause cause_of(std::string_view key);
+/// The fix for a blocker with this cause, without names.
+[[nodiscard]] std::string general_fix(std::string_view key);
+/// The cause for an Obstacle's key, or for its code if it has no key.
+[[nodiscard]] std::string_view cause_of_obstacle(std::string_view name);
+/// The cause for a node that refuses a VM with this code.
+[[nodiscard]] std::string_view cause_of_refusal(migration::ReasonCode code);
+
+/// Completes a lasting fix for a VM that blocks a drain because it cannot migrate.
+inline constexpr std::string_view shutdown_advice =
+    "; otherwise set its evictionStrategy to LiveMigrateIfPossible and restart it, so that a drain "
+    "shuts it down";
+
+/// "has a host device", or "have a host device" unless the count is 1.
+[[nodiscard]] std::string predicate(std::string_view key, std::size_t count);
+
+struct CauseCount {
+    std::string_view key;
+    std::size_t count = 0;
+};
+/// "39 have a ReadWriteOnce disk, 1 is pinned to a node"
+[[nodiscard]] std::string counts_text(std::span<const CauseCount> counts);
+/// "1 VM blocks", "2 VMs and 1 pod block"
+[[nodiscard]] std::string blockers_text(std::size_t vms, std::size_t pods);
+
+}  // namespace scout::rehearsal
