@@ -18,6 +18,7 @@ KINDS = {
 READING = {"get", "describe", "logs", "exec", "top", "events", "edit", "rollout"}
 LIVE_FIELDS = ("nodeSelector", "affinity", "tolerations")
 OUTDATED = "kubevirt.io/outdatedLauncherImage"
+OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
 CORDON = "node.kubernetes.io/unschedulable"
 
 
@@ -125,6 +126,19 @@ class LiveObjects:
         spec["taints"] = [each for each in spec.get("taints", []) if each["key"] != key]
         if not taint.endswith("-"):
             spec["taints"].append({"key": key, "value": value, "effect": effect})
+            if key == OUT_OF_SERVICE:
+                self.clear_node(name)
+
+    def clear_node(self, name):
+        """The pod garbage collector deletes the node's pods. KubeVirt does not restart a VM that is run manually."""
+        for vmi in [each for each in self.all("vmi") if each["status"].get("nodeName") == name]:
+            vm = self.get("vm", name_of(vmi), vmi["metadata"]["namespace"])
+            assert vm["spec"]["runStrategy"] == "Manual"
+            vm["status"] = {"printableStatus": "Stopped"}
+            self.objects.remove(vmi)
+        for each in self.all("pod") + self.all("volumeattachment"):
+            if each["spec"].get("nodeName") == name:
+                self.objects.remove(each)
 
     def kubectl_uncordon(self, options, name):
         self.get("node", name)["spec"].pop("unschedulable")

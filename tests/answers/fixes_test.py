@@ -11,7 +11,7 @@ import unittest
 
 from check_test import HealthyCluster
 from cluster_builder import CASCADE_LAKE, DAY, ago, name_of, set_condition, terminated
-from command_effects import OUTDATED, LiveObjects, changes_objects
+from command_effects import OUT_OF_SERVICE, OUTDATED, LiveObjects, changes_objects
 from harness import AnswerTest, without
 
 FIRST_SEED = int(os.environ.get("FIXES_SEED", "0"))
@@ -91,6 +91,22 @@ class FaultyCluster(HealthyCluster):
         self.run(pod, "n1" if node != "n1" else "n2", 3600)
         pod["status"]["containerStatuses"][0] |= {"ready": False, "state": terminated("Completed", 0, 3000)}
 
+    def lost_node(self, name, node):
+        self.vm(name, node)
+        lost = self.get("Node", node)
+        for kind in ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready"):
+            set_condition(lost, kind, "Unknown", 3600, reason="NodeStatusUnknown", lastHeartbeatTime=ago(3640))
+        key = "node.kubernetes.io/unreachable"
+        lost["spec"]["taints"] = [{"key": key, "effect": each} for each in ("NoSchedule", "NoExecute")]
+        lost["metadata"]["labels"]["kubevirt.io/schedulable"] = "false"
+
+    def forgotten_taint(self, *_):
+        self.get("Node", "n3")["spec"]["taints"] = [{"key": OUT_OF_SERVICE, "effect": "NoExecute"}]
+
+    def removed_label(self, name, node):
+        self.vm(name, node, selector={"rack": "a"})
+        self.get("Node", "n3")["metadata"]["labels"]["rack"] = "a"
+
 
 # The finding that each fault gives. A fault of the whole cluster would hide the others, so it comes alone.
 OF_ONE_VM = {
@@ -109,6 +125,9 @@ OF_ONE_VM = {
 }
 OF_THE_CLUSTER = {
     "full_quota": ("drain-blocked", "quota"),
+    "lost_node": ("node-lost", "unreachable"),
+    "forgotten_taint": ("node-unhealthy", "out-of-service"),
+    "removed_label": ("kubelet-restart-stops-vm", "label-removed"),
     "zero_limit": ("drain-blocked", "limit-zero"),
     "cordoned_targets": ("drain-blocked", "cordoned"),
 }
@@ -259,6 +278,25 @@ class GroupingTest(AnswerTest):
         self.assertLessEqual(screen_lines(text), SCREEN[0], text)
         causes = [each["cause"] for each in self.answer("drain-plan", "n2", "--from", dump)["blockers"]]
         self.assertEqual(sorted(causes), ["pinned"] * 20 + ["rwo-disk"] * 20)
+
+    def test_a_lost_node_is_one_finding(self):
+        for others in (["n1", "n3"], ["n1"]):
+            with self.subTest(others):
+                cluster = FaultyCluster()
+                if "n3" not in others:
+                    cluster.objects = [each for each in cluster.objects if not name_of(each).endswith("n3")]
+                cluster.vm("a", "n2")
+                cluster.no_strategy("b", "n2")
+                cluster.lost_node("c", "n2")
+                dump = self.dump(cluster.objects)
+                (finding,) = self.answer("check", "--from", dump, exit_code=1)["findings"]
+                self.assertEqual((finding["code"], finding["subjects"]), ("node-lost", ["node/n2"]))
+                # On two nodes, the other VM has lost its only target.
+                vms = ["a", "b", "c"] + ["web"] * (len(others) == 1)
+                affected = [each for each in finding["affected"] if each.startswith("vmi/")]
+                self.assertEqual(affected, [f"vmi/prod/{name}" for name in vms])
+                run = self.scoutctl("check", "--code", "vm-down", "-o", "name", "--from", dump, exit_code=1)
+                self.assertEqual(run.stdout, "".join(f"vmi/{name} -n prod\n" for name in "abc"))
 
     def test_filters(self):
         cluster = FaultyCluster()
