@@ -164,7 +164,8 @@ private:
     [[nodiscard]] Fix change(const Workload& vm, std::string text, json::value spec,
                              Change how) const {
         if (!vm.vmi->controlled) {
-            return {.text = text + "; this VMI has no VM, so change its manifest and create it again"};
+            return {.text =
+                        text + "; this VMI has no VM, so change its manifest and create it again"};
         }
         Fix fix{.text = std::move(text),
                 .commands = {patch("vm", vm.vmi->meta,
