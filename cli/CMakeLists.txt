@@ -17,10 +17,12 @@ scout_library(cli
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
         cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
         check/page.cpp check/page_data.cpp check/page_events.cpp check/page_server.cpp
+        describe/description_json.cpp describe/description_text.cpp describe/history.cpp describe/overview.cpp
+        describe/vm_list.cpp
         diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
-        evacuation/source_webhook.cpp
+        evacuation/protection_causes.cpp evacuation/protection_targets.cpp evacuation/source_webhook.cpp
         listing/listing.cpp
         migrate/cancel_move.cpp migrate/follow_move.cpp migrate/forecast_output.cpp migrate/make_move.cpp
         migrate/move_numbers.cpp migrate/move_output.cpp
@@ -32,7 +34,7 @@ scout_library(cli
         policy/number_text.cpp policy/policy_lint.cpp policy/policy_tune.cpp policy/tune_output.cpp
         preflight/check_query.cpp preflight/preflight_report.cpp
         session/commands.cpp session/selection.cpp session/session.cpp session/session_names.cpp
-        session/session_objects.cpp session/session_output.cpp
+        session/session_objects.cpp session/session_output.cpp session/session_scope.cpp
         setup/doctor_input.cpp setup/leftovers.cpp
         ${commands}
     PUBLIC scout::base scout::migration scout::documents scout::fleet scout::check scout::rehearsal Boost::json

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/app.h"
 
+#include <array>
 #include <span>
 #include <string>
 #include <utility>
@@ -22,6 +23,26 @@ namespace {
 constexpr const char* description =
     "scoutctl explains where KubeVirt VMs can migrate, why they ended, and whether they are "
     "protected. It reads the cluster of your kubeconfig, or a dump that --from names.";
+
+/// What plain `scoutctl` prints, line by line.
+void tell_short_help(std::string_view program, const Surroundings& surroundings) {
+    constexpr std::array<std::pair<const char*, const char*>, 6> commands{{
+        {"check", "Find everything that is wrong in the cluster"},
+        {"vms", "List VMs with their health, targets and protection"},
+        {"describe vm/NAME", "Show one VM, or node/NAME for a node"},
+        {"why VM", "Explain why a VM stopped or a migration failed"},
+        {"where VM", "Show the nodes that a VM can migrate to"},
+        {"drain-plan NODE", "Rehearse a drain, or an upgrade with --all"},
+    }};
+    surroundings.tell(fmt::format("Usage: {} COMMAND [OPTIONS]", program));
+    surroundings.tell("");
+    for (const auto& [words, summary] : commands) {
+        surroundings.tell(fmt::format("  {:19}{}", words, summary));
+    }
+    surroundings.tell("");
+    surroundings.tell("Commands read the cluster of your kubeconfig, or a dump with --from PATH.");
+    surroundings.tell(fmt::format("'{} --help' lists all commands and options.", program));
+}
 
 /// Prints the help, the version, or what is wrong with the command line.
 int end_of_parsing(const CLI::App& app, const CLI::ParseError& error,
@@ -89,7 +110,8 @@ Result<SessionOptions> session_options(const CommonOptions& common, const Comman
     return SessionOptions{.settings = std::move(settings),
                           .format = *format,
                           .no_headers = common.no_headers,
-                          .input = common.input};
+                          .input = common.input,
+                          .in_namespace = command.in_namespace};
 }
 
 int run_help(Session& session, const std::vector<std::string>& words) {
@@ -138,6 +160,10 @@ int run(int argc, const char* const* argv, Surroundings surroundings) {
         const auto names =
             complete_names(app, {words.begin() + 3, words.end()}, words[2], *surroundings.clock);
         return surroundings.write(names) ? exit_code::can : exit_code::error;
+    }
+    if (words.size() == 1) {
+        tell_short_help(is_plugin(words[0]) ? "kubectl scout" : "scoutctl", surroundings);
+        return exit_code::error;
     }
     auto fault = option_without_value(words);
     try {

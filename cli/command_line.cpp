@@ -7,7 +7,6 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include "base/text/edit_distance.h"
 #include "cli/complete_names.h"
 #include "cli/output/text.h"
 #include "cli/session/selection.h"
@@ -35,11 +34,6 @@ void add_option_names(const CLI::App& app, std::vector<std::string>& names) {
             names.push_back("--" + name);
         }
     }
-}
-
-std::string meant(std::string_view word, const std::vector<std::string>& known) {
-    const auto near = nearest(word, known);
-    return near.empty() ? std::string{} : "; did you mean '" + near + "'?";
 }
 
 std::string unknown_command(const CLI::App& app) {
@@ -114,7 +108,7 @@ std::string unexpected_word(const CLI::App& app, const CLI::App& command) {
     if (std::find(known.begin(), known.end(), name) != known.end()) {
         return "option " + in_quotes(name) + " must come after the command";
     }
-    return "unknown option " + in_quotes(name) + meant(name, known);
+    return "unknown option " + in_quotes(name) + suggestion(name, known);
 }
 
 /// CLI11 counts values; people think of options.
@@ -163,7 +157,7 @@ const CLI::App* find_command(const CLI::App& app, const std::string& name) {
 
 std::string unknown_command_text(const CLI::App& app, std::string_view word) {
     const auto known = command_names(app);
-    const auto near = meant(word, known);
+    const auto near = suggestion(word, known);
     return "unknown command " + in_quotes(word) +
            (near.empty() ? "; expected one of " + migration::join(known) : near);
 }

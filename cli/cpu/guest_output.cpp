@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/cpu/guest_output.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -10,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/text/byte_text.h"
+#include "cli/describe/vm_list.h"
 #include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/render_json.h"
@@ -77,7 +80,8 @@ std::vector<Cell> guest_row(const GuestLine& guest, bool wide) {
                     {.text = guest.found_by},
                     {.text = guest.memory_kib == 0 ? "" : byte_text(guest.memory_kib * kib)},
                     {.text = guest.cpu.machine},
-                    guest.cpu_error.empty()
+                    // Without an agent's report, the model is that of the VMI's spec.
+                    guest.cpu_error.empty() || guest.uuid.empty()
                         ? Cell{.text = guest.cpu.model}
                         : Cell{.text = "unknown: " + guest.cpu_error, .tone = Tone::doubtful}});
     }
@@ -101,16 +105,21 @@ json::array json_guests(const std::vector<GuestLine>& guests) {
     return list;
 }
 
-std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style) {
+std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style,
+                       const Overview* overview) {
+    std::vector<std::string> headers{"NAME",     "NODE",   "STATE",   "SINCE", "UUID",
+                                     "FOUND-BY", "MEMORY", "MACHINE", "CPU"};
     std::vector<std::vector<Cell>> rows;
     rows.reserve(guests.size());
     for (const auto& guest : guests) {
-        rows.push_back(guest_row(guest, style.wide));
+        auto& row = rows.emplace_back(guest_row(guest, style.wide));
+        if (overview != nullptr) {
+            row.resize(headers.size());
+            std::ranges::move(health_cells(*overview, guest.name), std::back_inserter(row));
+        }
     }
-    return compact_table(
-               {"NAME", "NODE", "STATE", "SINCE", "UUID", "FOUND-BY", "MEMORY", "MACHINE", "CPU"},
-               std::move(rows), 3)
-        .text(style);
+    std::ranges::move(health_headers(), std::back_inserter(headers));
+    return compact_table(std::move(headers), std::move(rows), 3).text(style);
 }
 
 json::value to_json(const GuestEvent& event) {

@@ -11,7 +11,11 @@
 
 namespace scout::cli {
 
+struct Overview;
+
 [[nodiscard]] boost::json::array json_guests(const std::vector<GuestLine>& guests);
-[[nodiscard]] std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style);
+/// With an overview, the table also has each VM's health, targets and protection.
+[[nodiscard]] std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style,
+                                     const Overview* overview = nullptr);
 
 }  // namespace scout::cli

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 
 #include "cli/cpu/guest_output.h"
+#include "cli/describe/description.h"
+#include "cli/describe/overview.h"
 #include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
@@ -26,11 +28,39 @@ struct GuestsOptions {
     bool watch = false;
 };
 
-json::value guests_json(const GuestsAnswer& answer) {
+/// What the list has besides the running guests. It is empty if an aggregator answers alone.
+struct GuestExtras {
+    const Overview* overview = nullptr;
+    std::vector<GuestLine> others;  ///< VMs that have no guest; `state` is their status
+};
+
+json::value guests_json(const GuestsAnswer& answer, const GuestExtras& extras) {
+    auto guests = json_guests(answer.guests);
+    for (std::size_t i = 0; i < guests.size(); ++i) {
+        add_vm_summary(guests[i].as_object(), extras.overview, answer.guests[i].name);
+    }
+    json::array others;
+    for (const auto& vm : extras.others) {
+        json::object other{{"name", json_text(vm.name)}, {"node", json_text_or_null(vm.node)}};
+        add_vm_summary(other, extras.overview, vm.name);
+        others.push_back(std::move(other));
+    }
     auto object = json_answer();
-    object["guests"] = json_guests(answer.guests);
+    object["guests"] = std::move(guests);
     object["errors"] = json_list(answer.errors);
+    object["otherVms"] =
+        extras.overview == nullptr ? json::value(nullptr) : json::value(std::move(others));
     return object;
+}
+
+std::string guests_table(const GuestsAnswer& answer, const GuestExtras& extras,
+                         const TableStyle& style) {
+    auto rows = answer.guests;
+    rows.insert(rows.end(), extras.others.begin(), extras.others.end());
+    if (!extras.others.empty()) {
+        std::ranges::stable_sort(rows, {}, &GuestLine::name);
+    }
+    return rows.empty() ? "" : guest_rows(rows, style, extras.overview);
 }
 
 /// `name` is NAMESPACE/NAME, or a bare NAME that stands for the VMs of that name in any namespace.
@@ -74,12 +104,14 @@ Result<GuestSelection> select_guests(Session& session, const std::vector<std::st
     return selection;
 }
 
-Status check_guests_found(const GuestsAnswer& answer, const std::vector<std::string>& names,
-                          const std::string& node) {
+Status check_guests_found(const GuestsAnswer& answer, const GuestExtras& extras,
+                          const std::vector<std::string>& names, const std::string& node) {
     for (const auto& name : names) {
-        if (std::ranges::none_of(answer.guests, [&name](const GuestLine& guest) {
-                return guest_has_name(guest.name, name);
-            })) {
+        const auto is_named = [&name](const GuestLine& guest) {
+            return guest_has_name(guest.name, name);
+        };
+        if (std::ranges::none_of(answer.guests, is_named) &&
+            std::ranges::none_of(extras.others, is_named)) {
             return fail(Errc::not_found,
                         fmt::format("no running VM '{}' found{}{}", name,
                                     node.empty() ? "" : " on node " + node,
@@ -117,17 +149,24 @@ int watch_guests(Session& session, const std::vector<std::string>& vms, const st
     return ended ? code : session.fail_with(ended.error());
 }
 
-int show_guests(Session& session, const GuestsAnswer& answer, const NameFilter& filter,
-                const std::string& node) {
+/// The sentences below the table. They go to stderr if stdout is for a program.
+std::string guests_footer(const Session& session, const GuestsAnswer& answer,
+                          const GuestExtras& extras, const NameFilter& filter,
+                          const std::string& node) {
     std::vector<std::string> remarks;
     const auto scope = scope_text(session, filter, node);
-    if (answer.guests.empty() && (!scope.empty() || session.for_people())) {
+    if (answer.guests.empty() && extras.others.empty() &&
+        (!scope.empty() || session.for_people())) {
         remarks.push_back(none_found("VMs", scope, filter));
     }
     if (session.for_people() || session.format() == Format::name) {
         for (const auto& error : answer.errors) {
             remarks.push_back("This list may be incomplete: " + error);
         }
+    }
+    if (extras.overview != nullptr && prints_prose(session)) {
+        remarks.push_back(unchecked_columns_text(*extras.overview, answer.guests));
+        std::erase(remarks, "");
     }
     std::string footer;
     for (const auto& remark : remarks) {
@@ -137,18 +176,110 @@ int show_guests(Session& session, const GuestsAnswer& answer, const NameFilter& 
             session.tell(remark);
         }
     }
+    return footer;
+}
+
+int show_guests(Session& session, GuestsAnswer answer, GuestExtras extras,
+                const GuestSelection& selection, const std::string& node) {
+    const auto is_excluded = [&selection](const GuestLine& guest) {
+        return !selection.includes(guest.name);
+    };
+    std::erase_if(answer.guests, is_excluded);
+    std::erase_if(extras.others, is_excluded);
+    if (const auto found = check_guests_found(answer, extras, selection.names, node); !found) {
+        return session.fail_with(found.error());
+    }
+    const auto footer = guests_footer(session, answer, extras, selection.filter, node);
     if (session.format() == Format::name) {
         std::vector<std::string> names;
         names.reserve(answer.guests.size());
         for (const auto& guest : answer.guests) {
             names.push_back(guest.name);
         }
-        return show_vm_names(session, filter, std::move(names));
+        return show_vm_names(session, selection.filter, std::move(names));
+    }
+    if (session.for_people() && !extras.others.empty()) {
+        return session.show_text(guests_table(answer, extras, session.style()) + footer);
     }
     return session.show(
-        answer, &guests_json, [&footer](const GuestsAnswer& list, const TableStyle& style) {
-            return list.guests.empty() ? footer : guest_rows(list.guests, style) + footer;
+        answer, [&extras](const GuestsAnswer& list) { return guests_json(list, extras); },
+        [&extras, &footer](const GuestsAnswer& list, const TableStyle& style) {
+            return guests_table(list, extras, style) + footer;
         });
+}
+
+GuestsAnswer guests_of_objects(const cluster::Objects& objects, const std::string& node) {
+    GuestsAnswer answer;
+    for (const auto& vmi : objects.vmis) {
+        if (auto guest = fleet::guest_of(vmi); guest && (node.empty() || guest->node == node)) {
+            answer.guests.push_back(std::move(*guest));
+        }
+    }
+    return answer;
+}
+
+std::vector<GuestLine> vms_without_guest(const Overview& overview, const GuestsAnswer& answer,
+                                         const std::string& node) {
+    NameSet listed;
+    for (const auto& guest : answer.guests) {
+        listed.insert(guest.name);
+    }
+    std::vector<GuestLine> others;
+    for (const auto& vm : overview.assessment.subjects) {
+        if (vm.kind == assess::Kind::vm && !listed.contains(vm.name()) &&
+            (node.empty() || vm.node == node)) {
+            auto& line = others.emplace_back();
+            line.name = vm.name();
+            line.node = vm.node;
+            line.state = vm.status;
+        }
+    }
+    return others;
+}
+
+int list_from_objects(Session& session, cluster::Dump dump, const std::vector<std::string>& vms,
+                      const std::string& node) {
+    if (dump.files > 0 && dump.objects.nodes.empty() && dump.objects.vmis.empty() &&
+        dump.records.vms.empty()) {
+        // This fails, and says how to make a dump.
+        return session.fail_with(
+            fleet::open_dump(std::move(dump), {}, [](std::string_view) {}).error());
+    }
+    const auto known = check_node_exists(dump, node);
+    const auto selection = known ? select_guests(session, vms) : fail(known.error());
+    if (!selection) {
+        return session.fail_with(selection.error());
+    }
+    const OverviewScope scope{.ns = selection->filter.ns, .node = node};
+    if (session.format() == Format::name) {
+        auto reported = reported_guests(session, scope);
+        return show_guests(session,
+                           reported ? std::move(*reported) : guests_of_objects(dump.objects, node),
+                           {}, *selection, node);
+    }
+    auto overview = make_overview(session, std::move(dump), scope);
+    if (overview.reported) {
+        session.ignore_gaps();  // The aggregator knows every VMI.
+    }
+    auto answer = overview.reported ? std::move(*overview.reported)
+                                    : guests_of_objects(overview.dump.objects, node);
+    GuestExtras extras{.overview = &overview, .others = vms_without_guest(overview, answer, node)};
+    return show_guests(session, std::move(answer), std::move(extras), *selection, node);
+}
+
+/// Lists only the running guests. `unread`: why the objects for more could not be read.
+int list_from_fleet(Session& session, const std::vector<std::string>& vms, const std::string& node,
+                    const std::string& unread = {}) {
+    auto answer =
+        query_fleet(session, session.fleet(), [&node](Fleet& fleet) { return fleet.guests(node); });
+    const auto selection = answer ? select_guests(session, vms) : fail(answer.error());
+    if (!selection) {
+        return session.fail_with(selection.error());
+    }
+    if (!unread.empty()) {
+        session.tell("health, targets and protection are not shown: " + unread);
+    }
+    return show_guests(session, std::move(*answer), {}, *selection, node);
 }
 
 int run_guests(Session& session, const GuestsOptions& options) {
@@ -162,39 +293,41 @@ int run_guests(Session& session, const GuestsOptions& options) {
     }
     auto wanted = needs::listing({needs::all_vmis}, *node);
     wanted.works_without_nodes = true;
+    wanted.objects.vm = vms.size() == 1 ? vms.front() : "";
     session.expect(wanted);
     if (options.watch) {
         return watch_guests(session, vms, *node);
     }
-    auto answer = query_fleet(session, session.fleet(),
-                              [&node](Fleet& fleet) { return fleet.guests(*node); });
-    if (!answer) {
-        return session.fail_with(answer.error());
+    if (!session.reads_objects()) {
+        return list_from_fleet(session, vms, *node);
     }
-    const auto selection = select_guests(session, vms);
-    if (!selection) {
-        return session.fail_with(selection.error());
+    constexpr cluster::Parts name_parts{cluster::Part::objects, cluster::Part::records};
+    auto dump =
+        read_overview(session, session.format() == Format::name ? name_parts : overview_parts);
+    if (dump) {
+        return list_from_objects(session, std::move(*dump), vms, *node);
     }
-    std::erase_if(answer->guests, [&selection](const GuestLine& guest) {
-        return !selection->includes(guest.name);
-    });
-    if (const auto found = check_guests_found(*answer, selection->names, *node); !found) {
-        return session.fail_with(found.error());
+    // The aggregator, or fewer kinds, may still give the running guests.
+    const auto& error = dump.error();
+    if (!session.asks_live() || error.code == Errc::invalid) {
+        return session.fail_with(error);
     }
-    return show_guests(session, *answer, selection->filter, *node);
+    return list_from_fleet(session, vms, *node, error.code == Errc::refused ? "" : error.message);
 }
 
 }  // namespace
 
 void add_guests_command(Commands& commands) {
-    auto [command, options] = commands.add({.name = "guests",
-                                            .group = Group::placement,
-                                            .summary = "List or watch the running VMs",
-                                            .examples = "  scoutctl vms -n shop\n"
-                                                        "  scoutctl guests -A --node n1\n"
-                                                        "  scoutctl guests -A --watch -o json\n",
-                                            .extra_format = Format::name},
-                                           run_guests);
+    auto [command, options] =
+        commands.add({.name = "guests",
+                      .group = Group::placement,
+                      .summary = "List VMs with their health, targets and protection",
+                      .examples = "  scoutctl vms -n shop\n"
+                                  "  scoutctl guests -A --node n1\n"
+                                  "  scoutctl guests -A --watch -o json\n",
+                      .extra_format = Format::name,
+                      .in_namespace = true},
+                     run_guests);
     command.alias("vms")->alias("vmis");
     command.add_option("VM", options.vms, "VMs to show (default: all)")->type_name("VM");
     commands.add_vm_filter_options(command);

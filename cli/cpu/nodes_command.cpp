@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <string>
 #include <utility>
@@ -121,7 +122,10 @@ Status keep_named_nodes(std::vector<NodeLine>& nodes, const std::vector<std::str
             return fail(std::move(name.error()));
         }
         if (std::ranges::count(nodes, *name, &NodeLine::name) == 0) {
-            return fail(Errc::not_found, fmt::format("node '{}' not found", *name));
+            std::vector<std::string> known;
+            std::ranges::transform(nodes, std::back_inserter(known), &NodeLine::name);
+            return fail(Errc::not_found,
+                        fmt::format("node '{}' not found{}", *name, suggestion(*name, known)));
         }
         names.insert(std::move(*name));
     }

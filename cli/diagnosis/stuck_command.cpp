@@ -265,7 +265,8 @@ void add_stuck_command(Commands& commands) {
          .examples = "  scoutctl stuck -n shop\n"
                      "  scoutctl stuck -A\n"
                      "  scoutctl stuck --from must-gather/ --at 2026-11-27T23:06:39Z -o json\n",
-         .extra_format = Format::name},
+         .extra_format = Format::name,
+         .in_namespace = true},
         &run_stuck);
     commands.add_vm_filter_options(command);
     commands.add_source_options(command);

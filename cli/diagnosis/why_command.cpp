@@ -275,7 +275,8 @@ void add_why_command(Commands& commands) {
                       .examples = "  scoutctl why web-2 -n shop\n"
                                   "  scoutctl why pod/virt-launcher-web-2-x7k2p -n shop\n"
                                   "  scoutctl why vmim/kubevirt-evacuation-x7k2p -n shop\n"
-                                  "  scoutctl why shop/web-2 --from must-gather/ -o json\n"},
+                                  "  scoutctl why shop/web-2 --from must-gather/ -o json\n",
+                      .in_namespace = true},
                      &run_why);
     command
         .add_option("VM", options.subject,

@@ -10,6 +10,7 @@
 
 #include "cli/evacuation/installation.h"
 #include "cli/evacuation/protection_report.h"
+#include "cli/evacuation/protection_targets.h"
 #include "cli/evacuation/source_webhook.h"
 #include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
@@ -87,6 +88,45 @@ json::value protection_json(const ProtectionListing& answer) {
     return object;
 }
 
+/// The objects that the fleet has read. Null if an aggregator answered without them.
+fleet::DumpFleet* objects_behind(Fleet& source) {
+    if (auto* both = dynamic_cast<ClusterFleet*>(&source)) {
+        return both->objects() ? both->objects()->get() : nullptr;
+    }
+    return dynamic_cast<fleet::DumpFleet*>(&source);
+}
+
+/// Corrects the verdicts by the VMs' targets. The fleet must not be used afterwards.
+void add_targets(Session& session, Fleet& source, const fleet::ProtectionQuestion& question,
+                 ProtectionListing& answer) {
+    auto* objects = objects_behind(source);
+    if (objects == nullptr) {
+        return;
+    }
+    auto dump = objects->take_dump();
+    NameSet candidates;
+    for (const auto& vm : answer.vms) {
+        if (vm.answer.verdict == migration::ProtectionVerdict::guarded) {
+            candidates.insert(vm.vmi);
+        }
+    }
+    const auto input =
+        target_input(dump, answer.vms.size() == 1 ? answer.vms.front().vmi : "", question.node);
+    cluster::ClusterReach reach;
+    if (input != TargetInput::none && !candidates.empty()) {
+        const auto* map = session.map().value_or(nullptr);
+        const auto aggregator = session.optional_aggregator();
+        if (aggregator && *aggregator) {
+            const auto reported = (*aggregator)->guests(question.node).value_or(GuestsAnswer{});
+            fleet::add_running_cpus(dump, reported.guests, map);
+        }
+        reach = cluster::reach_of_all(dump.objects, map, [&candidates](std::string_view vm) {
+            return candidates.contains(vm);
+        });
+    }
+    check_targets(answer, dump, reach, input);
+}
+
 Result<ProtectionListing> read_protection(Session& session, const std::vector<std::string>& names,
                                           const std::string& node) {
     const auto opened = session.protected_fleet();
@@ -101,8 +141,13 @@ Result<ProtectionListing> read_protection(Session& session, const std::vector<st
         }
         question.vms.push_back(std::move(*vm));
     }
-    return query_fleet(session, opened,
-                       [&question](Fleet& fleet) { return fleet.protection(question); });
+    return query_fleet(session, opened, [&session, &question](Fleet& fleet) {
+        auto answer = fleet.protection(question);
+        if (answer) {
+            add_targets(session, fleet, question, *answer);
+        }
+        return answer;
+    });
 }
 
 bool has_hook(const cluster::VmProtection& vm) {

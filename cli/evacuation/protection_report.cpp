@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -12,7 +13,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/text/shell_word.h"
+#include "cli/evacuation/protection_causes.h"
 #include "cli/output/prose.h"
 
 namespace scout::cli {
@@ -24,7 +25,8 @@ using migration::ProtectionVerdict;
 /// VM names by a text that applies to them.
 using VmsByText = std::map<std::string, std::vector<std::string>>;
 
-constexpr std::size_t most_vm_names = 10;
+constexpr std::size_t most_vm_names = 3;
+constexpr std::size_t most_note_lines = 2;
 constexpr std::size_t group_indent = 2;
 constexpr const char* queue_caveat =
     "if all VMs on its node stop at once, others migrate first and it may not finish in time";
@@ -40,6 +42,8 @@ Tone verdict_tone(ProtectionVerdict verdict) {
         case ProtectionVerdict::strategy:
         case ProtectionVerdict::no_hook:
         case ProtectionVerdict::kubevirt_down:
+        case ProtectionVerdict::no_target:
+        case ProtectionVerdict::node_not_ready:
             break;
     }
     return Tone::bad;
@@ -59,31 +63,14 @@ std::string_view group_heading(ProtectionVerdict verdict) {
             return "Not protected: nothing delays the shutdown for a migration";
         case ProtectionVerdict::kubevirt_down:
             return "Not protected: a part of KubeVirt is not running";
+        case ProtectionVerdict::no_target:
+            return "Not protected: there is no target node";
+        case ProtectionVerdict::node_not_ready:
+            return "Not protected: the node is down";
         case ProtectionVerdict::unknown:
             break;
     }
     return "Protection unknown";
-}
-
-std::string fix_of(const VmProtection& vm) {
-    if (!vm.advice.empty()) {
-        return vm.advice;
-    }
-    if (vm.answer.verdict == ProtectionVerdict::not_migratable) {
-        return "correct the cause above in the VM's spec or volumes, then restart the VM";
-    }
-    if (vm.answer.verdict == ProtectionVerdict::strategy) {
-        return "if no external controller migrates it, set evictionStrategy: LiveMigrate in the "
-               "VM's template";
-    }
-    return {};
-}
-
-/// How `count` VMs get the preStop hook. The command names `vm`, which is one of them.
-std::string hook_fix(const std::string& vm, std::size_t count, const ProtectionContext& context) {
-    return fmt::format("to add the preStop hook, restart or migrate {}: {}",
-                       count == 1 ? "the VM once" : "each VM once, for example",
-                       context.commands.action("migrate " + shell_word(vm)));
 }
 
 std::string heading_line(ProtectionVerdict verdict, std::size_t vms, const TableStyle& style) {
@@ -91,53 +78,42 @@ std::string heading_line(ProtectionVerdict verdict, std::size_t vms, const Table
                         0, verdict_tone(verdict));
 }
 
-/// One line "PREFIX NAMES: TEXT" for each text.
+/// One line "PREFIX NAMES: TEXT" for each of the most common texts, or for all with -o wide.
 std::string lines_by_text(const VmsByText& groups, std::string_view prefix,
                           const TableStyle& style) {
-    std::string out;
+    std::multimap<std::size_t, std::string, std::greater<>> lines;
     for (const auto& [text, names] : groups) {
-        out += prose(fmt::format("{}{}{}{}", prefix, some_names(names, style, most_vm_names),
-                                 text.empty() ? "" : ": ", text),
-                     style, group_indent);
+        lines.emplace(names.size(),
+                      fmt::format("{}{}{}{}", prefix, some_names(names, style, most_vm_names),
+                                  text.empty() ? "" : ": ", text));
+    }
+    std::string out;
+    std::size_t count = 0;
+    for (const auto& entry : lines) {
+        if (!style.wide && count++ == most_note_lines) {
+            return out +
+                   prose(fmt::format("Use -o wide to see {} more.", lines.size() - most_note_lines),
+                         style, group_indent, Tone::faint);
+        }
+        out += prose(entry.second, style, group_indent);
     }
     return out;
 }
 
-/// One group for each verdict and fix, the largest first.
+/// One group for each cause, the largest first.
 std::string unprotected_groups(const std::vector<VmProtection>& vms,
                                const ProtectionContext& context, const TableStyle& style) {
-    struct ReasonGroup {
-        std::size_t size = 0;
-        VmsByText reasons;
-        bool advises_hook = false;
-    };
-    std::map<std::pair<ProtectionVerdict, std::string>, ReasonGroup> groups;
-    for (const auto& vm : vms) {
-        const auto verdict = vm.answer.verdict;
-        if (verdict != ProtectionVerdict::guarded) {
-            // The first line of the report already gives this reason.
-            const bool needs_install =
-                context.not_installed && verdict == ProtectionVerdict::no_hook;
-            auto& group = groups[{verdict, needs_install ? "install virt-scout" : fix_of(vm)}];
-            ++group.size;
-            group.advises_hook = vm.advises_hook && !needs_install;
-            group.reasons[needs_install ? "" : vm.answer.why].push_back(vm.vmi);
-        }
-    }
-    std::multimap<std::size_t, std::string, std::greater<>> by_size;
-    for (const auto& [key, group] : groups) {
-        const auto& [verdict, advice] = key;
-        const auto fix = group.advises_hook
-                             ? hook_fix(group.reasons.begin()->second.front(), group.size, context)
-                             : advice;
-        by_size.emplace(
-            group.size,
-            heading_line(verdict, group.size, style) + lines_by_text(group.reasons, "", style) +
-                (fix.empty() ? "" : prose("Fix: " + fix, style, group_indent, Tone::strong)));
-    }
     std::string out;
-    for (const auto& entry : by_size) {
-        out += entry.second;
+    for (const auto& cause : protection_causes(vms)) {
+        const auto verdict = cause.example->answer.verdict;
+        // The first line of the report already gives this reason.
+        const bool needs_install = context.not_installed && verdict == ProtectionVerdict::no_hook;
+        const auto fix = needs_install
+                             ? "install virt-scout"
+                             : protection_fix(*cause.example, cause.vms.size(), context.commands);
+        out += heading_line(verdict, cause.vms.size(), style) +
+               lines_by_text({{needs_install ? "" : cause.reason, cause.vms}}, "", style) +
+               (fix.empty() ? "" : prose("Fix: " + fix, style, group_indent, Tone::strong));
     }
     return out;
 }
@@ -198,7 +174,7 @@ std::string hook_line(const std::vector<VmProtection>& vms, const ProtectionCont
                              "gate is removed.",
                              some_names(names, style, most_vm_names)),
                  style) +
-           prose("Recommended: " + hook_fix(names.front(), names.size(), context), style);
+           prose("Recommended: " + hook_fix(names.front(), names.size(), context.commands), style);
 }
 
 /// The best, expected and worst duration, such as "3/5/22 s".
@@ -287,19 +263,21 @@ std::string protection_notes(const ProtectionListing& answer, const TableStyle& 
                            vms_with(answer.vms, ProtectionVerdict::too_big) >
                        0;
     std::string out = "\n";
+    bool has_targets = true;
     for (const auto& note : answer.notes) {
         const auto code = migration::code_of_note(answer.note_kinds, note);
+        has_targets = has_targets && code != fleet::target_note_code;
         const bool general = code == fleet::forecast_note_code || code == fleet::target_note_code;
         if (style.wide || (timed && !general)) {
             out += prose("note: " + note, style);
         }
     }
     if (!style.wide) {
-        out += prose(
-            fmt::format(
-                "{}Use -o wide for a table of every VM.",
-                timed ? "Migration times are estimates, and target nodes are not checked. " : ""),
-            style, 0, Tone::faint);
+        const auto* caveat =
+            has_targets ? "Migration times are estimates. "
+                        : "Migration times are estimates, and target nodes are not checked. ";
+        out += prose(fmt::format("{}Use -o wide for a table of every VM.", timed ? caveat : ""),
+                     style, 0, Tone::faint);
     }
     return out;
 }

@@ -22,6 +22,15 @@ Result<std::string> node_option(std::string_view text) {
     return text.empty() ? Result<std::string>{} : node_argument("--node", text);
 }
 
+Status check_node_exists(const cluster::Dump& dump, std::string_view name) {
+    const cluster::Needs nodes{.kinds = {needs::all_nodes}, .vm = {}, .node = {}};
+    const auto found = cluster::find_node(dump.objects, name);
+    if (name.empty() || found || !cluster::find_gaps(dump, nodes).empty()) {
+        return {};
+    }
+    return fail(found.error());
+}
+
 Status check_names_or_selector(const Session& session, const std::vector<std::string>& names) {
     if (!names.empty() && !session.input().selection.selector.empty()) {
         return fail(Errc::invalid, "expected names or --selector, found both");

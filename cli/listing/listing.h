@@ -30,6 +30,9 @@ template <class Query>
 /// The same for --node, which may be empty.
 [[nodiscard]] Result<std::string> node_option(std::string_view text);
 
+/// Fails with a suggestion if the input shows that there is no such node. `name` may be empty.
+[[nodiscard]] Status check_node_exists(const cluster::Dump& dump, std::string_view name);
+
 /// Like kubectl, commands take names or -l, but not both.
 [[nodiscard]] Status check_names_or_selector(const Session& session,
                                              const std::vector<std::string>& names);

@@ -10,6 +10,7 @@
 #include "base/os/files.h"
 #include "cli/backend/offline.h"
 #include "cli/backend/subject.h"
+#include "cli/listing/listing.h"
 #include "cli/migrate/cancel_move.h"
 #include "cli/migrate/forecast_output.h"
 #include "cli/migrate/make_move.h"
@@ -196,6 +197,9 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     const auto dump = session.objects_of_places();
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
+    }
+    if (const auto known = check_node_exists(*dump, node_name(options.target_node)); !known) {
+        return session.fail_with(known.error());
     }
     auto typed = options.vm;
     if (typed.empty() && request->space.empty()) {

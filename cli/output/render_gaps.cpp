@@ -64,7 +64,9 @@ void add_gaps(boost::json::value& answer, const Gaps& gaps, IncompleteForm form)
 std::string gap_lines(const Gaps& gaps, const TableStyle& style) {
     std::string lines;
     for (const auto& gap : gaps) {
-        lines += paint("incomplete: ", Tone::doubtful, style.colour) + shown(gap.text) + "\n";
+        if (&*std::ranges::find(gaps, gap.text, &cluster::Gap::text) == &gap) {
+            lines += paint("incomplete: ", Tone::doubtful, style.colour) + shown(gap.text) + "\n";
+        }
     }
     if (std::ranges::count(gaps, cluster::Loss::missing, &cluster::Gap::cause) > 0) {
         lines += "to make a complete dump: scoutctl collect -o FILE\n";

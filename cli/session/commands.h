@@ -35,7 +35,8 @@ struct CommandInfo {
     const char* examples = "";  ///< indented lines
     /// An output format that the command has beside table, wide, json and yaml.
     std::optional<Format> extra_format = std::nullopt;
-    bool has_html = false;  ///< the command also has -o html
+    bool has_html = false;      ///< the command also has -o html
+    bool in_namespace = false;  ///< it also answers a user whose rights cover one namespace
 };
 
 /// The options that commands share.

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/edit_distance.h"
+
 namespace scout::cli {
 namespace {
 
@@ -37,6 +39,11 @@ bool NameFilter::includes(std::string_view name) const {
 
 std::string node_name(std::string_view text) {
     return std::string{without_kind(text, node_kinds)};
+}
+
+std::string suggestion(std::string_view name, const std::vector<std::string>& known) {
+    const auto near = nearest(name, known);
+    return near.empty() ? std::string{} : fmt::format("; did you mean '{}'?", near);
 }
 
 bool has_vm_kind(std::string_view text) {

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -33,6 +34,9 @@ struct NameFilter {
 
 /// Removes a leading "node/", "nodes/" or "no/".
 [[nodiscard]] std::string node_name(std::string_view text);
+
+/// "; did you mean 'NAME'?", or nothing if no known name is close.
+[[nodiscard]] std::string suggestion(std::string_view name, const std::vector<std::string>& known);
 
 /// Whether the text starts with "vm/", "vmi/" or one of their long forms.
 [[nodiscard]] bool has_vm_kind(std::string_view text);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "cli/backend/api_server.h"
 #include "cli/backend/watch_vmis.h"
@@ -18,6 +17,9 @@ namespace {
 
 /// An aggregator that takes longer to say that it exists is not waited for.
 constexpr std::chrono::milliseconds discovery_timeout{2000};
+
+/// The source line omits this reason. An answer that lacks agents' reports says so itself.
+constexpr const char* no_query_api = "virt-scout's query API is not installed";
 
 bool has_local_aggregator() {
     constexpr std::string_view scheme = "unix:";
@@ -39,7 +41,7 @@ bool needs_cluster(const DumpRequest& input) {
 
 std::string why_undiscovered(const kube::ApiError& error) {
     if (error.error.code == Errc::not_found) {
-        return "virt-scout's query API is not installed";
+        return no_query_api;
     }
     if (error.error.code == Errc::timed_out) {
         return "it did not respond in time; --deadline waits longer";
@@ -56,6 +58,7 @@ Session::Session(SessionOptions options, Surroundings surroundings)
       dump_(std::move(options.input)),
       no_headers_(options.no_headers),
       is_plugin_(options.is_plugin),
+      in_namespace_(options.in_namespace),
       automatic_(!asks_dump() && !settings_.aggregator) {
     if (automatic_ && !is_plugin_ && !needs_cluster(dump_) && has_local_aggregator()) {
         settings_.aggregator = default_aggregator;
@@ -86,7 +89,7 @@ Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
         settings_.aggregator.reset();
     }
     using cluster::Part;
-    cluster::Parts parts{Part::objects, Part::policies, Part::components, Part::plugins};
+    auto parts = cluster::placement_parts.with({Part::plugins});
     // In a cluster, the one configuration is requested only if the answer depends on it.
     if (!asks_live()) {
         parts.add(Part::webhooks);
@@ -137,7 +140,13 @@ Result<std::unique_ptr<Fleet>> Session::cluster_aggregator() {
     if (!*aggregator) {
         return fail(Errc::not_found, used_.why_no_aggregator);
     }
+    has_history_ = true;
     return cluster_fleet(std::move(*aggregator), cluster::placement_parts);
+}
+
+Result<std::unique_ptr<Fleet>> Session::optional_aggregator(const std::string& ns) {
+    const bool is_absent = !has_cluster_aggregator_ && !used_.why_no_aggregator.empty();
+    return automatic_ && !is_absent ? find_aggregator(ns) : nullptr;
 }
 
 Result<std::unique_ptr<Fleet>> Session::open_aggregator(const std::string& address,
@@ -206,6 +215,7 @@ void Session::tell_source() const {
     const bool of_cluster = used_.objects || used_.aggregator;
     if (!automatic_ || (!of_cluster && !asked_local_aggregator_) ||
         std::exchange(source_told_, true)) {
+        tell_unseen();
         return;
     }
     if (!of_cluster) {
@@ -216,18 +226,18 @@ void Session::tell_source() const {
     auto line = fmt::format(
         "source: {} ({}", used_.objects ? both : "the aggregator",
         access()->context.empty() ? "in-cluster account" : "context " + access()->context);
-    line += listed_context_ns_ ? fmt::format(", namespace {}; -A shows all)", list_ns()) : ")";
-    if (!used_.aggregator && !used_.why_no_aggregator.empty()) {
+    line += listed_context_ns_ && only_ns_.empty()
+                ? fmt::format(", namespace {}; -A shows all)", list_ns())
+                : ")";
+    if (!used_.aggregator && !used_.why_no_aggregator.empty() &&
+        used_.why_no_aggregator != no_query_api) {
         line += "; aggregator not used: " + used_.why_no_aggregator;
     }
     if (!used_.objects && !used_.why_no_objects.empty()) {
         line += "; cluster objects not used: " + used_.why_no_objects;
     }
     tell(line);
-    if (used_.objects && !forbidden_kinds_.empty()) {
-        tell(fmt::format("left out: you are not allowed to list these kinds cluster-wide: {}",
-                         fmt::join(forbidden_kinds_, ", ")));
-    }
+    tell_unseen();
 }
 
 }  // namespace scout::cli

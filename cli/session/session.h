@@ -26,6 +26,7 @@
 #include "cli/session/needs.h"
 #include "cli/session/selection.h"
 #include "cluster/source/dump.h"
+#include "cluster/source/read.h"
 #include "kube/client/resource.h"
 #include "migration/cpu/cpu_map.h"
 
@@ -66,7 +67,8 @@ struct SessionOptions {
     Format format = Format::table;
     bool no_headers = false;
     DumpRequest input;
-    bool is_plugin = false;  ///< the program runs as `kubectl scout`
+    bool is_plugin = false;     ///< the program runs as `kubectl scout`
+    bool in_namespace = false;  ///< as CommandInfo::in_namespace
 };
 
 /// One run of a command: settings, where answers go, and what is opened once when first needed.
@@ -123,6 +125,20 @@ public:
     /// Errors: not_found or unavailable, if the source is a dump or --live, or there is no such
     /// aggregator. Its queries can fail too.
     [[nodiscard]] Result<std::unique_ptr<Fleet>> cluster_aggregator();
+    /// The cluster's aggregator, for a command that reads objects and adds what agents know. Null
+    /// if there is none, or if the command line names a source. Its lists cover `ns`, or all
+    /// namespaces. Like fleet(), the first call may replace the process.
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> optional_aggregator(const std::string& ns = {});
+    /// Records for the source line whether a query of that aggregator succeeded.
+    template <class Answer>
+    void note_aggregator(const Result<Answer>& answer) {
+        used_.aggregator = used_.aggregator || answer.has_value();
+        if (!answer) {
+            used_.why_no_aggregator = answer.error().message;
+        }
+    }
+    /// Reads these parts, and reports unusable objects on stderr.
+    [[nodiscard]] Result<cluster::Dump> read_parts(cluster::Parts parts) { return told(parts); }
     /// Reads the dump that is given, or what the API server has.
     [[nodiscard]] Result<std::unique_ptr<fleet::DumpFleet>> dump();
     /// The same with what protects VMs.
@@ -274,6 +290,20 @@ private:
     /// Finds the gaps and notes of the input that the answer is based on.
     void check_input(const cluster::Dump& dump);
 
+    /// Reads what the user may list: the cluster, the cluster without nodes, or one namespace.
+    [[nodiscard]] Result<cluster::Dump> read_visible(const cluster::ApiSource& source,
+                                                     cluster::Parts parts);
+    /// The namespace to read if the user may not list VMIs in all of them. Empty with -A.
+    [[nodiscard]] std::string fallback_ns() const;
+    /// Whether one line names all forbidden kinds, instead of one line for each.
+    [[nodiscard]] bool sums_up_forbidden(cluster::Parts parts) const;
+    /// What the user was not allowed to list; empty if there is nothing.
+    [[nodiscard]] std::string unseen_text() const;
+    /// Says once, on stderr, what the user was not allowed to list, unless the answer does.
+    void tell_unseen() const;
+    /// Fails if the input shows that the namespace of -n does not exist.
+    [[nodiscard]] Status check_namespace(const cluster::Dump& dump) const;
+
     /// Keeps the names that vm() needs.
     void remember(const cluster::Dump& dump);
     /// Whether there is a VM of this NAMESPACE/NAME, when no objects were read.
@@ -293,10 +323,15 @@ private:
     bool no_headers_;
     CommandNeeds needs_;
     bool is_plugin_;
+    bool in_namespace_;
     bool automatic_;  ///< neither the flags nor the settings name a source
     mutable std::optional<Result<kube::ClusterAccess>> access_;
     SourcesUsed used_;
     NameSet forbidden_kinds_;
+    bool limited_rights_ = false;  ///< the objects lack nodes or other namespaces
+    std::string only_ns_;          ///< the one namespace that was read; empty: all
+    bool has_history_ = false;     ///< cluster_aggregator() has found the aggregator
+    mutable bool unseen_told_ = false;
     bool has_cluster_aggregator_ = false;
     bool asked_local_aggregator_ = false;
     bool listed_context_ns_ = false;  ///< a list was limited to the context's namespace

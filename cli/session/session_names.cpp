@@ -50,8 +50,8 @@ void Session::warn_if_other_namespace(std::string_view text, std::string_view fo
 
 std::string Session::list_ns() const {
     const auto& selection = dump_.selection;
-    if (selection.all_namespaces) {
-        return {};
+    if (selection.all_namespaces || !only_ns_.empty()) {
+        return only_ns_;
     }
     // Command lines that worked in 0.6.0 list every namespace.
     const bool implied = selection.ns.empty() && automatic_ && !is_plugin_;

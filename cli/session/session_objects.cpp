@@ -28,6 +28,14 @@ bool is_optional_kind(const cluster::LeftOut& each) {
            cluster::absence_of(each.kind) == cluster::Absence::optional;
 }
 
+void add_forbidden_kinds(const cluster::Dump& dump, NameSet& kinds) {
+    for (const auto& each : dump.left_out) {
+        if (each.forbidden) {
+            kinds.insert(each.kind);
+        }
+    }
+}
+
 }  // namespace
 
 Result<const migration::CpuMap*> Session::map() {
@@ -56,15 +64,15 @@ Result<std::unique_ptr<fleet::DumpFleet>> Session::dump(cluster::Parts parts) {
         return fail(Errc::invalid,
                     fmt::format("--layer must be stock or truth, found '{}'", shown(dump_.layer)));
     }
-    const fleet::DumpWishes wishes{.machine_type = dump_.machine_type,
-                                   .layer = layer,
-                                   .map = *judged,
-                                   .needs_nodes = !needs_.works_without_nodes,
-                                   .tells_forbidden = !automatic_};
     auto objects = read_checked(parts);
     if (!objects) {
         return fail(std::move(objects.error()));
     }
+    const fleet::DumpWishes wishes{.machine_type = dump_.machine_type,
+                                   .layer = layer,
+                                   .map = *judged,
+                                   .needs_nodes = !needs_.works_without_nodes,
+                                   .tells_forbidden = !sums_up_forbidden(parts)};
     return fleet::open_dump(std::move(*objects), wishes,
                             [this](std::string_view line) { tell(line); });
 }
@@ -114,9 +122,9 @@ Result<cluster::Dump> Session::records() {
 Result<cluster::Dump> Session::told(cluster::Parts parts) {
     auto dump = read_checked(parts);
     if (dump) {
-        // With an automatic source, tell_source() lists the forbidden kinds.
         fleet::tell_left_out(
-            dump->left_out, [this](std::string_view line) { tell(line); }, !automatic_);
+            dump->left_out, [this](std::string_view line) { tell(line); },
+            !sums_up_forbidden(parts));
     }
     return dump;
 }
@@ -128,6 +136,11 @@ void Session::check_input(const cluster::Dump& dump) {
         needs_.objects.vm = vm(needs_.objects.vm).value_or(needs_.objects.vm);
     }
     gaps_ = cluster::find_gaps(dump, needs_.objects);
+    for (auto& gap : *gaps_) {
+        if (limited_rights_ && forbidden_kinds_.contains(gap.kind)) {
+            gap.text = unseen_text();
+        }
+    }
     if (needs_.is_question) {
         const auto& kubevirts = dump.parts.has(cluster::Part::objects) ? dump.objects.kubevirts
                                                                        : dump.records.kubevirts;
@@ -140,7 +153,12 @@ void Session::check_input(const cluster::Dump& dump) {
 }
 
 Result<cluster::Dump> Session::read_checked(cluster::Parts parts) {
-    auto dump = read_objects(parts);
+    // A dump can be read only once, and check_namespace() needs its namespaces.
+    const bool names_ns = !asks_live() && !dump_.selection.ns.empty();
+    auto dump = read_objects(names_ns ? parts.with({cluster::Part::policies}) : parts);
+    if (auto exists = dump ? check_namespace(*dump) : Status{}; !exists) {
+        return fail(std::move(exists.error()));
+    }
     if (dump) {
         used_.objects = true;
     } else if (dump.error().code == Errc::refused) {
@@ -150,18 +168,19 @@ Result<cluster::Dump> Session::read_checked(cluster::Parts parts) {
                 "this command needs to list nodes cluster-wide, which you are not allowed to do "
                 "(HTTP 403)";
         }
+        if (in_namespace_) {
+            dump.error().message += "; use -n to name a namespace in which you may list VMIs";
+        }
+    }
+    if (dump && sums_up_forbidden(parts)) {
+        add_forbidden_kinds(*dump, forbidden_kinds_);
     }
     // A command that reads twice answers from its first input.
     if (dump && !gaps_) {
         check_input(*dump);
     }
-    if (dump && automatic_) {
+    if (dump && sums_up_forbidden(parts)) {
         std::erase_if(dump->left_out, is_optional_kind);
-        for (const auto& each : dump->left_out) {
-            if (each.forbidden) {
-                forbidden_kinds_.insert(each.kind);
-            }
-        }
     }
     return dump;
 }
@@ -195,9 +214,8 @@ Result<cluster::Dump> Session::read_objects(cluster::Parts parts) {
     const auto show = [&progress](std::string_view kind, std::size_t count) {
         progress.say("reading the cluster: " + std::to_string(count) + " " + std::string{kind});
     };
-    return cluster::read_source(
-        cluster::ApiSource{
-            .access = *cluster_access, .clock = clock(), .limit = live_limit, .progress = show},
+    return read_visible(
+        {.access = *cluster_access, .clock = clock(), .limit = live_limit, .progress = show},
         parts);
 }
 

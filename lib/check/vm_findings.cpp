@@ -233,8 +233,9 @@ void find_unprotected_vms(const Input& input, Findings& out) {
     }
     for (const auto& vm : input.protection.vms) {
         const auto verdict = vm.answer.verdict;
-        const bool same_cause =
-            verdict == ProtectionVerdict::not_migratable || verdict == ProtectionVerdict::strategy;
+        const bool same_cause = verdict == ProtectionVerdict::not_migratable ||
+                                verdict == ProtectionVerdict::strategy ||
+                                verdict == ProtectionVerdict::no_target;
         if (verdict != ProtectionVerdict::guarded &&
             !(same_cause && is_known_to_stay(out, vm.vmi))) {
             out.add_vm(protection_problem(vm), vm.vmi);

@@ -318,8 +318,6 @@ function reachOf({ can, unknown }) {
 function decodeVm([name, node, can, unknown, gaps, ...texts]) {
   const [refusals, targets, protection, why, advice] = texts.map((index) => data.strings[index]);
   const vm = { name, node: data.strings[node], can, unknown, gaps, refusals, targets, protection, why, advice };
-  // Protection only checks that there is time to migrate. That does not help a VM without a target.
-  if (protection === "protected" && can === 0) vm.protection = unknown > 0 ? "unknown" : "no target";
   vm.problem = can === 0 || gaps > 0 || protection !== "protected";
   vm.words = `${name} ${vm.node} ${reachOf(vm)[1]} ${vm.protection} ${refusals}`.toLowerCase();
   return vm;

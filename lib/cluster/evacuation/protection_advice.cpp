@@ -101,6 +101,8 @@ std::string protection_advice(const migration::ProtectionFacts& facts,
             return "run 'scoutctl doctor', which shows how to inspect KubeVirt's pods";
         case ProtectionVerdict::not_migratable:
         case ProtectionVerdict::no_hook:
+        case ProtectionVerdict::no_target:
+        case ProtectionVerdict::node_not_ready:
         case ProtectionVerdict::unknown:
             break;
     }

@@ -287,6 +287,8 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
         case ProtectionVerdict::guarded:
         case ProtectionVerdict::too_big:
         case ProtectionVerdict::kubevirt_down:
+        case ProtectionVerdict::no_target:
+        case ProtectionVerdict::node_not_ready:
         case ProtectionVerdict::strategy:
             out.advice = protection_advice(facts, out.answer, !out.strategy_of_cluster);
     }

@@ -27,6 +27,16 @@ constexpr std::chrono::milliseconds list_poll_interval{50};
 /// How long a failing list is retried, because the server may be restarting.
 constexpr std::chrono::milliseconds list_retry_time{10'000};
 
+/// The namespace in which to list the kind. The KubeVirt object is not in a VM's namespace.
+std::string list_namespace(const kube::Resource& resource, const ApiSource& source) {
+    return resource.namespaced && resource.kind != "KubeVirt" ? source.ns : std::string{};
+}
+
+bool is_vital(const KnownKind& kind, const ApiSource& source) {
+    return source.nodes_optional ? kind.resource.kind == "VirtualMachineInstance"
+                                 : kind.absence == Absence::fatal;
+}
+
 /// Lists one kind. It then applies the kind's changes while other lists are still running, so that
 /// all kinds end at about the same moment.
 class KindLister final : public kube::ObjectSink {
@@ -37,9 +47,12 @@ public:
           request_timeout_(source.access.get().request_timeout),
           name_(kube::display_name(objects.kind().resource)),
           progress_at_(clock_->steady()),
+          vital_(is_vital(objects.kind(), source)),
           reflector_(transport, *clock_, *this,
                      {.resource = objects.kind().resource,
-                      .selection = {.space = {}, .labels = objects.selector(), .fields = {}}},
+                      .selection = {.space = list_namespace(objects.kind().resource, source),
+                                    .labels = objects.selector(),
+                                    .fields = {}}},
                      reflector_settings()) {}
 
     void start(TaskScope& scope) {
@@ -97,8 +110,7 @@ public:
     }
     /// Whether there is no answer at all because of this kind.
     [[nodiscard]] bool stops_reading() const {
-        return (absence() == Absence::fatal && is_forbidden()) ||
-               (absence() != Absence::silent && has_failed());
+        return (vital_ && is_forbidden()) || (absence() != Absence::silent && has_failed());
     }
     [[nodiscard]] Absence absence() const { return objects_->kind().absence; }
 
@@ -163,6 +175,7 @@ private:
     std::size_t count_ = 0;  ///< objects of the current attempt
     std::size_t most_ = 0;   ///< objects of the attempt that got furthest
     SteadyTime progress_at_;
+    bool vital_;  ///< there is no answer without the right to list the kind
     std::size_t unreadable_ = 0;
     std::string first_error_;
     bool listing_ = false;
@@ -232,6 +245,7 @@ Result<Dump> read_api_server(const ApiSource& source, Parts parts) {
         lister.report(dump);
     }
     builder.move_to(dump);
+    dump.partial_pods = !source.ns.empty();
     dump.moment = dump.latest = clock.wall();
     return dump;
 }

@@ -43,7 +43,9 @@ std::vector<LeftOut> Collection::losses() const {
 }
 
 bool has_all_pods(const Dump& dump) {
-    return has_whole_lists(dump) && std::ranges::none_of(dump.left_out, [](const LeftOut& each) {
+    const bool one_namespace = dump.files == 0 && dump.partial_pods;
+    return has_whole_lists(dump) && !one_namespace &&
+           std::ranges::none_of(dump.left_out, [](const LeftOut& each) {
                return each.loss != Loss::none && (each.kind.empty() || each.kind == "Pod");
            });
 }

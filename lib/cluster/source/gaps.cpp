@@ -192,6 +192,11 @@ public:
         add_referenced("PersistentVolume", "claims", absent_volumes);
     }
 
+    /// The queries that need claims are those that place pods.
+    [[nodiscard]] bool checks_capacity() const {
+        return need_of("PersistentVolumeClaim") != nullptr;
+    }
+
     /// Removes a kind that turns out not to matter.
     void drop(std::string_view kind) {
         std::erase_if(gaps_, [kind](const Gap& gap) { return gap.kind == kind; });
@@ -272,7 +277,7 @@ bool uses_claims(const Objects& objects, const GapFinder& finder) {
 
 void check_objects(const Dump& dump, GapFinder& finder) {
     const auto& objects = dump.objects;
-    if (objects.scheduling && dump.partial_pods) {
+    if (objects.scheduling && dump.partial_pods && finder.checks_capacity()) {
         finder.add_missing("Pod",
                            "the input has the pods of only some namespaces, so free capacity "
                            "is not known; add the output of 'kubectl get pods,pdb -A -o yaml'");

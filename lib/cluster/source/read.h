@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -30,13 +31,17 @@ struct ApiSource {
     std::reference_wrapper<const Clock> clock;
     std::chrono::milliseconds limit;  ///< for all lists together
     LiveProgress progress = {};
+    /// For a user with limited rights. The read then needs the right to list VMIs instead of nodes.
+    bool nodes_optional = false;
+    std::string ns = {};  ///< lists VMs and their objects only in this namespace; empty: in all
 };
 
 using DumpSource = std::variant<FileSource, ApiSource>;
 
 /// Reads the kinds that these parts need: each file once, or each kind with one list. Objects that
 /// cannot be used, and kinds that are forbidden or not served, are in Dump::left_out. Blocking.
-/// Errors: those of read_dump(); refused (no right to list nodes); timed_out and unavailable.
+/// Errors: those of read_dump(); refused (no right to list nodes or VMIs); timed_out and
+/// unavailable.
 [[nodiscard]] Result<Dump> read_source(const DumpSource& source, Parts parts);
 
 }  // namespace scout::cluster

@@ -263,6 +263,10 @@ std::string_view to_string(ProtectionVerdict verdict) noexcept {
             return "no-hook";
         case ProtectionVerdict::kubevirt_down:
             return "kubevirt-down";
+        case ProtectionVerdict::no_target:
+            return "no-target";
+        case ProtectionVerdict::node_not_ready:
+            return "node-not-ready";
         case ProtectionVerdict::unknown:
             break;
     }

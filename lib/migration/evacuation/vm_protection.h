@@ -31,10 +31,14 @@ enum class ProtectionVerdict : std::uint8_t {
     no_hook,         ///< nobody is asked before its guest is stopped
     kubevirt_down,   ///< a part of KubeVirt that its migration needs does not run
     unknown,         ///< something that decides is not known
+    // Only scoutctl gives the following verdicts, because they need all of the cluster's objects.
+    no_target,       ///< no other node can take it
+    node_not_ready,  ///< its own node is not ready
 };
 [[nodiscard]] std::string_view to_string(ProtectionVerdict verdict) noexcept;  // "too-big", …
 /// Unknown for any other word.
 [[nodiscard]] ProtectionVerdict protection_verdict_named(std::string_view word) noexcept;
+/// How many verdicts an aggregator can give.
 inline constexpr std::size_t protection_verdicts = 7;
 
 /// The most that it gives a pod with that grace to be moved in, of what it does at a soft

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
+
+#include "assess/assessment.h"
+#include "base/clock.h"
+#include "cli/describe/overview.h"
+#include "cli/output/style.h"
+#include "cluster/policy/policy_answer.h"
+#include "cluster/source/records.h"
+#include "migration/diagnosis/printed_commands.h"
+
+namespace scout::cli {
+
+/// An Event, or the latest phase of a migration.
+struct HistoryEntry {
+    WallTime time;
+    std::string object;  ///< "Pod/NAME"
+    std::string reason;
+    std::string text;
+    bool warning = false;
+};
+
+/// What happened to a VM, its pods and its migrations, or to a node. The newest entry comes first.
+[[nodiscard]] std::vector<HistoryEntry> history_of(const cluster::Records& records,
+                                                   const assess::Subject& subject);
+
+/// The answer of `describe`. Refers to the overview.
+struct Description {
+    const Overview* overview = nullptr;
+    assess::Subject subject;
+    std::vector<const assess::Subject*> vms = {};      ///< the VM itself, or those on the node
+    NameSet running = {};                              ///< those of them that run
+    std::vector<cluster::PolicyAnswer> policies = {};  ///< of those that run; empty if not checked
+    std::vector<HistoryEntry> history = {};
+    migration::PrintedCommands commands = {};
+
+    /// The subjects whose problems cause those of this one, the nearest first.
+    [[nodiscard]] std::vector<const assess::Subject*> roots() const;
+};
+
+[[nodiscard]] boost::json::value description_json(const Description& answer);
+[[nodiscard]] std::string description_text(const Description& answer, const TableStyle& style);
+
+/// Adds the keys that `vms` and `describe` show for each VM. They are null without an overview.
+void add_vm_summary(boost::json::object& object, const Overview* overview, const std::string& vm);
+
+}  // namespace scout::cli
