@@ -46,12 +46,15 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         url = urlsplit(self.path)
         resource, query = url.path.rpartition("/")[2], dict(parse_qsl(url.query))
+        namespace = (re.findall(r"/namespaces/([^/]+)/", url.path) or [None])[0]
         start = int(query.get("continue", 0))
         self.server.requests.append((resource, query))
+        self.server.paths.add(url.path)
         code = self.server.failures.get(resource) or self.server.failures.get((resource, start), 200)
         if isinstance(code, list):
             code = code.pop(0) if code and "watch" not in query else 200
-        if self.server.allowed is not None and resource not in self.server.allowed:
+        granted = resource in self.server.allowed_in.get(namespace, ())
+        if self.server.allowed is not None and resource not in self.server.allowed and not granted:
             code = 403
         if "watch" in query and code == 200:
             code = self.server.watch_status
@@ -60,7 +63,7 @@ class Handler(BaseHTTPRequestHandler):
         answer = {"kind": "Status", "code": code, "message": "refused"}
         if code == 200:
             stored = [o for o in self.server.objects if plural(o["kind"]) == resource]
-            items = [o for o in stored if selects(query, o)]
+            items = [o for o in stored if selects(query, o) and namespace in (None, o["metadata"].get("namespace"))]
             end = start + min(int(query["limit"]), self.server.page_size)
             metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
             answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
@@ -75,7 +78,8 @@ class Handler(BaseHTTPRequestHandler):
 class ApiServer(ThreadingHTTPServer):
     """`failures` maps a resource, or a resource and the offset of a page, to an HTTP status.
 
-    A list of statuses fails that many requests. If `allowed` is set, other resources get 403.
+    A list of statuses fails that many requests. If `allowed` is set, other resources get 403,
+    unless the request is for a namespace in which `allowed_in` has them.
     """
 
     request_queue_size = 64
@@ -86,6 +90,7 @@ class ApiServer(ThreadingHTTPServer):
     def __init__(self, objects):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.failures, self.requests = objects, {}, []
+        self.allowed_in, self.paths = {}, set()
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
     def __exit__(self, *_):

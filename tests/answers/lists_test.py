@@ -63,7 +63,7 @@ class DumpListTest(AnswerTest):
 
     def test_an_empty_list_names_its_filter(self):
         for words, text in (
-            (["guests", "-n", "shop"], "No VMs found in namespace shop."),
+            (["guests", "-n", "kubevirt"], "No VMs found in namespace kubevirt."),
             (["protection", "-l", "app=x"], "No running VMs found with labels 'app=x'."),
             (["nodes", "-l", "zone=x"], "No nodes found with labels 'zone=x'."),
             (["pressure", "-l", "zone=x"], "No nodes found with labels 'zone=x'."),

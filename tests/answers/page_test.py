@@ -125,7 +125,7 @@ class PageTest(AnswerTest):
         self.assertIn("prod/mail → node-", self.text("#drain"))
         self.click('.finding [data-key$="prod/orders-db"]')
         self.assertIn("1 of 8 VMs", self.text("#vms"))
-        self.assertRegex(self.text("#vms"), r"(?s)nowhere.*no target.*model \(5\)")
+        self.assertRegex(self.text("#vms"), r"(?s)nowhere.*no-target.*model \(5\)")
 
     def test_a_cell_gives_its_reason_by_mouse_and_keyboard(self):
         self.open(self.sample_page())

@@ -128,7 +128,9 @@ class BestAnswerTest(SourceTest):
         self.assertRegex(stderr, rf"\A{source}; aggregator not used: .*{reason}.*\n\Z")
 
     def test_nothing_is_installed(self):
-        self.expect_objects_alone("query API is not installed")
+        verdicts, stderr = self.where("web", "-n", "prod")
+        self.assertEqual(verdicts, {"n2": "can", "old": "cannot", "small": "cannot"})
+        self.assertEqual(stderr, "scoutctl: source: cluster objects (context lab)\n")
 
     def test_the_api_service_is_broken(self):
         self.server.queries[""] = 503
@@ -241,7 +243,7 @@ class PermissionsTest(SourceTest):
             self.assertNotIn("scoutctl protection", out)
 
     def test_a_user_without_any_source_learns_why(self):
-        self.server.failing["nodes"] = 403
+        self.server.failing = {"nodes": 403, "virtualmachineinstances": 403}
         why = WHERE.replace("where", "why")
         for queries, reason in (({}, "not installed"), ({"": {}, WHERE: 403, why: 403, "/nodes": 403}, "HTTP 403")):
             self.server.queries = queries
@@ -335,8 +337,8 @@ class SelectionTest(SourceTest):
         self.assertIn("vault/web", self.scoutctl("migrate", "vm/web", "--dry-run", exit_code=2).stderr)
 
     def test_stuck_says_that_a_namespace_has_no_vms(self):
-        self.assertIn("No VMs were found in namespace shpo", self.scoutctl("stuck", "-n", "shpo", exit_code=0).stdout)
-        self.assertIn("no VMs were found", self.scoutctl("stuck", "-n", "shpo", "-o", "json", exit_code=0).stderr)
+        self.assertIn("No VMs were found in namespace kubevirt", self.scoutctl("stuck", "-n", "kubevirt", exit_code=0).stdout)
+        self.assertIn("no VMs were found", self.scoutctl("stuck", "-n", "kubevirt", "-o", "json", exit_code=0).stderr)
         self.assertNotIn("No VMs", self.scoutctl("stuck", "-n", "prod", exit_code=0).stdout)
 
     def test_where_all_says_that_cpus_are_assumed(self):

@@ -76,7 +76,7 @@ class KubeconfigOnlyTest(ClusterTest):
 
     def test_1_the_objects_answer_alone(self):
         done = self.scoutctl("where", "vm/web", "-n", "shop", code=CAN)
-        self.assertRegex(done.stderr, r"\Ascoutctl: source: cluster objects .*query API is not installed\n\Z")
+        self.assertRegex(done.stderr, r"\Ascoutctl: source: cluster objects \([^;]*\)\n\Z")
         self.assertIn("KubeVirt version: v1.9.0", self.scoutctl("version", code=CAN).stdout)
         self.assertEqual(self.scoutctl("__complete", "", "protection", "-n", "shop").stdout, "web\n")
         self.assertIn("needs to list nodes cluster-wide", self.scoutctl("nodes", "--as", "eve", code=ERROR).stderr)
