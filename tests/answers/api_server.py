@@ -64,7 +64,7 @@ class Handler(BaseHTTPRequestHandler):
         if code == 200:
             stored = [o for o in self.server.objects if plural(o["kind"]) == resource]
             items = [o for o in stored if selects(query, o) and namespace in (None, o["metadata"].get("namespace"))]
-            end = start + min(int(query["limit"]), self.server.page_size)
+            end = start + min(int(query["limit"]), self.server.page_size) if "limit" in query else len(items)
             metadata = {"resourceVersion": "9999"} | ({"continue": str(end)} if end < len(items) else {})
             answer = {"metadata": metadata, "items": [as_served(item) for item in items[start:end]]}
             answer |= {"apiVersion": stored[0]["apiVersion"], "kind": f"{stored[0]['kind']}List"} if stored else {}

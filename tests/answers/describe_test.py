@@ -171,7 +171,7 @@ class ProtectionTest(DumpTest):
         for i in range(12):
             self.cluster.pinned(f"pinned{i}", "n1")
             self.cluster.not_migratable(f"disk{i}", "n2", "DisksNotLiveMigratable")
-            self.cluster.vm(f"large{i}", "n3" if i % 2 else "n2", 20 + i)
+            self.cluster.vm(f"large{i}", "n3" if i % 2 else "n2", 24 + i)
         self.cluster.not_migratable("gpu", "n2", "HostDeviceNotLiveMigratable")
         text = self.run_on_dump("protection").stdout
         self.assertEqual(re.findall(r"^Not protected.*\((\d+) VMs?\)", text, re.MULTILINE), ["12", "12", "12", "1"])
@@ -272,7 +272,14 @@ class RightsTest(LiveTest):
 
     def test_one_namespace_gives_no_answer_about_the_cluster(self):
         self.use_role()
-        for command in ("vms -A", "stuck -A", "vms -n lab", "check -n prod", "where prod/web", "describe node/n1 -n prod"):
+        for command in (
+            "vms -A",
+            "stuck -A",
+            "vms -n lab",
+            "check -n prod",
+            "where prod/web",
+            "describe node/n1 -n prod",
+        ):
             with self.subTest(command):
                 self.assertEqual(self.scoutctl(*command.split(), exit_code=2).stdout, "")
 
@@ -313,7 +320,9 @@ class AggregatorTest(SourceTest):
         self.server.failing = {"nodes": 403, "virtualmachineinstances": 403}
         for source in ([], ["--aggregator", "kube:"]):
             answer = self.answer("vms", *source, exit_code=0)
-            self.assertEqual([(vm["name"], vm["health"]) for vm in answer["guests"]], [("prod/pin", None), ("prod/web", None)])
+            self.assertEqual(
+                [(vm["name"], vm["health"]) for vm in answer["guests"]], [("prod/pin", None), ("prod/web", None)]
+            )
             self.assertIsNone(answer["otherVms"])
 
 

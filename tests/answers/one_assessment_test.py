@@ -80,7 +80,9 @@ class CommandsAgreeTest(DumpTest):
             self.assertTrue(roots & {subject for _, subject in reported}, roots)
 
         if name in protection:
-            targets = [each["node"] for each in self.ask("where", name, exit_code=None)["nodes"] if each["verdict"] == "can"]
+            targets = [
+                each["node"] for each in self.ask("where", name, exit_code=None)["nodes"] if each["verdict"] == "can"
+            ]
             self.assertEqual(described["vms"][0]["targetNodes"], targets)
             self.assertEqual(self.expect_headline(WHERE_HEADLINES, "where", name) == 0, bool(targets))
             self.assertTrue(targets or protection[name] != "protected")
