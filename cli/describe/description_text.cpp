@@ -35,7 +35,7 @@ constexpr const char* not_checked_text = "not checked, because the input is inco
 
 std::string described_headline(const assess::Subject& subject, const TableStyle& style) {
     const auto name =
-        fmt::format("{} {}", subject.kind == assess::Kind::node ? "Node" : "VM", subject.name());
+        fmt::format("{}/{}", subject.kind == assess::Kind::node ? "node" : "vm", subject.name());
     if (style.uncertain || subject.state == State::unknown) {
         return prose(
             fmt::format("It is unknown whether {} is healthy: the input {}.", name,

@@ -301,8 +301,9 @@ private:
     [[nodiscard]] std::string unseen_text() const;
     /// Says once, on stderr, what the user was not allowed to list, unless the answer does.
     void tell_unseen() const;
-    /// Fails if the input shows that the namespace of -n does not exist.
-    [[nodiscard]] Status check_namespace(const cluster::Dump& dump) const;
+    /// Fails if the input shows that the namespace of -n does not exist. Commands that read
+    /// neither VMs nor policies in `parts` ignore -n.
+    [[nodiscard]] Status check_namespace(const cluster::Dump& dump, cluster::Parts parts) const;
 
     /// Keeps the names that vm() needs.
     void remember(const cluster::Dump& dump);

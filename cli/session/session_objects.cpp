@@ -156,7 +156,7 @@ Result<cluster::Dump> Session::read_checked(cluster::Parts parts) {
     // A dump can be read only once, and check_namespace() needs its namespaces.
     const bool names_ns = !asks_live() && !dump_.selection.ns.empty();
     auto dump = read_objects(names_ns ? parts.with({cluster::Part::policies}) : parts);
-    if (auto exists = dump ? check_namespace(*dump) : Status{}; !exists) {
+    if (auto exists = dump ? check_namespace(*dump, parts) : Status{}; !exists) {
         return fail(std::move(exists.error()));
     }
     if (dump) {

@@ -108,10 +108,11 @@ void Session::tell_unseen() const {
     }
 }
 
-Status Session::check_namespace(const cluster::Dump& dump) const {
+Status Session::check_namespace(const cluster::Dump& dump, cluster::Parts parts) const {
     const auto& ns = dump_.selection.ns;
     const auto& needed = needs_.objects.kinds;
     const bool is_about_vms =
+        parts.has(cluster::Part::policies) ||
         std::ranges::count(needed, needs::any_vmis.kind, &cluster::NeededKind::kind) > 0;
     const auto may_hide_it = [](const cluster::LeftOut& each) {
         return each.loss == cluster::Loss::unreadable &&

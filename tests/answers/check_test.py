@@ -73,7 +73,7 @@ class DumpTest(Findings, AnswerTest):
         self.assertIn("kubernetes.io/hostname", finding["text"] + finding["fix"])
         self.assertIn("\nerror drain-blocked: vmi/prod/db\n", self.text(exit_code=1))
         self.check(0, [("drain-blocked", "vmi/prod/db")], "--fail-on", "never")
-        self.check(0, [], "-n", "other")
+        self.check(0, [], "-n", "kubevirt")
 
     def test_a_dump_on_stdin_gives_the_findings_from_objects_and_records(self):
         self.cluster.pinned("db", "n3")
@@ -126,7 +126,7 @@ class DumpTest(Findings, AnswerTest):
         self.cluster.policy("idle", selectors={"virtualMachineInstanceSelector": {"no": "vm"}}, allowPostCopy=True)
         expected = [("node-under-pressure", "node/n2"), ("node-labels", "node/n3")]
         expected += [("policy-ineffective", "migrationpolicy/slow"), ("policy-unused", "migrationpolicy/idle")]
-        self.check(1, expected, "-n", "other")
+        self.check(1, expected, "-n", "kubevirt")
 
     def test_no_capacity_for_the_loss_of_a_node(self):
         vmis = [self.cluster.vm(name, node, gib=150) for name, node in (("a", "n1"), ("b", "n2"), ("c", "n3"))]

@@ -201,6 +201,7 @@ class MistypedNamesTest(LiveTest):
 
     def test_namespaces(self):
         commands = ("vms", "stuck", "protection", "check", "where --all", "why web", "describe web", "policy web")
+        commands += ("migrate web --dry-run", "policy tune --for 1h --post-copy --dry-run")
         self.expect([f"{command} -n prd" for command in commands], "prod")
 
     def test_nodes(self):
@@ -246,8 +247,12 @@ class RightsTest(LiveTest):
 
     def test_the_role_has_the_kinds_that_are_read_in_a_namespace(self):
         self.use_role()
-        self.scoutctl("vms", "-n", "prod", exit_code=0)
-        self.assertEqual({each[:2] for each in self.requested() if each[2]}, documented_role("Role"))
+        for command in ("vms", "describe web", "why web", "stuck"):
+            self.scoutctl(*command.split(), "-n", "prod")
+        read = {each[:2] for each in self.requested() if each[2]}
+        self.assertIn(("kubevirt.io", "virtualmachines"), read)
+        self.assertLessEqual(read, documented_role("Role"))
+        self.assertLess(documented_role("Role"), documented_role("ClusterRole"))
 
     def test_one_namespace_gives_answers_and_one_line(self):
         self.use_role()

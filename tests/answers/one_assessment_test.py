@@ -14,7 +14,7 @@ from describe_test import DumpTest, MixedCluster
 
 FIRST_SEED = int(os.environ.get("AGREEMENT_SEED", "0"))
 CLUSTERS = int(os.environ.get("AGREEMENT_CLUSTERS", "8"))
-DESCRIBE_HEADLINES = {0: r"\S+ \S+ is (healthy|changing)\.", 1: r"\S+ \S+ has \d+ problem", 3: "It is unknown"}
+DESCRIBE_HEADLINES = {0: r"\S+ is (healthy|changing)\.", 1: r"\S+ has \d+ problem", 3: "It is unknown"}
 WHERE_HEADLINES = {0: r"\S+ can migrate", 1: r"\S+ cannot migrate", 3: ".*unknown"}
 HEALTH_EXIT_CODES = {"healthy": 0, "changing": 0, "problem": 1, "unknown": 3}
 # The codes that describe a VM's present state. The others predict a drain or a failure.

@@ -85,6 +85,7 @@ class SourceTest(AnswerTest):
         self.cluster.vm("web", "n1")["metadata"]["labels"] = {"app": "web"}
         self.add_vmi("vault", "db")
         self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Api))
+        self.server.socket.listen(64)  # scoutctl lists all kinds at once.
         vars(self.server).update(objects=self.cluster.objects, queries={}, failing={}, requests=[])
         self.server.ended = threading.Event()
         self.server.handle_error = lambda *_: None

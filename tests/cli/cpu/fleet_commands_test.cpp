@@ -318,8 +318,9 @@ TEST_F(FleetCommandsTest, GuestsNamesNodesThatAreNotKnown) {
     EXPECT_EQ(answer(), json::parse(R"({"schema":1,"guests":[{"uuid":"u","name":"vm",
         "state":"paused","since":null,"foundBy":"event","node":"n1","memoryKib":2048,
         "cpu":{"mode":"custom","arch":null,"domain":null,"vendor":null,"model":"EPYC",
-        "require":[],"disable":[],"machine":null,"tscHz":null,"vcpus":null,"ties":null},"cpuError":"too many features"}],
-        "errors":["n2: libvirt is away"]})"));
+        "require":[],"disable":[],"machine":null,"tscHz":null,"vcpus":null,"ties":null},"cpuError":"too many features",
+        "health":null,"status":null,"problemCodes":null,"targets":null,"protection":null}],
+        "errors":["n2: libvirt is away"],"otherVms":null})"));
     ASSERT_EQ(run_with({"guests"}), exit_code::can);
     EXPECT_NE(out.find("n2: libvirt is away"), std::string::npos);
 }

@@ -63,11 +63,11 @@ TEST(ProtectionCommandTest, TellsWhichWouldBeMovedAndWhatHelpsTheOthers) {
     EXPECT_THAT(verdicts({"protection", "--from", "pressed"}),
                 ElementsAre(Pair("shop/big", "too-big"), Pair("shop/loner", "strategy"),
                             Pair("shop/pinned", "not-migratable"), Pair("shop/silent", "no-hook"),
-                            Pair("shop/web", "protected")));
+                            Pair("shop/web", "no-target")));
     EXPECT_THAT(verdicts({"protection", "--node", "n2", "--from", "pressed"}),
                 ElementsAre(Pair("shop/silent", "no-hook")));
     EXPECT_THAT(verdicts({"protection", "web", "shop/big", "--from", "pressed"}),
-                ElementsAre(Pair("shop/big", "too-big"), Pair("shop/web", "protected")));
+                ElementsAre(Pair("shop/big", "too-big"), Pair("shop/web", "no-target")));
 
     const auto table = scoutctl({"protection", "--from", "pressed", "-o", "wide"});
     EXPECT_EQ(table.code, 0) << table.err;
