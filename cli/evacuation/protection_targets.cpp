@@ -70,8 +70,7 @@ void apply_reach(cluster::VmProtection& vm, const cluster::VmReach& reach) {
         set_verdict(vm, ProtectionVerdict::no_target, "no other node can take it" + refusals,
                     target_advice(reach));
     } else if (reach.verdict() == migration::Verdict::unknown) {
-        set_verdict(vm, ProtectionVerdict::unknown,
-                    "it is not known whether another node can take it", {});
+        vm.answer.why += "; it is not known whether another node can take it";
     }
 }
 

@@ -28,7 +28,7 @@ enum class TargetInput : std::uint8_t {
 [[nodiscard]] std::string refusals_text(const cluster::VmReach& vm);
 
 /// Takes the verdict `protected` from each VM that has no target or whose node is not ready. If the
-/// input cannot show a VM's targets, its verdict and the note about unchecked targets stay.
+/// input cannot show a VM's targets, its verdict stays, with a note.
 void check_targets(fleet::ProtectionListing& listing, const cluster::Dump& dump,
                    const cluster::ClusterReach& reach, TargetInput input);
 
