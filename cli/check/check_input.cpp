@@ -9,11 +9,9 @@
 #include <fmt/format.h>
 
 #include "assess/assessment.h"
-#include "cli/diagnosis/migrations_read.h"
 #include "cli/evacuation/protection_targets.h"
 #include "cli/output/progress.h"
 #include "cli/session/printed_commands.h"
-#include "cluster/diagnosis/stuck_moves.h"
 #include "fleet/dump_fleet.h"
 
 namespace scout::cli {
@@ -135,8 +133,6 @@ Result<CheckInput> read_check_input(Session& session) {
     input.assessment = assess::assess(input.dump, input.dump.latest, input.commands);
     input.reach = cluster::reach_of_all(input.dump.objects, input.map);
     check_targets(input.protection, input.dump, input.reach);
-    input.stuck = cluster::stuck_moves(input.dump.records, input.dump.latest,
-                                       migrations_were_read(input.dump), input.commands);
     progress.end();
     return input;
 }

@@ -11,12 +11,9 @@
 #include "assess/codes.h"
 #include "base/clock.h"
 #include "base/text/shell_word.h"
-#include "cli/diagnosis/migrations_read.h"
 #include "cluster/diagnosis/cause_story.h"
-#include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/source/dump.h"
 #include "migration/diagnosis/printed_commands.h"
-#include "migration/diagnosis/stuck.h"
 
 namespace scout::cli {
 namespace {
@@ -48,31 +45,6 @@ AssessedSubjects subjects_of_vm(const assess::Assessment& assessment,
     return subjects;
 }
 
-/// Adds the VM's stuck migration or evacuation, with the code that `check` gives it.
-void add_stuck_move(const std::vector<migration::StuckAnswer>& listed, const std::string& vm,
-                    PresentState& out) {
-    using enum migration::StuckState;
-    const auto stuck = std::ranges::find(listed, vm, &migration::StuckAnswer::vmi);
-    if (stuck == listed.end() || stuck->state == being_moved) {
-        return;
-    }
-    const bool waits =
-        stuck->state == queued || stuck->state == external || stuck->state == already_moved;
-    const std::string state{to_string(stuck->state)};
-    const auto code = waits ? assess::Code::migration_waiting : assess::Code::migration_stuck;
-    const auto is_milder = [code](const PresentProblem& each) { return each.problem.code > code; };
-    out.problems.insert(
-        std::ranges::find_if(out.problems, is_milder),
-        {.subject = "vmi/" + vm,
-         .problem = {.code = code,
-                     .cause = state,
-                     .summary = "a stuck migration or evacuation",
-                     .text = "The VM's migration or evacuation is in the state " + state + ".",
-                     .fix = stuck->advice,
-                     .since = stuck->since,
-                     .evidence = {"it waits for " + stuck->waiting_for}}});
-}
-
 }  // namespace
 
 PresentState present_state(const cluster::Dump& dump, const cluster::CauseStory& story,
@@ -85,7 +57,7 @@ PresentState present_state(const cluster::Dump& dump, const cluster::CauseStory&
         out.stopped = out.stopped || (is_vm && subject->status == "stopped");
         out.stopping = out.stopping || (is_vm && subject->status == "stopping");
         for (auto problem : subject->problems) {
-            // add_stuck_move() covers a stuck migration, and the story has the failed ones.
+            // The VM has the problem of a stuck migration, and the story has the failed ones.
             if (subject->kind == assess::Kind::migration && problem.root == "vmi/" + story.vmi) {
                 continue;
             }
@@ -94,8 +66,6 @@ PresentState present_state(const cluster::Dump& dump, const cluster::CauseStory&
             out.problems.push_back({.subject = subject->id, .problem = std::move(problem)});
         }
     }
-    add_stuck_move(cluster::stuck_moves(dump.records, now, migrations_were_read(dump), commands),
-                   story.vmi, out);
     return out;
 }
 

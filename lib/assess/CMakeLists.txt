@@ -12,6 +12,7 @@ scout_library(assess
         node_selectors.cpp
         nodes.cpp
         stuck.cpp
+        stuck_problems.cpp
         vm_conditions.cpp
         vm_disks.cpp
         vm_facts.cpp

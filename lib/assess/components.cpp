@@ -83,6 +83,14 @@ ComponentPods pods_of_component(const Facts& facts, const KnownComponent& compon
     return pods;
 }
 
+/// A Deployment replaces its pods at once, so an input without any of the three was trimmed.
+bool lacks_control_plane_pods(const Facts& facts) {
+    return std::ranges::none_of(facts.records().system_pods, [](const kube::PodRecord& pod) {
+        return pod.role == "virt-api" || pod.role == "virt-controller" ||
+               pod.role == "virt-operator";
+    });
+}
+
 /// Whether the input shows that a component without pods should have some.
 bool lacks_pods(const Facts& facts, const KnownComponent& component) {
     if (!component.is_required || !shows_all_components(facts)) {
@@ -91,9 +99,11 @@ bool lacks_pods(const Facts& facts, const KnownComponent& component) {
     // An aggregator can run outside the cluster. Any that has run has written the status.
     const auto* config = cluster::config_in_force(facts.dump().objects.configs);
     const auto is_agent = [](const kube::PodRecord& pod) { return pod.app == "virt-scout-agent"; };
-    return component.product == Product::kubevirt ||
-           (config != nullptr && (config->conditions.empty() ||
-                                  std::ranges::any_of(facts.records().system_pods, is_agent)));
+    if (component.product == Product::kubevirt) {
+        return !lacks_control_plane_pods(facts) || !workload_warnings(facts, "virt-").empty();
+    }
+    return config != nullptr && (config->conditions.empty() ||
+                                 std::ranges::any_of(facts.records().system_pods, is_agent));
 }
 
 Problem missing_component(const Facts& facts, const KnownComponent& component) {

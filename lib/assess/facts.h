@@ -17,6 +17,7 @@
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/diagnosis/stuck.h"
 
 // What the parts of the assessment share.
 namespace scout::assess {
@@ -79,5 +80,8 @@ void assess_nodes(const Facts& facts, Roots& roots, std::vector<Subject>& out);
 void assess_components(const Facts& facts, Roots& roots, std::vector<Subject>& out);
 void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
 void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
+/// Gives each listed VM its problem. assess_migrations() calls it.
+void add_stuck_problems(const Facts& facts, const std::vector<migration::StuckAnswer>& listed,
+                        std::vector<Subject>& subjects);
 
 }  // namespace scout::assess

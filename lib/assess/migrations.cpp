@@ -123,12 +123,10 @@ void assess_unlisted_migration(const Facts& facts, const Roots& roots, const kub
 }
 
 /// By VM. A migration that merely carries out an evacuation is not stuck.
-std::map<std::string, migration::StuckAnswer> stuck_by_vm(const Facts& facts) {
+std::map<std::string, migration::StuckAnswer> stuck_by_vm(
+    std::vector<migration::StuckAnswer> listed) {
     std::map<std::string, migration::StuckAnswer> found;
-    if (std::ranges::all_of(facts.records().moves, &kube::MoveRecord::is_final)) {
-        return found;
-    }
-    for (auto& each : cluster::stuck_moves(facts.records(), facts.now(), true, facts.commands())) {
+    for (auto& each : listed) {
         if (each.state != migration::StuckState::being_moved &&
             each.state != migration::StuckState::already_moved) {
             auto name = each.vmi;
@@ -141,7 +139,11 @@ std::map<std::string, migration::StuckAnswer> stuck_by_vm(const Facts& facts) {
 }  // namespace
 
 void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subject>& out) {
-    const auto stuck = stuck_by_vm(facts);
+    const bool are_known = !facts.records().moves.empty() ||
+                           facts.dump().kinds.contains("VirtualMachineInstanceMigration");
+    auto listed = cluster::stuck_moves(facts.records(), facts.now(), are_known, facts.commands());
+    add_stuck_problems(facts, listed, out);
+    const auto stuck = stuck_by_vm(std::move(listed));
     for (const auto& move : facts.records().moves) {
         Subject subject{.kind = Kind::migration,
                         .id = "vmim/" + cluster::full_name(move.meta),

@@ -224,7 +224,7 @@ void assess_events(const VmFacts& vm, Subject& out) {
             out.add({.code = Code::vm_unhealthy,
                      .cause = "crashed",
                      .summary = "a recent crash",
-                     .text = "The VM crashed within the last hour, and was restarted.",
+                     .text = "The guest crashed or was killed within the last hour. It runs again.",
                      .fix = "find the cause before it happens again",
                      .commands = {vm.query("why")},
                      .since = event->at,

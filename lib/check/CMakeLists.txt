@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(check
-    SOURCES assessed_findings.cpp check.cpp drain_findings.cpp findings.cpp migration_findings.cpp node_findings.cpp
-        roots.cpp vm_findings.cpp
+    SOURCES assessed_findings.cpp check.cpp drain_findings.cpp findings.cpp node_findings.cpp roots.cpp vm_findings.cpp
     PUBLIC scout::base scout::migration scout::cluster scout::fleet scout::assess scout::rehearsal)

@@ -86,9 +86,9 @@ Report examine(const Input& input, const Options& options) {
     Findings findings(input, options);
     find_missing_input(input, findings);
     find_assessed_problems(input, findings);
-    find_migration_problems(input, findings);
     find_drain_problems(input, findings);
     find_vm_problems(input, findings);
+    find_drain_unknowns(input, findings);
     find_node_problems(input, findings);
     find_policy_problems(input, findings);
     return findings.take_report();

@@ -191,6 +191,15 @@ std::string common_root(const std::vector<std::string>& names, const Roots& root
                                                                   : std::string{};
 }
 
+bool all_keep_failing(const std::vector<std::string>& names, const Findings& findings) {
+    return !names.empty() && std::ranges::all_of(names, [&findings](const std::string& name) {
+        return findings.has(Code::migration_failing, name) ||
+               findings.has(Code::migration_stuck, name);
+    });
+}
+
+}  // namespace
+
 void find_drain_unknowns(const Input& input, Findings& out) {
     // Both rehearsals return the items of input.missing unchanged.
     std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
@@ -200,6 +209,9 @@ void find_drain_unknowns(const Input& input, Findings& out) {
                 continue;
             }
             const auto names = answer.unknown_subjects.find(text);
+            if (names != answer.unknown_subjects.end() && all_keep_failing(names->second, out)) {
+                continue;
+            }
             out.add({.code = Code::not_checked,
                      .cause = "drain",
                      .summary = "drains and failover that are not fully checked",
@@ -215,10 +227,7 @@ void find_drain_unknowns(const Input& input, Findings& out) {
     add(input.failover);
 }
 
-}  // namespace
-
 void find_drain_problems(const Input& input, Findings& out) {
-    find_drain_unknowns(input, out);
     find_drain_blockers(input, out);
     find_limited_reach(input, out);
     find_drain_risks(input, out);

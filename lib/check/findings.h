@@ -58,10 +58,10 @@ private:
 };
 
 void find_assessed_problems(const Input& input, Findings& out);
-/// What `stuck` lists.
-void find_migration_problems(const Input& input, Findings& out);
 /// Drains, targets and failover.
 void find_drain_problems(const Input& input, Findings& out);
+/// What the rehearsals could not check, unless a failing migration explains it.
+void find_drain_unknowns(const Input& input, Findings& out);
 /// Failing migrations and protection. It skips the VMs that the two above explain.
 void find_vm_problems(const Input& input, Findings& out);
 /// Pressure, launchers' memory and labels.

@@ -10,7 +10,6 @@
 #include "fleet/answers.h"
 #include "migration/cpu/cpu_map.h"
 #include "migration/diagnosis/printed_commands.h"
-#include "migration/diagnosis/stuck.h"
 #include "rehearsal/rehearsal.h"
 
 namespace scout::check {
@@ -28,7 +27,6 @@ struct Input {
     fleet::ProtectionListing protection;
     fleet::PressureListing pressure;
     fleet::LabelCheckAnswer labels;
-    std::vector<migration::StuckAnswer> stuck;
     rehearsal::Rehearsal drain;    ///< of all nodes, one at a time
     rehearsal::Failover failover;  ///< the loss of each node
 };

@@ -115,7 +115,7 @@ class DumpTest(Findings, AnswerTest):
         end("first", "Failed", 3000)
         self.check(0, [])
         end("second", "Failed", 2000)
-        self.check(1, [("migration-failing", "vmi/prod/web"), ("not-checked",)])
+        self.check(1, [("migration-failing", "vmi/prod/web")])
         end("third", "Succeeded", 1000)
         self.check(0, [])
 

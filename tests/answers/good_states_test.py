@@ -35,6 +35,8 @@ CONTAINER_STATES = {
     **{r: {"waiting": {"reason": r}} for r in ("ContainerCreating", "CrashLoopBackOff", "ErrImagePull", INVENTED)},
     **{r: terminated(r, code, DAY) for r, code in (("Completed", 0), ("Error", 1), ("OOMKilled", 137))},
 }
+# Another VM's fault can cause these, so they would excuse a change that went unseen.
+OF_NEIGHBOURS = {"drain-may-block", "no-failover", "vm-unprotected", "migration-may-fail"}
 
 
 def conditions(owner, status, types):
@@ -107,7 +109,8 @@ def add_healthy_unit(cluster, number):
 def reported(report):
     """The subjects of errors and warnings, and those that they affect. An unknown is not a report."""
     findings = [each for each in report["findings"] if each["severity"] in ("error", "warning")]
-    return {subject for each in findings for subject in [*each["subjects"], *each.get("affected", [])]}
+    findings = [each for each in findings if each["code"] not in OF_NEIGHBOURS]
+    return {subject for each in findings for subject in [*each["subjects"], *each["affected"]]}
 
 
 class GoodStatesTest(AnswerTest):

@@ -45,7 +45,7 @@ class VmHealthTest(AnswerTest):
 
     def assert_finding(self, code, cause, *words):
         findings = self.findings()
-        self.assertEqual([(f["code"], f.get("cause") or f["text"].split("[")[1].split("]")[0]) for f in findings], [(code, cause)])
+        self.assertEqual([(f["code"], f["cause"]) for f in findings], [(code, cause)])
         for word in words:
             self.assertIn(word, str(findings))
 

@@ -177,7 +177,7 @@ void raise_quota_limits(const ObjectIndex& index, const kube::Vmi& vmi,
     const auto pod = pod_for_quota(index, vmi, launcher, true);
     const auto usage = quota_usage(pod);
     for (const auto* quota : index.quotas_of(vmi)) {
-        if (const auto refusal = quota_refusal(*quota, pod, false)) {
+        if (const auto refusal = quota_refusal(*quota, pod, nullptr, false)) {
             for (const auto& name : refusal->keys) {
                 const auto used = scheduling::amount_of(quota->used, name);
                 const auto room =

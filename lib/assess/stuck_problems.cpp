@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
+// A stuck migration or evacuation, as a problem of its VM.
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
+#include "assess/assessment.h"
 #include "assess/codes.h"
+#include "assess/facts.h"
 #include "base/text/shell_word.h"
-#include "check/findings.h"
-#include "check/input.h"
 #include "migration/diagnosis/printed_commands.h"
 #include "migration/diagnosis/stuck.h"
 
-namespace scout::check {
+namespace scout::assess {
 namespace {
 
 using migration::StuckState;
@@ -91,16 +95,32 @@ Problem stuck_problem(const migration::StuckAnswer& stuck,
 
 }  // namespace
 
-void find_migration_problems(const Input& input, Findings& out) {
-    for (const auto& stuck : input.stuck) {
+void add_stuck_problems(const Facts& facts, const std::vector<migration::StuckAnswer>& listed,
+                        std::vector<Subject>& subjects) {
+    std::map<std::string, const migration::StuckAnswer*, std::less<>> open;
+    for (const auto& stuck : listed) {
         if (stuck.state != StuckState::being_moved) {
-            auto problem = stuck_problem(stuck, input.commands);
-            if (stuck.state != StuckState::may_run_twice) {
-                problem.root = out.roots().of_workload(stuck.vmi);
-            }
-            out.add_vm(std::move(problem), stuck.vmi);
+            open.emplace(stuck.vmi, &stuck);
         }
+    }
+    for (auto& subject : subjects) {
+        const auto found = subject.kind == Kind::vm ? open.find(subject.name()) : open.end();
+        if (found == open.end()) {
+            continue;
+        }
+        auto problem = stuck_problem(*found->second, facts.commands());
+        const auto effect = std::ranges::find_if(
+            subject.problems, [](const Problem& each) { return !each.root.empty(); });
+        if (effect != subject.problems.end() && found->second->state != StuckState::may_run_twice) {
+            problem.root = effect->root;
+        }
+        subject.add(std::move(problem));
+        open.erase(found);
+    }
+    for (const auto& [name, stuck] : open) {
+        subjects.push_back({.kind = Kind::vm, .id = "vmi/" + name, .status = "unknown"});
+        subjects.back().add(stuck_problem(*stuck, facts.commands()));
     }
 }
 
-}  // namespace scout::check
+}  // namespace scout::assess
