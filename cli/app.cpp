@@ -34,7 +34,7 @@ void tell_short_help(std::string_view program, const Surroundings& surroundings)
         {"where VM", "Show the nodes that a VM can migrate to"},
         {"drain-plan NODE", "Rehearse a drain, or an upgrade with --all"},
     }};
-    surroundings.tell(fmt::format("Usage: {} COMMAND [OPTIONS]", program));
+    surroundings.tell("scoutctl: expected a command. These are the most common:");
     surroundings.tell("");
     for (const auto& [words, summary] : commands) {
         surroundings.tell(fmt::format("  {:19}{}", words, summary));

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -140,6 +141,14 @@ Status set_manifest_namespace(const Session& session, MoveRequest& request) {
     return {};
 }
 
+/// The forecast explains a name that is a node's hostname label.
+Status check_target_exists(const cluster::Dump& dump, const std::string& name) {
+    const bool is_hostname = std::ranges::any_of(dump.objects.nodes, [&name](const auto& node) {
+        return node.labels.find("kubernetes.io/hostname") == name;
+    });
+    return is_hostname ? Status{} : check_node_exists(dump, name);
+}
+
 int forecast_exit_code(const cluster::MoveForecast& forecast) {
     if (forecast.verdict == cluster::MoveVerdict::ok) {
         return exit_code::can;
@@ -198,7 +207,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
     }
-    if (const auto known = check_node_exists(*dump, node_name(options.target_node)); !known) {
+    if (const auto known = check_target_exists(*dump, node_name(options.target_node)); !known) {
         return session.fail_with(known.error());
     }
     auto typed = options.vm;

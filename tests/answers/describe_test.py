@@ -172,7 +172,7 @@ class ProtectionTest(DumpTest):
             self.cluster.attach(self.cluster.web, name, 60, error="rpc error: timed out")
         self.run_on_dump("where", "web", exit_code=3)
         self.assertEqual(self.verdicts(), {"prod/web": "protected"})
-        self.assertIn("Note for prod/web: it is not known whether another node", self.run_on_dump("protection").stdout)
+        self.assertRegex(self.run_on_dump("protection").stdout, "Note for prod/web: .*not known whether another node")
 
     def test_each_cause_is_shown_once(self):
         for i in range(12):

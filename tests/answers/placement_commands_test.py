@@ -67,9 +67,10 @@ class NameTest(PlacementCommandTest):
         self.assertIn("the manifest is in namespace 'dev'", run.stderr)
 
     def test_contradictions_are_errors(self):
+        self.objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "dev"}})
         for words, error in (
-            (["where", "prod/app", "-n", "kubevirt"], "does not match -n kubevirt"),
-            (["where", "app", "-n", "kubevirt"], "no VMI 'kubevirt/app'"),
+            (["where", "prod/app", "-n", "dev"], "does not match -n dev"),
+            (["where", "app", "-n", "dev"], "no VMI 'dev/app'"),
             (["where", "app", "-l", "a=b"], "select many VMs"),
             (["where", "-A", "-o", "name"], "of one VM"),
             (["where", "-l", "a b"], "--selector"),
@@ -132,7 +133,8 @@ class WhereTest(PlacementCommandTest):
             with self.subTest(words):
                 self.assertEqual({row.split()[0] for row in self.lines("where", *words, "--no-headers")}, vms)
                 self.assertIn(f" of {len(vms)} running", self.lines("where", *words)[0])
-        self.assertEqual(self.lines("where", "--all", "-n", "kubevirt"), ["No running VMs found in namespace kubevirt."])
+        self.objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "dev"}})
+        self.assertEqual(self.lines("where", "--all", "-n", "dev"), ["No running VMs found in namespace dev."])
 
 
 class NoteTest(PlacementCommandTest):

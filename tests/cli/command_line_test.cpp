@@ -38,7 +38,7 @@ TEST(CommandLineTest, UnknownCommandsAreNamedWithTheNearestOne) {
     EXPECT_TRUE(refusal({"frobnicate"})
                     .starts_with("scoutctl: unknown command 'frobnicate'; expected one of nodes, "
                                  "guests, "));
-    EXPECT_TRUE(refusal({}).starts_with("Usage: scoutctl COMMAND"));
+    EXPECT_TRUE(refusal({}).starts_with("scoutctl: expected a command. "));
     EXPECT_TRUE(refusal({"-o", "json"}).starts_with("scoutctl: expected a command: "));
 }
 
