@@ -103,7 +103,10 @@ CauseEntry finding_entry(const check::Finding& finding, const TableStyle& style)
         .subjects = subjects,
         .text = finding.text,
         .fix = finding.fix,
-        .effect = affected.empty() ? "" : fmt::format("This affects {}.", affected),
+        .effect = affected.empty() ? ""
+                                   : fmt::format("This affects {}.", finding.affected.size() == 1
+                                                                         ? finding.affected.front()
+                                                                         : affected),
         .affected = finding.affected};
     for (const auto& each : finding.details) {
         entry.cases.push_back({.subject = each.subject,

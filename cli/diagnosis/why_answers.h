@@ -28,6 +28,8 @@ struct VmWhy {
     std::optional<PresentState> present = std::nullopt;  ///< none if no objects were read
 
     [[nodiscard]] migration::CauseText cause_text() const;
+    /// Whether the assessment says more about a start that fails than `not_started` does.
+    [[nodiscard]] bool is_start_explained_by_problem() const;
     /// The latest migration that failed or is stuck, unless a later one succeeded. May be null.
     [[nodiscard]] const cluster::PastMove* troubled_move() const;
 };

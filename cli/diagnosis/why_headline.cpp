@@ -138,8 +138,9 @@ std::string down_text(const VmWhy& answer) {
         return story.vmi + " is down." + first_problem_text(answer);
     }
     const bool starts = story.replaced && !kube::is_final_phase(story.vmi_phase);
+    const bool hangs = answer.present && answer.present->stopping;
     return story.vmi + (starts ? " is down, and is starting again." : " is down.") +
-           end_sentences(answer);
+           end_sentences(answer) + (hangs ? first_problem_text(answer) : "");
 }
 
 /// For a VM of which no stop is known.
@@ -191,6 +192,9 @@ WhyHeadline open_headline(const VmWhy& answer) {
 
 WhyHeadline why_headline(const VmWhy& answer) {
     const auto& story = answer.story;
+    if (answer.is_start_explained_by_problem()) {
+        return {.text = story.vmi + " is down." + first_problem_text(answer)};
+    }
     if (answer.not_started) {
         return {.text =
                     fmt::format("{} does not start: {}.", story.vmi, answer.not_started->summary)};

@@ -226,7 +226,7 @@ std::string present_problem_lines(const VmWhy& answer, const TableStyle& style) 
                                        problem.text),
                            style) +
                evidence_lines(evidence, problem.evidence.size() - evidence.size(), style) +
-               prose_field("Fix", problem.fix, style);
+               prose_field("Fix", problem.root.empty() ? problem.fix : "", style);
         for (const auto& command : problem.commands) {
             out += command_field("Run", command, style);
         }
@@ -259,6 +259,11 @@ CauseText VmWhy::cause_text() const {
         commands);
 }
 
+bool VmWhy::is_start_explained_by_problem() const {
+    return not_started && not_started->cause == migration::MoveCause::unknown && present &&
+           present->down;
+}
+
 const cluster::PastMove* VmWhy::troubled_move() const {
     const cluster::PastMove* found = nullptr;
     for (const auto& move : story.moves) {
@@ -282,7 +287,11 @@ std::string to_table(const VmWhy& answer, const TableStyle& style) {
     const auto headline = why_headline(answer);
     auto out = prose(headline.text, style, 0, headline.tone) + "\n";
     if (answer.not_started) {
-        out += diagnosis_lines(*answer.not_started, answer.nodes, style);
+        if (answer.is_start_explained_by_problem()) {
+            out.pop_back();
+        } else {
+            out += diagnosis_lines(*answer.not_started, answer.nodes, style);
+        }
         // A launcher that ended earlier is a second finding.
         const bool ended = answer.story.answer.ended && !cause.reason.empty();
         out += ended || style.wide ? "\n" + launcher_lines(answer, cause, style) : "";

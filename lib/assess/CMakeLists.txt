@@ -16,6 +16,7 @@ scout_library(assess
         vm_conditions.cpp
         vm_disks.cpp
         vm_facts.cpp
+        vm_history.cpp
         vm_running.cpp
         vm_signatures.cpp
         vm_start.cpp

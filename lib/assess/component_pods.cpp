@@ -88,10 +88,14 @@ PodHealth health_of(const Facts& facts, const kube::PodRecord& pod) {
     const auto is_stopped = [](const kube::ContainerRecord& each) {
         return !each.waiting.empty() || each.exit_code.value_or(0) != 0;
     };
+    const auto has_ended = [](const kube::ContainerRecord& each) {
+        return each.exit_code.has_value();
+    };
     const auto* ready = kube::find_condition(pod.conditions, "Ready");
     // An export without statuses has no phase.
     if ((pod.phase == "Running" || pod.phase.empty()) &&
-        (ready == nullptr || kube::is_true(ready)) && find_container(pod, is_stopped) == nullptr) {
+        (ready == nullptr || kube::is_true(ready)) && find_container(pod, is_stopped) == nullptr &&
+        std::ranges::none_of(pod.containers, has_ended)) {
         return PodHealth::working;
     }
     const auto limit = find_container(pod, lacks_image) == nullptr ? usual::start : usual::reaction;

@@ -2,6 +2,8 @@
 #include "assess/facts.h"
 
 #include <algorithm>
+#include <array>
+#include <cctype>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -26,18 +28,57 @@ std::string with_details(std::string text, std::string_view reason, std::string_
     return message.empty() ? text : fmt::format("{}: {}", text, message);
 }
 
-void add_containers(const kube::PodRecord& pod, std::vector<std::string>& out) {
+/// The last line of a log that names an error, or else its last line.
+std::string_view telling_line(std::string_view log) {
+    constexpr std::size_t longest = 400;
+    std::string_view found;
+    bool is_error = false;
+    while (!log.empty()) {
+        const auto line = log.substr(0, log.find('\n'));
+        log.remove_prefix(std::min(log.size(), line.size() + 1));
+        const auto is_in_line = [line](std::string_view word) {
+            return mentions_any_case(line, word);
+        };
+        constexpr std::array<std::string_view, 6> words{"error", "fail",   "panic",
+                                                        "fatal", "cannot", "unable"};
+        // The lines of a Go stack trace begin with a tab or end with arguments.
+        const bool is_trace =
+            line.starts_with('\t') || (line.ends_with(')') && !mentions(line, ": "));
+        if (const bool names_error = !is_trace && std::ranges::any_of(words, is_in_line);
+            !line.empty() && (names_error || !is_error)) {
+            found = line;
+            is_error = names_error;
+        }
+    }
+    return found.substr(0, longest);
+}
+
+void add_ended_containers(const kube::PodRecord& pod, std::vector<std::string>& out) {
+    for (const auto* containers : {&pod.containers, &pod.init_containers}) {
+        for (const auto& each : *containers) {
+            const bool has_failed = each.exit_code.value_or(0) != 0;
+            const bool failed_before =
+                !each.exit_code && !each.message.empty() && each.last_reason != "Completed";
+            if (has_failed || failed_before) {
+                const auto end =
+                    has_failed ? fmt::format("ended with exit code {}", each.exit_code.value_or(0))
+                               : "last ended";
+                out.push_back(with_details(
+                    fmt::format("container {} of pod {} {}", each.name.view(), pod.meta.name, end),
+                    (has_failed ? each.reason : each.last_reason).view(),
+                    telling_line(each.message.view())));
+            }
+        }
+    }
+}
+
+void add_waiting_containers(const kube::PodRecord& pod, std::vector<std::string>& out) {
     for (const auto* containers : {&pod.init_containers, &pod.containers}) {
         for (const auto& each : *containers) {
-            const auto name =
-                fmt::format("container {} of pod {}", each.name.view(), pod.meta.name);
             if (!each.waiting.empty() && each.waiting != "PodInitializing") {
-                out.push_back(with_details(name + " is waiting", each.waiting.view(),
-                                           each.waiting_message.view()));
-            } else if (each.exit_code.value_or(0) != 0) {
-                out.push_back(with_details(
-                    fmt::format("{} ended with exit code {}", name, each.exit_code.value_or(0)),
-                    each.reason.view(), {}));
+                out.push_back(with_details(fmt::format("container {} of pod {} is waiting",
+                                                       each.name.view(), pod.meta.name),
+                                           each.waiting.view(), each.waiting_message.view()));
             }
         }
     }
@@ -113,13 +154,24 @@ std::vector<std::string> Facts::evidence_of(const kube::PodRecord& pod) const {
         out.push_back(quote("pod " + pod.meta.name, *scheduled));
         return out;
     }
+    if (pod.deletion && is_overdue(pod.deletion, std::chrono::minutes{1})) {
+        out.push_back(
+            fmt::format("pod {} is still Terminating, and its grace period has been over{}",
+                        pod.meta.name, duration_since(pod.deletion)));
+    }
+    add_ended_containers(pod, out);
     add_warnings("Pod", pod.meta, scheduled == nullptr ? std::nullopt : time_of(*scheduled), out);
-    add_containers(pod, out);
+    add_waiting_containers(pod, out);
     const auto* ready = kube::find_condition(pod.conditions, "Ready");
     if (out.empty() && ready != nullptr && !kube::is_true(ready)) {
         out.push_back(quote("pod " + pod.meta.name, *ready));
     }
     return out;
+}
+
+bool mentions_any_case(std::string_view text, std::string_view phrase) {
+    const auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
+    return !std::ranges::search(text, phrase, {}, lower, lower).empty();
 }
 
 std::optional<WallTime> time_of(const kube::Condition& condition) {

@@ -67,6 +67,9 @@ struct Roots {
     return text.find(phrase) != std::string_view::npos;
 }
 
+/// False for an empty phrase.
+[[nodiscard]] bool mentions_any_case(std::string_view text, std::string_view phrase);
+
 /// The condition's lastTransitionTime, if it has one.
 [[nodiscard]] std::optional<WallTime> time_of(const kube::Condition& condition);
 /// "VMI condition Ready is False (GuestNotRunning): …"

@@ -84,6 +84,24 @@ bool is_updating(const kube::KubeVirt& kubevirt, const kube::Condition* progress
             kubevirt.observed_version != kubevirt.target_version);
 }
 
+/// virt-operator waits for all of its pods, including those of jobs.
+void blame_failing_pod(const Facts& facts, Problem& problem) {
+    for (const auto* pods : {&facts.records().system_pods, &facts.records().handlers}) {
+        for (const auto& pod : *pods) {
+            if (pod.role.view().starts_with("virt-") && is_beside_kubevirt(facts, pod) &&
+                health_of(facts, pod) == PodHealth::failing) {
+                auto cause = pod_problem(facts, pod.role.view(), pod);
+                problem.text += " " + cause.text;
+                problem.fix = std::move(cause.fix);
+                problem.commands = std::move(cause.commands);
+                problem.evidence.insert(problem.evidence.begin(), cause.evidence.begin(),
+                                        cause.evidence.end());
+                return;
+            }
+        }
+    }
+}
+
 void assess_status(const Facts& facts, const kube::KubeVirt& kubevirt,
                    const kube::StatusRecord& status, const std::string& root, Subject& out) {
     const auto* progressing = kube::find_condition(status.conditions, "Progressing");
@@ -110,6 +128,7 @@ void assess_status(const Facts& facts, const kube::KubeVirt& kubevirt,
         problem.root = root;  // virt-operator waits for every pod to be ready.
     }
     facts.add_warnings("KubeVirt", status.meta, problem.since, problem.evidence);
+    blame_failing_pod(facts, problem);
     out.add(std::move(problem));
 }
 

@@ -47,22 +47,13 @@ std::string stuck_summary(StuckState state) {
         {target_not_ready, "a target pod that does not become ready"},
         {not_handed_over, "a migration that does not reach virt-handler"},
         {overdue, "a migration that has outlasted its timeout"},
+        {retrying, "an evacuation whose migrations keep failing"},
         {no_migration, "no migration although its node is being drained"},
     });
     const auto* found =
         std::ranges::find(summaries, state, &std::pair<StuckState, std::string_view>::first);
     return std::string{found == summaries.end() ? "a migration that does not succeed"
                                                 : found->second};
-}
-
-/// StuckAnswer::waiting_for is written for a table column.
-std::string waiting_evidence(std::string_view waiting_for) {
-    for (const std::string_view label : {"nothing: ", "unknown: "}) {
-        if (waiting_for.starts_with(label)) {
-            return std::string{waiting_for.substr(label.size())};
-        }
-    }
-    return fmt::format("it waits for {}", waiting_for);
 }
 
 Problem stuck_problem(const migration::StuckAnswer& stuck,
@@ -76,7 +67,7 @@ Problem stuck_problem(const migration::StuckAnswer& stuck,
                     .text = fmt::format("The VM has {}.", summary),
                     .fix = stuck.advice.empty() ? "wait, and check again" : stuck.advice,
                     .since = stuck.since,
-                    .evidence = {waiting_evidence(stuck.waiting_for)}};
+                    .evidence = {"it waits for " + stuck.waiting_for}};
     const bool only_marked = stuck.state == StuckState::stale_mark ||
                              stuck.state == StuckState::already_moved ||
                              stuck.state == StuckState::unwanted;

@@ -54,15 +54,38 @@ Problem disk_problem(const VmFacts& vm, std::string_view kind, const kube::Statu
     return problem;
 }
 
+bool has_importer_failed(const VmFacts& vm, std::string_view claim) {
+    const auto* pod = vm.index->importer(vm, claim);
+    const auto fails = [](const kube::ContainerRecord& each) {
+        return each.waiting.view().ends_with("BackOff") || each.waiting.view().starts_with("Err") ||
+               (each.restarts >= repeated_imports && each.exit_code.value_or(0) != 0);
+    };
+    return pod != nullptr && (std::ranges::any_of(pod->containers, fails) ||
+                              std::ranges::any_of(pod->init_containers, fails));
+}
+
 bool has_import_failed(const VmFacts& vm, const kube::StatusRecord& volume) {
     const auto* running = kube::find_condition(volume.conditions, "Running");
-    const auto* pod = vm.index->importer(vm, volume.meta.name);
-    const auto backs_off = [](const kube::ContainerRecord& each) {
-        return each.waiting.view().ends_with("BackOff") || each.waiting.view().starts_with("Err");
-    };
-    return volume.phase == "Failed" ||
-           (volume.restarts >= repeated_imports && !kube::is_true(running)) ||
-           (pod != nullptr && std::ranges::any_of(pod->containers, backs_off));
+    return volume.phase == "Failed" || has_importer_failed(vm, volume.meta.name) ||
+           (volume.restarts >= repeated_imports && !kube::is_true(running));
+}
+
+/// What a claim and its importer show, for an input without the DataVolume.
+DiskState state_of_import(const VmFacts& vm, const kube::StatusRecord& claim) {
+    auto problem = disk_problem(vm, "PersistentVolumeClaim", claim);
+    problem.text =
+        fmt::format("The VM waits for CDI to fill the PersistentVolumeClaim {}.", claim.meta.name);
+    const auto* pod = vm.index->importer(vm, claim.meta.name);
+    const bool is_late =
+        pod != nullptr && !pod->is_final() &&
+        vm.all->is_overdue(pod->creation, pod->phase == "Running" ? usual::disk_transfer
+                                                                  : usual::disk_preparation);
+    const bool is_reported =
+        vm.vm != nullptr && vm.vm->status == "DataVolumeError" && !problem.evidence.empty();
+    if (is_late || is_reported || has_importer_failed(vm, claim.meta.name)) {
+        return {.problem = std::move(problem)};
+    }
+    return {.preparing = pod != nullptr && !pod->is_final()};
 }
 
 /// Whether the volume is filled only when a pod uses it, or when its owner uploads an image.
@@ -113,6 +136,11 @@ DiskState state_of_disk(const VmFacts& vm, std::string_view name) {
         return starts && is_absent && vm.all->is_overdue(since, usual::reaction)
                    ? DiskState{.problem = missing_claim(vm, name)}
                    : DiskState{};
+    }
+    if (volume == nullptr) {
+        if (auto state = state_of_import(vm, *claim); state.problem || state.preparing) {
+            return state;
+        }
     }
     if (claim->phase == "Bound" || claim->phase.empty() || (claim->phase == "Pending" && !starts)) {
         return {};

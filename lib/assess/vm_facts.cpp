@@ -128,6 +128,9 @@ std::vector<std::string> VmFacts::evidence(std::optional<WallTime> since) const 
         std::ranges::move(all->evidence_of(*pod), std::back_inserter(out));
     } else if (scheduled != nullptr && !kube::is_true(scheduled)) {
         out.push_back(quote("the VMI", *scheduled));
+    } else if (!launchers.empty() && vmi == nullptr) {
+        const auto* last = std::ranges::max(launchers, {}, &kube::PodRecord::creation);
+        std::ranges::move(all->evidence_of(*last), std::back_inserter(out));
     }
     const kube::ObjectMeta any_uid{.space = meta().space, .name = meta().name};
     all->add_warnings("VirtualMachineInstance", any_uid, since, out);
@@ -172,17 +175,21 @@ VmIndex::VmIndex(const Facts& facts) : facts_(&facts) {
                 std::max(last_update_step_, move.is_final() ? latest_of(move) : facts.now());
         }
     }
-    for (const auto& pod : records.system_pods) {
+    index_importers();
+    if (const auto* used = cluster::kubevirt_in_force(records.kubevirts)) {
+        kubevirt_ =
+            find_record(records.kubevirt_statuses, used->meta.space.view(), used->meta.name);
+        last_update_step_ = std::max(last_update_step_, used->deployed);
+    }
+}
+
+void VmIndex::index_importers() {
+    for (const auto& pod : facts_->records().system_pods) {
         for (const auto& volume : pod.volumes) {
             if (!pod.cdi_role.empty()) {
                 importers_.emplace(Name{pod.meta.space.view(), volume.claim.view()}, &pod);
             }
         }
-    }
-    if (const auto* used = cluster::kubevirt_in_force(records.kubevirts)) {
-        kubevirt_ =
-            find_record(records.kubevirt_statuses, used->meta.space.view(), used->meta.name);
-        last_update_step_ = std::max(last_update_step_, used->deployed);
     }
 }
 

@@ -94,6 +94,7 @@ private:
     using Name = std::pair<std::string_view, std::string_view>;
     using Objects = std::pair<const cluster::VmRecord*, const kube::VmiRecord*>;
 
+    void index_importers();
     [[nodiscard]] VmFacts facts_of(const Name& name, const Objects& objects,
                                    const Roots& roots) const;
 
@@ -116,6 +117,8 @@ bool apply_signature(Problem& problem);
 /// A VM that should run and has no VMI, or whose VMI has not reached the phase Running.
 void assess_start(const VmFacts& vm, Subject& out);
 void assess_running(const VmFacts& vm, Subject& out);
+/// Recent crashes, failed migrations and recurring warnings, unless the VM already has an error.
+void assess_history(const VmFacts& vm, Subject& out);
 /// The conditions of a running VM.
 void assess_conditions(const VmFacts& vm, Subject& out);
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A VM whose VMI is in the phase Running.
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,9 +18,6 @@
 
 namespace scout::assess {
 namespace {
-
-/// As long as Kubernetes keeps Events by default.
-constexpr std::chrono::hours crash_memory{1};
 
 const kube::ContainerRecord* compute_of(const kube::PodRecord& pod) {
     const auto found = std::ranges::find_if(
@@ -151,6 +147,25 @@ void assess_launcher(const VmFacts& vm, Subject& out) {
     }
 }
 
+Problem two_launchers(const VmFacts& vm, const kube::PodRecord& own, const kube::PodRecord& other,
+                      std::optional<WallTime> since) {
+    Problem problem{
+        .code = Code::vm_runs_twice,
+        .cause = "two-launchers",
+        .summary = "two running launcher pods",
+        .text = fmt::format("The VM has two running launcher pods and no migration: {} on {}, and "
+                            "{} on {}. Both may write to its disks.",
+                            own.meta.name, own.node.view(), other.meta.name, other.node.view()),
+        .fix = "find out which pod runs the guest, then delete the other one",
+        .since = since,
+        .evidence = vm.all->evidence_of(other)};
+    for (const auto* each : {&own, &other}) {
+        problem.commands.push_back(vm.all->commands().kubectl(
+            fmt::format("exec {} -c compute -- virsh list", kubectl_name(each->meta))));
+    }
+    return problem;
+}
+
 /// Outside a migration, a VM has one launcher that has not ended.
 void assess_other_launchers(const VmFacts& vm, Subject& out) {
     const auto* own = vm.launcher();
@@ -178,72 +193,7 @@ void assess_other_launchers(const VmFacts& vm, Subject& out) {
         .commands = {vm.all->commands().kubectl("delete pod " + kubectl_name(pod.meta))},
         .since = since,
         .evidence = vm.all->evidence_of(pod)};
-    if (!has_guest_ended(pod)) {
-        problem.code = Code::vm_runs_twice;
-        problem.cause = "two-launchers";
-        problem.summary = "two running launcher pods";
-        problem.text = fmt::format(
-            "The VM has two running launcher pods and no migration: {} on {}, and {} on {}. Both "
-            "may write to its disks.",
-            own->meta.name, own->node.view(), pod.meta.name, pod.node.view());
-        problem.fix = "find out which pod runs the guest, then delete the other one";
-        problem.commands = {};
-        for (const auto* each : {own, &pod}) {
-            problem.commands.push_back(vm.all->commands().kubectl(
-                fmt::format("exec {} -c compute -- virsh list", kubectl_name(each->meta))));
-        }
-    }
-    out.add(std::move(problem));
-}
-
-/// Warnings about migrations belong to the migrations.
-bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
-    const auto reason = event.reason.view();
-    return event.warning && !mentions(reason, "Migrat") && !mentions(reason, "Evacuation") &&
-           !vm.all->is_overdue(event.at, usual::readiness) &&
-           event.at - event.first > usual::readiness;
-}
-
-/// virt-handler also reports a crash when it kills a guest that ignores its owner's stop.
-bool is_recent_crash(const VmFacts& vm, const kube::SeenEvent& event) {
-    if (!event.warning || event.reason != "Stopped" || vm.all->is_overdue(event.at, crash_memory)) {
-        return false;
-    }
-    const auto stopped_before = [&event](const kube::SeenEvent* each) {
-        return each->reason == "SuccessfulDelete" && each->at < event.at && !event.uid.empty() &&
-               mentions(each->message.view(), event.uid.view());
-    };
-    return vm.vm == nullptr ||
-           std::ranges::none_of(vm.all->events_of("VirtualMachine", vm.vm->meta), stopped_before);
-}
-
-void assess_events(const VmFacts& vm, Subject& out) {
-    const kube::ObjectMeta any_uid{.space = vm.meta().space, .name = vm.meta().name};
-    for (const auto* event : vm.all->events_of("VirtualMachineInstance", any_uid)) {
-        if (is_recent_crash(vm, *event)) {
-            out.add({.code = Code::vm_unhealthy,
-                     .cause = "crashed",
-                     .summary = "a recent crash",
-                     .text = "The guest crashed or was killed within the last hour. It runs again.",
-                     .fix = "find the cause before it happens again",
-                     .commands = {vm.query("why")},
-                     .since = event->at,
-                     .evidence = {quote(*event)}});
-            return;
-        }
-        if (out.problems.empty() && is_lasting_warning(vm, *event)) {
-            Problem problem{.code = Code::vm_unhealthy,
-                            .cause = "warning-event",
-                            .summary = "a warning that keeps recurring",
-                            .text = fmt::format("The VM runs, but a warning has recurred{}.",
-                                                vm.all->duration_since(event->first)),
-                            .fix = "repair what the Event names",
-                            .since = event->first,
-                            .evidence = {quote(*event)}};
-            apply_signature(problem);
-            out.add(std::move(problem));
-        }
-    }
+    out.add(has_guest_ended(pod) ? std::move(problem) : two_launchers(vm, *own, pod, since));
 }
 
 }  // namespace
@@ -259,7 +209,6 @@ void assess_running(const VmFacts& vm, Subject& out) {
     assess_other_launchers(vm, out);
     assess_conditions(vm, out);
     assess_disks(vm, out);
-    assess_events(vm, out);
     const auto& nodes = vm.roots->without_handler;
     if (const auto found = nodes.find(vm.vmi->node.view()); found != nodes.end()) {
         out.add({.code = Code::vm_unhealthy,

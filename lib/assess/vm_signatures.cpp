@@ -20,7 +20,7 @@ struct VmSignature {
     std::string_view fix;
 };
 
-/// The first matching row decides.
+/// The first matching row decides, and its first matching phrase chooses the leading evidence.
 constexpr auto vm_signatures = std::to_array<VmSignature>({
     {.phrases = {"exceeded quota", "failed quota"},
      .cause = "quota",
@@ -85,7 +85,7 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
      .cause = "no-capacity",
      .summary = "too little free capacity",
      .fix = "free capacity on a node, add a node, or reduce the VM's requests"},
-    {.phrases = {"Insufficient "},
+    {.phrases = {" Insufficient "},
      .cause = "no-device",
      .summary = "a device that no node has free",
      .fix = "make a node offer the device that the message names, or remove it from the VM"},
@@ -102,7 +102,7 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
      .cause = "out-of-memory",
      .summary = "a process that the kernel killed for lack of memory",
      .fix = "raise the memory limit of the pod, or free memory on the node"},
-    {.phrases = {"o space left on device", "not enough space",
+    {.phrases = {"no space left on device", "not enough space",
                  "is larger than the reported available storage"},
      .cause = "disk-full",
      .summary = "a volume that is too small",
@@ -116,19 +116,19 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
 }  // namespace
 
 bool apply_signature(Problem& problem) {
+    auto& evidence = problem.evidence;
     for (const auto& row : vm_signatures) {
-        const auto matches = [&row](const std::string& quotation) {
-            return std::ranges::any_of(row.phrases, [&quotation](std::string_view phrase) {
-                return !phrase.empty() && mentions(quotation, phrase);
+        for (const auto phrase : row.phrases) {
+            const auto found = std::ranges::find_if(evidence, [phrase](const std::string& each) {
+                return mentions_any_case(each, phrase);
             });
-        };
-        auto& evidence = problem.evidence;
-        if (const auto found = std::ranges::find_if(evidence, matches); found != evidence.end()) {
-            std::rotate(evidence.begin(), found, found + 1);
-            problem.cause = row.cause;
-            problem.summary = row.summary;
-            problem.fix = row.fix;
-            return true;
+            if (found != evidence.end()) {
+                std::rotate(evidence.begin(), found, found + 1);
+                problem.cause = row.cause;
+                problem.summary = row.summary;
+                problem.fix = row.fix;
+                return true;
+            }
         }
     }
     return false;

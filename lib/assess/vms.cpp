@@ -124,6 +124,8 @@ void assess_deleted_vmi(const VmFacts& vm, Subject& out) {
             since, vm.vmi->shutdown_grace.value_or(default_shutdown_grace) + usual::reaction)) {
         return;
     }
+    const auto* pod = vm.launcher();
+    const bool only_pod_remains = pod != nullptr && pod->is_final();
     const auto handler = vm.roots->without_handler.find(vm.vmi->node.view());
     out.add(
         {.code = Code::vm_stuck,
@@ -131,8 +133,11 @@ void assess_deleted_vmi(const VmFacts& vm, Subject& out) {
          .summary = "a stop that does not finish",
          .text = fmt::format("The VM has been stopping{}, which is longer than its grace period.",
                              vm.all->duration_since(since)),
-         .fix = "check virt-handler, the kubelet and the storage on its node; removing finalizers "
-                "while QEMU runs can run the VM twice",
+         .fix = only_pod_remains
+                    ? "the guest has ended; find out from the kubelet's log why its pod remains, "
+                      "which is often a volume or network that cannot be released"
+                    : "check virt-handler, the kubelet and the storage on its node; removing "
+                      "finalizers while QEMU runs can run the VM twice",
          .commands = {vm.query("why")},
          .since = since,
          .evidence = vm.evidence(since),
@@ -252,6 +257,7 @@ void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& ou
             subject.node = vm.vmi->node.str();
             assess_with_vmi(vm, subject);
         }
+        assess_history(vm, subject);
         out.push_back(std::move(subject));
     });
 }

@@ -54,8 +54,13 @@ void find_drain_blockers(const Input& input, Findings& out) {
     for (const auto& blocker : input.drain.blockers) {
         const auto effect = fmt::format("a rolling drain would hang on {} (step {} of {})",
                                         blocker.node, blocker.step + 1, input.drain.steps.size());
-        out.add(blocker_problem(Code::drain_blocked, blocker, effect, out.roots()),
-                blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
+        auto problem = blocker_problem(Code::drain_blocked, blocker, effect, out.roots());
+        const auto node = out.roots().of_node(blocker.node);
+        if (const auto* held = out.roots().problem_of(node);
+            blocker.pod && held != nullptr && held->code == Code::drain_held) {
+            problem.root = node;
+        }
+        out.add(std::move(problem), blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
     }
     for (const auto& shutdown : input.drain.shutdowns) {
         auto problem =
@@ -127,6 +132,17 @@ Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
                 .summary = "a pod that is already terminating",
                 .text = "A drain waits for the pod, which is already terminating.",
                 .fix = "if the pod does not disappear, look at its finalizers and its kubelet"};
+    }
+    if (warning.cause == "operator-budget") {
+        return {.code = Code::drain_may_block,
+                .cause = warning.cause,
+                .summary = "a budget that its operator lifts during the drain",
+                .text =
+                    "A drain waits until Longhorn, Rook or OpenShift finds the data or the quorum "
+                    "safe without the pod. Their health was not checked.",
+                .fix =
+                    "keep the budget; before the drain, make sure that the storage and the control "
+                    "plane are healthy, and that each volume has a replica on another node"};
     }
     if (warning.cause == "cordoned-target") {
         return {.code = Code::drain_may_block,

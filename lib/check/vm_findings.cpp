@@ -85,6 +85,10 @@ std::string protection_summary(ProtectionVerdict verdict) {
             return "a launcher pod without the preStop hook";
         case ProtectionVerdict::kubevirt_down:
             return "a KubeVirt component that is down";
+        case ProtectionVerdict::no_target:
+            return "no node to migrate to";
+        case ProtectionVerdict::node_not_ready:
+            return "a node that is not ready";
         default:
             return "protection that could not be checked";
     }

@@ -14,6 +14,7 @@
 #include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
 #include "cluster/policy/migration_numbers.h"
+#include "cluster/scheduler/budget_advice.h"
 #include "migration/scheduler/node_marks.h"
 
 namespace scout::rehearsal {
@@ -205,6 +206,12 @@ void Model::add_budgets() {
             }
         }
         std::ranges::sort(one.budgets);
+        // On a node that is cordoned already, the operator has had its chance.
+        one.awaits_operator = one.budgets.size() == 1 && cluster::gives_way(all[one.budgets[0]]) &&
+                              one.home != no_node && !objects().nodes[one.home].unschedulable;
+        if (one.awaits_operator) {
+            one.budgets.clear();
+        }
     }
 }
 

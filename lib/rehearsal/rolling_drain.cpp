@@ -88,6 +88,9 @@ public:
         }
         warn_may_hang(terminating_, "terminating",
                       "the drain waits for pods that are already terminating");
+        warn_may_hang(guarded_, "operator-budget",
+                      "the drain waits until Longhorn, Rook or OpenShift finds the data or the "
+                      "quorum safe without these pods");
         warn_may_hang(to_cordoned_, "cordoned-target",
                       "these VMs migrate to nodes that are cordoned now, so the upgrade must "
                       "uncordon those nodes");
@@ -188,7 +191,9 @@ private:
                                  one.strategy == "None" ? "" : ", and it is not live-migratable"),
                  .cause = obstacle_cause(one)});
         } else if (one.object != nullptr && !one.object->launcher && !one.pod->deleting) {
-            if (one.role == Role::vanishes) {
+            if (one.awaits_operator) {
+                guarded_.insert(one.name);
+            } else if (one.role == Role::vanishes) {
                 lost_.push_back(one.name);
             }
             if (!model_.objects().scheduling->knows_budgets) {
@@ -362,6 +367,7 @@ private:
     std::vector<std::size_t> pending_;
     std::vector<std::string> lost_;
     std::set<std::string> terminating_;
+    std::set<std::string> guarded_;
     std::set<std::string> to_cordoned_;
     std::map<const Fits*, std::string> node_doubts_;
     Unknowns unknowns_;

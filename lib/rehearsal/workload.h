@@ -50,6 +50,7 @@ struct Workload {
     const cluster::Preferences* preferences = nullptr;  ///< may be null
     const Fits* fits = nullptr;                         ///< null unless it can be placed again
     std::vector<std::size_t> budgets = {};              ///< indexes in SchedulingObjects::budgets
+    bool awaits_operator = false;  ///< an operator lifts its budget during the drain
 
     // Of VMs only.
     const kube::Vmi* vmi = nullptr;

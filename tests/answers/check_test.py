@@ -113,7 +113,7 @@ class DumpTest(Findings, AnswerTest):
 
         end("old", "Failed", 80 * 3600)
         end("first", "Failed", 3000)
-        self.check(0, [])
+        self.check(0, [("vm-unhealthy", "vmi/prod/web")])
         end("second", "Failed", 2000)
         self.check(1, [("migration-failing", "vmi/prod/web")])
         end("third", "Succeeded", 1000)

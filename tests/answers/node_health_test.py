@@ -175,7 +175,7 @@ class DrainTest(HealthTest):
         self.expect(("drain-held", "node/n3"), exit_code=1)
         (row,) = self.stuck((None, "n3", "drain-held", "budget"))
         self.assertIn("prod/db", row["waitingFor"])
-        self.assertEqual(len(self.answer("stuck", "-n", "other", *self.source())), 1)
+        self.assertEqual(len(self.answer("stuck", "-n", "kubevirt", *self.source())), 1)
         self.assertEqual(self.scoutctl("stuck", "-n", "prod", "-o", "name", *self.source()).stdout, "")
         self.budget["disruptionsAllowed"] = 1
         self.stuck()

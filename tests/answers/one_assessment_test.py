@@ -19,6 +19,7 @@ WHERE_HEADLINES = {0: r"\S+ can migrate", 1: r"\S+ cannot migrate", 3: ".*unknow
 HEALTH_EXIT_CODES = {"healthy": 0, "changing": 0, "problem": 1, "unknown": 3}
 # The codes that describe a VM's present state. The others predict a drain or a failure.
 STATE_CODES = {"vm-runs-twice", "vm-down", "vm-stuck", "vm-unhealthy", "vm-needs-restart", "vm-outdated"}
+STATE_CODES |= {"migration-stuck", "migration-waiting"}
 
 
 def crashed(cluster, name, node):

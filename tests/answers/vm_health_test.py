@@ -210,6 +210,48 @@ class VmHealthTest(AnswerTest):
         self.cluster.event(self.vmi, "SyncFailed", "failed to configure vmi network", 2, "virt-handler")
         self.assert_finding("vm-down", "domain-error", "vmi network")
 
+    def test_a_crash_is_reported_while_kubevirt_replaces_the_vmi(self):
+        self.running()
+        self.vm["spec"]["runStrategy"] = "RerunOnFailure"
+        end_pod(self.pod, 3, "OOMKilled", 137)
+        set_phase(self.vmi, "Failed", 2)
+        self.vmi["metadata"]["deletionTimestamp"] = ago(1)
+        self.assert_finding("vm-down", "crashed", "OOMKilled")
+
+    def test_the_termination_message_is_quoted(self):
+        self.starting(60)
+        self.cluster.bind(self.pod, "n1", 60)
+        end_pod(self.pod, 30, "Error", 2)
+        log = "starting\npanic: no such file\n\ngoroutine 1 [running]:\nmain.failed()\n\t/src/error.go:9\n"
+        self.pod["status"]["containerStatuses"][0]["state"]["terminated"]["message"] = log
+        set_phase(self.vmi, "Failed", 30)
+        self.assert_finding("vm-down", "not-started", "panic: no such file")
+
+    def test_an_import_is_followed_without_its_data_volume(self):
+        self.without_vmi("Always", "DataVolumeError")
+        claim = self.cluster.get("PersistentVolumeClaim", "app-root")
+        self.cluster.event(claim, "ErrImportFailed", "cannot open the device: Permission denied", 60)
+        self.assert_finding("vm-down", "disk-not-ready", "app-root", "Permission denied")
+
+    def test_nodes_with_the_same_system_uuid(self):
+        self.running()
+        migration = self.cluster.migration(self.vmi, "move", 300)
+        set_phase(migration, "Failed", 290)
+        failure = "internal error: Attempt to migrate guest to the same host 03000200-0400"
+        state = {"sourceNode": "n1", "targetNode": "n2", "completed": True, "failed": True, "failureReason": failure}
+        migration["status"]["migrationState"] |= state
+        self.assert_finding("vm-unhealthy", "migration-failed", "same host")
+        self.assertEqual(self.answer("why", "vmim/move", "--from", "dump.json")["cause"], "same-host")
+        self.scoutctl("where", "prod/app", "--from", "dump.json", exit_code=3)
+
+    def test_a_pod_that_remains_after_the_stop(self):
+        self.running()
+        end_pod(self.pod, HOUR)
+        set_phase(self.vmi, "Succeeded", HOUR)
+        for item in (self.vmi, self.pod):
+            item["metadata"]["deletionTimestamp"] = ago(HOUR)
+        self.assert_finding("vm-stuck", "not-stopped", "Terminating")
+
     def test_hotplugged_volume(self):
         self.running()
         volume = {"name": "data", "phase": "Ready", "hotplugVolume": {}}

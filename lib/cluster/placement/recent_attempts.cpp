@@ -134,10 +134,16 @@ std::string RecentAttempts::repeated_failures(const kube::Vmi& vmi) const {
     for (const auto& each : ended) {
         failures = each.failed ? failures + 1 : 0;
     }
-    if (failures < 2) {
+    if (failures == 0) {
         return {};
     }
     const auto cause = attempts::first_line(ended.back().failure);
+    if (failures == 1) {
+        // Cloned nodes share their system UUID, so the next attempt is likely to fail too.
+        return cause.find("migrate guest to the same host") == std::string::npos
+                   ? ""
+                   : "the VM's last migration failed with: " + cause;
+    }
     return "the VM's last " + std::to_string(failures) + " migrations failed" +
            (cause.empty() ? "" : ", most recently with: " + cause);
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/scheduler/budget_advice.h"
 
+#include <algorithm>
+#include <string_view>
+
 #include <fmt/format.h>
 
 #include "cluster/model/find_vmi.h"
@@ -32,6 +35,20 @@ BudgetAdvice budget_advice(const DisruptionBudget& budget) {
     return {.fix = fmt::format("add a ready replica, or relax PodDisruptionBudget {} unless it "
                                "guards data or a quorum",
                                full_name(budget.meta))};
+}
+
+// longhorn-manager's instance_manager_controller.go, Rook's clusterdisruption/osd.go, and
+// guard_controller.go of OpenShift's library-go.
+bool gives_way(const DisruptionBudget& budget) {
+    const auto selects = [&budget](std::string_view key, std::string_view value) {
+        return budget.pods &&
+               std::ranges::any_of(budget.pods->labels, [key, value](const auto& each) {
+                   return each.first == key && each.second == value;
+               });
+    };
+    const bool is_guard = selects("app", "guard") && budget.meta.name.ends_with("-guard-pdb");
+    return selects("longhorn.io/component", "instance-manager") ||
+           ((is_guard || selects("app", "rook-ceph-osd")) && budget.allowed > 0);
 }
 
 }  // namespace scout::cluster

@@ -19,4 +19,8 @@ struct BudgetAdvice {
 /// What to do when the budget refuses an eviction.
 [[nodiscard]] BudgetAdvice budget_advice(const DisruptionBudget& budget);
 
+/// Whether its operator lifts the budget for the drain of one node, provided that the data or the
+/// quorum is safe. A budget of Rook or OpenShift that allows nothing now shows that it is not.
+[[nodiscard]] bool gives_way(const DisruptionBudget& budget);
+
 }  // namespace scout::cluster

@@ -2,6 +2,7 @@
 #include "kube/kubevirt/read_pod.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace scout::kube {
 namespace {
@@ -26,16 +27,23 @@ Status read_json(JsonValue value, ContainerSpec& target) {
 Status read_json(JsonValue value, ContainerStatus& target) {
     auto& record = target.record;
     RunningState running{record.running};
-    return read_members(
-        value, Field{"name", record.name}, Field{"imageID", target.image_id},
-        Field{"restartCount", record.restarts},
-        Nested{"state", Field{"running", running},
-               Nested{"waiting", Field{"reason", record.waiting},
-                      Field{"message", record.waiting_message}},
-               Nested{"terminated", Field{"exitCode", record.exit_code},
-                      Field{"reason", record.reason}, Field{"finishedAt", record.finished}}},
-        Nested{"lastState", Nested{"terminated", Field{"reason", record.last_reason},
-                                   Field{"finishedAt", record.last_finished}}});
+    SharedText last_message;
+    auto status =
+        read_members(value, Field{"name", record.name}, Field{"imageID", target.image_id},
+                     Field{"restartCount", record.restarts},
+                     Nested{"state", Field{"running", running},
+                            Nested{"waiting", Field{"reason", record.waiting},
+                                   Field{"message", record.waiting_message}},
+                            Nested{"terminated", Field{"exitCode", record.exit_code},
+                                   Field{"reason", record.reason}, Field{"message", record.message},
+                                   Field{"finishedAt", record.finished}}},
+                     Nested{"lastState", Nested{"terminated", Field{"reason", record.last_reason},
+                                                Field{"message", last_message},
+                                                Field{"finishedAt", record.last_finished}}});
+    if (!record.exit_code) {
+        record.message = std::move(last_message);
+    }
+    return status;
 }
 
 Status read_json(JsonValue value, VolumeRecord& target) {

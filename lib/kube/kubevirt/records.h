@@ -109,6 +109,8 @@ struct ContainerRecord {
     std::int64_t restarts = 0;
     SharedText last_reason = {};  ///< of the end before its latest restart
     std::optional<WallTime> last_finished = {};
+    /// The termination message of its latest end. After an error, that is the end of its log.
+    SharedText message = {};
 
     bool operator==(const ContainerRecord&) const = default;
 };

@@ -136,6 +136,9 @@ constexpr auto move_cause_texts = std::to_array<MoveCauseText>({
     {MoveCause::device_not_released, "device-not-released",
      "check that the guest runs and supports PCI hot-unplug, and that its driver releases the "
      "device; then migrate again"},
+    {MoveCause::same_host, "same-host",
+     "give each node its own system UUID in its firmware or hypervisor; compare "
+     "status.nodeInfo.systemUUID of the nodes"},
 });
 
 const EndCauseText& text_of_cause(Cause cause) noexcept {

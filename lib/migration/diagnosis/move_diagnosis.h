@@ -38,6 +38,7 @@ enum class MoveCause : std::uint8_t {
     post_copy_failed,
     post_copy_unsupported,
     device_not_released,
+    same_host,  ///< libvirt takes both nodes for one host
 };
 [[nodiscard]] std::string_view to_string(MoveCause cause) noexcept;  // "no-node-fits", …
 /// Returns `unknown` for a name that this version does not have.

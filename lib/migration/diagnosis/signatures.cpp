@@ -136,6 +136,8 @@ constexpr auto moves = std::to_array<MoveSignature>({
      "the target cannot use userfaultfd, which post-copy needs"},
     {stated, {failure, "", "failed to wait for host-devices detach"},
      MoveCause::device_not_released, "the guest did not release an SR-IOV device"},
+    {stated, {failure, "", "migrate guest to the same host"}, MoveCause::same_host,
+     "the source and the target have the same system UUID"},
     {stated, {failure, "", "does not match source"}, MoveCause::device_refused,
      "a device on the target differs from the source's", any_stage,
      "correct the difference that the message names, such as the MTU of the target's network; "

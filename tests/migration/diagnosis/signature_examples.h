@@ -116,6 +116,7 @@ inline constexpr auto move_examples = std::to_array<Example>({
     {failure, "", "job 'migration out' failed in post-copy phase", "post-copy-failed"},
     {failure, "", "Postcopy is not supported: Userfaultfd not available", "post-copy-unsupported"},
     {failure, "", "failed to wait for host-devices detach, timeout reached", "device-not-released"},
+    {failure, "", "internal error: Attempt to migrate guest to the same host 0300", "same-host"},
     {failure, "", "Target network card MTU 1400 does not match source 1500", "device-refused"},
     {failure, "", "Target device PCI address 0000:02:00.0 does not match source 0000:03:00.0",
      "device-refused"},

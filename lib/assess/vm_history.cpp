@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// What has recently happened to a VM, whatever its state is now.
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "assess/assessment.h"
+#include "assess/codes.h"
+#include "assess/facts.h"
+#include "assess/vm_facts.h"
+#include "base/clock.h"
+#include "kube/kubevirt/records.h"
+#include "kube/objects/meta.h"
+
+namespace scout::assess {
+namespace {
+
+/// As long as Kubernetes keeps Events by default.
+constexpr std::chrono::hours recent{1};
+
+std::vector<const kube::SeenEvent*> events_of_all_vmis(const VmFacts& vm) {
+    return vm.all->events_of("VirtualMachineInstance",
+                             {.space = vm.meta().space, .name = vm.meta().name});
+}
+
+/// virt-handler also reports a crash when it kills a guest that ignores its owner's stop.
+bool is_recent_crash(const VmFacts& vm, const kube::SeenEvent& event) {
+    if (!event.warning || event.reason != "Stopped" || vm.all->is_overdue(event.at, recent)) {
+        return false;
+    }
+    const auto stopped_before = [&event](const kube::SeenEvent* each) {
+        return each->reason == "SuccessfulDelete" && each->at < event.at && !event.uid.empty() &&
+               mentions(each->message.view(), event.uid.view());
+    };
+    return vm.vm == nullptr ||
+           std::ranges::none_of(vm.all->events_of("VirtualMachine", vm.vm->meta), stopped_before);
+}
+
+void assess_crashes(const VmFacts& vm, Subject& out) {
+    auto crashes = events_of_all_vmis(vm);
+    std::erase_if(crashes, [&vm](const auto* each) { return !is_recent_crash(vm, *each); });
+    // KubeVirt deletes a failed VMI in order to replace it.
+    const bool is_down = vm.vmi != nullptr && vm.vmi->phase == "Failed" && vm.vm != nullptr &&
+                         (!vm.vmi->deletion || vm.phase_time() <= vm.vmi->deletion) &&
+                         vm.vm->run_strategy != "Halted" && vm.vm->run_strategy != "Manual";
+    if (!is_down && (crashes.empty() || out.status == "stopped")) {
+        return;
+    }
+    Problem problem{
+        .code = is_down ? Code::vm_down : Code::vm_unhealthy,
+        .cause = "crashed",
+        .summary = "a recent crash",
+        .text = fmt::format("The guest crashed or was killed {}within the last hour. {}",
+                            crashes.size() > 1 ? fmt::format("{} times ", crashes.size()) : "",
+                            out.status == "running" || out.status == "migrating"
+                                ? "It runs again."
+                                : "It does not run again yet."),
+        .fix = "find the cause before it happens again",
+        .commands = {vm.query("why")},
+        .since = crashes.empty() ? vm.phase_time() : crashes.front()->at};
+    for (const auto* pod : vm.launchers) {
+        if (pod->phase == "Failed" && (pod->migration_uid.empty() || pod == vm.launcher())) {
+            std::ranges::move(vm.all->evidence_of(*pod), std::back_inserter(problem.evidence));
+        }
+    }
+    if (!crashes.empty()) {
+        problem.evidence.push_back(quote(*crashes.front()));
+    }
+    if (auto known = problem; apply_signature(known)) {
+        problem.evidence = std::move(known.evidence);
+        problem.fix = std::move(known.fix);
+    }
+    out.add(std::move(problem));
+}
+
+/// Only a single failure: `check` reports repeated ones with the VM's targets.
+void assess_last_migration(const VmFacts& vm, Subject& out) {
+    auto migrations = vm.migrations;
+    std::ranges::sort(migrations, std::greater{}, &kube::MoveRecord::creation);
+    if (migrations.empty() || migrations[0]->phase != "Failed" ||
+        (migrations.size() > 1 && migrations[1]->phase == "Failed" &&
+         !vm.all->is_overdue(migrations[1]->creation, std::chrono::days{1}))) {
+        return;
+    }
+    const auto& last = *migrations[0];
+    const auto end = std::max(last.creation, kube::final_time(last.phases));
+    const auto& state = last.state && !last.state->failure.empty() ? last.state : vm.vmi->move;
+    const bool was_cancelled =
+        last.deletion ||
+        kube::is_true(kube::find_condition(last.conditions, "migrationAbortRequested")) ||
+        (state && state->abort_requested);
+    if (was_cancelled || vm.all->is_overdue(end, recent) || end < vm.vmi->creation) {
+        return;
+    }
+    Problem problem{
+        .code = Code::vm_unhealthy,
+        .cause = "migration-failed",
+        .summary = "a recent failed migration",
+        .text = fmt::format("The VM's last migration, {}, failed. The guest kept running.",
+                            last.meta.name),
+        .fix = "find the cause before the next drain",
+        .commands = {vm.query("why")},
+        .since = end};
+    if (state && !state->failure.empty()) {
+        problem.evidence.push_back(fmt::format("failureReason: {}", state->failure.view()));
+    }
+    vm.all->add_warnings("VirtualMachineInstanceMigration", last.meta, std::nullopt,
+                         problem.evidence);
+    out.add(std::move(problem));
+}
+
+/// Warnings about migrations belong to the migrations.
+bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
+    const auto reason = event.reason.view();
+    return event.warning && !mentions(reason, "Migrat") && !mentions(reason, "Evacuation") &&
+           !vm.all->is_overdue(event.at, usual::readiness) &&
+           event.at - event.first > usual::readiness;
+}
+
+void assess_warnings(const VmFacts& vm, Subject& out) {
+    auto events = events_of_all_vmis(vm);
+    if (vm.vm != nullptr) {
+        std::ranges::copy(vm.all->events_of("VirtualMachine", vm.vm->meta),
+                          std::back_inserter(events));
+    }
+    if (const auto* pod = vm.launcher()) {
+        std::ranges::copy(vm.all->events_of("Pod", pod->meta), std::back_inserter(events));
+    }
+    const auto found = std::ranges::find_if(
+        events, [&vm](const auto* each) { return is_lasting_warning(vm, *each); });
+    if (found == events.end()) {
+        return;
+    }
+    const auto& event = **found;
+    Problem problem{.code = Code::vm_unhealthy,
+                    .cause = "warning-event",
+                    .summary = "a warning that keeps recurring",
+                    .text = fmt::format("A warning about the VM has recurred{}.",
+                                        vm.all->duration_since(event.first)),
+                    .fix = "repair what the Event names",
+                    .since = event.first,
+                    .evidence = {quote(event)}};
+    apply_signature(problem);
+    out.add(std::move(problem));
+}
+
+}  // namespace
+
+void assess_history(const VmFacts& vm, Subject& out) {
+    const auto is_error = [](const Problem& each) {
+        return info_of(each.code).severity == Severity::error;
+    };
+    if (out.state == State::unknown || std::ranges::any_of(out.problems, is_error)) {
+        return;
+    }
+    assess_crashes(vm, out);
+    if (vm.vmi != nullptr && vm.vmi->phase == "Running") {
+        assess_last_migration(vm, out);
+    }
+    if (out.state == State::healthy) {
+        assess_warnings(vm, out);
+    }
+}
+
+}  // namespace scout::assess
