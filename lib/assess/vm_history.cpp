@@ -116,10 +116,11 @@ void assess_last_migration(const VmFacts& vm, Subject& out) {
     out.add(std::move(problem));
 }
 
-/// Warnings about migrations belong to the migrations.
+/// Warnings about migrations and webhooks belong to those subjects.
 bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
     const auto reason = event.reason.view();
     return event.warning && !mentions(reason, "Migrat") && !mentions(reason, "Evacuation") &&
+           !mentions(event.message.view(), "failed calling webhook") &&
            !vm.all->is_overdue(event.at, usual::readiness) &&
            event.at - event.first > usual::readiness;
 }

@@ -95,7 +95,7 @@ class DumpTest(Findings, AnswerTest):
     def test_a_node_where_the_migration_fails(self):
         reason = "operation failed: guest CPU doesn't match specification: missing features: hle,rtm"
         self.cluster.fail_in_libvirt(self.cluster.migration(self.cluster.web, "refused", 3000), "n2", reason, 3000)
-        self.check(1, [("migration-may-fail", "vmi/prod/web")])
+        self.check(1, [("migration-may-fail", "vmi/prod/web"), ("vm-unhealthy", "vmi/prod/web")])
 
     def test_protection_that_is_off_is_one_finding(self):
         self.cluster.vm("db", "n2")

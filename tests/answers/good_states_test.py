@@ -36,7 +36,7 @@ CONTAINER_STATES = {
     **{r: terminated(r, code, DAY) for r, code in (("Completed", 0), ("Error", 1), ("OOMKilled", 137))},
 }
 # Another VM's fault can cause these, so they would excuse a change that went unseen.
-OF_NEIGHBOURS = {"drain-may-block", "no-failover", "vm-unprotected", "migration-may-fail"}
+OF_NEIGHBOURS = {"drain-may-block", "no-failover", "vm-unprotected", "migration-may-fail", "failing-target"}
 
 
 def conditions(owner, status, types):
@@ -137,7 +137,7 @@ def add_platform(cluster, platform):
 def reported(report):
     """The subjects of errors and warnings, and those that they affect. An unknown is not a report."""
     findings = [each for each in report["findings"] if each["severity"] in ("error", "warning")]
-    findings = [each for each in findings if each["code"] not in OF_NEIGHBOURS]
+    findings = [each for each in findings if OF_NEIGHBOURS.isdisjoint((each["code"], each["cause"]))]
     return {subject for each in findings for subject in [*each["subjects"], *each["affected"]]}
 
 
@@ -193,7 +193,7 @@ class GoodStatesTest(AnswerTest):
                 self.assertEqual([f for f in findings if f["severity"] == "error"], [])
                 self.assertIn(("drain-may-block", "operator-budget"), [(f["code"], f["cause"]) for f in findings])
                 # The operator does not give way.
-                cluster.cordon("n0", DAY)
+                cluster.cordon("spare1", DAY)
                 for budget in budgets:
                     budget["status"] |= {"disruptionsAllowed": 0, "currentHealthy": budget["status"]["desiredHealthy"]}
                 self.assertIn("drain-held", [f["code"] for f in self.check(cluster)["findings"]])

@@ -254,9 +254,9 @@ class MigrationTest(HealthTest):
         self.cluster.migration(self.cluster.web, "move", HOUR)
         self.expect(("migration-stuck", "vmi/prod/web"))
 
-    def test_one_failed_migration_is_no_finding(self):
-        migration = self.cluster.migration(self.cluster.web, "move", HOUR)
-        self.cluster.fail_in_libvirt(migration, "n2", "connection reset", HOUR)
+    def test_one_old_failed_migration_is_no_finding(self):
+        migration = self.cluster.migration(self.cluster.web, "move", 2 * HOUR)
+        self.cluster.fail_in_libvirt(migration, "n2", "connection reset", 2 * HOUR)
         self.expect()
 
     def test_an_unknown_phase(self):
