@@ -13,7 +13,7 @@
 
 #include "aggregator/evacuation/evacuation_messages.h"
 #include "base/result.h"
-#include "cluster/evacuation/kubevirt_components.h"
+#include "cluster/model/kubevirt_components.h"
 #include "cluster/policy/move_policy.h"
 #include "kube/kubevirt/component_pod.h"
 #include "kube/kubevirt/kubevirt.h"

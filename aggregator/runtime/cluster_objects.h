@@ -8,8 +8,8 @@
 
 #include "base/async/task_scope.h"
 #include "base/clock.h"
-#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/model/cpu_profile.h"
+#include "cluster/model/kubevirt_components.h"
 #include "kube/kubevirt/component_pod.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/launcher_pod.h"

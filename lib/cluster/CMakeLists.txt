@@ -10,7 +10,7 @@ scout_library(cluster
         evacuation/evacuation_facts.cpp evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp
         evacuation/launcher_grace.cpp evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
         evacuation/source_pod.cpp evacuation/stop_holders.cpp evacuation/vm_protection.cpp
-        evacuation/kubevirt_components.cpp evacuation/migration_overhead.cpp
+        evacuation/migration_overhead.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
         logs/log_causes.cpp logs/log_lines.cpp logs/log_search.cpp logs/pod_logs.cpp
@@ -20,7 +20,8 @@ scout_library(cluster
         migrate/affinity_patch.cpp migrate/first_placement.cpp migrate/move_calls.cpp migrate/move_forecast.cpp
         migrate/move_manifest.cpp migrate/move_object.cpp migrate/move_progress.cpp migrate/running_move.cpp
         migrate/target_term.cpp migrate/term_json.cpp
-        model/cpu_profile.cpp model/evacuation_rules.cpp model/find_vmi.cpp model/kubevirt_version.cpp
+        model/cpu_profile.cpp model/evacuation_rules.cpp model/find_vmi.cpp model/kubevirt_components.cpp
+        model/kubevirt_version.cpp
         model/name_list.cpp model/node_profile.cpp model/node_state.cpp model/object_references.cpp model/objects.cpp
         model/told_events.cpp model/vmi_calls.cpp
         levels/same_cpu.cpp model/old_source_pod.cpp placement/recent_attempts.cpp

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
-#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/model/kubevirt_components.h"
 #include "cluster/source/collection.h"
 #include "doctor/checks.h"
 #include "doctor/handler_patch.h"

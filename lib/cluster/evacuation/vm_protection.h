@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "cluster/evacuation/hook_plugin.h"
-#include "cluster/evacuation/kubevirt_components.h"
 #include "cluster/evacuation/stop_holders.h"
 #include "cluster/model/evacuation_rules.h"
+#include "cluster/model/kubevirt_components.h"
 #include "cluster/model/objects.h"
 #include "migration/evacuation/evacuation_outlook.h"
 #include "migration/evacuation/vm_protection.h"

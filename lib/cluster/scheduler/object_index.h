@@ -7,7 +7,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "cluster/evacuation/kubevirt_components.h"
+#include "cluster/model/kubevirt_components.h"
 #include "cluster/model/objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/evacuation/kubevirt_components.h"
+#include "cluster/model/kubevirt_components.h"
 
 #include <algorithm>
 #include <utility>
