@@ -11,6 +11,7 @@
 #include "cli/cpu/guest_output.h"
 #include "cli/describe/description.h"
 #include "cli/describe/overview.h"
+#include "cli/describe/vm_list.h"
 #include "cli/listing/listing.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"

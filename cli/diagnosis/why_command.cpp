@@ -194,6 +194,16 @@ std::string history_hint(const Session& session, const History& history, const s
                                 : "";
 }
 
+/// The assessment knows more causes of a failed start, so its fix is the more exact one.
+void use_assessed_fix(VmWhy& answer) {
+    if (answer.not_started && answer.present && answer.present->down) {
+        const auto& problem = answer.present->problems.front().problem;
+        if (problem.cause != "unschedulable" && problem.cause != "no-pod") {
+            answer.not_started->next_step = problem.fix;
+        }
+    }
+}
+
 int why_from_objects(Session& session, const WhySubject& subject, std::optional<WallTime> asked) {
     History history(session);
     const auto dump = session.records(cluster::health_parts);
@@ -205,6 +215,7 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
             if (answer) {
                 answer->present =
                     present_state(*dump, answer->story, at, printed_commands(session.input()));
+                use_assessed_fix(*answer);
                 return show_vm_why(session, std::move(*answer), dump->records);
             }
             error = std::move(answer.error());

@@ -153,8 +153,8 @@ WhyHeadline state_headline(const VmWhy& answer) {
     } else if (story.vmi_phase == "Running") {
         text += " is running" + (story.node.empty() ? "" : " on " + story.node);
     } else {
-        text += " is not running yet" +
-                (story.vmi_phase.empty() ? "" : "; its VMI is " + story.vmi_phase);
+        text +=
+            " is not running" + (story.vmi_phase.empty() ? "" : "; its VMI is " + story.vmi_phase);
     }
     if (const auto* move = answer.troubled_move()) {
         text += move->phase == "Failed" ? ", but a migration failed" : ", but a migration is stuck";

@@ -101,11 +101,17 @@ std::string diagnosis_lines(const MoveDiagnosis& diagnosis, const NodeReasons& n
                             const TableStyle& style) {
     auto evidence = diagnosis.evidence;
     evidence.resize(style.wide ? evidence.size() : std::min(evidence.size(), max_evidence_lines));
+    const bool fits_now = diagnosis.cause == migration::MoveCause::no_node_fits &&
+                          std::ranges::any_of(nodes, [](const auto& each) {
+                              return each.comparison.verdict == migration::Verdict::can;
+                          });
+    const auto step =
+        fits_now ? "a node fits now; wait for the next attempt, or try again" : diagnosis.next_step;
     return prose_field("Cause",
                        fmt::format("{}: {}", to_string(diagnosis.cause), diagnosis.summary),
                        style) +
            evidence_lines(evidence, diagnosis.evidence.size() - evidence.size(), style) +
-           node_group_lines(nodes, style) + prose_field("Next step", diagnosis.next_step, style);
+           node_group_lines(nodes, style) + prose_field("Next step", step, style);
 }
 
 /// The pod, its condition and an Event often repeat one message of the kubelet, which is shown

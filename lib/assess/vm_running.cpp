@@ -30,6 +30,26 @@ bool has_guest_ended(const kube::PodRecord& pod) {
     return pod.is_final() || (compute != nullptr && compute->exit_code);
 }
 
+/// A hotplugged disk fails when the pod that attaches it stops, for example in a drain.
+void blame_attachment_pod(const VmFacts& vm, Problem& problem) {
+    for (const auto& volume : vm.vmi->hotplugged) {
+        const auto* pod = vm.index->system_pod(vm, volume.pod.view());
+        if (pod != nullptr && (pod->phase != "Running" || pod->deletion)) {
+            problem.text +=
+                fmt::format(" The pod {}, which attaches its hotplugged volume {}, does not run.",
+                            pod->meta.name, volume.name.view());
+            problem.fix =
+                "let that pod run again, by uncordoning the VM's node if it is cordoned; if the VM "
+                "stays paused, stop and start it";
+            problem.commands = {
+                vm.all->commands().kubectl("describe pod " + kubectl_name(pod->meta))};
+            const auto evidence = vm.all->evidence_of(*pod);
+            problem.evidence.insert(problem.evidence.begin(), evidence.begin(), evidence.end());
+            return;
+        }
+    }
+}
+
 void assess_pause(const VmFacts& vm, const kube::Condition& paused, Subject& out) {
     const auto since = time_of(paused);
     if (paused.reason == "PausedByUser") {
@@ -62,6 +82,7 @@ void assess_pause(const VmFacts& vm, const kube::Condition& paused, Subject& out
         problem.fix =
             "restore the storage, or enlarge the claim if its volume is full, then unpause the VM";
     }
+    blame_attachment_pod(vm, problem);
     out.status = "paused";
     out.add(std::move(problem));
 }

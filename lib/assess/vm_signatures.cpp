@@ -67,6 +67,16 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
      .summary = "a pod that the kubelet rejects",
      .fix = "restore the device or the CPUs that the message names on the node, or change what the "
             "VM requests"},
+    {.phrases = {"no storage class is set"},
+     .cause = "no-storage-class",
+     .summary = "a claim without a storage class",
+     .fix =
+         "mark a storage class as the default, or create the disk again with a storageClassName"},
+    {.phrases = {"not permitted in permittedHostDevices"},
+     .cause = "device-not-permitted",
+     .summary = "a host device that KubeVirt does not permit",
+     .fix =
+         "add the device to permittedHostDevices of the KubeVirt object, or remove it from the VM"},
     {.phrases = {"unbound immediate PersistentVolumeClaims"},
      .cause = "disk-unbound",
      .summary = "a claim without a volume",
@@ -103,14 +113,14 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
      .summary = "a process that the kernel killed for lack of memory",
      .fix = "raise the memory limit of the pod, or free memory on the node"},
     {.phrases = {"no space left on device", "not enough space",
-                 "is larger than the reported available storage"},
+                 "is larger than the reported available storage", "A larger PVC is required"},
      .cause = "disk-full",
      .summary = "a volume that is too small",
      .fix = "enlarge the claim, or free space in the storage system"},
     {.phrases = {"(SyncFailed)", "(Synchronizing with the Domain failed.)"},
      .cause = "domain-error",
-     .summary = "an error from libvirt or QEMU",
-     .fix = "correct what the message names in the VM's specification or on its node"},
+     .summary = "an error from virt-handler, libvirt or QEMU",
+     .fix = "correct what the message names in the VM, on its volumes or on its node"},
 });
 
 }  // namespace

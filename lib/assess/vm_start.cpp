@@ -47,7 +47,7 @@ Problem stalled_start(const VmFacts& vm, std::optional<WallTime> since) {
         .code = Code::vm_down,
         .cause = "not-started",
         .summary = "a start that does not finish",
-        .fix = "look at the newest Events and conditions",
+        .fix = "correct what the evidence or the newest Events name",
         .commands = {vm.all->commands().kubectl(fmt::format(
             "describe {} {}", vm.vmi == nullptr ? "vm" : "vmi", kubectl_name(vm.meta())))},
         .since = since,

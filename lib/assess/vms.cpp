@@ -85,11 +85,8 @@ void assess_stopped_vm(const VmFacts& vm, Subject& out) {
                  .fix = "repair what the condition's message names",
                  .since = time_of(*error),
                  .evidence = {quote("the VM", *error)}});
-    } else if (disks.preparing) {
+    } else if (disks.preparing || (status == "Provisioning" && !vm.all->has_all("DataVolume"))) {
         set_state(out, State::changing, "provisioning");
-    } else if (status == "Provisioning" && !vm.all->has_all("DataVolume")) {
-        set_state(out, State::changing,
-                  "provisioning");  // It need not run, so nothing waits for it.
     } else if (!status.empty() && status != "Stopped" && status != "WaitingForReceiver") {
         add_unexpected_status(
             vm, Code::vm_unhealthy,
@@ -207,6 +204,8 @@ void assess_running_status(const VmFacts& vm, Subject& out) {
 void assess_with_vmi(const VmFacts& vm, Subject& out) {
     const auto& phase = vm.vmi->phase;
     const bool has_ended = kube::is_final_phase(phase.view());
+    const bool starts =
+        phase.empty() || phase == "Pending" || phase == "Scheduling" || phase == "Scheduled";
     const auto lost = vm.roots->lost_nodes.find(vm.vmi->node.view());
     if (lost != vm.roots->lost_nodes.end() && (!has_ended || vm.vmi->deletion)) {
         out.status = "unreachable";
@@ -220,7 +219,7 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
              .fix =
                  "bring the node back, or make sure that it is off and mark it as out of service",
              .root = lost->second});
-    } else if (has_start_failed(vm)) {
+    } else if (has_start_failed(vm) || (starts && !vm.vmi->deletion)) {
         assess_start(vm, out);
     } else if (vm.vmi->deletion) {
         assess_deleted_vmi(vm, out);
@@ -235,9 +234,6 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
                (vm.is_migrating() ||
                 (vm.vm != nullptr && vm.vm->run_strategy == "WaitAsReceiver"))) {
         set_state(out, State::changing, "waiting");
-    } else if (phase.empty() || phase == "Pending" || phase == "Scheduling" ||
-               phase == "Scheduled") {
-        assess_start(vm, out);
     } else {
         out.status = "down";
         add_unexpected_status(vm, Code::vm_down,

@@ -118,14 +118,7 @@ void find_limited_reach(const Input& input, Findings& out) {
     }
 }
 
-Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
-    if (warning.code == "pod-lost") {
-        return {.code = Code::drain_deletes_pod,
-                .cause = "no-controller",
-                .summary = "a pod without a controller",
-                .text = "A drain would delete the pod, and no controller recreates it.",
-                .fix = "run it under a controller, or delete it before the drain"};
-    }
+Problem hang_risk(const rehearsal::Warning& warning) {
     if (warning.cause == "terminating") {
         return {.code = Code::drain_may_block,
                 .cause = warning.cause,
@@ -144,12 +137,23 @@ Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
                     "keep the budget; before the drain, make sure that the storage and the control "
                     "plane are healthy, and that each volume has a replica on another node"};
     }
-    if (warning.cause == "cordoned-target") {
-        return {.code = Code::drain_may_block,
-                .cause = warning.cause,
-                .summary = "a target that is cordoned now",
-                .text = "A rolling drain would migrate the VM to a node that is cordoned now.",
-                .fix = "make sure that the upgrade uncordons each node after its drain"};
+    return {.code = Code::drain_may_block,
+            .cause = warning.cause,
+            .summary = "a target that is cordoned now",
+            .text = "A rolling drain would migrate the VM to a node that is cordoned now.",
+            .fix = "make sure that the upgrade uncordons each node after its drain"};
+}
+
+Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
+    if (warning.code == "pod-lost") {
+        return {.code = Code::drain_deletes_pod,
+                .cause = "no-controller",
+                .summary = "a pod without a controller",
+                .text = "A drain would delete the pod, and no controller recreates it.",
+                .fix = "run it under a controller, or delete it before the drain"};
+    }
+    if (warning.code == "may-hang") {
+        return hang_risk(warning);
     }
     auto problem =
         warning.code == "may-fail"

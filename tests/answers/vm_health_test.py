@@ -252,6 +252,31 @@ class VmHealthTest(AnswerTest):
             item["metadata"]["deletionTimestamp"] = ago(HOUR)
         self.assert_finding("vm-stuck", "not-stopped", "Terminating")
 
+    def test_why_gives_the_fix_that_check_gives(self):
+        self.starting(600)
+        self.cluster.unschedulable(self.pod, "0/2 nodes are available: 2 Insufficient devices.kubevirt.io/kvm.", 600)
+        self.assert_finding("vm-down", "no-kvm")
+        answer = self.answer("why", "prod/app", "--from", "dump.json")
+        self.assertEqual(answer["notStarted"]["nextStep"], self.findings()[0]["fix"])
+
+    def test_a_claim_without_a_storage_class(self):
+        self.without_vmi("Always", "WaitingForVolumeBinding")
+        claim = self.cluster.get("PersistentVolumeClaim", "app-root")
+        claim["status"] = {"phase": "Pending"}
+        message = "no persistent volumes available for this claim and no storage class is set"
+        self.cluster.event(claim, "FailedBinding", message, 60, "persistentvolume-controller", kind="Normal")
+        self.assert_finding("vm-down", "disk-no-storage-class")
+
+    def test_a_pause_after_the_eviction_of_an_attachment_pod(self):
+        self.running()
+        pod = self.cluster.add("v1", "Pod", "hp-volume-8xk2d", age=50, spec={}, status={"phase": "Pending"})
+        pod["metadata"]["labels"] = {"kubevirt.io": "hotplug-disk"}
+        self.cluster.unschedulable(pod, "0/2 nodes are available: 1 node(s) were unschedulable.", 50)
+        volume = {"name": "data", "phase": "Ready", "hotplugVolume": {"attachPodName": "hp-volume-8xk2d"}}
+        self.vmi["status"]["volumeStatus"].append(volume)
+        set_condition(self.vmi, "Paused", True, 45, reason="PausedIOError")
+        self.assert_finding("vm-down", "io-error", "hp-volume-8xk2d", "were unschedulable")
+
     def test_hotplugged_volume(self):
         self.running()
         volume = {"name": "data", "phase": "Ready", "hotplugVolume": {}}

@@ -18,7 +18,8 @@ BudgetAdvice budget_advice(const DisruptionBudget& budget) {
                 .fix =
                     "keep the budget; Longhorn removes it when no volume is attached to the node "
                     "and the node holds no volume's last healthy replica, so detach those volumes "
-                    "or give them a replica on another node"};
+                    "or give them a replica on another node; only if Longhorn shows neither was "
+                    "the budget left behind, and you can delete it"};
     }
     if (name.starts_with("rook-ceph-")) {
         return {.owner = BudgetOwner::rook,

@@ -336,7 +336,8 @@ Result<SeenEvent> decode_seen_event(JsonObject& object) {
         Field{"deprecatedLastTimestamp", times.last}, Field{"firstTimestamp", times.first},
         Field{"deprecatedFirstTimestamp", times.first}, Field{"eventTime", times.event},
         Nested{"series", Field{"lastObservedTime", times.series}});
-    event.warning = type == "Warning";
+    // The volume controller reports a claim that cannot bind as a Normal Event.
+    event.warning = type == "Warning" || event.reason == "FailedBinding";
     event.at = times.when();
     event.first = times.first.value_or(times.event.value_or(event.at));
     if (!is_asked_about(event)) {

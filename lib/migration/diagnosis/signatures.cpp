@@ -124,7 +124,8 @@ constexpr std::string_view no_image = "an image of the target pod could not be p
 constexpr std::string_view no_disk = "libvirt could not migrate a disk of the VM";
 constexpr std::string_view no_first_node = "the VM's launcher pod cannot be scheduled";
 constexpr std::string_view no_first_pod = "KubeVirt cannot create the VM's launcher pod";
-constexpr std::string_view make_room = "free capacity on a node, or change the VM's requirements";
+constexpr std::string_view make_room =
+    "remove what the scheduler's message names, on a node or in the VM's requirements";
 
 // Why a migration failed or hangs. The messages are those of libvirt, QEMU, Kubernetes, and
 // KubeVirt's pkg/virt-controller/watch/migration/migration.go and pkg/virt-handler.
