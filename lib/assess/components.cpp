@@ -83,12 +83,18 @@ ComponentPods pods_of_component(const Facts& facts, const KnownComponent& compon
     return pods;
 }
 
-/// A Deployment replaces its pods at once, so an input without any of the three was trimmed.
-bool lacks_control_plane_pods(const Facts& facts) {
-    return std::ranges::none_of(facts.records().system_pods, [](const kube::PodRecord& pod) {
+/// A cluster has more pods than those of VMs and node agents, so such files were trimmed.
+bool is_trimmed_dump(const Facts& facts) {
+    const auto& records = facts.records();
+    const auto& scheduling = facts.dump().objects.scheduling;
+    const auto is_central = [](const kube::PodRecord& pod) {
         return pod.role == "virt-api" || pod.role == "virt-controller" ||
                pod.role == "virt-operator";
-    });
+    };
+    const auto known =
+        records.launchers.size() + records.handlers.size() + records.system_pods.size();
+    return facts.dump().files > 0 && std::ranges::none_of(records.system_pods, is_central) &&
+           (scheduling == nullptr || scheduling->pods.size() <= known);
 }
 
 /// Whether the input shows that a component without pods should have some.
@@ -100,7 +106,7 @@ bool lacks_pods(const Facts& facts, const KnownComponent& component) {
     const auto* config = cluster::config_in_force(facts.dump().objects.configs);
     const auto is_agent = [](const kube::PodRecord& pod) { return pod.app == "virt-scout-agent"; };
     if (component.product == Product::kubevirt) {
-        return !lacks_control_plane_pods(facts) || !workload_warnings(facts, "virt-").empty();
+        return !is_trimmed_dump(facts) || !workload_warnings(facts, "virt-").empty();
     }
     return config != nullptr && (config->conditions.empty() ||
                                  std::ranges::any_of(facts.records().system_pods, is_agent));

@@ -39,7 +39,8 @@ Problem missing_handler(const NodeFacts& node) {
         return each.effect != "PreferNoSchedule" &&
                !each.key.view().starts_with("node.kubernetes.io/");
     });
-    if (taint != node.node->taints.end()) {
+    if (taint != node.node->taints.end() && node.has_vms() &&
+        !taint->key.view().starts_with("node-role.kubernetes.io/")) {
         problem.cause = "virt-handler-tainted";
         problem.summary = "a tainted node without a virt-handler pod";
         problem.fix =

@@ -73,7 +73,7 @@ Problem rejection(const NodeFacts& node, const RejectedVms& vms) {
 }
 
 /// Adds the labels of the pod's nodeSelector that the node lacks. Returns whether the user can
-/// restore all of them.
+/// restore all of them. Overwriting a label could make other pods mismatch.
 bool find_lacking_labels(const NodeFacts& node, const cluster::ScheduledPod& pod,
                          std::set<std::string>& labels) {
     bool is_restorable = true;
@@ -83,7 +83,8 @@ bool find_lacking_labels(const NodeFacts& node, const cluster::ScheduledPod& pod
             node.labelled->labels.find(key.view()) != value.view()) {
             labels.insert(fmt::format("{}={}", shell_word(key.view()),
                                       value.empty() ? "" : shell_word(value.view())));
-            is_restorable = is_restorable && !is_label_of_handler(key.view());
+            is_restorable = is_restorable && !is_label_of_handler(key.view()) &&
+                            !node.labelled->labels.contains(key.view());
         }
     }
     return is_restorable;
@@ -114,8 +115,8 @@ void assess_selectors(const NodeFacts& node, Subject& out) {
         problem.cause = "label-removed";
         problem.summary = "a launcher whose node has lost a label that it selects";
         problem.fix = "before the kubelet restarts, restore the label, or migrate the VMs";
-        problem.commands = {node.kubectl(
-            "label", fmt::format("{} --overwrite", fmt::join(restorable.labels, " ")))};
+        problem.commands = {
+            node.kubectl("label", fmt::format("{}", fmt::join(restorable.labels, " ")))};
         out.add(std::move(problem));
     }
     if (!others.names.empty()) {

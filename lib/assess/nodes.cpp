@@ -125,11 +125,21 @@ Problem lost_node(const NodeFacts& node, const kube::Condition& ready) {
     return problem;
 }
 
+/// The time of a plain dump is its latest heartbeat. Without a ready node, that is the outage's
+/// start.
+bool has_clock_stopped(const Facts& facts) {
+    return !cluster::has_whole_lists(facts.dump()) &&
+           std::ranges::none_of(facts.records().nodes, [](const kube::NodeRecord& each) {
+               return kube::is_true(kube::find_condition(each.conditions, "Ready"));
+           });
+}
+
 void assess_unready_node(const NodeFacts& node, const kube::Condition& ready, Subject& out) {
     out.status = ready.status == "False" ? "not-ready" : "unreachable";
     const auto since = time_of(ready);
     const bool may_reboot = !node.has_vms() && node.node->unschedulable;
-    if (!node.all->is_overdue(since, may_reboot ? usual::reboot : usual::reaction)) {
+    if (!node.all->is_overdue(since, may_reboot ? usual::reboot : usual::reaction) &&
+        !has_clock_stopped(*node.all)) {
         set_changing(out);
     } else if (node.has_vms()) {
         out.add(lost_node(node, ready));

@@ -176,6 +176,7 @@ VmIndex::VmIndex(const Facts& facts) : facts_(&facts) {
         }
     }
     index_importers();
+    index_evictions();
     if (const auto* used = cluster::kubevirt_in_force(records.kubevirts)) {
         kubevirt_ =
             find_record(records.kubevirt_statuses, used->meta.space.view(), used->meta.name);
@@ -191,6 +192,25 @@ void VmIndex::index_importers() {
             }
         }
     }
+}
+
+void VmIndex::index_evictions() {
+    constexpr std::string_view prefix = "virt-launcher-";
+    for (const auto& event : facts_->records().events) {
+        const auto pod = event.name.view();
+        const auto& reason = event.reason;
+        if (event.kind == "Pod" && pod.starts_with(prefix) &&
+            (reason == "Evicted" || reason == "Preempted" || reason == "TaintManagerEviction")) {
+            const auto name = pod.substr(prefix.size());
+            auto& latest = evictions_[{event.space.view(), name.substr(0, name.rfind('-'))}];
+            latest = latest == nullptr || latest->at < event.at ? &event : latest;
+        }
+    }
+}
+
+const kube::SeenEvent* VmIndex::eviction(const VmFacts& vm) const {
+    const auto found = evictions_.find({vm.meta().space.view(), vm.meta().name});
+    return found == evictions_.end() ? nullptr : found->second;
 }
 
 VmFacts VmIndex::facts_of(const Name& name, const Objects& objects, const Roots& roots) const {

@@ -85,6 +85,8 @@ public:
     [[nodiscard]] const kube::PodRecord* system_pod(const VmFacts& vm, std::string_view name) const;
     /// CDI's pod that fills the claim.
     [[nodiscard]] const kube::PodRecord* importer(const VmFacts& vm, std::string_view claim) const;
+    /// The latest Event that says that the cluster took one of the VM's launcher pods away.
+    [[nodiscard]] const kube::SeenEvent* eviction(const VmFacts& vm) const;
     /// The status of the KubeVirt object in force.
     [[nodiscard]] const kube::StatusRecord* kubevirt() const { return kubevirt_; }
     /// When KubeVirt last changed its own state, or worked on a migration of an update.
@@ -95,6 +97,7 @@ private:
     using Objects = std::pair<const cluster::VmRecord*, const kube::VmiRecord*>;
 
     void index_importers();
+    void index_evictions();
     [[nodiscard]] VmFacts facts_of(const Name& name, const Objects& objects,
                                    const Roots& roots) const;
 
@@ -103,6 +106,7 @@ private:
     std::multimap<Name, const kube::PodRecord*> launchers_;
     std::multimap<Name, const kube::MoveRecord*> migrations_;
     std::map<Name, const kube::PodRecord*> importers_;
+    std::map<Name, const kube::SeenEvent*> evictions_;
     const kube::StatusRecord* kubevirt_ = nullptr;
     std::optional<WallTime> last_update_step_;
 };

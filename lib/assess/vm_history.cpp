@@ -80,6 +80,34 @@ void assess_crashes(const VmFacts& vm, Subject& out) {
     out.add(std::move(problem));
 }
 
+/// A guest that shuts down for an eviction looks like one that its owner shut down.
+void assess_eviction(const VmFacts& vm, Subject& out) {
+    const auto* eviction = vm.index->eviction(vm);
+    if (eviction == nullptr || out.status != "stopped" ||
+        (vm.vm != nullptr && vm.vm->run_strategy == "Halted")) {
+        return;
+    }
+    const auto went_on = [eviction](const kube::SeenEvent* each) {
+        const bool has_run =
+            each->reason == "Started" || (each->reason == "Migrated" && !each->warning);
+        return (has_run && each->at > eviction->at) ||
+               (each->reason == "Stopped" && each->at > eviction->at + usual::migration_request);
+    };
+    if (std::ranges::none_of(events_of_all_vmis(vm), went_on)) {
+        out.status = "down";
+        out.add({.code = Code::vm_down,
+                 .cause = "ended",
+                 .summary = "a stop that its owner did not ask for",
+                 .text = fmt::format("The VM has been down{}. Its pod was evicted, and its run "
+                                     "strategy does not restart it.",
+                                     vm.all->duration_since(eviction->at)),
+                 .fix = "remove the cause of the eviction, then start the VM again",
+                 .commands = {vm.query("why")},
+                 .since = eviction->at,
+                 .evidence = {quote(*eviction)}});
+    }
+}
+
 /// Only a single failure: `check` reports repeated ones with the VM's targets.
 void assess_last_migration(const VmFacts& vm, Subject& out) {
     auto migrations = vm.migrations;
@@ -162,6 +190,7 @@ void assess_history(const VmFacts& vm, Subject& out) {
         return;
     }
     assess_crashes(vm, out);
+    assess_eviction(vm, out);
     if (vm.vmi != nullptr && vm.vmi->phase == "Running") {
         assess_last_migration(vm, out);
     }

@@ -194,7 +194,14 @@ void assess_other_launchers(const VmFacts& vm, Subject& out) {
         return pod != own && pod->phase == "Running";
     };
     const auto other = std::ranges::find_if(vm.launchers, is_other);
-    if (own == nullptr || other == vm.launchers.end() || vm.is_migrating()) {
+    const auto is_in_migration = [&vm](const kube::PodRecord* pod) {
+        return std::ranges::any_of(vm.migrations, [pod](const kube::MoveRecord* each) {
+            return !each->is_final() && each->meta.uid == pod->migration_uid;
+        });
+    };
+    if (own == nullptr || other == vm.launchers.end() ||
+        (vm.vmi->move && vm.vmi->move->is_under_way()) ||
+        std::ranges::any_of(vm.launchers, is_in_migration)) {
         return;
     }
     const auto& pod = **other;
@@ -217,6 +224,21 @@ void assess_other_launchers(const VmFacts& vm, Subject& out) {
     out.add(has_guest_ended(pod) ? std::move(problem) : two_launchers(vm, *own, pod, since));
 }
 
+void forbid_restart_without_disk(Subject& out) {
+    if (std::ranges::count(out.problems, "disk-deleted", &Problem::cause) == 0) {
+        return;
+    }
+    for (auto& problem : out.problems) {
+        if (problem.code == Code::vm_needs_restart || problem.code == Code::vm_outdated ||
+            problem.code == Code::vm_stuck) {
+            problem.fix =
+                "copy the data of its deleted claim first, which a restart destroys; then " +
+                problem.fix;
+            problem.commands.clear();
+        }
+    }
+}
+
 }  // namespace
 
 void assess_running(const VmFacts& vm, Subject& out) {
@@ -230,6 +252,7 @@ void assess_running(const VmFacts& vm, Subject& out) {
     assess_other_launchers(vm, out);
     assess_conditions(vm, out);
     assess_disks(vm, out);
+    forbid_restart_without_disk(out);
     const auto& nodes = vm.roots->without_handler;
     if (const auto found = nodes.find(vm.vmi->node.view()); found != nodes.end()) {
         out.add({.code = Code::vm_unhealthy,

@@ -3,8 +3,12 @@
 // that matches no row is still reported, with a general cause.
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "assess/assessment.h"
 #include "assess/facts.h"
@@ -123,25 +127,57 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
      .fix = "correct what the message names in the VM, on its volumes or on its node"},
 });
 
-}  // namespace
+struct SignatureMatch {
+    const VmSignature* row = nullptr;
+    std::size_t evidence = 0;
+    int nodes = 0;  ///< for which the scheduler gives this reason
+};
 
-bool apply_signature(Problem& problem) {
-    auto& evidence = problem.evidence;
-    for (const auto& row : vm_signatures) {
-        for (const auto phrase : row.phrases) {
-            const auto found = std::ranges::find_if(evidence, [phrase](const std::string& each) {
-                return mentions_any_case(each, phrase);
-            });
-            if (found != evidence.end()) {
-                std::rotate(evidence.begin(), found, found + 1);
-                problem.cause = row.cause;
-                problem.summary = row.summary;
-                problem.fix = row.fix;
-                return true;
+/// The 3 in "3 Insufficient memory". It is 0 for other text.
+int nodes_with(std::string_view text, std::string_view phrase) {
+    const auto at = phrase.starts_with("Insufficient") ? text.find(phrase) : std::string_view::npos;
+    if (at == std::string_view::npos || at < 2) {
+        return 0;
+    }
+    const auto number = text.substr(text.rfind(' ', at - 2) + 1);
+    int count = 0;
+    std::from_chars(number.begin(), number.end(), count);
+    return count;
+}
+
+std::optional<SignatureMatch> match_signature(const VmSignature& row,
+                                              const std::vector<std::string>& evidence) {
+    for (const auto phrase : row.phrases) {
+        for (std::size_t i = 0; i < evidence.size(); ++i) {
+            if (mentions_any_case(evidence[i], phrase)) {
+                return SignatureMatch{
+                    .row = &row, .evidence = i, .nodes = nodes_with(evidence[i], phrase)};
             }
         }
     }
-    return false;
+    return std::nullopt;
+}
+
+}  // namespace
+
+bool apply_signature(Problem& problem) {
+    std::optional<SignatureMatch> best;
+    for (const auto& row : vm_signatures) {
+        const auto match = match_signature(row, problem.evidence);
+        // Among the resources that nodes lack, the one that most of them lack decides.
+        if (match && (!best || (best->nodes > 0 && match->nodes > best->nodes))) {
+            best = match;
+        }
+    }
+    if (!best) {
+        return false;
+    }
+    const auto first = problem.evidence.begin() + static_cast<std::ptrdiff_t>(best->evidence);
+    std::rotate(problem.evidence.begin(), first, first + 1);
+    problem.cause = best->row->cause;
+    problem.summary = best->row->summary;
+    problem.fix = best->row->fix;
+    return true;
 }
 
 }  // namespace scout::assess

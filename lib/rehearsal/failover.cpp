@@ -23,7 +23,14 @@ public:
     }
 
     void lose(std::size_t node) {
-        const auto lost = state_.on(node);
+        auto lost = state_.on(node);
+        // A migration ends with its source, and its target pod with it.
+        for (const auto each : state_.on(node)) {
+            if (const auto target = workload(each).target_pod;
+                target && state_.node_of(*target) != node) {
+                lost.push_back(*target);
+            }
+        }
         state_.cordon(node);
         std::vector<std::size_t> vms;
         for (const auto each : lost) {

@@ -98,6 +98,7 @@ public:
             blocker.fix = std::move(fix.text);
         }
         blocker.commands = std::move(fix.commands);
+        protect_deleted_claims(*found->second, blocker.fix, blocker.commands);
     }
 
     void complete(Shutdown& shutdown) const {
@@ -109,6 +110,23 @@ public:
         }
         shutdown.fix = std::move(fix.text);
         shutdown.commands = std::move(fix.commands);
+        protect_deleted_claims(vm, shutdown.fix, shutdown.commands);
+    }
+
+    /// A claim that is being deleted disappears when the VM's pod ends.
+    void protect_deleted_claims(const Workload& vm, std::string& fix,
+                                std::vector<std::string>& commands) const {
+        for (const auto& name : vm.pod->claims) {
+            const auto* claim = model_->cluster().find_claim(vm.pod->space, name);
+            if (claim != nullptr && claim->deleting) {
+                fix = fmt::format(
+                    "copy the data of the deleted claim {} first, which a stop or restart "
+                    "destroys; then {}",
+                    name, fix);
+                commands.clear();
+                return;
+            }
+        }
     }
 
 private:

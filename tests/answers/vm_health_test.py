@@ -277,6 +277,52 @@ class VmHealthTest(AnswerTest):
         set_condition(self.vmi, "Paused", True, 45, reason="PausedIOError")
         self.assert_finding("vm-down", "io-error", "hp-volume-8xk2d", "were unschedulable")
 
+    def test_an_evicted_vm_that_stays_down(self):
+        self.without_vmi("RerunOnFailure", "Stopped")
+        self.cluster.event(self.pod, "Evicted", "The node was low on resource: memory.", 600, "kubelet")
+        self.cluster.event(self.vmi, "Stopped", "The VirtualMachineInstance was shut down.", 590, kind="Normal")
+        self.assert_finding("vm-down", "ended", "low on resource")
+        self.cluster.event(self.vmi, "Started", "VirtualMachineInstance started.", 300, kind="Normal")
+        self.assert_healthy()
+
+    def test_the_resource_that_most_nodes_lack_decides(self):
+        self.starting(600)
+        message = "0/4 nodes are available: 1 Insufficient devices.kubevirt.io/kvm, 3 Insufficient memory."
+        self.cluster.unschedulable(self.pod, message, 600)
+        self.assert_finding("vm-down", "no-capacity")
+
+    def test_no_restart_is_printed_for_a_vm_whose_claim_is_deleted(self):
+        self.running()
+        set_condition(self.vm, "RestartRequired", True, DAY)
+        self.vmi["spec"]["evictionStrategy"] = "External"
+        self.cluster.get("PersistentVolumeClaim", "app-root")["metadata"]["deletionTimestamp"] = ago(HOUR)
+        self.assertEqual({each["cause"] for each in self.findings()}, {"disk-deleted", "restart-required"})
+        findings = self.answer("check", "--from", "dump.json")["findings"]
+        self.assertEqual([c for each in findings for c in each["commands"] if "restart" in c], [])
+
+    def test_a_pending_migration_does_not_hide_a_second_launcher(self):
+        self.running()
+        self.cluster.run(self.cluster.render(self.vmi, "x9z8q", HOUR), "n2", HOUR)
+        self.cluster.migration(self.vmi, "waits", 5)
+        self.assert_finding("vm-runs-twice", "two-launchers")
+
+    def test_a_dump_in_which_every_node_is_lost(self):
+        self.running()
+        for name in ("n1", "n2"):
+            node = self.cluster.get("Node", name)
+            node["metadata"]["annotations"]["kubevirt.io/heartbeat"] = ago(HOUR + 40)
+            for kind in ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready"):
+                set_condition(node, kind, "Unknown", HOUR, lastHeartbeatTime=ago(HOUR + 40))
+        first = self.answer("check", "--from", self.dump(self.cluster.objects), exit_code=1)["findings"][0]
+        self.assertEqual((first["code"], first["subjects"]), ("node-lost", ["node/n1", "node/n2"]))
+
+    def test_old_failures_expire(self):
+        self.running()
+        self.vmi["metadata"]["creationTimestamp"] = ago(9 * DAY)
+        for name, age in (("first", 3 * DAY), ("second", 2 * DAY)):
+            set_phase(self.cluster.migration(self.vmi, name, age), "Failed", age)
+        self.scoutctl("where", "prod/app", "--from", self.dump(self.cluster.objects), exit_code=0)
+
     def test_hotplugged_volume(self):
         self.running()
         volume = {"name": "data", "phase": "Ready", "hotplugVolume": {}}

@@ -65,6 +65,7 @@ bool compare_with_source(const migration::GuestCpu& guest, const migration::Stoc
                      "features of the VM's node: " +
                      first_names(lacking),
              .keys = {passthrough_key}});
+        answer.verdict = answer.truth = migration::Verdict::cannot;
     }
     return false;
 }

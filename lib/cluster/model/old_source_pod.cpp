@@ -16,8 +16,13 @@ bool is_about_to_end(const Objects& objects, const kube::Vmi& vmi, std::string_v
     // The moment of a dump is its latest heartbeat, which can be this much too early.
     constexpr std::chrono::minutes heartbeat_lag{10};
     const auto& last = vmi.migration;
-    if (!last || !last->completed || last->failed || !last->end || vmi.node == node ||
-        (last->source_pod.empty() ? last->source_node != node : last->source_pod != pod)) {
+    if (!last || !last->completed || !last->end || vmi.node == node) {
+        return false;
+    }
+    // The source pod ends after a success, and the target pod after a failure.
+    const auto& left_pod = last->failed ? last->target_pod : last->source_pod;
+    const auto& left_node = last->failed ? last->target_node : last->source_node;
+    if (left_pod.empty() ? left_node != node : left_pod != pod) {
         return false;
     }
     const auto age = objects.moment - *last->end;

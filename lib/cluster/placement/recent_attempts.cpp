@@ -2,6 +2,7 @@
 #include "cluster/placement/recent_attempts.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -111,6 +112,11 @@ bool refuses_target_pod(const kube::SeenEvent& event, const kube::Vmi& vmi,
 
 RecentAttempts::RecentAttempts(const Objects& objects) {
     for (const auto& move : objects.migrations) {
+        constexpr std::chrono::hours failure_memory{24};
+        const auto end = attempts::end_time(move);
+        if (move.phase == "Failed" && end != WallTime{} && objects.moment - end > failure_memory) {
+            continue;
+        }
         by_name_[{move.meta.space.view(), move.vmi_name.view()}].migrations.push_back(&move);
     }
     for (const auto& event : objects.refusals) {

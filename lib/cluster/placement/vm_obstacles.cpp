@@ -199,7 +199,7 @@ void check_launchers(const VmToCheck& vm, std::vector<Obstacle>& out) {
         if (is_about_to_end(*vm.objects, vmi, pod.meta.name, pod.node.view())) {
             out.push_back({Effect::note, "other-launcher",
                            full_name(vmi.meta) +
-                               " has just migrated: its next migration starts "
+                               " has just ended a migration: its next one starts "
                                "when the old pod " +
                                pod.meta.name + " has ended"});
         } else {
