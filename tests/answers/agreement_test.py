@@ -416,8 +416,15 @@ class VerdictsTest(CommandsTest):
         for vmi in (self.vmi, self.cluster.vm("b", "n3")):
             vmi["spec"]["domain"]["cpu"]["model"] = "host-passthrough"
         verdicts = {vm["vmi"]: vm["verdict"] for vm in self.ask("where", "--all")["vms"]}
-        self.assertEqual(verdicts, {"prod/a": "can", "prod/b": "unknown"})
-        self.assertEqual([vm["verdict"] for vm in self.ask("drain-plan", "n3")["vms"]], ["unknown"])
+        self.assertEqual(verdicts, {"prod/a": "can", "prod/b": "cannot"})
+        self.assertEqual([vm["verdict"] for vm in self.ask("drain-plan", "n3")["vms"]], ["cannot"])
+
+    def test_a_drain_may_send_a_host_passthrough_guest_to_a_lesser_cpu(self):
+        self.cluster.node("n3", CASCADE_LAKE)
+        self.cluster.node("n4", CASCADE_LAKE)
+        self.cluster.vm("b", "n3")["spec"]["domain"]["cpu"]["model"] = "host-passthrough"
+        errors = [each["subjects"] for each in self.ask("check")["findings"] if each["severity"] == "error"]
+        self.assertEqual(errors, [["vmi/prod/b"]])
 
     def test_an_emulated_guest_needs_an_equal_cpu(self):
         set_condition(self.vmi, "SoftwareEmulation", True, DAY)
