@@ -19,6 +19,7 @@
 #include "assess/facts.h"
 #include "base/text/shell_word.h"
 #include "cluster/model/objects.h"
+#include "cluster/scheduler/scheduling_objects.h"
 #include "kube/kubevirt/records.h"
 
 namespace scout::assess {
