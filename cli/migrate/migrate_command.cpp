@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -11,7 +10,6 @@
 #include "base/os/files.h"
 #include "cli/backend/offline.h"
 #include "cli/backend/subject.h"
-#include "cli/listing/listing.h"
 #include "cli/migrate/cancel_move.h"
 #include "cli/migrate/forecast_output.h"
 #include "cli/migrate/make_move.h"
@@ -142,14 +140,6 @@ Status set_manifest_namespace(const Session& session, MoveRequest& request) {
     return {};
 }
 
-/// The forecast explains a name that is a node's hostname label.
-Status check_target_exists(const cluster::Dump& dump, const std::string& name) {
-    const bool is_hostname = std::ranges::any_of(dump.objects.nodes, [&name](const auto& node) {
-        return node.labels.find("kubernetes.io/hostname") == name;
-    });
-    return is_hostname ? Status{} : check_node_exists(dump, name);
-}
-
 int forecast_exit_code(const cluster::MoveForecast& forecast) {
     if (forecast.verdict == cluster::MoveVerdict::ok) {
         return exit_code::can;
@@ -207,9 +197,6 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     const auto dump = session.objects_of_places({cluster::Part::idle_vms});
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
-    }
-    if (const auto known = check_target_exists(*dump, node_name(options.target_node)); !known) {
-        return session.fail_with(known.error());
     }
     auto typed = options.vm;
     if (typed.empty() && request->space.empty()) {

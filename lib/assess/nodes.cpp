@@ -227,9 +227,14 @@ NodeContext node_context(const Facts& facts, const NodesByName& nodes) {
         return each.loss != cluster::Loss::none && (each.kind.empty() || each.kind == "Pod");
     };
     const auto has_handler = [](const auto& each) { return !each.second.handlers.empty(); };
+    // A dump of all of KubeVirt's namespace has virt-api too. Others may have a single
+    // virt-handler.
+    const bool has_api =
+        std::ranges::any_of(facts.records().system_pods,
+                            [](const kube::PodRecord& pod) { return pod.role == "virt-api"; });
     return {.has_all_nodes = facts.has_all("Node") && cluster::has_whole_lists(facts.dump()),
             .has_all_handlers = shows_all_components(facts) ||
-                                (std::ranges::any_of(nodes, has_handler) &&
+                                (has_api && std::ranges::any_of(nodes, has_handler) &&
                                  std::ranges::none_of(facts.dump().left_out, may_be_pod)),
             .exhausted_budgets = exhausted_budgets(facts)};
 }

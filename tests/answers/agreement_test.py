@@ -8,9 +8,10 @@ import os
 import random
 import unittest
 from collections import Counter
+from datetime import UTC, datetime
 
 from api_server import ApiServer
-from cluster_builder import CASCADE_LAKE, DAY, Cluster, ago, end_pod, name_of, set_condition, set_phase, uid_of
+from cluster_builder import CASCADE_LAKE, DAY, NOW, Cluster, ago, end_pod, name_of, set_condition, set_phase, uid_of
 from harness import AnswerTest
 
 FIRST_SEED = int(os.environ.get("AGREEMENT_SEED", "0"))
@@ -457,7 +458,8 @@ class VerdictsTest(CommandsTest):
         for reason, exit_code in (("client socket is closed", 3), ("Unknown CPU model Skylake-Server-IBRS", 1)):
             with self.subTest(reason):
                 self.reset()
-                fail(self.cluster, self.vmi, 2, reason=reason)
+                age = 3000 - int((datetime.now(UTC) - NOW).total_seconds())  # Failures count for a day.
+                fail(self.cluster, self.vmi, 2, age=age, reason=reason)
                 answer, created = self.live("migrate", "a", exit_code=exit_code)
                 self.assertEqual((created, "force" in answer["noteCodes"]), (0, True))
                 self.assertEqual(self.live("migrate", "a", "--force", "--dry-run", exit_code=exit_code)[1], 0)

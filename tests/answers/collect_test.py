@@ -188,6 +188,10 @@ class CollectTest(AnswerTest):
         self.assertIn("failed to download https://files.example/disk.img twice", text)
         self.assertEqual(find(self.items(), "ConfigMap")["data"], {"ca-bundle": "PEM"})
         self.assertEqual(find(self.items(), "NetworkAttachmentDefinition")["spec"]["config"], '{"mtu":9000}')
+        # A live answer quotes termination messages, which can hold a log's end. A dump does not keep them.
+        self.assertIn(CANARY, self.scoutctl("why", "prod/dead", *AT, "--live", "--kubeconfig", "config").stdout)
+        for status in [s for each in self.server.objects for s in each.get("status", {}).get("containerStatuses", [])]:
+            status["state"].get("terminated", {}).pop("message", None)
         for query in (("where", "prod/web"), ("protection", "-A"), ("why", "prod/dead", *AT)):
             self.expect_live_answer(*query)
 

@@ -136,13 +136,19 @@ class NodeTest(HealthTest):
             self.node("n2")["metadata"]["annotations"]["kubevirt.io/heartbeat"] = ago(age)
             self.expect(*expected)
 
+    def test_a_label_with_another_value_is_not_overwritten(self):
+        self.cluster.vm("db", "n2", selector={"tier": "silver"})
+        self.cluster.get("Node", "n2")["metadata"]["labels"]["tier"] = "gold"
+        (finding,) = self.answer("check", "--code", "kubelet-restart-stops-vm", *self.source())["findings"]
+        self.assertEqual(finding["commands"], ["scoutctl migrate prod/db"])
+
     def test_a_launcher_whose_node_has_lost_a_label(self):
         self.cluster.vm("db", "n2", selector={"disktype": "ssd"})
         self.node("n3")["metadata"]["labels"]["disktype"] = "ssd"
         self.expect(("kubelet-restart-stops-vm", "node/n2"))
         text = self.scoutctl("check", *self.source()).stdout
         self.assertIn("prod/db", text)
-        self.assertIn("kubectl label node n2 disktype=ssd --overwrite", text)
+        self.assertIn("kubectl label node n2 disktype=ssd\n", text)
         self.node("n2")["metadata"]["labels"]["disktype"] = "ssd"
         self.expect()
 

@@ -51,7 +51,8 @@ class Plugin(AnswerTest):
         for columns in range(40, 60, 3):
             reader, terminal = pty.openpty()
             environment = os.environ | {"COLUMNS": str(columns), "TERM": "xterm", "HOME": str(self.folder)}
-            with subprocess.Popen([self.link, "check", "--from", UPGRADE], stdout=terminal, env=environment):
+            command = [self.link, "check", "--code", "vm-unprotected", "--from", UPGRADE]
+            with subprocess.Popen(command, stdout=terminal, env=environment):
                 os.close(terminal)
                 text = b""
                 with open(reader, "rb", buffering=0) as stream, self.assertRaises(OSError):
