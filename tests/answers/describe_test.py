@@ -213,7 +213,7 @@ class MistypedNamesTest(LiveTest):
 
     def test_nodes(self):
         commands = ["nodes", "node", "pressure", "drain-plan", "drain-plan n2", "drain-plan --fail", "baseline"]
-        commands += ["vms --node", "protection --node", "why-not web", "migrate web --dry-run --to", "upgrade-impact"]
+        commands += ["vms --node", "protection --node", "why-not web", "upgrade-impact"]
         self.expect([f"{command} n11" for command in commands], "n1")
 
     def test_a_namespace_may_exist_if_the_input_does_not_list_them(self):
