@@ -53,7 +53,7 @@ TEST(KubeletSettingsTest, NothingIsAssumedBeforeEachSourceWasTried) {
     EXPECT_TRUE(settings.is_settled());
     EXPECT_FALSE(settings.is_known());
     EXPECT_THAT(settings.error(),
-                AllOf(HasSubstr("assumed"), HasSubstr("403"), HasSubstr("overlay")));
+                AllOf(HasSubstr("assumed"), HasSubstr("403"), HasSubstr("distribution")));
 }
 
 TEST(KubeletSettingsTest, HugePagesDependOnTheGateAndThenOnTheVersion) {

@@ -48,7 +48,8 @@ TEST(WhyTextTest, StaysShortHoweverMuchIsKept) {
     const auto text = text_of(long_story());
 
     EXPECT_EQ(lines(text), 11) << text;
-    EXPECT_TRUE(text.starts_with("shop/db ended, probably because node n1 was low on")) << text;
+    EXPECT_TRUE(text.starts_with("shop/db is down. It ended, probably because node n1 was low on"))
+        << text;
     EXPECT_THAT(text, HasSubstr("pod event c\nEvidence:     contradiction: the evidence allows "
                                 "more than one cause (1 more with -o wide)"));
     EXPECT_THAT(text,

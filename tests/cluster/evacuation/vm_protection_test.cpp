@@ -152,7 +152,7 @@ const std::vector<Row> obstacles{
          use_prestop(all);
          all.configs.front().conditions.clear();
      },
-     ProtectionVerdict::unknown, "whether its node has an agent", "scoutconfig"},
+     ProtectionVerdict::unknown, "virt-scout is down", "doctor"},
     {"a preStop hook in mode observe",
      [](auto& all) {
          use_prestop(all);
