@@ -86,6 +86,8 @@ TEST(MigrateCommandTest, VmsAreAimedFromTheCommandLineByTheSameRules) {
     EXPECT_THAT(texts(answer({"web-2", "--to", "n2"}, 0).at("candidates")), ElementsAre("n2"));
     EXPECT_THAT(texts(answer({"web-2", "--to", "n1"}, 1).at("reasons")),
                 ElementsAre("already-there"));
+    EXPECT_THAT(texts(answer({"web-2", "--to", "n9"}, 1).at("reasons")),
+                ElementsAre("node-absent"));
     EXPECT_THAT(texts(answer({"web-2", "--where",
                               "kubernetes.io/hostname in (n2,n3),kubernetes.io/arch!=arm64,!gone"},
                              0)
@@ -156,7 +158,6 @@ TEST(MigrateCommandTest, RefusesWhatCannotBeAnswered) {
         {{"web-2", "--to", "a/b", "--dry-run"}, "migrate --to"},
         {{"web-2", "--where", "a b", "--dry-run"}, "migrate --where: expected ="},
         {{"web-2", "--dry-run"}, "kubeconfig"},
-        {{"web-2", "--to", "n9", "--dry-run", "--from", "cluster"}, "no node 'n9'; did you mean"},
         {{"web-3", "--dry-run", "--from", "cluster"}, "did you mean 'web-2'?"},
         {{"-f", "no-such-file", "--dry-run", "--from", "cluster"}, "no-such-file"},
         {{"-f", "cluster/nodes.yaml", "--dry-run", "--from", "cluster"}, "found kind 'List'"},
