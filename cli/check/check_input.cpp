@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -95,6 +96,21 @@ Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
     return {};
 }
 
+/// Keeps only what findings are made from, because the rehearsal needs the memory.
+void assess_and_release(CheckInput& input) {
+    input.assessment = assess::assess(input.dump, input.dump.latest, input.commands);
+    auto& subjects = input.assessment.subjects;
+    std::erase_if(subjects, [](const assess::Subject& each) {
+        return each.problems.empty() && each.state != assess::State::unknown;
+    });
+    subjects.shrink_to_fit();
+    auto& records = input.dump.records;
+    for (auto* statuses : {&records.claims, &records.data_volumes}) {
+        statuses->clear();
+        statuses->shrink_to_fit();
+    }
+}
+
 void rehearse(CheckInput& input) {
     const auto& objects = input.dump.objects;
     auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing, input.commands);
@@ -126,11 +142,11 @@ Result<CheckInput> read_check_input(Session& session) {
         return fail(std::move(read.error()));
     }
     Progress progress("evaluating the cluster", session.progress());
+    assess_and_release(input);
     rehearse(input);  // It needs the most memory, so it runs before other results are held.
     if (auto evaluated = evaluate_fleet(std::move(answers), input); !evaluated) {
         return fail(std::move(evaluated.error()));
     }
-    input.assessment = assess::assess(input.dump, input.dump.latest, input.commands);
     input.reach = cluster::reach_of_all(input.dump.objects, input.map);
     check_targets(input.protection, input.dump, input.reach);
     progress.end();
