@@ -57,7 +57,7 @@ const cluster::PastMove* saving_migration(const CauseStory& story) {
     return found == story.moves.end() ? nullptr : &*found;
 }
 
-/// KubeVirt names an evacuation the same way whoever asked for it, so only our Event tells.
+/// An evacuation's name does not show who requested it, so this also looks for virt-scout's Event.
 bool was_saved_by_scout(const CauseStory& story, const cluster::PastMove& move) {
     const auto began_it = [&move](const cluster::OwnAct& act) {
         constexpr std::chrono::seconds event_delay{10};

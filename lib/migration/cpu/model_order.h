@@ -7,8 +7,8 @@
 
 namespace scout::migration {
 
-/// The most capable of these x86 CPU models, judged by their names alone. Returns nothing if there
-/// is a choice and one of the names is not known, because that model may be the best.
+/// Ranks x86 CPU models by name, and returns the most capable one. Returns nothing if there are
+/// several and one of the names is not known, because that model may be the best.
 [[nodiscard]] std::optional<std::string> most_capable_model(const std::vector<std::string>& models);
 
 }  // namespace scout::migration
