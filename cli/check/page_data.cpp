@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/check/page_data.h"
 
-#include <algorithm>
 #include <cstddef>
-#include <optional>
 #include <ranges>
-#include <set>
-#include <string_view>
 #include <utility>
 #include <vector>
 

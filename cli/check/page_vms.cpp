@@ -19,7 +19,6 @@
 #include "cli/output/text.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/policy/policy_answer.h"
-#include "cluster/source/gaps.h"
 
 namespace scout::cli {
 namespace {
@@ -28,7 +27,6 @@ namespace json = boost::json;
 
 /// Refusals beyond this number get a code, but no sentence.
 constexpr std::size_t max_explained_refusals = 100'000;
-constexpr std::size_t max_page_history = 5;
 
 /// The pool index of one value for each VM, by NAMESPACE/NAME.
 using PageColumn = std::unordered_map<std::string, std::size_t>;
@@ -109,16 +107,14 @@ PageColumn protection_column(const CheckInput& input, PagePool& pool) {
 PageColumn policy_column(const CheckInput& input, PagePool& pool) {
     const auto& objects = input.dump.objects;
     PageColumn out;
-    if (!cluster::find_gaps(input.dump, {.kinds = {needs::any_policies}, .vm = {}, .node = {}})
-             .empty()) {
+    if (!has_policies(input.dump)) {
         return out;
     }
     for (const auto& vmi : objects.vmis) {
         if (auto name = cluster::full_name(vmi.meta);
             cluster::is_running(vmi) && is_on_page(input, name)) {
-            const auto policy = cluster::policy_answer(objects, vmi);
             out[std::move(name)] =
-                pool.index(json_text(policy.uncertain ? "unknown" : policy.stock.value_or("none")));
+                pool.index(json_text(described_policy(cluster::policy_answer(objects, vmi))));
         }
     }
     return out;
@@ -126,16 +122,11 @@ PageColumn policy_column(const CheckInput& input, PagePool& pool) {
 
 PageColumn history_column(const CheckInput& input, PagePool& pool) {
     PageColumn out;
-    for (const auto& [vm, history] : vm_histories(input.dump.records)) {
-        if (!is_on_page(input, vm)) {
-            continue;
-        }
+    const auto selects = [&input](std::string_view vm) { return is_on_page(input, vm); };
+    for (const auto& [vm, history] : vm_histories(input.dump.records, selects)) {
         json::array entries;
-        std::set<std::string_view> reasons;
-        for (const auto& entry : history) {
-            if (entries.size() < max_page_history && reasons.insert(entry.reason).second) {
-                entries.push_back(history_json(entry));
-            }
+        for (const auto& entry : brief_history(history)) {
+            entries.push_back(history_json(entry));
         }
         out[vm] = pool.index(std::move(entries));
     }

@@ -97,13 +97,12 @@ Description make_description(const Overview& overview, const OverviewScope& scop
         }
     }
     const auto& dump = overview.dump;
-    const bool has_policies =
-        cluster::find_gaps(dump, {.kinds = {needs::any_policies}, .vm = {}, .node = {}}).empty();
+    const bool with_policies = has_policies(dump);
     for (const auto& vmi : dump.objects.vmis) {
         auto name = cluster::full_name(vmi.meta);
         if (cluster::is_running(vmi) && (vmi.node == scope.node || name == scope.vm)) {
             out.running.insert(std::move(name));
-            if (has_policies) {
+            if (with_policies) {
                 out.policies.push_back(cluster::policy_answer(dump.objects, vmi));
             }
         }
@@ -151,6 +150,10 @@ int run_describe(Session& session, const DescribeOptions& options) {
 }
 
 }  // namespace
+
+bool has_policies(const cluster::Dump& dump) {
+    return cluster::find_gaps(dump, {.kinds = {needs::any_policies}, .vm = {}, .node = {}}).empty();
+}
 
 std::vector<const assess::Subject*> Description::roots() const {
     const auto& all = overview->assessment.subjects;

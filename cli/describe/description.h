@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "cli/describe/overview.h"
 #include "cli/output/style.h"
+#include "cluster/placement/vm_reach.h"
 #include "cluster/policy/policy_answer.h"
 #include "cluster/source/records.h"
 #include "migration/diagnosis/printed_commands.h"
@@ -32,9 +33,18 @@ struct HistoryEntry {
 [[nodiscard]] std::vector<HistoryEntry> history_of(const cluster::Records& records,
                                                    const assess::Subject& subject);
 
-/// history_of() each VM that has one, by NAMESPACE/NAME.
+/// history_of() each selected VM that has one, by NAMESPACE/NAME.
 using VmHistories = std::map<std::string, std::vector<HistoryEntry>>;
-[[nodiscard]] VmHistories vm_histories(const cluster::Records& records);
+[[nodiscard]] VmHistories vm_histories(const cluster::Records& records,
+                                       const cluster::VmSelector& selects);
+
+/// The newest entry of each reason, for the five newest reasons.
+[[nodiscard]] std::vector<HistoryEntry> brief_history(const std::vector<HistoryEntry>& history);
+
+/// Whether the MigrationPolicies were read.
+[[nodiscard]] bool has_policies(const cluster::Dump& dump);
+/// The name of the policy that KubeVirt applies, "none" or "unknown".
+[[nodiscard]] std::string described_policy(const cluster::PolicyAnswer& policy);
 
 /// The answer of `describe`. Refers to the overview.
 struct Description {

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <map>
 #include <ranges>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,7 +26,6 @@ using NamesByLabel = std::map<std::string, std::vector<std::string>>;
 
 // Limits that -o wide removes.
 constexpr std::size_t described_evidence = 2;
-constexpr std::size_t described_history = 5;
 constexpr std::size_t described_names = 3;
 constexpr std::size_t described_text_length = 100;
 
@@ -109,10 +107,6 @@ std::string described_reach(const Overview& overview, std::string_view vm,
                                           text, count_of(reach->gaps, "node"));
 }
 
-std::string described_policy(const cluster::PolicyAnswer& policy) {
-    return policy.uncertain ? "unknown" : policy.stock.value_or("none");
-}
-
 /// Only a running VM has targets, protection and a policy.
 std::string running_vm_lines(const Description& answer, const TableStyle& style) {
     const auto name = answer.subject.name();
@@ -189,19 +183,15 @@ std::string described_history_lines(const Description& answer, const TableStyle&
         return prose_field("History", "no Events or migrations were found", style);
     }
     Table table({"AGE", "REASON", "MESSAGE"});
-    std::set<std::string_view> reasons;
-    for (const auto& entry : answer.history) {
-        if (!style.wide &&
-            (reasons.size() == described_history || !reasons.insert(entry.reason).second)) {
-            continue;
-        }
+    const auto entries = style.wide ? answer.history : brief_history(answer.history);
+    for (const auto& entry : entries) {
         const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(
             std::max(answer.overview->dump.latest, entry.time) - entry.time);
         table.add({{.text = entry.time == WallTime{} ? "" : age_text(age)},
                    {.text = entry.reason, .tone = entry.warning ? Tone::doubtful : Tone::plain},
                    {.text = history_excerpt(entry.text, style)}});
     }
-    const auto hidden = style.wide ? 0 : answer.history.size() - reasons.size();
+    const auto hidden = answer.history.size() - entries.size();
     return "\n" + table.text(style) +
            (hidden == 0
                 ? ""
@@ -209,6 +199,10 @@ std::string described_history_lines(const Description& answer, const TableStyle&
 }
 
 }  // namespace
+
+std::string described_policy(const cluster::PolicyAnswer& policy) {
+    return policy.uncertain ? "unknown" : policy.stock.value_or("none");
+}
 
 std::string description_text(const Description& answer, const TableStyle& style) {
     const auto& subject = answer.subject;

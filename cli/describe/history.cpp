@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <string>
@@ -16,7 +17,7 @@
 namespace scout::cli {
 namespace {
 
-HistoryEntry migration_entry(const kube::MoveRecord& migration) {
+HistoryEntry history_entry(const kube::MoveRecord& migration) {
     HistoryEntry entry{
         .time = migration.creation.value_or(WallTime{}),
         .object = "VirtualMachineInstanceMigration/" + migration.meta.name,
@@ -34,7 +35,7 @@ HistoryEntry migration_entry(const kube::MoveRecord& migration) {
     return entry;
 }
 
-HistoryEntry event_entry(const kube::SeenEvent& event) {
+HistoryEntry history_entry(const kube::SeenEvent& event) {
     return {.time = event.at,
             .object = fmt::format("{}/{}", event.kind.view(), event.name.view()),
             .reason = event.reason.str(),
@@ -47,12 +48,12 @@ std::vector<HistoryEntry> node_history(const cluster::Records& records, std::str
     for (const auto& migration : records.moves) {
         const auto& state = migration.state;
         if (state && (state->source_node == node || state->target_node == node)) {
-            out.push_back(migration_entry(migration));
+            out.push_back(history_entry(migration));
         }
     }
     for (const auto& event : records.events) {
         if (event.kind == "Node" && event.name == node) {
-            out.push_back(event_entry(event));
+            out.push_back(history_entry(event));
         }
     }
     std::ranges::stable_sort(out, std::greater{}, &HistoryEntry::time);
@@ -61,11 +62,13 @@ std::vector<HistoryEntry> node_history(const cluster::Records& records, std::str
 
 }  // namespace
 
-VmHistories vm_histories(const cluster::Records& records) {
+VmHistories vm_histories(const cluster::Records& records, const cluster::VmSelector& selects) {
     constexpr std::string_view migration_kind = "VirtualMachineInstanceMigration";
     VmHistories out;
-    const auto history = [&out](std::string_view ns, std::string_view name) -> auto& {
-        return out[fmt::format("{}/{}", ns, name)];
+    const auto add = [&](std::string_view ns, std::string_view name, const auto& record) {
+        if (const auto vm = fmt::format("{}/{}", ns, name); selects(vm)) {
+            out[vm].push_back(history_entry(record));
+        }
     };
     // The VMI of a pod or a migration, by kind, namespace and name.
     std::map<std::array<std::string_view, 3>, std::string_view> owners;
@@ -75,15 +78,15 @@ VmHistories vm_histories(const cluster::Records& records) {
     for (const auto& migration : records.moves) {
         const auto ns = migration.meta.space.view();
         owners[{migration_kind, ns, migration.meta.name}] = migration.vmi_name.view();
-        history(ns, migration.vmi_name.view()).push_back(migration_entry(migration));
+        add(ns, migration.vmi_name.view(), migration);
     }
     for (const auto& event : records.events) {
         const auto ns = event.space.view();
         const auto owner = owners.find({event.kind.view(), ns, event.name.view()});
         if (owner != owners.end()) {
-            history(ns, owner->second).push_back(event_entry(event));
+            add(ns, owner->second, event);
         } else if (event.kind == "VirtualMachine" || event.kind == "VirtualMachineInstance") {
-            history(ns, event.name.view()).push_back(event_entry(event));
+            add(ns, event.name.view(), event);
         }
     }
     for (auto& [vm, entries] : out) {
@@ -94,9 +97,23 @@ VmHistories vm_histories(const cluster::Records& records) {
 
 std::vector<HistoryEntry> history_of(const cluster::Records& records,
                                      const assess::Subject& subject) {
-    return subject.kind == assess::Kind::node
-               ? node_history(records, subject.name())
-               : std::move(vm_histories(records)[std::string{subject.name()}]);
+    if (subject.kind == assess::Kind::node) {
+        return node_history(records, subject.name());
+    }
+    auto found = vm_histories(records, [&subject](auto vm) { return vm == subject.name(); });
+    return std::move(found[std::string{subject.name()}]);
+}
+
+std::vector<HistoryEntry> brief_history(const std::vector<HistoryEntry>& history) {
+    constexpr std::size_t max_entries = 5;
+    std::vector<HistoryEntry> out;
+    for (const auto& entry : history) {
+        if (out.size() < max_entries &&
+            std::ranges::count(out, entry.reason, &HistoryEntry::reason) == 0) {
+            out.push_back(entry);
+        }
+    }
+    return out;
 }
 
 }  // namespace scout::cli
