@@ -89,7 +89,7 @@ json::value drain_json(const rehearsal::DrainPlan& answer) {
     object["blockers"] = described_list(answer.rehearsal.blockers);
     object["shutdowns"] = described_list(answer.rehearsal.shutdowns);
     json::array targeted;
-    for (const auto& [vmi, target, automatic] : answer.targeted) {
+    for (const auto& [vmi, target] : answer.targeted) {
         targeted.push_back(json::object{{"vmi", json_text(vmi)}, {"target", json_text(target)}});
     }
     object["targetedMigrations"] = std::move(targeted);
@@ -185,7 +185,7 @@ std::string targeted_commands(const rehearsal::DrainPlan& plan,
         return {};
     }
     auto out = "\n" + prose("Before the drain, run these migrations one after the other:", style);
-    for (const auto& [vmi, target, automatic] : plan.targeted) {
+    for (const auto& [vmi, target] : plan.targeted) {
         const auto words =
             fmt::format("migrate {} --to {} --wait", shell_word(vmi), shell_word(target));
         out += "  " + shown(commands.action(words)) + "\n";

@@ -31,6 +31,11 @@ struct DrainStep {
     std::string why = {};  ///< why it does not leave, or may not; empty if it does
 };
 
+struct TargetedMove {
+    std::string vmi;
+    std::string target;
+};
+
 /// The rehearsal of one node's drain, VM by VM.
 struct DrainPlan {
     std::string node;
@@ -38,7 +43,7 @@ struct DrainPlan {
     std::vector<DrainStep> steps;  ///< in the order of the plan; VMs that stay come last
     /// If the drain leaves VMs without a target: migrations that, in this order, move all the VMs
     /// that the drain waits for. Empty if none were found.
-    std::vector<Restart> targeted;
+    std::vector<TargetedMove> targeted;
     unsigned at_once = 0;           ///< by KubeVirt's limits and the migrations from other nodes
     std::string none_begins;        ///< why KubeVirt starts no migration; empty if it does
     std::chrono::seconds takes{0};  ///< until the last migration with a known duration ends

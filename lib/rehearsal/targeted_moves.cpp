@@ -28,8 +28,8 @@ std::vector<std::size_t> certain_targets(const State& state, std::size_t vm) {
 
 }  // namespace
 
-std::vector<Restart> targeted_moves(const Model& model, std::size_t node,
-                                    const std::vector<std::size_t>& vms) {
+std::vector<TargetedMove> targeted_moves(const Model& model, std::size_t node,
+                                         const std::vector<std::size_t>& vms) {
     State state(model);
     state.cordon(node);
     std::vector<migration::PackingVm> items(vms.size());
@@ -43,7 +43,7 @@ std::vector<Restart> targeted_moves(const Model& model, std::size_t node,
     std::iota(order.begin(), order.end(), std::size_t{0});
     std::ranges::stable_sort(order, {}, [&items](std::size_t i) { return items[i].nodes.size(); });
     // The packing knows only capacity, so each migration is checked again after the earlier ones.
-    std::vector<Restart> out;
+    std::vector<TargetedMove> out;
     for (const auto i : order) {
         const auto open = certain_targets(state, vms[i]);
         if (open.empty()) {

@@ -140,8 +140,8 @@ TEST_F(DrainPlanTest, TargetedMigrationsPlaceTheHardestFirst) {
     const auto answer = plan();
 
     EXPECT_THAT(steps(answer), ElementsAre("shop/easy > b", "shop/tied: cannot"));
-    EXPECT_THAT(answer.targeted, ElementsAre(testing::FieldsAre("shop/tied", "b", true),
-                                             testing::FieldsAre("shop/easy", "c", true)));
+    EXPECT_THAT(answer.targeted, ElementsAre(testing::FieldsAre("shop/tied", "b"),
+                                             testing::FieldsAre("shop/easy", "c")));
 }
 
 TEST_F(DrainPlanTest, SoManyMoveAtOnce) {
