@@ -29,16 +29,6 @@ std::string painted(migration::Verdict verdict, const TableStyle& style) {
     return paint(to_string(verdict), tone_of(verdict), style.colour);
 }
 
-std::string reason_lines(const std::vector<migration::Reason>& reasons, const TableStyle& style) {
-    std::string out;
-    for (const auto& reason : reasons) {
-        const auto head =
-            std::string(to_string(reason.layer)) + " " + std::string(to_string(reason.code)) + ":";
-        out += "  " + paint(head, Tone::faint, style.colour) + " " + shown(reason.text) + "\n";
-    }
-    return out;
-}
-
 std::string field(std::string_view title, std::string_view text, const TableStyle& style) {
     auto head = std::string(title) + ":";
     head.resize(std::max(head.size() + 1, title_width), ' ');

@@ -17,10 +17,6 @@ namespace scout::cli {
 /// The verdict as a coloured word.
 [[nodiscard]] std::string painted(migration::Verdict verdict, const TableStyle& style);
 
-/// "  truth  feature: text" for each reason.
-[[nodiscard]] std::string reason_lines(const std::vector<migration::Reason>& reasons,
-                                       const TableStyle& style);
-
 /// "Title:   text", for the lines above a table. Empty text is "-".
 [[nodiscard]] std::string field(std::string_view title, std::string_view text,
                                 const TableStyle& style);

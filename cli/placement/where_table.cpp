@@ -181,7 +181,7 @@ Table grouped_nodes_table(const Placement& placement) {
 }
 
 Table each_node_table(const Placement& placement) {
-    Table table({"NODE", "VERDICT", "KUBEVIRT", "CPU", "REASONS"});
+    Table table({"NODE", "VERDICT", "LABELS/SCHEDULER", "CPU", "REASONS"});
     for (const auto& [node, comparison] : placement.nodes) {
         std::vector<std::string> reasons;
         for (auto& reason : distinct_reasons(comparison)) {

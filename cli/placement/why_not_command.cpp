@@ -47,7 +47,7 @@ std::string why_not_text(const migration::Placement& placement, const TableStyle
             out +=
                 prose(fmt::format("Warning: {}.", gap_explanation(placement)), style, 0, Tone::bad);
         }
-        out += prose(fmt::format("KubeVirt's checks: {}. CPU check: {}.",
+        out += prose(fmt::format("Label check and scheduler: {}. CPU check: {}.",
                                  gate_text(comparison.gate), gate_text(comparison.truth)),
                      style);
     }

@@ -154,8 +154,8 @@ void Commands::add_machine_type_option(CLI::App& command) const {
 void Commands::add_layer_option(CLI::App& command) const {
     command
         .add_option("--layer", common_->input.layer,
-                    "count targets by KubeVirt's labels (stock), or by CPUs too (truth); default: "
-                    "the ScoutConfig's, or stock")
+                    "count targets by the label check (stock), or by the CPU check too (truth); "
+                    "default: the ScoutConfig's, or stock")
         ->type_name("stock|truth");
 }
 

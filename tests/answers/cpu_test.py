@@ -432,7 +432,7 @@ class Arm64(CpuTest):
         self.assertEqual(answers["n2"]["truth"], "unknown")
         source = ["--from", self.folder / "dump.json"]
         for words in (["where", "shop/db"], ["why-not", "shop/db", "n2"]):
-            self.assertIn("only the stock gate was checked", self.scoutctl(*words, *source, exit_code=0).stdout)
+            self.assertIn("only the label check was made", self.scoutctl(*words, *source, exit_code=0).stdout)
         self.scoutctl("migrate", "shop/db", "--dry-run", *source, exit_code=0)
         self.assertIn("migrates 1 of 1", self.scoutctl("drain-plan", "n1", *source).stdout)
 

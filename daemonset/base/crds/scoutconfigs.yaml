@@ -108,8 +108,8 @@ spec:
                   properties:
                     layer:
                       description: >-
-                        What the labels show: stock is what KubeVirt allows, truth also checks what the
-                        hypervisors support.
+                        What the labels show: stock is the label check (what KubeVirt allows), truth adds
+                        the CPU check (what the hypervisors support).
                       type: string
                       enum: [stock, truth]
                     machineType:

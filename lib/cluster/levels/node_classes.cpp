@@ -130,7 +130,7 @@ void judge_arm64(migration::Comparison& answer, bool by_gate) {
          .layer = migration::Layer::truth,
          .text = std::string{"the guest needs the same CPU type on the target, and KubeVirt "
                              "publishes none for arm64: "} +
-                 (by_gate ? "only the stock gate was checked"
+                 (by_gate ? "only the label check was made"
                           : "the nodes differ in instance type, CPU labels or cluster"),
          .keys = {"aarch64"}});
 }

@@ -110,7 +110,7 @@ void ask_for_host_model(const MovingVm& vm, TargetPod& out) {
     if (out.frozen && frozen_model(out).empty()) {
         out.notes.emplace_back(
             "the VM lists CPU features itself, so KubeVirt checks only those and ignores the "
-            "host-model's features: only the CPU truth shows whether a target can run it");
+            "host-model's features: only the CPU check shows whether a target can run it");
     } else if (!out.frozen) {
         out.stock.not_told = why_not_told(vm);
         if (!out.stock.not_told && vm.source) {

@@ -164,7 +164,7 @@ TEST_F(TargetPodTest, ExplicitFeaturesTakeThePlaceOfTheHostModel) {
     EXPECT_TRUE(pod.frozen);
     EXPECT_EQ(pod.stock.host_model, "");
     ASSERT_THAT(pod.notes, SizeIs(1));
-    EXPECT_THAT(pod.notes[0], HasSubstr("only the CPU truth shows"));
+    EXPECT_THAT(pod.notes[0], HasSubstr("only the CPU check shows"));
     EXPECT_EQ(ask(target).gate, Verdict::can);
     EXPECT_EQ(ask(target).truth, Verdict::cannot) << "as it has no avx";
     target[std::string{label::obsolete}] = "true";
