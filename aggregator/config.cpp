@@ -38,8 +38,8 @@ void add_modes(daemon::SettingList& list, Config& config) {
         config.cluster_namespace));
     list.push_back(
         daemon::choice_setting("level-labels",
-                               "layer shown by the nodes' level labels: stock is the label check, "
-                               "truth adds the CPU check",
+                               "what the nodes' level labels count (stock is the label check, and "
+                               "truth adds the CPU check)",
                                config.level_labels, {"stock", "truth"}));
 }
 

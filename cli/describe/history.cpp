@@ -65,7 +65,8 @@ std::vector<HistoryEntry> node_history(const cluster::Records& records, std::str
 VmHistories vm_histories(const cluster::Records& records, const cluster::VmSelector& selects) {
     constexpr std::string_view migration_kind = "VirtualMachineInstanceMigration";
     VmHistories out;
-    const auto add = [&](std::string_view ns, std::string_view name, const auto& record) {
+    const auto add = [&out, &selects](std::string_view ns, std::string_view name,
+                                      const auto& record) {
         if (const auto vm = fmt::format("{}/{}", ns, name); selects(vm)) {
             out[vm].push_back(history_entry(record));
         }
