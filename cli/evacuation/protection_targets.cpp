@@ -69,7 +69,9 @@ void apply_reach(cluster::VmProtection& vm, const cluster::VmReach& reach) {
         set_verdict(vm, ProtectionVerdict::no_target, "no other node can take it" + refusals,
                     target_advice(reach));
     } else if (reach.verdict() == migration::Verdict::unknown) {
-        vm.answer.why += "; it is not known whether another node can take it";
+        set_verdict(vm, ProtectionVerdict::unknown,
+                    "it is not known whether another node can take it",
+                    "run 'scoutctl where VM' to see what is unknown about each node");
     }
 }
 

@@ -174,12 +174,11 @@ class ProtectionTest(DumpTest):
         self.assertEqual(self.verdicts(), expected)
         self.assertNotIn("target nodes are not checked", self.run_on_dump("protection", "-o", "wide").stdout)
 
-    def test_unknown_targets_are_a_note(self):
+    def test_unknown_targets_leave_the_protection_unknown(self):
         for name in ("n2", "n3"):
             self.cluster.attach(self.cluster.web, name, 60, error="rpc error: timed out")
         self.run_on_dump("where", "web", exit_code=3)
-        self.assertEqual(self.verdicts(), {"prod/web": "protected"})
-        self.assertRegex(self.run_on_dump("protection").stdout, "Note for prod/web: .*not known whether another node")
+        self.assertEqual(self.verdicts(), {"prod/web": "unknown"})
 
     def test_each_cause_is_shown_once(self):
         for i in range(12):
