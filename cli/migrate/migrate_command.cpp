@@ -22,6 +22,7 @@
 #include "cluster/migrate/move_manifest.h"
 #include "cluster/model/find_vmi.h"
 #include "migration/placement/selector_syntax.h"
+#include "rehearsal/forecasts.h"
 
 namespace scout::cli {
 namespace {
@@ -147,6 +148,25 @@ int forecast_exit_code(const cluster::MoveForecast& forecast) {
     return forecast.uncertain ? exit_code::unknown : exit_code::cannot;
 }
 
+/// A target does not help a migration that times out. It may still finish while the guest is quiet.
+void check_convergence(const cluster::Objects& objects, cluster::MoveForecast& forecast) {
+    const auto vmi = cluster::find_vmi(objects, forecast.vmi);
+    if (forecast.verdict != cluster::MoveVerdict::ok || !vmi) {
+        return;
+    }
+    const auto expected = rehearsal::Forecasts(objects).of(**vmi);
+    if (expected.converges) {
+        return;
+    }
+    auto text = fmt::format("the migration {} time out: {}; 'scoutctl check' shows the fix",
+                            expected.certain ? "is expected to" : "may", expected.evidence);
+    if (expected.certain) {
+        forecast.verdict = cluster::MoveVerdict::pending;
+        forecast.uncertain = forecast.may_be_forced = true;
+    }
+    forecast.reasons.push_back({.code = "will-not-converge", .text = std::move(text)});
+}
+
 /// Completes the request with its VMI, and evaluates it.
 Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOptions& options,
                                                const cluster::Objects& objects,
@@ -163,7 +183,11 @@ Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOp
     }
     request.awaits_launchers = !options.dry_run;
     const Progress progress(session.waits_for(), session.progress());
-    return cluster::forecast_move(objects, request, map);
+    auto forecast = cluster::forecast_move(objects, request, map);
+    if (forecast) {
+        check_convergence(objects, *forecast);
+    }
+    return forecast;
 }
 
 std::string not_created_text(const cluster::MoveForecast& forecast, const TableStyle& style) {

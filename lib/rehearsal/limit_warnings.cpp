@@ -34,8 +34,8 @@ void add_wait(const cluster::Operator& owner, const std::set<std::string>& pods,
                                  is_checked ? "" : "; that was not checked"),
              .cause = std::string{owner.cause},
              .summary = fmt::format("a budget that {} lifts during the drain", owner.name),
-             .fix =
-                 std::string{is_checked ? "nothing to do; keep the budgets" : owner.precaution}});
+             .fix = std::string{is_checked ? "nothing to do for these pods; keep their budgets"
+                                           : owner.precaution}});
     }
 }
 

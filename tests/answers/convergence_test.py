@@ -97,6 +97,20 @@ class ConvergenceTest(AnswerTest):
         self.assertNotIn(("not-checked", "drain"), findings)
         self.assertEqual(self.tune()[-1], "--auto-converge")
 
+    def test_migrate_needs_force_for_a_vm_that_will_not_converge(self):
+        self.failed(self.db)
+        answer = self.ask("migrate", "prod/db", "--dry-run", exit_code=3)
+        self.assertEqual([each["code"] for each in answer["reasons"]], ["will-not-converge"])
+        self.assertIn("force", answer["noteCodes"])
+        self.ask("migrate", "prod/web", "--dry-run", exit_code=0)
+        self.policy(allowAutoConverge=True)
+        self.ask("migrate", "prod/db", "--dry-run", exit_code=0)
+
+    def test_another_namespace_does_not_get_the_doubt(self):
+        self.failed(self.db)
+        findings = self.ask("check", "-n", "kubevirt")["findings"]
+        self.assertNotIn("not-checked", [each["code"] for each in findings])
+
     def test_the_advised_setting_removes_the_finding(self):
         self.failed(self.db)
         self.policy(allowAutoConverge=True)
