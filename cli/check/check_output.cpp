@@ -130,12 +130,14 @@ std::string check_footer(const check::Input& input, const check::Report& report,
     const auto several = std::ranges::find_if(
         report.findings, [](const check::Finding& each) { return each.subjects.size() > 1; });
     if (several == report.findings.end()) {
-        return "\n" + prose("-o wide shows all details.", style);
+        return "\n" + prose("-o wide shows all details and commands.", style);
     }
     const auto words = fmt::format("{} --code {} --cause {} -o name{}", command, several->code,
                                    shell_word(several->cause),
                                    input.ns.empty() ? "" : " -n " + shell_word(input.ns));
-    return "\n" + prose("-o wide shows all details. To list the subjects of one finding:", style) +
+    return "\n" +
+           prose("-o wide shows all details and commands. To list the subjects of one finding:",
+                 style) +
            "  " + shown(input.commands.query(words)) + "\n";
 }
 

@@ -156,6 +156,7 @@ class FixesTest(AnswerTest):
                 live.run(command)
             for after in self.findings(live.objects):
                 self.assertNotEqual(key_of(after), key_of(finding), commands)
+                self.assertNotEqual(after["severity"], "unknown", (commands, after))
                 for subject in after["subjects"] if after["severity"] == "error" else []:
                     self.assertIn((*key_of(after), subject), errors, f"a new error after {commands}")
             fixed.add(key_of(finding))

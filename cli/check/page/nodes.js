@@ -41,8 +41,8 @@ function drainProgress(node) {
 
 function memoryCell({ free, allocatable }) {
   if (free === undefined) return status("unknown", "unknown");
-  const used = bar("ok", { width: percent(allocatable - free, allocatable) });
-  return [el("span", { class: "amount" }, `${bytes(free)} of ${bytes(allocatable)}`), track(used)];
+  const share = bar("ok", { width: percent(Math.max(free, 0), allocatable) });
+  return [el("span", { class: "amount" }, `${bytes(free)} of ${bytes(allocatable)}`), track(share)];
 }
 
 function nodeColumns() {
@@ -67,7 +67,7 @@ function nodeColumns() {
       order: (node) => pressureFor(node)[0],
       show: (node) => status(...pressureFor(node).slice(1)),
     },
-    { title: "Problem", value: problemSummary },
+    { title: "Node problem", value: problemSummary },
   ];
   return columns.filter(Boolean);
 }

@@ -207,6 +207,14 @@ void take_selectors(const ScheduledPod& launcher, RenderedTarget& out) {
     }
 }
 
+/// A live update removes a VM's host name from the VMI, and leaves the running pod as it is.
+void drop_removed_pin(const ObjectIndex& index, const kube::Vmi& vmi, RenderedTarget& out) {
+    const auto* kubevirt = index.kubevirt();
+    if (vmi.controlled && kubevirt != nullptr && kubevirt->rollout_strategy != "Stage") {
+        out.perhaps_asked.erase(std::string{migration::hostname_label});
+    }
+}
+
 /// A migration's addedNodeSelector is in its target pod, but not in the next one. If the migration
 /// is gone, only a host name is certain to come from it.
 void drop_added_selectors(const ObjectIndex& index, const kube::Vmi& vmi,
@@ -335,6 +343,7 @@ RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
     if (running != nullptr) {
         take_launcher(*running, out);
         drop_added_selectors(index, vmi, *running, out);
+        drop_removed_pin(index, vmi, out);
     } else {
         for (auto& each : given_tolerations()) {
             pod.tolerations.push_back(std::move(each));
