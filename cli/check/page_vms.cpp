@@ -97,6 +97,7 @@ PageColumn protection_column(const CheckInput& input, PagePool& pool) {
         if (is_on_page(input, vm.vmi)) {
             out[vm.vmi] =
                 pool.index(json::object{{"verdict", to_string(vm.answer.verdict)},
+                                        {"isPartial", !vm.answer.not_against.empty()},
                                         {"why", json_text(shortened(vm.answer.why))},
                                         {"fix", json_text(protection_fix(vm, 1, input.commands))}});
         }

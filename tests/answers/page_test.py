@@ -154,8 +154,9 @@ class PageTest(AnswerTest):
         self.assertIn("Blocks at step 3", self.text("#tiles"))
         self.click('#findings [data-key^="error/drain-blocked"]')
         self.assertRegex(self.text("#findings .detail"), r"(?s)prod/orders-db.*Fix: \w")
+        self.browser.execute_script("navigator.clipboard.writeText = async (text) => { window.copied = text; }")
         self.click(".command button")
-        self.wait(lambda: self.text(".command button") != "Copy")
+        self.wait(lambda: self.browser.execute_script("return window.copied") == self.text(".command code"))
         self.follow("Upgrade", "nav")
         self.assertRegex(self.text("#blockers"), r"(?s)node-3.*prod/orders-db")
         self.assertIn("empty", self.one("#shutdowns").get_attribute("class"))
@@ -228,12 +229,19 @@ class PageTest(AnswerTest):
 
     def test_a_csv_cell_stays_text(self):
         def rename(data):
-            data["vms"][0][0] = 'vmi/=1+1,"x"/vm'
+            data["vms"][0][0] = 'vmi/=1+1,"x";=2/vm'
 
         self.open_changed(rename)
         self.follow("VMs", "nav")
         rows = self.export("vms")
-        self.assertEqual((len(rows), rows[0]["VM"]), (8, '\'=1+1,"x"/vm'))
+        self.assertEqual((len(rows), rows[0]["VM"]), (8, '\'=1+1,"x";\'=2/vm'))
+
+    def test_partial_protection_is_not_shown_as_whole(self):
+        self.open(self.page(FLEET))
+        self.assertIn("partly", self.text("#tiles"))
+        self.follow("VMs", "nav")
+        self.assertEqual({row["Protection"] for row in self.export("vms")} & {"protected", "partly protected"},
+                         {"partly protected"})
 
     def test_the_theme_switches(self):
         self.open(self.sample_page())

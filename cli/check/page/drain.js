@@ -61,7 +61,8 @@ function summarySection() {
 
 // The blockers or the shutdowns.
 function stoppedSection(id, title, noun, items) {
-  if (items.length === 0) return emptySection(id, title, "The rehearsal found none.");
+  const none = model.data.drain.steps.length === 0 ? "No drain was rehearsed." : "The rehearsal found none.";
+  if (items.length === 0) return emptySection(id, title, none);
   const name = ({ vmi, pod }) => vmi || pod;
   const reasons = (each) => each.reasons ?? [each.reason, ...each.evidence];
   const key = (each) => `${id}:${name(each)}`;

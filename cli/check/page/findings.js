@@ -28,9 +28,11 @@ function advice({ evidence = [], fix, commands = [] }) {
   ];
 }
 
+// As with `check -n`, a finding about a node or the whole cluster passes the namespace filter.
 function subjectMatches(finding, id) {
+  const isClusterWide = id ? /^(node|component)\//.test(id) : finding.subjects.length === 0;
   return matches({
-    namespaces: /^(node|component)\//.test(id) ? [] : [namespaceOf(nameOf(id))],
+    namespaces: [isClusterWide ? selected("namespace") : namespaceOf(nameOf(id))],
     nodes: [id.startsWith("node/") ? nameOf(id) : subjectOf(id)?.node],
     causes: [finding.cause],
     text: () => `${id} ${finding.code} ${finding.cause} ${finding.summary} ${finding.text} ${finding.fix}`,

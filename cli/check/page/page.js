@@ -32,6 +32,17 @@ function share(verdicts, good, badTone) {
   return status(tone, `${number(goods)} yes, ${number(known - goods)} no, ${number(unknowns)} unknown`);
 }
 
+// A VM counts only if its targets were checked.
+function protectedShare(running) {
+  const verdictOf = ({ protection, targets }) =>
+    !protection || (protection.verdict === "protected" && !targets) ? "unknown" : protection.verdict;
+  const partly = running.filter((vm) => verdictOf(vm) === "protected" && vm.protection.isPartial).length;
+  return [
+    share(running.map(verdictOf), "protected", "warning"),
+    partly > 0 && [" ", status("warning", `${number(partly)} only partly`)],
+  ];
+}
+
 function tiles() {
   const running = model.vms.filter(isRunning);
   const verdicts = (key) => running.map((vm) => vm[key]?.verdict ?? "unknown");
@@ -40,7 +51,7 @@ function tiles() {
     link({ view: "upgrade" }, "Upgrade", drainStatus()),
     link({ view: "nodes" }, "Nodes without a problem", share(health, "healthy", "error")),
     link({ view: "vms", sort: "vms:Targets" }, "VMs that can migrate", share(verdicts("targets"), "can", "error")),
-    link({ view: "vms" }, "Protected VMs", share(verdicts("protection"), "protected", "warning")),
+    link({ view: "vms" }, "Protected VMs", protectedShare(running)),
   ];
 }
 
@@ -118,7 +129,8 @@ async function update(isForced) {
       if (isForced || getSelection().isCollapsed) render();
       else revision = '"0"';
     }
-    byId("stale").hidden = true;
+    byId("stale").replaceChildren(status("warning", "Paused. "), "The page is not updated while text is selected.");
+    byId("stale").hidden = revision !== '"0"';
   } catch (error) {
     const text = `This page shows ${timeText(model.data.time)}. The update failed: ${error.message}`;
     byId("stale").replaceChildren(status("error", "Stale data. "), text);

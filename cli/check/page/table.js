@@ -44,10 +44,10 @@ export function nameList(key, names, show) {
   return [el("div", { class: "subjects" }, items, more), pager];
 }
 
-// A spreadsheet runs a cell that starts like a formula, even in quotes.
+// A spreadsheet runs a cell that starts like a formula, even in quotes. Some split a row at semicolons.
 function csvCell(value) {
   if (typeof value === "number") return `${value}`;
-  const text = value ?? "";
+  const text = (value ?? "").replace(/;(?=\s*[=+\-@＝＋－＠])/g, ";'");
   return `"${/^\s*[=+\-@＝＋－＠]|^[\t\r\n]/.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
 

@@ -34,11 +34,18 @@ function targetsStatus(vm) {
   ];
 }
 
-const protectionOf = (vm) => vm.protection?.verdict ?? (isRunning(vm) ? "unknown" : "");
+const PROTECTION_TONES = { protected: "ok", unknown: "unknown", "protected if it has a target": "unknown" };
+
+function protectionOf(vm) {
+  const verdict = vm.protection?.verdict ?? (isRunning(vm) ? "unknown" : "");
+  if (verdict !== "protected") return verdict;
+  if (!vm.targets) return "protected if it has a target";
+  return vm.protection.isPartial ? "partly protected" : verdict;
+}
 
 function protectionStatus(vm) {
   const verdict = protectionOf(vm);
-  return verdict && status({ protected: "ok", unknown: "unknown" }[verdict] ?? "warning", verdict);
+  return verdict && status(PROTECTION_TONES[verdict] ?? "warning", verdict);
 }
 
 const VM_COLUMNS = [
