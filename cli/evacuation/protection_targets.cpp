@@ -71,7 +71,7 @@ void apply_reach(cluster::VmProtection& vm, const cluster::VmReach& reach) {
     } else if (reach.verdict() == migration::Verdict::unknown) {
         set_verdict(vm, ProtectionVerdict::unknown,
                     "it is not known whether another node can take it",
-                    "run 'scoutctl where VM' to see what is unknown about each node");
+                    "find out what is unknown about each node with 'scoutctl where'");
     }
 }
 

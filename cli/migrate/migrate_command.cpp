@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include <CLI/CLI.hpp>
@@ -10,10 +11,12 @@
 #include "base/os/files.h"
 #include "cli/backend/offline.h"
 #include "cli/backend/subject.h"
+#include "cli/describe/description.h"
 #include "cli/migrate/cancel_move.h"
 #include "cli/migrate/forecast_output.h"
 #include "cli/migrate/make_move.h"
 #include "cli/output/progress.h"
+#include "cli/placement/dirty_rates.h"
 #include "cli/placement/placement_query.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
@@ -149,7 +152,8 @@ int forecast_exit_code(const cluster::MoveForecast& forecast) {
 }
 
 /// A target does not help a migration that times out. It may still finish while the guest is quiet.
-void check_convergence(const cluster::Objects& objects, cluster::MoveForecast& forecast) {
+void check_convergence(const cluster::Dump& dump, cluster::MoveForecast& forecast) {
+    const auto& objects = dump.objects;
     const auto vmi = cluster::find_vmi(objects, forecast.vmi);
     if (forecast.verdict != cluster::MoveVerdict::ok || !vmi) {
         return;
@@ -158,9 +162,10 @@ void check_convergence(const cluster::Objects& objects, cluster::MoveForecast& f
     if (expected.converges) {
         return;
     }
+    const bool is_certain = expected.certain && has_policies(dump);
     auto text = fmt::format("the migration {} time out: {}; 'scoutctl check' shows the fix",
-                            expected.certain ? "is expected to" : "may", expected.evidence);
-    if (expected.certain) {
+                            is_certain ? "is expected to" : "may", expected.evidence);
+    if (is_certain) {
         forecast.verdict = cluster::MoveVerdict::pending;
         forecast.uncertain = forecast.may_be_forced = true;
     }
@@ -183,11 +188,7 @@ Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOp
     }
     request.awaits_launchers = !options.dry_run;
     const Progress progress(session.waits_for(), session.progress());
-    auto forecast = cluster::forecast_move(objects, request, map);
-    if (forecast) {
-        check_convergence(objects, *forecast);
-    }
-    return forecast;
+    return cluster::forecast_move(objects, request, map);
 }
 
 std::string not_created_text(const cluster::MoveForecast& forecast, const TableStyle& style) {
@@ -218,7 +219,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!request || !map) {
         return session.fail_with(request ? map.error() : request.error());
     }
-    const auto dump = session.objects_of_places({cluster::Part::idle_vms});
+    auto dump = session.objects_of_places({cluster::Part::idle_vms});
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
     }
@@ -230,6 +231,8 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!forecast) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
+    std::ignore = add_dirty_rates(session, false, forecast->source, dump->objects);
+    check_convergence(*dump, *forecast);
     session.warn_if_other_namespace(typed, forecast->vmi);
     drop_settled_notes(session, forecast->notes, forecast->note_kinds);
     const int code = forecast_exit_code(*forecast);

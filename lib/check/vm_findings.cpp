@@ -152,7 +152,9 @@ void find_unprotected_vms(const Input& input, Findings& out) {
                                 verdict == ProtectionVerdict::no_target;
         const bool times_out =
             verdict == ProtectionVerdict::too_big && out.has(Code::will_not_converge, vm.vmi);
-        if (verdict != ProtectionVerdict::guarded && !times_out &&
+        const bool keeps_failing =
+            verdict == ProtectionVerdict::unknown && out.has(Code::migration_failing, vm.vmi);
+        if (verdict != ProtectionVerdict::guarded && !times_out && !keeps_failing &&
             !(same_cause && is_known_to_stay(out, vm.vmi))) {
             auto problem = protection_problem(vm, input.commands);
             problem.root = protection_root(vm, out.roots());

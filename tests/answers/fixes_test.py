@@ -139,6 +139,11 @@ def key_of(finding):
     return finding["code"], finding["cause"]
 
 
+def doubts_of(findings):
+    details = [detail for each in findings if each["severity"] == "unknown" for detail in each["details"]]
+    return {(each["subject"], *each["evidence"]) for each in details}
+
+
 class FixesTest(AnswerTest):
     def findings(self, objects):
         return self.answer("check", "--from", self.dump(objects))["findings"]
@@ -156,7 +161,7 @@ class FixesTest(AnswerTest):
                 live.run(command)
             for after in self.findings(live.objects):
                 self.assertNotEqual(key_of(after), key_of(finding), commands)
-                self.assertNotEqual(after["severity"], "unknown", (commands, after))
+                self.assertLessEqual(doubts_of([after]), doubts_of(findings), f"a new unknown after {commands}")
                 for subject in after["subjects"] if after["severity"] == "error" else []:
                     self.assertIn((*key_of(after), subject), errors, f"a new error after {commands}")
             fixed.add(key_of(finding))

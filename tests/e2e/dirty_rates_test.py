@@ -32,6 +32,8 @@ class DirtyRatesTest(ForecastStoryTest):
         (finding,) = self.answer("check", "--code", "will-not-converge")["findings"]
         self.assertEqual((finding["cause"], finding["subjects"]), ("dirty-rate", [f"vmi/{self.space}/vm"]))
         self.assertIn("--bandwidth", finding["commands"][0])
+        reasons = self.answer("migrate", f"{self.space}/vm", "--dry-run")["reasons"]
+        self.assertIn("will-not-converge", [each["code"] for each in reasons])
 
     def test_measure_fails_on_a_node_without_an_agent(self):
         self.vm(node="n2", wait_for_agent=False)
