@@ -16,6 +16,8 @@ import releases
 # The keys of names and codes. Sentences and forecasts may change between releases.
 CODES = {"vmi", "node", "name", "source", "target", "verdict", "gate", "level", "phase", "state", "cause", "strategy",
          "mechanism", "needsHook", "budgetSeconds", "memoryBytes", "installed", "installedNamespace", "kind"}
+# Wrong verdicts of a release, and the right ones. `where` knows no certain target of this VM.
+CORRECTED = {("0.7.0/dump.json", "protection"): {"story-2/moved": "unknown"}}
 
 
 def codes(value):
@@ -50,6 +52,9 @@ class StoredDumpTest(unittest.TestCase):
                     current = answer(self.bin, dump, question)
                     # An error decides doctor's exit code, and would hide a check that now lacks input.
                     self.assertLessEqual(set(current.pop("unknownChecks")), set(stored.pop("unknownChecks")))
+                    for vmi, verdict in CORRECTED.get((releases.label(dump), question), {}).items():
+                        (vm,) = [each for each in stored["codes"]["vms"] if each["vmi"] == vmi]
+                        vm["verdict"] = verdict
                     releases.assert_kept(stored, current)
 
 
