@@ -5,6 +5,7 @@
 import argparse
 import json
 import shutil
+import shlex
 import subprocess
 import sys
 import time
@@ -116,7 +117,16 @@ class HelmTest(unittest.TestCase):
         self.assertIn("taking over from the previous agent", self.cluster.log_of(self.cluster.agent_on(scene.node)))
         # The new launcher pods were created during the upgrade, and must have the preStop hook too.
         scene.await_protection(*scene.launchers)
+        self.spread_aggregators()
         self.expect_eventually(self.findings, [])
+
+    def spread_aggregators(self):
+        """The taint of the memory pressure can send both new replicas to the other node. Follows doctor's advice."""
+        until("no node is tainted", lambda: not any(
+            each["spec"].get("taints") for each in self.api.get("/api/v1/nodes")["items"]))
+        for finding in self.findings():
+            if finding["code"] == "aggregator-one-node":
+                run(*shlex.split(finding["fix"]["commands"][0]))
 
     def stop_launchers(self, moments):
         """Deletes each VM's launcher pod as soon as its condition holds."""
