@@ -4,8 +4,8 @@
 
 import argparse
 import json
-import shutil
 import shlex
+import shutil
 import subprocess
 import sys
 import time
@@ -187,7 +187,10 @@ class HelmTest(unittest.TestCase):
                     continue
                 for item in (self.api.get(f"{version}/{kind['name']}") or {}).get("items", []):
                     meta = item["metadata"]
-                    if meta.get("namespace") != self.scene.space:
+                    # Applying doctor's patch for KubeVirt rolls virt-handler out again.
+                    is_rolled = (kind["name"] in ("pods", "controllerrevisions") and meta["namespace"] == "kubevirt"
+                                 and meta["name"].startswith("virt-handler-"))
+                    if meta.get("namespace") != self.scene.space and not is_rolled:
                         found.add(f"{kind['kind']} {meta.get('namespace', '')}/{meta['name']}")
                     if kind["name"] in ("nodes", "namespaces"):
                         found |= {f"{kind['kind']} {meta['name']}: {key}={value}"
