@@ -38,6 +38,14 @@ bool has_moved_to(const kube::Vmi* vmi, const kube::LauncherPod& pod) {
            !vmi->migration->failed && vmi->migration->target_pod == pod.meta.name;
 }
 
+/// The kubelet gives no end time for a container that it has lost track of.
+bool is_undated_eviction(const kube::PodRecord& pod) {
+    return pod.reason == "Evicted" &&
+           std::ranges::none_of(pod.containers, [](const auto& container) {
+               return container.name == "compute" && container.finished.has_value();
+           });
+}
+
 std::string note_of(const kube::LauncherPod& pod, Cause cause,
                     const migration::CauseAnswer& answer) {
     auto note = "its launcher " + pod.meta.name +
@@ -185,7 +193,9 @@ Task<> LauncherEnds::judge(std::string uid, bool with_events) {
     auto records = records_around(objects, ending.pod.get(), ending.vmi.get());
     auto answer = answer_of(ending, records);
     // The deletion of a VM, of which there are most, is told by its objects.
-    if ((!answer.certain || answer.cause == Cause::pod_delete) && with_events) {
+    const bool needs_events = !answer.certain || answer.cause == Cause::pod_delete ||
+                              std::ranges::any_of(records.launchers, is_undated_eviction);
+    if (needs_events && with_events) {
         co_await add_events(&records);
         answer = answer_of(ending, records);
     }

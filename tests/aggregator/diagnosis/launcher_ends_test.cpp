@@ -90,6 +90,22 @@ TEST_F(LauncherEndsTest, OfWhatTheObjectsTellNoEventsAreAsked) {
     EXPECT_THAT(calls(), IsEmpty());
 }
 
+TEST_F(LauncherEndsTest, AnEvictionWithoutAnEndTimeIsDatedByItsEvent) {
+    run_launcher();
+    auto status = evicted();
+    status["containerStatuses"].at_pointer("/0/state/terminated") = {
+        {"exitCode", 137}, {"reason", "ContainerStatusUnknown"}, {"finishedAt", nullptr}};
+    const auto evicted_at = now();
+    put_event(std::string{"Pod/"} + pod, "Evicted", status["message"].as_string().c_str());
+    end_launcher(std::move(status));
+
+    const auto* const end = judged();
+    ASSERT_NE(end, nullptr);
+    EXPECT_EQ(end->answer.cause, Cause::node_pressure);
+    ASSERT_FALSE(end->answer.evidence.empty());
+    EXPECT_THAT(end->answer.evidence.front(), HasSubstr(evicted_at));
+}
+
 TEST_F(LauncherEndsTest, AKillThatEventsAloneTellOfIsFound) {
     run_launcher();
     put_event(std::string{"Pod/"} + pod, "Killing",
