@@ -242,11 +242,10 @@ bool all_keep_failing(const std::vector<std::string>& names, const Findings& fin
     });
 }
 
-bool all_in_other_namespaces(const std::vector<std::string>& names, const std::string& ns) {
-    return !ns.empty() && !names.empty() &&
-           std::ranges::all_of(names, [&ns](const std::string& name) {
-               return name.find('/') != std::string::npos && !name.starts_with(ns + "/");
-           });
+bool all_in_other_namespaces(const std::vector<std::string>& names, const Findings& findings) {
+    return !names.empty() && std::ranges::none_of(names, [&findings](const std::string& name) {
+        return findings.is_in_namespace("vmi/" + name);
+    });
 }
 
 }  // namespace
@@ -254,7 +253,7 @@ bool all_in_other_namespaces(const std::vector<std::string>& names, const std::s
 void find_drain_unknowns(const Input& input, Findings& out) {
     // Both rehearsals return the items of input.missing unchanged.
     std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
-    const auto add = [&input, &out, &seen](const auto& answer) {
+    const auto add = [&out, &seen](const auto& answer) {
         for (const auto& text : answer.unknowns) {
             if (!seen.insert(text).second) {
                 continue;
@@ -262,7 +261,7 @@ void find_drain_unknowns(const Input& input, Findings& out) {
             const auto names = answer.unknown_subjects.find(text);
             if (names != answer.unknown_subjects.end() &&
                 (all_keep_failing(names->second, out) ||
-                 all_in_other_namespaces(names->second, input.ns))) {
+                 all_in_other_namespaces(names->second, out))) {
                 continue;
             }
             out.add({.code = Code::not_checked,

@@ -35,6 +35,9 @@ public:
     /// Whether the VM has a problem with this code, shown or not.
     [[nodiscard]] bool has(Code code, const std::string& vmi) const;
 
+    /// Whether a subject passes Input::ns. One without a namespace always does.
+    [[nodiscard]] bool is_in_namespace(std::string_view subject) const;
+
     [[nodiscard]] Report take_report();
 
 private:
@@ -46,7 +49,6 @@ private:
     };
 
     [[nodiscard]] bool is_selected(const Problem& problem) const;
-    [[nodiscard]] bool is_in_namespace(std::string_view subject) const;
     [[nodiscard]] Finding finding_of(Code code, const std::string& cause, Group group) const;
 
     const Input* input_;
