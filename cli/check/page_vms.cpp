@@ -17,6 +17,7 @@
 #include "cli/evacuation/protection_targets.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
+#include "cli/session/needs.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/policy/policy_answer.h"
 

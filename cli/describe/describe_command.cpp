@@ -14,10 +14,10 @@
 #include "cli/listing/listing.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
+#include "cli/session/needs.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
-#include "cluster/source/gaps.h"
 
 namespace scout::cli {
 namespace {
@@ -150,10 +150,6 @@ int run_describe(Session& session, const DescribeOptions& options) {
 }
 
 }  // namespace
-
-bool has_policies(const cluster::Dump& dump) {
-    return cluster::find_gaps(dump, {.kinds = {needs::any_policies}, .vm = {}, .node = {}}).empty();
-}
 
 std::vector<const assess::Subject*> Description::roots() const {
     const auto& all = overview->assessment.subjects;

@@ -41,8 +41,6 @@ using VmHistories = std::map<std::string, std::vector<HistoryEntry>>;
 /// The newest entry of each reason, for the five newest reasons.
 [[nodiscard]] std::vector<HistoryEntry> brief_history(const std::vector<HistoryEntry>& history);
 
-/// Whether the MigrationPolicies were read.
-[[nodiscard]] bool has_policies(const cluster::Dump& dump);
 /// The name of the policy that KubeVirt applies, "none" or "unknown".
 [[nodiscard]] std::string described_policy(const cluster::PolicyAnswer& policy);
 

@@ -67,4 +67,10 @@ inline bool checks_scheduling(const CommandNeeds& needs) {
 }
 
 }  // namespace needs
+
+/// Whether the MigrationPolicies were read.
+inline bool has_policies(const cluster::Dump& dump) {
+    return cluster::find_gaps(dump, {.kinds = {needs::any_policies}, .vm = {}, .node = {}}).empty();
+}
+
 }  // namespace scout::cli
