@@ -155,7 +155,7 @@ int forecast_exit_code(const cluster::MoveForecast& forecast) {
 void check_convergence(const cluster::Dump& dump, cluster::MoveForecast& forecast) {
     const auto& objects = dump.objects;
     const auto vmi = cluster::find_vmi(objects, forecast.vmi);
-    if (forecast.verdict != cluster::MoveVerdict::ok || !vmi) {
+    if (!vmi) {
         return;
     }
     const auto expected = rehearsal::Forecasts(objects).of(**vmi);
@@ -231,8 +231,10 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!forecast) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
-    std::ignore = add_dirty_rates(session, false, forecast->source, dump->objects);
-    check_convergence(*dump, *forecast);
+    if (forecast->verdict == cluster::MoveVerdict::ok) {
+        std::ignore = add_dirty_rates(session, false, forecast->source, dump->objects);
+        check_convergence(*dump, *forecast);
+    }
     session.warn_if_other_namespace(typed, forecast->vmi);
     drop_settled_notes(session, forecast->notes, forecast->note_kinds);
     const int code = forecast_exit_code(*forecast);
