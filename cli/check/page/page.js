@@ -7,7 +7,7 @@ import { findingsSection, verdictTone } from "./findings.js";
 import { migrationsView } from "./migrations.js";
 import { nodesView } from "./nodes.js";
 import { link, load, local, model, namespaceOf, readUrl, select, selected } from "./state.js";
-import { isRunning, vmsView } from "./vms.js";
+import { isPartlyProtected, isRunning, protectionTone, vmsView } from "./vms.js";
 
 const POLL_MS = 2000;
 const POLL_TIMEOUT_MS = 330_000;
@@ -32,15 +32,10 @@ function share(verdicts, good, badTone) {
   return status(tone, `${number(goods)} yes, ${number(known - goods)} no, ${number(unknowns)} unknown`);
 }
 
-// A VM counts only if its targets were checked.
 function protectedShare(running) {
-  const verdictOf = ({ protection, targets }) =>
-    !protection || (protection.verdict === "protected" && !targets) ? "unknown" : protection.verdict;
-  const partly = running.filter((vm) => verdictOf(vm) === "protected" && vm.protection.isPartial).length;
-  return [
-    share(running.map(verdictOf), "protected", "warning"),
-    partly > 0 && [" ", status("warning", `${number(partly)} only partly`)],
-  ];
+  const partly = running.filter(isPartlyProtected).length;
+  const verdicts = running.map((vm) => (isPartlyProtected(vm) ? "ok" : protectionTone(vm)));
+  return [share(verdicts, "ok", "warning"), partly > 0 && [" ", status("warning", `${number(partly)} only partly`)]];
 }
 
 function tiles() {

@@ -43,9 +43,12 @@ function protectionOf(vm) {
   return vm.protection.isPartial ? "partly protected" : verdict;
 }
 
+export const isPartlyProtected = (vm) => protectionOf(vm) === "partly protected";
+export const protectionTone = (vm) => PROTECTION_TONES[protectionOf(vm)] ?? "warning";
+
 function protectionStatus(vm) {
   const verdict = protectionOf(vm);
-  return verdict && status(PROTECTION_TONES[verdict] ?? "warning", verdict);
+  return verdict && status(protectionTone(vm), verdict);
 }
 
 const VM_COLUMNS = [
