@@ -213,6 +213,14 @@ class PageTest(AnswerTest):
         Select(self.one("#namespace")).select_by_value("shop")
         self.assertEqual(self.column("VM"), [])
 
+    def test_the_namespace_filter_keeps_the_findings_of_check(self):
+        self.open(self.page(FLEET))
+        everything = self.column("Cause")
+        Select(self.one("#namespace")).select_by_value("shop")
+        findings = json.loads(self.scoutctl("check", "--from", FLEET, "-n", "shop", "-o", "json").stdout)["findings"]
+        self.assertEqual(self.column("Cause"), [each["cause"] for each in findings])
+        self.assertLess(len(findings), len(everything))
+
     def test_an_unknown_is_not_a_problem(self):
         def doubt(data):
             for each in data["pool"]:
@@ -354,6 +362,22 @@ class PageTest(AnswerTest):
         self.assertIn("3 of 9 VMs", self.text("#view"))
         self.dump(cluster.objects)
         refresh(lambda: not self.one("#stale").is_displayed())
+
+    def test_ui_pauses_while_text_is_selected(self):
+        cluster = upgrade_cluster()
+        self.browser.get(self.start_ui(self.dump(cluster.objects)) + "#view=vms")
+        self.addCleanup(self.browser.get, "about:blank")
+        before = self.column("VM")
+        self.browser.execute_script("getSelection().selectAllChildren(document.getElementById('view'))")
+
+        cluster.vm("web-3", "node-1")
+        self.dump(cluster.objects)
+        self.wait(lambda: self.one("#stale").is_displayed())
+        self.assertEqual(self.column("VM"), before)
+
+        self.browser.execute_script("getSelection().removeAllRanges()")
+        self.wait(lambda: not self.one("#stale").is_displayed())
+        self.assertEqual(len(self.column("VM")), len(before) + 1)
 
 
 if __name__ == "__main__":
