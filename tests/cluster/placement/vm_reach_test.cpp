@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/model/find_vmi.h"
 #include "tests/cluster/vm_scheduling_fixture.h"
 
 namespace scout::cluster::vm_reach_test {
