@@ -133,17 +133,16 @@ bool Evacuations::holds_stop_hook(const std::string& pod_uid,
     }
     const auto waited = now - hook->second.found;
     const auto launcher = launchers.launchers().find(pod_uid);
-    const auto* const domain = launcher != launchers.launchers().end() && launcher->second.domain
-                                   ? &*launcher->second.domain
-                                   : nullptr;
+    const auto domain =
+        launcher != launchers.launchers().end() ? launcher->second.domain : std::nullopt;
     // The target of a running migration: its guest is evacuated once it has arrived.
-    if (rules_ && domain != nullptr && launcher::is_not_yet_here(*domain)) {
+    if (rules_ && domain && launcher::is_not_yet_here(*domain)) {
         return waited < domain->grace.value_or(migration::StopTimes{}.vmi_grace);
     }
     // A release is final, so wait briefly for the rules, for a fresh domain, and for the leader's
     // verdict on another pod that claims the same VMI.
     const bool undecided = !rules_ || !launchers.asked_since(pod_uid, hook->second.found) ||
-                           (domain != nullptr && can_be_evacuated(*domain));
+                           (domain && can_be_evacuated(*domain));
     return undecided && waited < silent_limit;
 }
 

@@ -2,6 +2,7 @@
 #include "aggregator/diagnosis/launcher_ends.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -36,6 +37,16 @@ bool is_wanted(Cause cause) {
 bool has_moved_to(const kube::Vmi* vmi, const kube::LauncherPod& pod) {
     return vmi != nullptr && vmi->migration && vmi->migration->completed &&
            !vmi->migration->failed && vmi->migration->target_pod == pod.meta.name;
+}
+
+/// Unknown after the kubelet's final DELETE, which overwrites the timestamp.
+std::optional<WallTime> deletion_request_time(const kube::LauncherPod& pod) {
+    if (!pod.deletion || !pod.deletion_grace) {
+        return std::nullopt;
+    }
+    const auto grace = *pod.deletion_grace;
+    const auto requested = *pod.deletion - grace;
+    return pod.is_final() && grace == 0s ? std::nullopt : std::optional<WallTime>{requested};
 }
 
 /// The kubelet gives no end time for a container that it has lost track of.
@@ -110,9 +121,8 @@ void LauncherEnds::take_change(const Change& change) {
     auto& ending = found->second;
     ending.pod = pod;
     ending.gone = !change.now;
-    if (!ending.deleted_at && pod->deletion && pod->deletion_grace &&
-        !(pod->is_final() && *pod->deletion_grace == 0s)) {
-        ending.deleted_at = *pod->deletion - *pod->deletion_grace;
+    if (!ending.deleted_at) {
+        ending.deleted_at = deletion_request_time(*pod);
     }
     look_at_vmi(ending);
     if (!ending.ended && (ending.gone || pod->is_final())) {
