@@ -7,4 +7,5 @@ set_tests_properties(faults_invariants PROPERTIES LABELS "e2e" TIMEOUT 180)
 
 if(COMMAND scout_stories)
     scout_stories(deadlines deadlines FULL)
+    scout_stories(slots slots FULL)
 endif()

@@ -8,7 +8,8 @@ import math
 import random
 import threading
 import time
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 
 from cluster import moves, vmis
 from deployment import OUTAGE, SPACES
@@ -19,6 +20,10 @@ from stories import FAILS, LONGER_THAN_ANY, TAKES
 LINGER = 20  # seconds; a late command could still start another migration of the VM
 WAIT_LIMIT = 300
 SHORT_MIGRATION = 8  # seconds; it fits even if its first attempt fails
+BARELY_TOO_SLOW = "55"  # seconds
+# The agent takes 64 MiB of QEMU's memory for its overhead. So it sees nothing left to copy in a guest of that size,
+# and expects the migration to end at any moment. It can measure the progress of a larger guest.
+UNMEASURABLE, MEASURABLE = "64Mi", "1Gi"
 
 
 @dataclass(frozen=True)
@@ -29,6 +34,7 @@ class Plan:
     seconds: str  # that its migration takes
     stop: str = "evict"  # or "delete", or "migrate": an eviction during a user's migration
     fails_once: bool = False
+    memory: str = UNMEASURABLE
 
     @property
     def vmi(self) -> str:
@@ -42,8 +48,7 @@ class Plan:
 def plans(seed: int, worker: int):
     rng = random.Random(f"{seed}/{worker}")
     for number in itertools.count():
-        # A migration of 55 s looks feasible until the deadline. An endless one is cancelled after a few seconds.
-        seconds = rng.choices([str(rng.randint(1, SHORT_MIGRATION)), "55", LONGER_THAN_ANY], [8, 1, 1])[0]
+        seconds = rng.choices([str(rng.randint(1, SHORT_MIGRATION)), BARELY_TOO_SLOW, LONGER_THAN_ANY], [8, 1, 1])[0]
         yield Plan(rng.choice(SPACES), f"vm-{worker}-{number}", rng.choice(NODES), seconds,
                    rng.choices(["evict", "delete", "migrate"], [2, 1, 1])[0], rng.random() < 0.15)
 
@@ -56,16 +61,31 @@ class Workload:
         self.deleted: dict[str, float] = {}  # when, by VMI
         self.read = 0
         self.lock = threading.Lock()
+        self.hidden_delays = {node: threading.Lock() for node in NODES}
 
     def run(self, seed: int, worker: int, done: threading.Event) -> None:
         for plan in plans(seed, worker):
             if done.is_set():
                 return
-            self.plans.append(plan)
-            self.play(plan)
+            with self.sized(plan) as sized:
+                self.plans.append(sized)
+                self.play(sized)
             removal = threading.Timer(LINGER, self.remove, [plan])
             removal.daemon = True
             removal.start()
+
+    @contextlib.contextmanager
+    def sized(self, plan: Plan) -> Iterator[Plan]:
+        """Lets one late migration on each node look on time until its deadline. Two would block both of its slots."""
+        if plan.can_migrate:
+            yield plan
+        elif plan.seconds == BARELY_TOO_SLOW and self.hidden_delays[plan.node].acquire(blocking=False):
+            try:
+                yield plan
+            finally:
+                self.hidden_delays[plan.node].release()
+        else:
+            yield replace(plan, memory=MEASURABLE)
 
     def stop_of(self, plan: Plan) -> Stop | None:
         return stop_of(self.events_of(plan.vmi), plan.can_migrate, self.deleted.get(plan.vmi, math.inf))
@@ -88,7 +108,7 @@ class Workload:
             "apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstance",
             "metadata": {"name": plan.name, "annotations": notes},
             "spec": {"evictionStrategy": "LiveMigrate", "terminationGracePeriodSeconds": VM_GRACE,
-                     "domain": {"devices": {}, "memory": {"guest": "64Mi"}}},
+                     "domain": {"devices": {}, "memory": {"guest": plan.memory}}},
             "status": {"phase": "Running", "nodeName": plan.node,
                        "conditions": [{"type": "LiveMigratable", "status": "True"}]}})
 
