@@ -212,8 +212,11 @@ ReliefView::Moves ReliefView::moves(const Ownership& ours) const {
 /// Checks the VMI's status, which tenants cannot write.
 bool ReliefView::leaves_node(const kube::Migration& move, std::string_view node) const {
     const auto vmi = sources_.vmis.find(move.meta.space.view(), move.vmi_name.view());
-    return vmi && (vmi->node == node || (vmi->migration && vmi->migration->uid == move.meta.uid &&
-                                         vmi->migration->source_node == node));
+    if (!vmi) {
+        return false;
+    }
+    const auto& last = vmi->migration;
+    return vmi->node == node || (last && last->uid == move.meta.uid && last->source_node == node);
 }
 
 /// A migration that only looks like ours affects its own VM alone. One that an earlier leader may

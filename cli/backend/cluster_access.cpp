@@ -93,8 +93,8 @@ Result<kube::ClusterAccess> find_access(const AccessRequest& request) {
     if (!access) {
         return access;
     }
-    if (access->exec) {
-        access->exec->attended = true;
+    if (auto& exec = access->exec) {
+        exec->attended = true;
     }
     impersonate(request, *access);
     access->request_timeout = parse_request_timeout(request.request_timeout).value_or(std::nullopt);

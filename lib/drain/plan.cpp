@@ -43,7 +43,6 @@ using rehearsal::Fit;
 using rehearsal::Model;
 using rehearsal::no_node;
 using rehearsal::Reasons;
-using rehearsal::Role;
 using rehearsal::Verdict;
 using rehearsal::Workload;
 using Nodes = std::vector<std::size_t>;

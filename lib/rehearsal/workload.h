@@ -12,6 +12,8 @@
 
 #include "cluster/evacuation/in_drain.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "kube/kubevirt/launcher_pod.h"
+#include "kube/kubevirt/vmi.h"
 #include "migration/scheduler/cluster.h"
 
 namespace scout::rehearsal {

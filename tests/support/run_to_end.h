@@ -3,6 +3,7 @@
 
 #include <exception>
 #include <optional>
+#include <stdexcept>
 #include <type_traits>
 #include <utility>
 
@@ -39,7 +40,10 @@ T run_task(asio::io_context& loop, Task<T> task, Drive drive) {
             done = true;
         });
         run();
-        return std::move(answer.value());
+        if (!answer) {
+            throw std::logic_error("the coroutine has not finished");
+        }
+        return *std::move(answer);
     }
 }
 
