@@ -447,6 +447,7 @@ migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
             .begun = machine_.is_begun(),
             .running = machine_.has_slot(),
             .awaits_slot = machine_.awaits_slot(now),
+            .retrying = machine_.is_retrying(),
             .measured_duration = migration::measured_duration(subject(now), assumed_)};
 }
 

@@ -97,10 +97,14 @@ class Workload:
         # An agent that is down cannot poll the launcher, and stops must happen then too.
         self.wait(plan, "launcher-polled", seconds=5, required=False)
         self.stop(plan)
-        if plan.fails_once and self.wait(plan, "move-started", *ENDS) == "move-started":
+        if plan.fails_once:
+            self.let_retry_succeed(plan)
+        return self.wait(plan, *ENDS)
+
+    def let_retry_succeed(self, plan: Plan) -> None:
+        if self.wait(plan, "move-started", *ENDS) == "move-started":
             self.call("PATCH", vmis(plan.space, plan.name), {"metadata": {"annotations": {FAILS: None}}},
                       "application/merge-patch+json")
-        return self.wait(plan, *ENDS)
 
     def create(self, plan: Plan) -> None:
         notes = {TAKES: plan.seconds} | ({FAILS: "run"} if plan.fails_once else {})

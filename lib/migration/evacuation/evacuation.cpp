@@ -77,6 +77,11 @@ bool Evacuation::awaits_slot(SteadyTime now) const noexcept {
     return move->phase == MovePhase::pending && move->obstacle == MoveObstacle::none && !backs_off;
 }
 
+bool Evacuation::is_retrying() const noexcept {
+    return state_ == EvacuationState::held && unfinished() == nullptr &&
+           (failures_ > 0 || is_replacing());
+}
+
 bool Evacuation::has_slot() const noexcept {
     const auto* const move = unfinished();
     return move != nullptr && move->phase >= MovePhase::scheduling;

@@ -277,6 +277,8 @@ public:
     [[nodiscard]] bool is_begun() const noexcept;
     /// Its migration is pending, and neither a back-off nor an obstacle explains that.
     [[nodiscard]] bool awaits_slot(SteadyTime now) const noexcept;
+    /// A migration has failed or is being replaced, and the next one does not exist yet.
+    [[nodiscard]] bool is_retrying() const noexcept;
     /// Its migration counts against KubeVirt's limits.
     [[nodiscard]] bool has_slot() const noexcept;
     /// The guest's memory is being copied.

@@ -95,6 +95,7 @@ struct MoveCandidate {
     bool begun = false;    ///< its place is taken, whatever is decided
     bool running = false;  ///< and in use
     bool awaits_slot = false;
+    bool retrying = false;  ///< it needs a slot again within seconds
     std::chrono::milliseconds measured_duration{0};
 };
 

@@ -68,6 +68,14 @@ TEST(QueueTurnsTest, ANewRequestDoesNotOvertakeAMoreUrgentOne) {
         << "they were stopped together";
 }
 
+TEST(QueueTurnsTest, ANewRequestDoesNotTakeTheSlotOfAMoreUrgentRetry) {
+    const MoveCandidate retry{.duration = 2s, .left = 20s, .retrying = true};
+    const MoveCandidate newcomer{.duration = 2s, .left = 45s};
+    EXPECT_THAT(queue_turns({copying(4s, 30s), retry, newcomer}, 2),
+                ElementsAre(in_time, in_time, deferred));
+    EXPECT_THAT(queue_turns({retry, newcomer}, 2), Each(in_time)) << "two slots are free";
+}
+
 TEST(QueueTurnsTest, ARequestIsNotDeferredUntilItIsLate) {
     const MoveCandidate newcomer{.duration = 2s, .left = 18s};
     EXPECT_THAT(queue_turns({copying(4s, 20s), pending(10s), newcomer}, 2), Each(in_time));
@@ -97,6 +105,22 @@ TEST_F(QueueTurnTest, ADeferredStopIsHeldAndRequestedLater) {
     EXPECT_TRUE(vetoes());
     machine.saw_outlook(with_turn(in_time), now);
     expect(EvacuationStep::dry_run, StepOutcome::done);
+}
+
+TEST_F(QueueTurnTest, ARetryLastsFromTheFailureUntilTheNextMigrationExists) {
+    on_its_way(MovePhase::running);
+    EXPECT_FALSE(machine.is_retrying());
+    moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
+    EXPECT_TRUE(machine.is_retrying());
+    pass(2s);
+    expect(EvacuationStep::cancel_mark, StepOutcome::done);
+    machine.saw_vmi(movable(), now);
+    pass(3s);
+    expect(EvacuationStep::create_move, StepOutcome::done);
+    EXPECT_TRUE(machine.is_retrying());
+    moves({{.name = "k-1", .phase = MovePhase::failed}, {.name = "ours"}});
+    EXPECT_FALSE(machine.is_retrying());
+    EXPECT_TRUE(machine.awaits_slot(now));
 }
 
 TEST_F(QueueTurnTest, ADisplacedMigrationIsCancelled) {
