@@ -96,13 +96,15 @@ HookKeeper::HookKeeper(const asio::any_io_executor& loop, Sources sources, kube:
     sources_.desk.on_agent([this](const std::string& node, bool answers_prestop) {
         cover_.heard(node, clock_.steady(), answers_prestop);
     });
-    sources_.desk.on_overdue([this](const std::string& node) {
-        if (!cover_.left_out().contains(node)) {
-            cover_.leave_out(node);
-            not_before_.reset();
-            alarm_.ring();
-        }
-    });
+    sources_.desk.on_overdue([this](const std::string& node) { leave_out(node); });
+}
+
+void HookKeeper::leave_out(const std::string& node) {
+    if (!cover_.left_out().contains(node)) {
+        cover_.leave_out(node);
+        not_before_.reset();
+        alarm_.ring();
+    }
 }
 
 kube::Informer<kube::Plugin>::Pointer HookKeeper::plugin() const {
@@ -142,6 +144,7 @@ Task<> HookKeeper::turn() {
         co_return;
     }
     look_at_nodes();
+    leave_out_overdue_nodes();
     const auto wanted = wish();
     sources_.settings.tell_protection(wanted.protection);
     if (!not_before_ || clock_.steady() >= *not_before_) {

@@ -91,6 +91,8 @@ private:
     [[nodiscard]] Task<Status> apply(cluster::HookOwner owner, std::string condition);
     [[nodiscard]] Task<Status> remove(std::string uid);
     [[nodiscard]] Task<> keep(bool there);
+    void leave_out(const std::string& node);
+    void leave_out_overdue_nodes();
     void let_go();
     void count_touch(const std::string& vmi_uid, migration::StepOutcome outcome);
     [[nodiscard]] bool is_due(const Touched& touched, const std::string& vmi_uid) const;

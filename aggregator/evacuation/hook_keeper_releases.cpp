@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include <spdlog/spdlog.h>
 
 #include "aggregator/evacuation/hook_keeper.h"
 #include "base/logging.h"
+#include "migration/evacuation/eviction.h"
 
 namespace scout::aggregator {
 namespace {
@@ -17,6 +19,8 @@ using namespace std::chrono_literals;
 
 /// Until every virt-handler has the new condition.
 constexpr auto handlers_know_after = 2s;
+/// From the decision to exclude a node until its stops are released, with one poll for each step.
+constexpr auto release_time = handlers_know_after + 2s;
 /// One that was behind has it by then.
 constexpr auto touched_again_after = 10s;
 constexpr unsigned most_touches = 2;
@@ -37,6 +41,18 @@ bool is_stopped_by_hook(const kube::Vmi& vmi) {
            text.find(cluster::hook_plugin_name) != std::string_view::npos;
 }
 
+/// When the launcher kills the guest at the latest, if the hook holds its stop. virt-handler sets
+/// the condition at the first refusal after SIGTERM, and does not update it.
+std::optional<WallTime> kill_time(const kube::Vmi& vmi) {
+    const auto* const condition = kube::find_condition(vmi.conditions, "Synchronized");
+    if (condition == nullptr || vmi.phase != "Running" || !is_stopped_by_hook(vmi)) {
+        return std::nullopt;
+    }
+    migration::StopTimes times;
+    times.vmi_grace = vmi.grace.value_or(times.vmi_grace);
+    return condition->since + migration::stop_budget(times).ends;
+}
+
 cluster::EvacuationSubject subject_of(const kube::Vmi& vmi) {
     return {.space = vmi.meta.space.str(),
             .vmi = vmi.meta.name,
@@ -48,6 +64,20 @@ cluster::EvacuationSubject subject_of(const kube::Vmi& vmi) {
 }
 
 }  // namespace
+
+/// A new leader waits for the agents to connect, but not past the deadline of a held stop.
+void HookKeeper::leave_out_overdue_nodes() {
+    if (cover_.has_listened(clock_.steady()) || cover_.silent().empty()) {
+        return;
+    }
+    const auto due = clock_.wall() + sources_.settings.current().evacuation.reserve + release_time;
+    sources_.vmis.each([this, due](const auto& vmi) {
+        const auto killed = kill_time(*vmi);
+        if (killed && *killed <= due && cover_.silent().contains(vmi->node.view())) {
+            leave_out(vmi->node.str());
+        }
+    });
+}
 
 /// VMs that wait for the answer of an agent that nobody asks any more.
 std::vector<cluster::EvacuationSubject> HookKeeper::held_in_vain() const {

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""A migration that cannot finish is cancelled in time, although the components that normally do that are dead.
+"""A guest is shut down in time, although the components that normally see to that are dead.
 
 usage: deadlines_test.py BIN LAUNCHERS BED [unittest options]
 """
@@ -17,12 +17,30 @@ from stories import LONGER_THAN_ANY, run_stories
 from workload import Plan, Workload
 
 
-class DeadlinesTest(deployment.Deployment):
-    gates = ()  # the Plugin would hold the stop for a dead agent
-
+class Outage:
     def setUp(self):
         self.until(self.is_protecting, 180)
         self.workload = Workload(self)
+
+    def kill(self, *names):
+        for name in names:
+            self.stop(name, signal.SIGKILL)
+            self.addCleanup(self.restart, name)
+
+
+class PluginTest(Outage, deployment.Deployment):
+    def test_the_next_leader_releases_a_stop_that_no_leader_has_heard_of(self):
+        plan = Plan("plugin", "unreported", "n1", "1")
+        self.workload.create(plan)
+        self.workload.wait(plan, "launcher-polled")
+        self.kill(self.leader(), "n1")
+        self.workload.stop(plan)
+        self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
+        self.assertFalse(self.workload.stop_of(plan).is_late)
+
+
+class DeadlinesTest(Outage, deployment.Deployment):
+    gates = ()  # the Plugin would hold the stop for a dead agent
 
     def begin_migration(self, name):
         plan = Plan("prestop", name, "n1", LONGER_THAN_ANY)
@@ -31,11 +49,6 @@ class DeadlinesTest(deployment.Deployment):
         self.workload.stop(plan)
         self.workload.wait(plan, "move-started")
         return plan
-
-    def kill(self, *names):
-        for name in names:
-            self.stop(name, signal.SIGKILL)
-            self.addCleanup(self.restart, name)
 
     def has_event(self, plan, reason):
         return any((each["involvedObject"]["name"], each["reason"]) == (plan.name, reason)

@@ -474,5 +474,55 @@ TEST_F(HookKeeperTest, ANodeIsLeftOutAtOnceWhenAHeldStopReachesItsDeadlineWithou
     EXPECT_TRUE(run_until([this] { return !touched().empty(); }));
 }
 
+/// A new leader, a Plugin of the previous one, and a stop on n2 that the hook has just refused.
+class HookTakeoverTest : public HookKeeperTest {
+protected:
+    void take_over(const char* phase) {
+        const cluster::HookOwner owner{.api_version = "v1", .kind = "K", .name = "n", .uid = role};
+        api.put("plugins", json::parse(cluster::hook_plugin_body(owner, running)).as_object());
+        const json::object refused{{"type", "Synchronized"},
+                                   {"status", "False"},
+                                   {"lastTransitionTime", rfc3339(clock.wall())},
+                                   {"message", "node hook PreVMStop from plugin virt-scout failed"}};
+        api.put("virtualmachineinstances",
+                {{"metadata", {{"name", "db"}, {"namespace", "shop"}, {"uid", uid_of("db")}}},
+                 {"spec", {{"terminationGracePeriodSeconds", 12}}},
+                 {"status",
+                  {{"phase", phase}, {"nodeName", "n2"}, {"conditions", json::array{refused}}}}});
+        start();
+        settle();
+        open(1, "n1");
+    }
+};
+
+/// The guest is killed after 12 s + 15 s, and the last 10 s are its reserve.
+TEST_F(HookTakeoverTest, AStopThatADeadAgentHeldIsReleasedByItsDeadline) {
+    take_over("Running");
+    pass(10s, {1});
+    let_it_look();
+    EXPECT_EQ(condition(), running) << "the agent may still connect";
+    clock.advance(3s);
+    ASSERT_TRUE(run_until([this] { return condition() != running; }));
+    EXPECT_THAT(condition(), HasSubstr(R"(!(vmi.status.nodeName in ["n2"]))"));
+    settle();
+    clock.advance(2s);
+    EXPECT_TRUE(run_until([this] { return touched().size() == 1; }));
+}
+
+TEST_F(HookTakeoverTest, AnAgentThatHasConnectedKeepsItsNode) {
+    take_over("Running");
+    open(2, "n2");
+    pass(20s, {1, 2});
+    let_it_look();
+    EXPECT_EQ(condition(), running);
+}
+
+TEST_F(HookTakeoverTest, TheConditionOfAnEndedVmiExcludesNoNode) {
+    take_over("Failed");
+    pass(20s, {1});
+    let_it_look();
+    EXPECT_EQ(condition(), running);
+}
+
 }  // namespace
 }  // namespace scout::aggregator::hook_keeper_test
