@@ -87,11 +87,13 @@ class FaultRun:
 
     def stay_quiet(self) -> None:
         """Lasts until the stops of the next VMs have all ended, so that no slow one is left out."""
+        self.workload.quiet.set()
         began, first = time.time(), len(self.workload.plans)
         for at in range(first, first + math.ceil(MIN_QUIET_STOPS / ROUNDS)):
             Deployment.until(lambda at=at: len(self.workload.plans) > at, RECOVERY_LIMIT)
             self.workload.wait(self.workload.plans[at], *ENDS)
         self.spells.append((began, time.time()))
+        self.workload.quiet.clear()
         self.log("the quiet spell ends")
 
     def finish(self) -> None:

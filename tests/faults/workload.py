@@ -53,6 +53,21 @@ def plans(seed: int, worker: int):
                    rng.choices(["evict", "delete", "migrate"], [2, 1, 1])[0], rng.random() < 0.15)
 
 
+def fit_one_node(vms: list[Plan]) -> bool:
+    """Whether the 32 s of a stop suffice for each short migration, while a slow one blocks one of the two slots.
+
+    An attempt uses a slot for up to 13 s, and KubeVirt fills a free slot within 5 s. So a VM has time to wait for
+    one other VM, or to retry, but not for both.
+    """
+    return len(vms) <= (2 if any(vm.fails_once and vm.can_migrate for vm in vms) else 3)
+
+
+def sized(plan: Plan, others: list[Plan]) -> Plan:
+    """Lets one late migration on each node look on time until its deadline. Two would block both of its slots."""
+    is_first = all(vm.can_migrate or vm.memory == MEASURABLE for vm in others)
+    return plan if plan.can_migrate or (plan.seconds == BARELY_TOO_SLOW and is_first) else replace(plan, memory=MEASURABLE)
+
+
 class Workload:
     def __init__(self, cluster):
         self.cluster = cluster
@@ -61,31 +76,35 @@ class Workload:
         self.deleted: dict[str, float] = {}  # when, by VMI
         self.read = 0
         self.lock = threading.Lock()
-        self.hidden_delays = {node: threading.Lock() for node in NODES}
+        self.quiet = threading.Event()
+        self.stopping: dict[str, list[Plan]] = {node: [] for node in NODES}
+        self.changed = threading.Condition()  # guards `stopping`
 
     def run(self, seed: int, worker: int, done: threading.Event) -> None:
         for plan in plans(seed, worker):
             if done.is_set():
                 return
-            with self.sized(plan) as sized:
-                self.plans.append(sized)
-                self.play(sized)
+            with self.admitted(plan) as admitted:
+                self.plans.append(admitted)
+                self.play(admitted)
             removal = threading.Timer(LINGER, self.remove, [plan])
             removal.daemon = True
             removal.start()
 
     @contextlib.contextmanager
-    def sized(self, plan: Plan) -> Iterator[Plan]:
-        """Lets one late migration on each node look on time until its deadline. Two would block both of its slots."""
-        if plan.can_migrate:
+    def admitted(self, plan: Plan) -> Iterator[Plan]:
+        """In a quiet spell every short migration must succeed, so a VM waits there until its node has room."""
+        others = self.stopping[plan.node]
+        with self.changed:
+            self.changed.wait_for(lambda: not self.quiet.is_set() or fit_one_node([*others, plan]))
+            plan = sized(plan, others)
+            others.append(plan)
+        try:
             yield plan
-        elif plan.seconds == BARELY_TOO_SLOW and self.hidden_delays[plan.node].acquire(blocking=False):
-            try:
-                yield plan
-            finally:
-                self.hidden_delays[plan.node].release()
-        else:
-            yield replace(plan, memory=MEASURABLE)
+        finally:
+            with self.changed:
+                others.remove(plan)
+                self.changed.notify_all()
 
     def stop_of(self, plan: Plan) -> Stop | None:
         return stop_of(self.events_of(plan.vmi), plan.can_migrate, self.deleted.get(plan.vmi, math.inf))
