@@ -480,10 +480,11 @@ protected:
     void take_over(const char* phase) {
         const cluster::HookOwner owner{.api_version = "v1", .kind = "K", .name = "n", .uid = role};
         api.put("plugins", json::parse(cluster::hook_plugin_body(owner, running)).as_object());
-        const json::object refused{{"type", "Synchronized"},
-                                   {"status", "False"},
-                                   {"lastTransitionTime", rfc3339(clock.wall())},
-                                   {"message", "node hook PreVMStop from plugin virt-scout failed"}};
+        const json::object refused{
+            {"type", "Synchronized"},
+            {"status", "False"},
+            {"lastTransitionTime", rfc3339(clock.wall())},
+            {"message", "node hook PreVMStop from plugin virt-scout failed"}};
         api.put("virtualmachineinstances",
                 {{"metadata", {{"name", "db"}, {"namespace", "shop"}, {"uid", uid_of("db")}}},
                  {"spec", {{"terminationGracePeriodSeconds", 12}}},
