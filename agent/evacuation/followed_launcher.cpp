@@ -447,7 +447,7 @@ migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
             .begun = machine_.is_begun(),
             .running = machine_.has_slot(),
             .awaits_slot = machine_.awaits_slot(now),
-            .retrying = machine_.is_retrying(),
+            .retrying = machine_.is_retrying(now),
             .measured_duration = migration::measured_duration(subject(now), assumed_)};
 }
 

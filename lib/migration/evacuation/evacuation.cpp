@@ -77,9 +77,10 @@ bool Evacuation::awaits_slot(SteadyTime now) const noexcept {
     return move->phase == MovePhase::pending && move->obstacle == MoveObstacle::none && !backs_off;
 }
 
-bool Evacuation::is_retrying() const noexcept {
+bool Evacuation::is_retrying(SteadyTime now) const noexcept {
+    constexpr std::chrono::seconds short_pause{5};
     return state_ == EvacuationState::held && unfinished() == nullptr &&
-           (failures_ > 0 || is_replacing());
+           (failures_ > 0 || is_replacing()) && not_before_ <= now + short_pause;
 }
 
 bool Evacuation::has_slot() const noexcept {

@@ -117,7 +117,7 @@ struct MoveFacts {
 /// An evacuation's place among those that share its node's migration slots.
 enum class QueueTurn : std::uint8_t {
     in_time,    ///< KubeVirt starts its migration soon enough
-    deferred,   ///< its migration is not requested while a more urgent one waits for a slot
+    deferred,   ///< its migration is not requested while a more urgent one needs the next slot
     too_late,   ///< no slot is free soon enough
     displaced,  ///< its migration is too slow, and another VM waits for the slot
 };
@@ -277,8 +277,8 @@ public:
     [[nodiscard]] bool is_begun() const noexcept;
     /// Its migration is pending, and neither a back-off nor an obstacle explains that.
     [[nodiscard]] bool awaits_slot(SteadyTime now) const noexcept;
-    /// A migration has failed or is being replaced, and the next one does not exist yet.
-    [[nodiscard]] bool is_retrying() const noexcept;
+    /// A migration has failed or is being replaced, and the next one follows within seconds.
+    [[nodiscard]] bool is_retrying(SteadyTime now) const noexcept;
     /// Its migration counts against KubeVirt's limits.
     [[nodiscard]] bool has_slot() const noexcept;
     /// The guest's memory is being copied.

@@ -30,8 +30,9 @@ bool is_too_slow(const MoveCandidate& one) {
 /// would take the next free slot from a more urgent VM, also from one between two attempts.
 bool would_overtake(const MoveCandidate& newcomer, const std::vector<MoveCandidate>& all,
                     unsigned slots) {
-    const auto begun = std::ranges::count_if(
-        all, [](const auto& one) { return one.wanted && (one.begun || one.retrying); });
+    const auto begun = std::ranges::count_if(all, [&newcomer](const auto& one) {
+        return &one != &newcomer && one.wanted && (one.begun || one.retrying);
+    });
     return static_cast<std::size_t>(begun) >= slots &&
            std::ranges::any_of(all, [&newcomer](const auto& one) {
                return one.wanted && (one.awaits_slot || one.retrying) &&

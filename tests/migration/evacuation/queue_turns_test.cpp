@@ -2,6 +2,8 @@
 #include "migration/evacuation/queue_turns.h"
 
 #include <chrono>
+#include <string>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -74,6 +76,8 @@ TEST(QueueTurnsTest, ANewRequestDoesNotTakeTheSlotOfAMoreUrgentRetry) {
     EXPECT_THAT(queue_turns({copying(4s, 30s), retry, newcomer}, 2),
                 ElementsAre(in_time, in_time, deferred));
     EXPECT_THAT(queue_turns({retry, newcomer}, 2), Each(in_time)) << "two slots are free";
+    const MoveCandidate later_retry{.duration = 2s, .left = 45s, .retrying = true};
+    EXPECT_THAT(queue_turns({retry, later_retry}, 2), Each(in_time)) << "each has a slot";
 }
 
 TEST(QueueTurnsTest, ARequestIsNotDeferredUntilItIsLate) {
@@ -109,18 +113,38 @@ TEST_F(QueueTurnTest, ADeferredStopIsHeldAndRequestedLater) {
 
 TEST_F(QueueTurnTest, ARetryLastsFromTheFailureUntilTheNextMigrationExists) {
     on_its_way(MovePhase::running);
-    EXPECT_FALSE(machine.is_retrying());
+    EXPECT_FALSE(machine.is_retrying(now));
     moves({{.name = "k-1", .phase = MovePhase::failed, .backs_off = true}});
-    EXPECT_TRUE(machine.is_retrying());
+    EXPECT_TRUE(machine.is_retrying(now));
     pass(2s);
     expect(EvacuationStep::cancel_mark, StepOutcome::done);
     machine.saw_vmi(movable(), now);
     pass(3s);
     expect(EvacuationStep::create_move, StepOutcome::done);
-    EXPECT_TRUE(machine.is_retrying());
+    EXPECT_TRUE(machine.is_retrying(now));
     moves({{.name = "k-1", .phase = MovePhase::failed}, {.name = "ours"}});
-    EXPECT_FALSE(machine.is_retrying());
+    EXPECT_FALSE(machine.is_retrying(now));
     EXPECT_TRUE(machine.awaits_slot(now));
+}
+
+TEST_F(QueueTurnTest, ARetryInALongBackOffClaimsNoSlot) {
+    auto plain = settings();
+    plain.may_mark = false;
+    use(plain);
+    mark();
+    expect_read(movable());
+    expect_list({});
+    std::vector<MoveFacts> all;
+    for (const auto pause : {1s, 2s, 4s, 8s}) {
+        expect(EvacuationStep::create_move, StepOutcome::done);
+        all.push_back({.name = "ours-" + std::to_string(pause.count())});
+        moves(all);
+        all.back().phase = MovePhase::failed;
+        moves(all);
+        EXPECT_EQ(machine.is_retrying(now), pause < 8s) << pause.count();
+        pass(pause);
+        EXPECT_TRUE(machine.is_retrying(now));
+    }
 }
 
 TEST_F(QueueTurnTest, ADisplacedMigrationIsCancelled) {
