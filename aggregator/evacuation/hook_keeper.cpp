@@ -136,6 +136,7 @@ Task<> HookKeeper::turn() {
                        sources_.settings.synced();
     if (!std::exchange(led_, leads) && leads) {
         cover_.begin(cluster::left_out_by(plugin().get()), clock_.steady());
+        led_since_ = clock_.steady();
         let_go_.clear();
         not_before_.reset();
         changed_at_ = clock_.steady();  // by whoever led before

@@ -108,6 +108,7 @@ private:
     Alarm alarm_;
     cluster::HookCover cover_;
     bool led_ = false;
+    SteadyTime led_since_{};
     std::optional<cluster::HookOwner> owner_;
     std::optional<SteadyTime> not_before_;  ///< of the next write
     SteadyTime

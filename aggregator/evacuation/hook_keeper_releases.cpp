@@ -9,6 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "aggregator/evacuation/hook_keeper.h"
+#include "aggregator/evacuation/inherited_deadlines.h"
 #include "base/logging.h"
 #include "migration/evacuation/eviction.h"
 
@@ -45,7 +46,8 @@ bool is_stopped_by_hook(const kube::Vmi& vmi) {
 /// the condition at the first refusal after SIGTERM, and does not update it.
 std::optional<WallTime> kill_time(const kube::Vmi& vmi) {
     const auto* const condition = kube::find_condition(vmi.conditions, "Synchronized");
-    if (condition == nullptr || vmi.phase != "Running" || !is_stopped_by_hook(vmi)) {
+    const bool migrates = vmi.migration && vmi.migration->is_under_way();
+    if (condition == nullptr || vmi.phase != "Running" || migrates || !is_stopped_by_hook(vmi)) {
         return std::nullopt;
     }
     migration::StopTimes times;
@@ -65,9 +67,11 @@ cluster::EvacuationSubject subject_of(const kube::Vmi& vmi) {
 
 }  // namespace
 
-/// A new leader waits for the agents to connect, but not past the deadline of a held stop.
+/// A new leader stops waiting for an agent at the deadline of a held stop. An exclusion releases
+/// every stop of the node, so a live agent first gets its time to reconnect.
 void HookKeeper::leave_out_overdue_nodes() {
-    if (cover_.has_listened(clock_.steady()) || cover_.silent().empty()) {
+    const auto now = clock_.steady();
+    if (now - led_since_ < agent_reconnect_time || cover_.has_listened(now)) {
         return;
     }
     const auto due = clock_.wall() + sources_.settings.current().evacuation.reserve + release_time;

@@ -21,8 +21,6 @@
 namespace scout::aggregator {
 namespace {
 
-/// A live agent has reconnected by then, and it knows a later deadline than the Event.
-constexpr std::chrono::seconds agent_reconnect_time{12};
 constexpr std::chrono::seconds event_read_timeout{5};
 constexpr std::chrono::seconds event_retry_interval{2};
 /// Ends the retries where Events cannot be read at all.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,9 @@
 #include "kube/kubevirt/vmi.h"
 
 namespace scout::aggregator {
+
+/// A live agent has reached a new leader by then, and it knows its deadlines best.
+inline constexpr std::chrono::seconds agent_reconnect_time{12};
 
 /// The end of the Event EvacuationBegan, from which the next leader reads the deadline.
 [[nodiscard]] std::string deadline_note(std::string_view pod, WallTime cancel_at);

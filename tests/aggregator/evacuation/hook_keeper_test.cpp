@@ -2,6 +2,7 @@
 // The Plugin object by which virt-handler asks agents, and what the status tells of it.
 #include <chrono>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <boost/json/object.hpp>
@@ -474,22 +475,23 @@ TEST_F(HookKeeperTest, ANodeIsLeftOutAtOnceWhenAHeldStopReachesItsDeadlineWithou
     EXPECT_TRUE(run_until([this] { return !touched().empty(); }));
 }
 
-/// A new leader, a Plugin of the previous one, and a stop on n2 that the hook has just refused.
+/// A new leader, a Plugin of the previous one, and a stop on n2 that the hook has refused.
 class HookTakeoverTest : public HookKeeperTest {
 protected:
-    void take_over(const char* phase) {
+    void take_over(json::object status, std::chrono::seconds refused_ago = 0s) {
         const cluster::HookOwner owner{.api_version = "v1", .kind = "K", .name = "n", .uid = role};
         api.put("plugins", json::parse(cluster::hook_plugin_body(owner, running)).as_object());
         const json::object refused{
             {"type", "Synchronized"},
             {"status", "False"},
-            {"lastTransitionTime", rfc3339(clock.wall())},
+            {"lastTransitionTime", rfc3339(clock.wall() - refused_ago)},
             {"message", "node hook PreVMStop from plugin virt-scout failed"}};
+        status["nodeName"] = "n2";
+        status["conditions"] = json::array{refused};
         api.put("virtualmachineinstances",
-                {{"metadata", {{"name", "db"}, {"namespace", "shop"}, {"uid", uid_of("db")}}},
+                {{"metadata", {{"name", "db"}, {"namespace", "shop"}, {"uid", "uid-db"}}},
                  {"spec", {{"terminationGracePeriodSeconds", 12}}},
-                 {"status",
-                  {{"phase", phase}, {"nodeName", "n2"}, {"conditions", json::array{refused}}}}});
+                 {"status", std::move(status)}});
         start();
         settle();
         open(1, "n1");
@@ -498,11 +500,11 @@ protected:
 
 /// The guest is killed after 12 s + 15 s, and the last 10 s are its reserve.
 TEST_F(HookTakeoverTest, AStopThatADeadAgentHeldIsReleasedByItsDeadline) {
-    take_over("Running");
-    pass(10s, {1});
+    take_over({{"phase", "Running"}});
+    clock.advance(12s);
     let_it_look();
     EXPECT_EQ(condition(), running) << "the agent may still connect";
-    clock.advance(3s);
+    clock.advance(1s);
     ASSERT_TRUE(run_until([this] { return condition() != running; }));
     EXPECT_THAT(condition(), HasSubstr(R"(!(vmi.status.nodeName in ["n2"]))"));
     settle();
@@ -510,8 +512,26 @@ TEST_F(HookTakeoverTest, AStopThatADeadAgentHeldIsReleasedByItsDeadline) {
     EXPECT_TRUE(run_until([this] { return touched().size() == 1; }));
 }
 
+TEST_F(HookTakeoverTest, ALiveAgentHasTimeToReconnectAlthoughAStopIsOverdue) {
+    take_over({{"phase", "Running"}}, 20s);
+    clock.advance(11s);
+    let_it_look();
+    EXPECT_EQ(condition(), running);
+    clock.advance(1s);
+    EXPECT_TRUE(run_until([this] { return condition() != running; }));
+}
+
+/// virt-handler does not stop a guest while it migrates, so an exclusion would gain nothing.
+TEST_F(HookTakeoverTest, AVmThatIsMigratingExcludesNoNode) {
+    const json::object state{{"migrationUid", "m"}, {"startTimestamp", rfc3339(clock.wall())}};
+    take_over({{"phase", "Running"}, {"migrationState", state}});
+    pass(20s, {1});
+    let_it_look();
+    EXPECT_EQ(condition(), running);
+}
+
 TEST_F(HookTakeoverTest, AnAgentThatHasConnectedKeepsItsNode) {
-    take_over("Running");
+    take_over({{"phase", "Running"}});
     open(2, "n2");
     pass(20s, {1, 2});
     let_it_look();
@@ -519,7 +539,7 @@ TEST_F(HookTakeoverTest, AnAgentThatHasConnectedKeepsItsNode) {
 }
 
 TEST_F(HookTakeoverTest, TheConditionOfAnEndedVmiExcludesNoNode) {
-    take_over("Failed");
+    take_over({{"phase", "Failed"}});
     pass(20s, {1});
     let_it_look();
     EXPECT_EQ(condition(), running);
