@@ -308,7 +308,9 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
         if (const auto pod = view_.pod(named.pod_uid); pod && named.cancel_in) {
             // The next leader cannot know when the agent was lost, so assume that it is lost now.
             const auto left = std::min(*named.cancel_in, named.cancel_after_loss);
-            text += deadline_note(pod->meta.name, clock_.wall() + left);
+            const auto now = clock_.wall();
+            text += deadline_note(pod->meta.name, {.with_agent = now + *named.cancel_in,
+                                                   .without_agent = now + left});
         }
         sources_.events.record(note_of(named, false, std::move(text)));
         return;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/evacuation/inherited_deadlines.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -26,33 +27,63 @@ constexpr std::chrono::seconds event_retry_interval{2};
 /// Ends the retries where Events cannot be read at all.
 constexpr std::chrono::minutes max_event_read_time{5};
 
+constexpr std::string_view final_deadline_prefix = "; its deadline is ";
+
 std::string deadline_prefix(std::string_view pod) {
     return fmt::format("; if the agent is lost, the migration from pod {} is cancelled at ", pod);
 }
 
-/// The deadline in the latest of our Events that names the pod.
-std::optional<WallTime> recorded_deadline(const std::vector<kube::SeenEvent>& events,
-                                          std::string_view vmi_uid, std::string_view pod) {
+/// The reverse of deadline_note().
+std::optional<CancelTimes> parse_note(std::string_view text, std::string_view pod) {
     const auto prefix = deadline_prefix(pod);
-    std::optional<WallTime> deadline;
+    const auto found = text.rfind(prefix);
+    const auto without_agent = found == std::string_view::npos
+                                   ? std::nullopt
+                                   : kube::parse_time(text.substr(found + prefix.size()));
+    if (!without_agent) {
+        return std::nullopt;
+    }
+    CancelTimes times{.with_agent = std::nullopt, .without_agent = *without_agent};
+    const auto before = text.substr(0, found);
+    if (const auto at = before.rfind(final_deadline_prefix); at != std::string_view::npos) {
+        times.with_agent = kube::parse_time(before.substr(at + final_deadline_prefix.size()));
+    }
+    return times;
+}
+
+/// The deadlines in the latest of our Events that names the pod.
+std::optional<CancelTimes> recorded_times(const std::vector<kube::SeenEvent>& events,
+                                          std::string_view vmi_uid, std::string_view pod) {
+    std::optional<CancelTimes> times;
     WallTime latest;
     for (const auto& event : events) {
-        const auto text = event.message.view();
-        const auto found = text.rfind(prefix);
-        if (found != std::string_view::npos && event.reason == "EvacuationBegan" &&
-            event.uid == vmi_uid && event.reporter.view().starts_with("virt-scout") &&
-            event.at >= latest) {
+        if (event.reason != "EvacuationBegan" || event.uid != vmi_uid ||
+            !event.reporter.view().starts_with("virt-scout") || event.at < latest) {
+            continue;
+        }
+        if (const auto parsed = parse_note(event.message.view(), pod)) {
             latest = event.at;
-            deadline = kube::parse_time(text.substr(found + prefix.size()));
+            times = parsed;
         }
     }
-    return deadline;
+    return times;
+}
+
+bool is_handed_off(const kube::Vmi& vmi) {
+    return vmi.migration && vmi.migration->is_under_way();
 }
 
 }  // namespace
 
-std::string deadline_note(std::string_view pod, WallTime cancel_at) {
-    return deadline_prefix(pod) + rfc3339(cancel_at);
+/// A leader of 0.7.0 reads the last time, up to the end of the text.
+std::string deadline_note(std::string_view pod, const CancelTimes& times) {
+    std::string note;
+    if (times.with_agent) {
+        // Rounded up, so that no migration is cancelled before its agent would do that.
+        note = std::string{final_deadline_prefix} +
+               rfc3339(std::chrono::ceil<std::chrono::seconds>(*times.with_agent));
+    }
+    return note + deadline_prefix(pod) + rfc3339(times.without_agent);
 }
 
 InheritedDeadlines::InheritedDeadlines(const asio::any_io_executor& loop, Parts parts,
@@ -61,9 +92,10 @@ InheritedDeadlines::InheritedDeadlines(const asio::any_io_executor& loop, Parts 
 
 void InheritedDeadlines::set_leading(bool leads) {
     unread_.clear();
+    deadlines_.clear();
     noted_ = false;
     leads_since_ = leads ? std::optional{parts_.clock.steady()} : std::nullopt;
-    next_read_ = parts_.clock.steady() + agent_reconnect_time;
+    next_read_ = parts_.clock.steady();
 }
 
 void InheritedDeadlines::poll() {
@@ -80,6 +112,14 @@ void InheritedDeadlines::poll() {
         reading_ = true;
         scope_.spawn("inherited deadlines", [this] { return read_deadlines(); });
     }
+    const bool has_waited = now - *leads_since_ >= agent_reconnect_time;
+    std::erase_if(deadlines_, [this, has_waited](const Deadline& deadline) {
+        const bool is_due = has_waited || is_overdue(deadline);
+        if (is_due) {
+            adopt(deadline);
+        }
+        return is_due;
+    });
 }
 
 void InheritedDeadlines::note_migrating_vmis() {
@@ -94,6 +134,8 @@ void InheritedDeadlines::note_migrating_vmis() {
             unread_.push_back(std::move(vmi));
         }
     });
+    // The last ones are read first.
+    std::ranges::partition(unread_, [](const auto& vmi) { return !is_handed_off(*vmi); });
 }
 
 Task<> InheritedDeadlines::read_deadlines() {
@@ -112,34 +154,51 @@ Task<> InheritedDeadlines::read_deadlines() {
                           log_value(vmi->meta.uid), log_value(events.error().message));
             next_read_ = parts_.clock.steady() + event_retry_interval;
         } else if (std::erase(unread_, vmi) > 0) {  // not if the leadership ended meanwhile
-            adopt(*vmi, *events);
+            note_deadline(*vmi, *events);
         }
     }
     reading_ = false;
 }
 
-void InheritedDeadlines::adopt(const kube::Vmi& vmi,
-                               const std::vector<kube::SeenEvent>& events) const {
+void InheritedDeadlines::note_deadline(const kube::Vmi& vmi,
+                                       const std::vector<kube::SeenEvent>& events) {
     for (const auto& active : vmi.active_pods) {
         const auto pod = parts_.objects.launchers.find_uid(active.uid);
         if (!pod || pod->node != vmi.node.view() || pod->is_final()) {
             continue;
         }
-        const auto deadline = recorded_deadline(events, vmi.meta.uid, pod->meta.name);
-        if (!deadline || parts_.abandoned.is_covered(vmi.meta.uid)) {
-            continue;
+        if (const auto times = recorded_times(events, vmi.meta.uid, pod->meta.name)) {
+            NamedEvacuation named;
+            named.space = vmi.meta.space.str();
+            named.vmi = vmi.meta.name;
+            named.vmi_uid = vmi.meta.uid;
+            named.pod_uid = active.uid;
+            deadlines_.push_back(
+                {.named = std::move(named), .node = vmi.node.str(), .times = *times});
         }
-        spdlog::info("watching the deadline of an evacuation without an agent vmi={} cancel_at={}",
-                     log_value(fmt::format("{}/{}", vmi.meta.space.view(), vmi.meta.name)),
-                     rfc3339(*deadline));
-        NamedEvacuation named;
-        named.space = vmi.meta.space.str();
-        named.vmi = vmi.meta.name;
-        named.vmi_uid = vmi.meta.uid;
-        named.pod_uid = active.uid;
-        parts_.abandoned.add(named, vmi.node.str(),
-                             parts_.clock.steady() + (*deadline - parts_.clock.wall()));
     }
+}
+
+/// Whether the migration still blocks the guest's shutdown after its final deadline.
+bool InheritedDeadlines::is_overdue(const Deadline& deadline) const {
+    const auto& due = deadline.times.with_agent;
+    if (!due || parts_.clock.wall() < *due) {
+        return false;
+    }
+    const auto vmi = parts_.objects.vmis.find_uid(deadline.named.vmi_uid);
+    return vmi && is_handed_off(*vmi);
+}
+
+void InheritedDeadlines::adopt(const Deadline& deadline) const {
+    const auto& named = deadline.named;
+    if (parts_.abandoned.is_covered(named.vmi_uid)) {
+        return;
+    }
+    const auto cancel_at = deadline.times.without_agent;
+    spdlog::info("watching the deadline of an evacuation without an agent vmi={} cancel_at={}",
+                 log_value(fmt::format("{}/{}", named.space, named.vmi)), rfc3339(cancel_at));
+    parts_.abandoned.add(named, deadline.node,
+                         parts_.clock.steady() + (cancel_at - parts_.clock.wall()));
 }
 
 }  // namespace scout::aggregator

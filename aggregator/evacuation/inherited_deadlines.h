@@ -24,13 +24,19 @@ namespace scout::aggregator {
 /// A live agent has reached a new leader by then, and it knows its deadlines best.
 inline constexpr std::chrono::seconds agent_reconnect_time{12};
 
-/// The end of the Event EvacuationBegan, from which the next leader reads the deadline.
-[[nodiscard]] std::string deadline_note(std::string_view pod, WallTime cancel_at);
+/// When a migration must be cancelled.
+struct CancelTimes {
+    std::optional<WallTime> with_agent;  ///< the final deadline; Events of 0.7.0 lack it
+    WallTime without_agent;              ///< if the agent is lost now
+};
+
+/// The end of the Event EvacuationBegan, from which the next leader reads the deadlines.
+[[nodiscard]] std::string deadline_note(std::string_view pod, const CancelTimes& times);
 
 /// Finds the deadlines of evacuations whose agent a new leader never hears from.
 ///
-/// It notes the VMIs that are migrating at the takeover, gives their agents time to reconnect, and
-/// then reads the Events of those that no agent reports. Loop thread; stop() before it goes.
+/// It reads the Events of the VMIs that are migrating at the takeover. Their agents get time to
+/// reconnect, but not beyond a final deadline. Loop thread; stop() before it goes.
 class InheritedDeadlines {
 public:
     struct Parts {
@@ -48,14 +54,23 @@ public:
 private:
     using VmiPointer = kube::Informer<kube::Vmi>::Pointer;
 
+    struct Deadline {
+        NamedEvacuation named;
+        std::string node;
+        CancelTimes times;
+    };
+
     void note_migrating_vmis();
     [[nodiscard]] Task<> read_deadlines();
-    void adopt(const kube::Vmi& vmi, const std::vector<kube::SeenEvent>& events) const;
+    void note_deadline(const kube::Vmi& vmi, const std::vector<kube::SeenEvent>& events);
+    [[nodiscard]] bool is_overdue(const Deadline& deadline) const;
+    void adopt(const Deadline& deadline) const;
 
     Parts parts_;
     cluster::ToldEvents events_;
     std::optional<SteadyTime> leads_since_;
     std::vector<VmiPointer> unread_;
+    std::vector<Deadline> deadlines_;  ///< read, while their agents may still reconnect
     bool noted_ = false;
     bool reading_ = false;
     SteadyTime next_read_;

@@ -7,12 +7,13 @@ usage: deadlines_test.py BIN LAUNCHERS BED [unittest options]
 
 import signal
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e"))
 
 import deployment
-from invariants import ENDS
+from invariants import ABORT, ENDS
 from stories import LONGER_THAN_ANY, run_stories
 from workload import Plan, Workload
 
@@ -60,6 +61,17 @@ class DeadlinesTest(Outage, deployment.Deployment):
         self.kill(self.leader(), "n1")
         self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
         self.until(lambda: self.has_event(plan, "EvacuationGivenUp"))
+
+    def test_the_next_leader_does_not_wait_for_a_dead_agent_past_the_deadline(self):
+        plan = self.begin_migration("late-takeover")
+        self.until(lambda: self.has_event(plan, "EvacuationBegan"))
+        leader = self.leader()
+        time.sleep(self.workload.stop_of(plan).deadline - ABORT - 5 - time.time())
+        self.kill("n1")
+        self.stop(leader, signal.SIGTERM)  # it releases the Lease
+        self.addCleanup(self.restart, leader)
+        self.assertEqual(self.workload.wait(plan, *ENDS), "guest-stopped")
+        self.assertFalse(self.workload.stop_of(plan).is_late)
 
     def test_the_agent_aborts_without_a_leader(self):
         plan = self.begin_migration("no-leader")

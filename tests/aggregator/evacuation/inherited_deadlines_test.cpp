@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,8 +25,10 @@ class InheritedDeadlinesTest : public MoverFixture {
 protected:
     /// The VM is migrating when this replica takes over.
     void take_over(std::string_view pod = "virt-launcher-web-a") {
-        note = "the VM is being migrated" + deadline_note(pod, clock.wall() + 30s);
-        put_vmi("web", "n1", {{"activePods", json::object{{"pod of web", "n1"}}}});
+        note = "the VM is being migrated" + deadline_note(pod, times);
+        const json::object state{{"migrationUid", "m1"}, {"completed", has_ended}};
+        put_vmi("web", "n1",
+                {{"activePods", json::object{{"pod of web", "n1"}}}, {"migrationState", state}});
         put_move("m1", "web", "Running");
         api.answer = [this](const kube::HttpRequest& request) { return respond(request.target); };
         start();
@@ -80,20 +83,25 @@ protected:
         return response;
     }
 
+    CancelTimes times{.with_agent = clock.wall() + 45s, .without_agent = clock.wall() + 30s};
+    bool has_ended = false;
     std::string note;
     unsigned events_status = 200;
     int polls = 0;
 };
 
-TEST_F(InheritedDeadlinesTest, TheEventRecordsTheEarlierDeadline) {
+TEST_F(InheritedDeadlinesTest, TheEventRecordsBothDeadlines) {
     start();
     open(1, "n1");
     name(1, "moving", {"web"}, "", {.cancel_in = 46s, .cancel_after_loss = 32s});
     ASSERT_TRUE(run_until([this] { return !recorded.records.empty(); }));
-    EXPECT_THAT(recorded.records.back().note.note,
-                testing::EndsWith("; if the agent is lost, the migration from pod "
-                                  "virt-launcher-web-a is cancelled at " +
-                                  rfc3339(clock.wall() + 32s)));
+    EXPECT_THAT(
+        recorded.records.back().note.note,
+        testing::EndsWith("; its deadline is " +
+                          rfc3339(std::chrono::ceil<std::chrono::seconds>(clock.wall() + 46s)) +
+                          "; if the agent is lost, the migration from pod "
+                          "virt-launcher-web-a is cancelled at " +
+                          rfc3339(clock.wall() + 32s)));
 }
 
 TEST_F(InheritedDeadlinesTest, CancelsAtTheDeadlineAndNotBefore) {
@@ -105,6 +113,33 @@ TEST_F(InheritedDeadlinesTest, CancelsAtTheDeadlineAndNotBefore) {
     pass(1s);
     EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
     EXPECT_EQ(count_calls("/events"), 1);
+}
+
+TEST_F(InheritedDeadlinesTest, WaitsForAnAgentOnlyUntilTheFinalDeadline) {
+    times = {.with_agent = clock.wall() + 5s, .without_agent = clock.wall() - 10s};
+    take_over();
+    ASSERT_TRUE(run_until([this] { return count_calls("/events") == 1; }));
+    pass(4s);
+    EXPECT_FALSE(is_cancelled());
+    pass(2s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
+}
+
+TEST_F(InheritedDeadlinesTest, WaitsForAnAgentThatHasAbortedTheMigration) {
+    times = {.with_agent = clock.wall(), .without_agent = clock.wall()};
+    has_ended = true;
+    take_over();
+    pass(11s);
+    EXPECT_THAT(calls(), testing::ElementsAre(testing::HasSubstr("/events")));
+}
+
+TEST_F(InheritedDeadlinesTest, ReadsTheEventOfAnOlderLeader) {
+    times = {.with_agent = std::nullopt, .without_agent = clock.wall()};
+    take_over();
+    pass(11s);
+    EXPECT_FALSE(is_cancelled());
+    pass(1s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
 }
 
 TEST_F(InheritedDeadlinesTest, RetriesAFailedRead) {
@@ -124,7 +159,7 @@ TEST_F(InheritedDeadlinesTest, LeavesTheDeadlineToAnAgentThatReconnects) {
     open(1, "n1");
     name(1, "moving");
     pass(30s);
-    EXPECT_THAT(calls(), testing::IsEmpty());
+    EXPECT_THAT(calls(), testing::Each(testing::HasSubstr("/events")));
 }
 
 TEST_F(InheritedDeadlinesTest, TakesOverFromAnAgentThatIsSilentAtItsDeadline) {
