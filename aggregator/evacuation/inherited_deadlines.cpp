@@ -108,18 +108,27 @@ void InheritedDeadlines::poll() {
     } else if (!noted_) {
         note_migrating_vmis();
     }
-    if (!unread_.empty() && !reading_ && now >= next_read_) {
+    if (!reading_ && is_read_due()) {
         reading_ = true;
         scope_.spawn("inherited deadlines", [this] { return read_deadlines(); });
     }
-    const bool has_waited = now - *leads_since_ >= agent_reconnect_time;
-    std::erase_if(deadlines_, [this, has_waited](const Deadline& deadline) {
-        const bool is_due = has_waited || is_overdue(deadline);
+    std::erase_if(deadlines_, [this](const Deadline& deadline) {
+        const bool is_due = has_waited() || is_overdue(deadline);
         if (is_due) {
             adopt(deadline);
         }
         return is_due;
     });
+}
+
+bool InheritedDeadlines::has_waited() const {
+    return leads_since_ && parts_.clock.steady() - *leads_since_ >= agent_reconnect_time;
+}
+
+/// A drain can queue hundreds of migrations. Those block no shutdown, so their agents go first.
+bool InheritedDeadlines::is_read_due() const {
+    return !unread_.empty() && parts_.clock.steady() >= next_read_ &&
+           (has_waited() || is_handed_off(*unread_.back()));
 }
 
 void InheritedDeadlines::note_migrating_vmis() {
@@ -139,7 +148,7 @@ void InheritedDeadlines::note_migrating_vmis() {
 }
 
 Task<> InheritedDeadlines::read_deadlines() {
-    while (!unread_.empty() && parts_.clock.steady() >= next_read_) {
+    while (is_read_due()) {
         const auto vmi = unread_.back();
         if (parts_.abandoned.is_covered(vmi->meta.uid)) {
             unread_.pop_back();

@@ -60,6 +60,8 @@ private:
         CancelTimes times;
     };
 
+    [[nodiscard]] bool has_waited() const;
+    [[nodiscard]] bool is_read_due() const;
     void note_migrating_vmis();
     [[nodiscard]] Task<> read_deadlines();
     void note_deadline(const kube::Vmi& vmi, const std::vector<kube::SeenEvent>& events);

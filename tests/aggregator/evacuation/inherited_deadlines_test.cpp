@@ -23,12 +23,16 @@ using namespace std::chrono_literals;
 
 class InheritedDeadlinesTest : public MoverFixture {
 protected:
-    /// The VM is migrating when this replica takes over.
-    void take_over(std::string_view pod = "virt-launcher-web-a") {
-        note = "the VM is being migrated" + deadline_note(pod, times);
+    void put_web() {
         const json::object state{{"migrationUid", "m1"}, {"completed", has_ended}};
         put_vmi("web", "n1",
                 {{"activePods", json::object{{"pod of web", "n1"}}}, {"migrationState", state}});
+    }
+
+    /// The VM is migrating when this replica takes over.
+    void take_over(std::string_view pod = "virt-launcher-web-a") {
+        note = "the VM is being migrated" + deadline_note(pod, times);
+        put_web();
         put_move("m1", "web", "Running");
         api.answer = [this](const kube::HttpRequest& request) { return respond(request.target); };
         start();
@@ -126,11 +130,23 @@ TEST_F(InheritedDeadlinesTest, WaitsForAnAgentOnlyUntilTheFinalDeadline) {
 }
 
 TEST_F(InheritedDeadlinesTest, WaitsForAnAgentThatHasAbortedTheMigration) {
-    times = {.with_agent = clock.wall(), .without_agent = clock.wall()};
+    times = {.with_agent = clock.wall() + 5s, .without_agent = clock.wall()};
+    take_over();
+    ASSERT_TRUE(run_until([this] { return count_calls("/events") == 1; }));
     has_ended = true;
+    put_web();
+    settle();
+    pass(11s);
+    EXPECT_THAT(calls(), testing::SizeIs(1));
+}
+
+TEST_F(InheritedDeadlinesTest, ReadsTheEventOfAWaitingMigrationOnlyIfNoAgentConnects) {
+    has_ended = true;  // the VMI's previous migration
     take_over();
     pass(11s);
-    EXPECT_THAT(calls(), testing::ElementsAre(testing::HasSubstr("/events")));
+    EXPECT_THAT(calls(), testing::IsEmpty());
+    pass(1s);
+    EXPECT_TRUE(run_until([this] { return count_calls("/events") == 1; }));
 }
 
 TEST_F(InheritedDeadlinesTest, ReadsTheEventOfAnOlderLeader) {

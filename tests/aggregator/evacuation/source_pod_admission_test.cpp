@@ -24,7 +24,6 @@ namespace {
 
 namespace json = boost::json;
 using std::chrono::seconds;
-using testing::IsEmpty;
 using testing::SizeIs;
 
 constexpr const char* vmis = "virtualmachineinstances";
@@ -104,7 +103,8 @@ TEST_F(SourcePodAdmissionTest, HoldsUntilTheControllerHasSeenTheNewNode) {
     EXPECT_FALSE(is_held());
 
     EXPECT_EQ(admission.counters().denied, 2U);
-    EXPECT_THAT(calls(), IsEmpty());
+    EXPECT_THAT(calls(), testing::Each(testing::HasSubstr("/events")))
+        << "only the new leader reads the migration's deadline";
 }
 
 TEST_F(SourcePodAdmissionTest, HoldsAfterACancellationThatCameTooLate) {
