@@ -153,8 +153,11 @@ std::chrono::seconds Evacuations::stop_hook_lease(const std::string& pod_uid) co
         return default_hook_lease;
     }
     const auto left = found->second.machine().stop_by() - clock_.steady();
-    return std::clamp(std::chrono::floor<std::chrono::seconds>(left), default_hook_lease,
-                      max_hook_lease);
+    if (left <= std::chrono::seconds{0}) {
+        return default_hook_lease;  // the hold outlasts the deadline, as in post-copy
+    }
+    // Rounded up, so that the hook does not lapse before the deadline.
+    return std::min(std::chrono::ceil<std::chrono::seconds>(left), max_hook_lease);
 }
 
 }  // namespace scout::agent

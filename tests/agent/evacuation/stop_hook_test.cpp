@@ -80,6 +80,10 @@ TEST_F(StopHookTest, TheLeaseOutlastsAStallButNotTheDeadline) {
     EXPECT_EQ(evacuations->stop_hook_lease("p1"), 15s);
     live(42s);
     EXPECT_EQ(evacuations->stop_hook_lease("p1"), 8s);
+    clock.advance(7s);
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 1s) << "the agent may die now";
+    clock.advance(2s);
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 4s);
 }
 
 TEST_F(StopHookTest, ALauncherIsPolledUntilSigtermFollowsItsHook) {
