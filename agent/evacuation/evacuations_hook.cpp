@@ -152,12 +152,10 @@ std::chrono::seconds Evacuations::stop_hook_lease(const std::string& pod_uid) co
     if (found == followed_.end() || !found->second.is_told()) {
         return default_hook_lease;
     }
-    const auto left = found->second.machine().stop_by() - clock_.steady();
-    if (left <= std::chrono::seconds{0}) {
-        return default_hook_lease;  // the hold outlasts the deadline, as in post-copy
-    }
-    // Rounded up, so that the hook does not lapse before the deadline.
-    return std::min(std::chrono::ceil<std::chrono::seconds>(left), max_hook_lease);
+    const auto left = found->second.machine().holds_until() - clock_.steady();
+    // Rounded up, so that the hook does not lapse before the hold ends.
+    return std::clamp(std::chrono::ceil<std::chrono::seconds>(left), std::chrono::seconds{1},
+                      max_hook_lease);
 }
 
 }  // namespace scout::agent

@@ -34,6 +34,10 @@ SteadyTime Evacuation::stop_by() const noexcept {
     return ends_at() - settings_.reserve;
 }
 
+SteadyTime Evacuation::holds_until() const noexcept {
+    return state_ == EvacuationState::moving && launcher_.post_copy ? ends_at() : stop_by();
+}
+
 SteadyTime Evacuation::cancel_at() const noexcept {
     return stop_by() - outlook_.abort_time;
 }
@@ -251,7 +255,6 @@ bool Evacuation::awaits_migration_result(SteadyTime now) const {
 /// Facts that end it in whatever state, for the better or the worse.
 bool Evacuation::is_over(SteadyTime now) {
     const bool elsewhere = vmi_ && !vmi_->node.empty() && vmi_->node != settings_.node;
-    const bool saved = state_ == EvacuationState::moving && launcher_.post_copy;
     Reason reason;
     if (vmi_gone_) {
         reason = {Why::deleted, "the VMI is gone"};
@@ -272,7 +275,7 @@ bool Evacuation::is_over(SteadyTime now) {
         reason = {Why::failed, "its guest was lost in a failed post-copy migration"};
     } else if (vmi_ && vmi_->phase != "Running") {
         reason = {Why::stopped, "the VMI is in phase " + vmi_->phase};
-    } else if (now < (saved ? ends_at() : stop_by())) {
+    } else if (now < holds_until()) {
         return false;
     } else if (runs_into_the_reserve(now)) {
         // Nothing is held any more, but virt-handler stops nothing before that has ended.

@@ -266,6 +266,8 @@ public:
     [[nodiscard]] EvacuationWhy why() const noexcept { return why_; }
     /// Until when its guest must have begun to stop, if it is not moved.
     [[nodiscard]] SteadyTime stop_by() const noexcept;
+    /// The latest end of the hold: stop_by(), or the end of the grace period in post-copy.
+    [[nodiscard]] SteadyTime holds_until() const noexcept;
     /// Until when a move of it must have ended: later there is no time left to abort it.
     [[nodiscard]] SteadyTime cancel_at() const noexcept;
     /// When the leader should abort the migration if the agent falls silent. That is cancel_at(),

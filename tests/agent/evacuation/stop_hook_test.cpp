@@ -82,8 +82,22 @@ TEST_F(StopHookTest, TheLeaseOutlastsAStallButNotTheDeadline) {
     EXPECT_EQ(evacuations->stop_hook_lease("p1"), 8s);
     clock.advance(7s);
     EXPECT_EQ(evacuations->stop_hook_lease("p1"), 1s) << "the agent may die now";
-    clock.advance(2s);
-    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 4s);
+    live(1s);
+    EXPECT_FALSE(holds());
+}
+
+TEST_F(StopHookTest, InPostCopyTheLeaseRunsIntoTheReserve) {
+    begin_migration();
+    auto migrating = domain_of("a");
+    migrating.migration.emplace().start = clock.wall();
+    migrating.migration->mode = "PostCopy";
+    say("p1", migrating);
+    live(49s);
+    EXPECT_EQ(left(), 1s);
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 11s) << "1 s would lapse between two writes";
+    live(5s);
+    EXPECT_TRUE(holds());
+    EXPECT_EQ(evacuations->stop_hook_lease("p1"), 6s);
 }
 
 TEST_F(StopHookTest, ALauncherIsPolledUntilSigtermFollowsItsHook) {
