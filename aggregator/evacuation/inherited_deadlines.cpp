@@ -189,13 +189,15 @@ void InheritedDeadlines::note_deadline(const kube::Vmi& vmi,
 }
 
 /// Whether the migration still blocks the guest's shutdown after its final deadline.
+/// One without a reported start is cancelled by deleting its target pod. Right after an API
+/// outage, that status may be stale and the guest may already run in that pod.
 bool InheritedDeadlines::is_overdue(const Deadline& deadline) const {
     const auto& due = deadline.times.with_agent;
     if (!due || parts_.clock.wall() < *due) {
         return false;
     }
     const auto vmi = parts_.objects.vmis.find_uid(deadline.named.vmi_uid);
-    return vmi && is_handed_off(*vmi);
+    return vmi && is_handed_off(*vmi) && vmi->migration->start.has_value();
 }
 
 void InheritedDeadlines::adopt(const Deadline& deadline) const {

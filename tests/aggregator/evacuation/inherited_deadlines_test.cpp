@@ -24,7 +24,10 @@ using namespace std::chrono_literals;
 class InheritedDeadlinesTest : public MoverFixture {
 protected:
     void put_web() {
-        const json::object state{{"migrationUid", "m1"}, {"completed", has_ended}};
+        json::object state{{"migrationUid", "m1"}, {"completed", has_ended}};
+        if (has_started) {
+            state["startTimestamp"] = rfc3339(clock.wall());
+        }
         put_vmi("web", "n1",
                 {{"activePods", json::object{{"pod of web", "n1"}}}, {"migrationState", state}});
     }
@@ -88,6 +91,7 @@ protected:
     }
 
     CancelTimes times{.with_agent = clock.wall() + 45s, .without_agent = clock.wall() + 30s};
+    bool has_started = true;
     bool has_ended = false;
     std::string note;
     unsigned events_status = 200;
@@ -126,6 +130,17 @@ TEST_F(InheritedDeadlinesTest, WaitsForAnAgentOnlyUntilTheFinalDeadline) {
     pass(4s);
     EXPECT_FALSE(is_cancelled());
     pass(2s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
+}
+
+TEST_F(InheritedDeadlinesTest, WaitsForAnAgentIfTheStartIsNotReported) {
+    times = {.with_agent = clock.wall() - 1s, .without_agent = clock.wall() - 10s};
+    has_started = false;
+    take_over();
+    ASSERT_TRUE(run_until([this] { return count_calls("/events") == 1; }));
+    pass(11s);
+    EXPECT_THAT(calls(), testing::SizeIs(1));
+    pass(1s);
     EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
 }
 
