@@ -73,6 +73,10 @@ bool is_handed_off(const kube::Vmi& vmi) {
     return vmi.migration && vmi.migration->is_under_way();
 }
 
+bool has_started(const kube::Vmi& vmi) {
+    return vmi.migration && vmi.migration->is_under_way() && vmi.migration->start.has_value();
+}
+
 }  // namespace
 
 /// A leader of 0.7.0 reads the last time, up to the end of the text.
@@ -197,7 +201,7 @@ bool InheritedDeadlines::is_overdue(const Deadline& deadline) const {
         return false;
     }
     const auto vmi = parts_.objects.vmis.find_uid(deadline.named.vmi_uid);
-    return vmi && is_handed_off(*vmi) && vmi->migration->start.has_value();
+    return vmi && has_started(*vmi);
 }
 
 void InheritedDeadlines::adopt(const Deadline& deadline) const {
