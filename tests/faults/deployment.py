@@ -30,7 +30,8 @@ class Deployment(ClusterTest):
     nodes = NODES
     hosts: ClassVar[dict] = {"n1": "intel-skylake.xml", "n2": "intel-skylake.xml", "n3": "intel-icelake.xml"}
     replicas = ("first", "second")
-    config: ClassVar[dict] = {"evacuation": {"mode": "act"}}
+    # The default history fills for 24 hours, which a short run cannot tell from a leak.
+    config: ClassVar[dict] = {"evacuation": {"mode": "act"}, "history": {"keep": "1m"}}
     # As in KubeVirt, the source launcher ends before the target reports the VM.
     standin_options = ("--scrape-time=0s", "--failed-target-time=3s", "--source-exit-time=3s", "--report-time=4s",
                        "--delete-retry-time=10s")
