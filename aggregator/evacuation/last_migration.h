@@ -18,7 +18,10 @@ template <class T>
 [[nodiscard]] inline cluster::LastMigration last_migration(const ClusterObjects& objects,
                                                            const kube::Vmi& vmi) {
     cluster::LastMigration last;
-    if (!vmi.migration) {
+    // Caches that have missed the hand-off may also lack the migration and its target pod.
+    const auto cached = objects.vmis.find_uid(vmi.meta.uid);
+    if (!vmi.migration || cached == nullptr || !cached->migration ||
+        cached->migration->uid != vmi.migration->uid) {
         return last;
     }
     if (is_up_to_date(objects.migrations)) {

@@ -76,31 +76,42 @@ Task<Result<std::string>> SourcePodAdmission::refusal_of(kube::AdmissionRequest 
         pod->vmi_name.empty() || !cluster::ended_recently(*pod, clock_.wall())) {
         co_return std::string{};
     }
-    const auto found = co_await find_vmi(pod->meta.space.str(), pod->vmi_name);
-    if (!found || *found == nullptr) {
-        co_return found.map([](const auto& /*none*/) { return std::string{}; });
+    const auto found = co_await find_vmi(*pod);
+    if (!found) {
+        spdlog::warn("keeping a launcher pod because its VMI cannot be read pod={} error={}",
+                     log_value(pod->meta.name), log_value(found.error().message));
+        co_return fmt::format(
+            "this pod may be the source of a migration, and its VMI cannot be read; it can be "
+            "deleted {} s after it ended at the latest",
+            cluster::source_pod_hold_limit.count());
     }
-    const auto& vmi = **found;
-    const auto hold =
-        cluster::source_pod_hold(*pod, vmi, last_migration(objects_, vmi), clock_.wall());
+    const auto hold = *found ? hold_of(*pod, **found) : cluster::SourcePodHold::none;
     if (hold == cluster::SourcePodHold::none) {
         co_return std::string{};
     }
+    const auto& vmi = **found;
     spdlog::info("keeping the source pod of a migration pod={} vmi={}/{} node={}",
                  log_value(pod->meta.name), vmi.meta.space.view(), vmi.meta.name,
                  log_value(vmi.node.view()));
     co_return describe_source_hold(hold, vmi);
 }
 
-/// A replica that has just started, or has lost its watch, asks the API server.
-Task<Result<std::shared_ptr<const kube::Vmi>>> SourcePodAdmission::find_vmi(std::string ns,
-                                                                            std::string name) {
-    auto cached = objects_.vmis.find(ns, name);
-    if (is_up_to_date(objects_.vmis)) {
+cluster::SourcePodHold SourcePodAdmission::hold_of(const kube::LauncherPod& pod,
+                                                   const kube::Vmi& vmi) const {
+    return cluster::source_pod_hold(pod, vmi, last_migration(objects_, vmi), clock_.wall());
+}
+
+/// A watch that is cut off looks healthy for a while, and a deletion cannot be undone. The cache
+/// therefore allows one only if the VMI has ended.
+Task<Result<std::shared_ptr<const kube::Vmi>>> SourcePodAdmission::find_vmi(kube::LauncherPod pod) {
+    auto cached = objects_.vmis.find_uid(pod.vmi_uid);
+    if (cached != nullptr &&
+        (cached->deletion || kube::is_final_phase(cached->phase.view()) ||
+         (is_up_to_date(objects_.vmis) && hold_of(pod, *cached) != cluster::SourcePodHold::none))) {
         co_return cached;
     }
     kube::Target target{.resource = kube::resources::virtual_machine_instances(),
-                        .object = {.space = std::move(ns), .name = std::move(name)}};
+                        .object = {.space = pod.meta.space.str(), .name = pod.vmi_name}};
     kube::CallOptions options;
     options.limit = source_vmi_read_limit;
     auto body = co_await client_.get(std::move(target), options);
@@ -112,10 +123,7 @@ Task<Result<std::shared_ptr<const kube::Vmi>>> SourcePodAdmission::find_vmi(std:
     if (body.error().status == 404) {
         co_return std::shared_ptr<const kube::Vmi>{};
     }
-    if (cached == nullptr) {
-        co_return fail(std::move(body.error().error));
-    }
-    co_return cached;
+    co_return fail(std::move(body.error().error));
 }
 
 }  // namespace scout::aggregator

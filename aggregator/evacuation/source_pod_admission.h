@@ -10,9 +10,11 @@
 #include "base/async/task.h"
 #include "base/clock.h"
 #include "base/result.h"
+#include "cluster/evacuation/source_pod.h"
 #include "daemon/server/http_server.h"
 #include "kube/auth/admission_review.h"
 #include "kube/client/client.h"
+#include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/vmi.h"
 
 namespace scout::aggregator {
@@ -33,9 +35,10 @@ public:
 private:
     /// Why the pod must stay; empty if it may go.
     [[nodiscard]] Task<Result<std::string>> refusal_of(kube::AdmissionRequest request);
-    /// Null if there is none.
-    [[nodiscard]] Task<Result<std::shared_ptr<const kube::Vmi>>> find_vmi(std::string ns,
-                                                                          std::string name);
+    /// The pod's VMI; null if there is none.
+    [[nodiscard]] Task<Result<std::shared_ptr<const kube::Vmi>>> find_vmi(kube::LauncherPod pod);
+    [[nodiscard]] cluster::SourcePodHold hold_of(const kube::LauncherPod& pod,
+                                                 const kube::Vmi& vmi) const;
 
     const ClusterObjects& objects_;
     const LiveSettings& settings_;

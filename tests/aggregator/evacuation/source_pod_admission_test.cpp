@@ -36,6 +36,18 @@ protected:
         put_pod("virt-launcher-web-b", "web", "n2", "move m");
         put_move("m", "web", "Running");
         end_pod_at(clock.wall());
+        api.answer = [this](const kube::HttpRequest& request) {
+            const bool reads_vmi = request.target.ends_with("/virtualmachineinstances/web");
+            kube::HttpResponse response;
+            response.head.status = reads_vmi ? read_status : 200;
+            response.body = reads_vmi ? json::serialize(vmi) : "{}";
+            return response;
+        };
+    }
+
+    void TearDown() override {
+        api.answer = nullptr;
+        MoverFixture::TearDown();
     }
 
     void end_pod_at(WallTime time) {
@@ -92,6 +104,7 @@ protected:
             {"sourcePod", "virt-launcher-web-a"},
             {"targetNode", "n2"},
             {"targetPod", "virt-launcher-web-b"}}}}}};
+    unsigned read_status = 200;
     SourcePodAdmission admission{objects, settings, client, clock};
 };
 
@@ -99,12 +112,31 @@ TEST_F(SourcePodAdmissionTest, HoldsUntilTheControllerHasSeenTheNewNode) {
     EXPECT_TRUE(is_held());
     set("/status/nodeName", "n2");
     EXPECT_TRUE(is_held());
+    EXPECT_THAT(calls(), testing::Each(testing::HasSubstr("/events")))
+        << "only the new leader reads the migration's deadline";
     put_move("m", "web", "Succeeded");
     EXPECT_FALSE(is_held());
 
     EXPECT_EQ(admission.counters().denied, 2U);
-    EXPECT_THAT(calls(), testing::Each(testing::HasSubstr("/events")))
-        << "only the new leader reads the migration's deadline";
+}
+
+TEST_F(SourcePodAdmissionTest, DoesNotTrustAWatchThatHasMissedTheMigration) {
+    const auto migrating = vmi;
+    set("/status/migrationState", nullptr);
+    api.remove("pods", "virt-launcher-web-b");
+    ASSERT_FALSE(is_held());
+    vmi = migrating;
+    EXPECT_FALSE(ask().at("allowed").as_bool());
+    read_status = 503;
+    EXPECT_FALSE(ask().at("allowed").as_bool());
+    end_pod_at(clock.wall() - seconds{121});
+    EXPECT_TRUE(ask().at("allowed").as_bool());
+}
+
+TEST_F(SourcePodAdmissionTest, ReleasesThePodOfAnEndedVmiWithoutARead) {
+    read_status = 503;
+    set("/status/phase", "Succeeded");
+    EXPECT_FALSE(is_held());
 }
 
 TEST_F(SourcePodAdmissionTest, HoldsAfterACancellationThatCameTooLate) {
@@ -136,6 +168,7 @@ TEST_F(SourcePodAdmissionTest, ReleasesAPodThatTheVmiDoesNotNeed) {
         EXPECT_FALSE(is_held()) << pointer;
     }
     api.remove(vmis, "web");
+    read_status = 404;
     settle();
     EXPECT_TRUE(ask().at("allowed").as_bool());
 }
@@ -176,18 +209,10 @@ TEST_F(SourcePodAdmissionTest, AStandbyHoldsToo) {
 TEST_F(SourcePodAdmissionTest, ReadsTheVmiWhileItHasNoWatch) {
     start();
     api.leave_out(vmis, 403);
-    unsigned status = 200;
-    api.answer = [this, &status](const kube::HttpRequest& /*request*/) {
-        kube::HttpResponse response;
-        response.head.status = status;
-        response.body = json::serialize(vmi);
-        return response;
-    };
     settle();
     EXPECT_FALSE(ask().at("allowed").as_bool());
-    status = 404;
+    read_status = 404;
     EXPECT_TRUE(ask().at("allowed").as_bool());
-    api.answer = nullptr;
 }
 
 TEST_F(SourcePodAdmissionTest, AllowsWithAWarningWhatItCannotJudge) {

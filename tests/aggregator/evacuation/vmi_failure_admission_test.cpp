@@ -44,6 +44,7 @@ protected:
             scout::test::run_until_done(loop, admission.serve(std::move(request))));
     }
     bool is_delayed(const json::value& after) {
+        api.put("virtualmachineinstances", running.as_object());
         if (!scope) {
             start();
         }
@@ -103,6 +104,13 @@ TEST_F(VmiFailureAdmissionTest, DelaysNothingWhenTheTargetPodHasEnded) {
     api.put("pods", {{"metadata", {{"name", "virt-launcher-web-b"}, {"namespace", "shop"}}},
                      {"status", {{"phase", "Failed"}}}});
     EXPECT_FALSE(is_delayed(failed()));
+}
+
+TEST_F(VmiFailureAdmissionTest, DoesNotTrustAWatchThatHasMissedTheMigration) {
+    ASSERT_TRUE(is_delayed(failed()));
+    state_of(running)["migrationUid"] = "move n";
+    state_of(running)["targetPod"] = "virt-launcher-web-c";
+    EXPECT_FALSE(ask(failed()).at("allowed").as_bool());
 }
 
 TEST_F(VmiFailureAdmissionTest, DelaysNothingInModeObserve) {
