@@ -87,7 +87,7 @@ std::string expectation(std::string_view found) {
 }  // namespace
 
 void Quantity::limit() noexcept {
-    if (whole_ > most) {
+    if (whole_ >= most) {
         whole_ = most;
         part_ = 0;
     }
@@ -121,6 +121,7 @@ Quantity Quantity::decimal(std::string_view whole, std::string_view behind) noex
     for (std::size_t at = 0; at < part_digits; ++at) {
         made.part_ = made.part_ * 10 + (at < behind.size() ? value_of(behind[at]) : 0);
     }
+    made.limit();
     return made;
 }
 

@@ -47,6 +47,8 @@ INSTANTIATE_TEST_SUITE_P(
 INSTANTIATE_TEST_SUITE_P(TooLarge, QuantityTest,
                          testing::Values(Row{"9223372036854775807", most, most},
                                          Row{"9223372036854775808", most, most},
+                                         Row{"9223372036854775807.5", most, most},
+                                         Row{"9223372036854775.8075k", most, most},
                                          Row{"8Ei", most, most},
                                          Row{"99999999999999999999999999", most, most},
                                          Row{"1e400", most, most}, Row{"1e-400", 0, 0}));
