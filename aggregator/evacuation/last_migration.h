@@ -20,8 +20,10 @@ template <class T>
     cluster::LastMigration last;
     // Caches that have missed the hand-off may also lack the migration and its target pod.
     const auto cached = objects.vmis.find_uid(vmi.meta.uid);
-    if (!vmi.migration || cached == nullptr || !cached->migration ||
-        cached->migration->uid != vmi.migration->uid) {
+    if (!vmi.migration || cached == nullptr) {
+        return last;
+    }
+    if (const auto& seen = cached->migration; !seen || seen->uid != vmi.migration->uid) {
         return last;
     }
     if (is_up_to_date(objects.migrations)) {
