@@ -139,7 +139,7 @@ Problem problem_of_condition(const VmFacts& vm, const kube::Condition& condition
             "changes until then.",
             vm.all->duration_since(time_of(condition)));
         problem.fix = "restart the VM when its owner agrees, or undo the change";
-        problem.commands = {vm.virtctl("restart")};
+        problem.commands = vm.restart_commands();
     } else if (condition.type == "Ready") {
         problem.cause = "not-ready";
         problem.summary = "a guest that is not ready";
@@ -192,13 +192,13 @@ void assess_outdated_launcher(const VmFacts& vm, Subject& out) {
         problem.cause = "not-migratable";
         problem.summary = "an outdated launcher that only a restart replaces";
         problem.fix = "restart the VM when its owner agrees, because it cannot migrate";
-        problem.commands = {vm.virtctl("restart")};
+        problem.commands = vm.restart_commands();
         problem.evidence = {quote("the VMI", *migratable)};
     } else if (conflict != nullptr) {
         problem.cause = "launcher-upgrade";
         problem.summary = "an outdated launcher that it cannot migrate from";
         problem.fix = "restart the VM when its owner agrees, because its migration would fail";
-        problem.commands = {vm.virtctl("restart")};
+        problem.commands = vm.restart_commands();
         problem.evidence = {*conflict};
     } else {
         blame_update_methods(vm, problem);

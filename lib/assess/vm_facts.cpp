@@ -149,6 +149,13 @@ std::string VmFacts::virtctl(std::string_view verb) const {
     return fmt::format("virtctl{} {} {}", all->commands().access, verb, kubectl_name(meta()));
 }
 
+std::vector<std::string> VmFacts::restart_commands() const {
+    if (vm == nullptr && !vmi->has_vm) {
+        return {};
+    }
+    return {virtctl("restart")};
+}
+
 VmIndex::VmIndex(const Facts& facts) : facts_(&facts) {
     const auto& records = facts.records();
     for (const auto& vm : records.vms) {

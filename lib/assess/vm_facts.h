@@ -63,6 +63,8 @@ struct VmFacts {
     [[nodiscard]] std::string query(std::string_view command) const;
     /// `virtctl VERB` for the VM.
     [[nodiscard]] std::string virtctl(std::string_view verb) const;
+    /// Empty for a VMI without a VM, which virtctl cannot restart.
+    [[nodiscard]] std::vector<std::string> restart_commands() const;
 };
 
 /// Finds objects by name. Refers to the records.

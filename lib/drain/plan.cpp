@@ -437,7 +437,7 @@ bool can_stop(const cluster::Objects& objects, const kube::Vmi& vmi) {
         return vm.run_strategy == "Once" && vm.meta.name == vmi.meta.name &&
                vm.meta.space == vmi.meta.space;
     };
-    return vmi.controlled && (objects.scheduling == nullptr ||
+    return vmi.has_vm && (objects.scheduling == nullptr ||
                               std::ranges::none_of(objects.scheduling->manual_vms, runs_once));
 }
 

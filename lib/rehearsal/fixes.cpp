@@ -169,7 +169,7 @@ private:
             return {.text = fmt::format("uncordon {} if its maintenance is over", blocker.nearest),
                     .commands = {commands_->kubectl("uncordon " + shell_word(blocker.nearest))}};
         }
-        if ((cause == "stale-selector" || cause == "launcher-upgrade") && vm.vmi->controlled) {
+        if ((cause == "stale-selector" || cause == "launcher-upgrade") && vm.vmi->has_vm) {
             return {.text = {}, .commands = {restart(vm)}};
         }
         return {};
@@ -193,9 +193,10 @@ private:
     /// A VMI's own specification cannot be changed, so one without a VM gets no commands.
     [[nodiscard]] Fix change(const Workload& vm, std::string text, json::value spec,
                              Change how) const {
-        if (!vm.vmi->controlled) {
-            return {.text =
-                        text + "; this VMI has no VM, so change its manifest and create it again"};
+        if (!vm.vmi->has_vm) {
+            return {.text = text + "; this VMI has no VM, so " +
+                            (vm.vmi->controlled ? "change its owner's template and delete the VMI"
+                                                : "change its manifest and create it again")};
         }
         Fix fix{.text = std::move(text),
                 .commands = {patch("vm", vm.vmi->meta,

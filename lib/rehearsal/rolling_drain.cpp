@@ -302,14 +302,14 @@ private:
     }
 
     [[nodiscard]] bool is_stopped_by_timeout(const Workload& vm) const {
-        return model_.procedure().stops_vms() && vm.times_out && vm.vmi->controlled &&
+        return model_.procedure().stops_vms() && vm.times_out && vm.vmi->has_vm &&
                !is_uncertain(vm);
     }
 
     /// Stops a VM whose migration fails. With an obstacle, no migration gets far enough to fail.
     bool force_stop(std::size_t index) {
         const auto& vm = workload(index);
-        if (!vm.migrates() || !vm.vmi->controlled || !vm.obstacles.empty() || is_uncertain(vm)) {
+        if (!vm.migrates() || !vm.vmi->has_vm || !vm.obstacles.empty() || is_uncertain(vm)) {
             return false;
         }
         auto failure = explain_vm(index);

@@ -47,7 +47,7 @@ bool asks_for_shutdown(const Procedure& procedure, const Workload& vm) {
 void apply_platform(const Procedure& procedure, bool is_pinned, Workload& vm) {
     const auto label = vm.vmi->labels.find(procedure.platform->maintenance_label).value_or("");
     // The platform stops a VM through its VirtualMachine.
-    const bool can_stop = vm.vmi->controlled;
+    const bool can_stop = vm.vmi->has_vm;
     if (const auto cause = cause_of_early_stop(procedure, is_pinned, vm);
         can_stop && procedure.stops_vms() && !cause.empty()) {
         stop_by_platform(vm, cause, false);

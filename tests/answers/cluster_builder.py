@@ -230,6 +230,10 @@ class Cluster:
             self.start(vmi, pod, node, age - 10)
         return vmi
 
+    def give_to_replica_set(self, vmi):
+        self.objects.remove(self.get("VirtualMachine", name_of(vmi)))
+        vmi["metadata"]["ownerReferences"][0] |= {"kind": "VirtualMachineInstanceReplicaSet", "name": "replicas"}
+
     def render(self, vmi, suffix, age):
         """A pending launcher pod, as virt-controller renders it."""
         name, domain = name_of(vmi), vmi["spec"]["domain"]

@@ -79,6 +79,12 @@ class DryRunTest(AnswerTest):
         self.assertEqual(actions(self.plan("n1 --stop-unmovable", 1)), [("bare", "unmovable", None)])
         self.refused("n1", "--stop", "bare", "--dry-run")
 
+    def test_a_vmi_of_a_replica_set_is_not_stopped(self):
+        self.nodes(64, 64)
+        self.cluster.give_to_replica_set(self.cluster.vm("replica", "n1", selector={HOSTNAME: "n1"}))
+        self.assertEqual(actions(self.plan("n1 --stop-unmovable", 1)), [("replica", "unmovable", None)])
+        self.refused("n1", "--stop", "replica", "--dry-run")
+
     def test_a_vm_that_runs_once_is_not_stopped(self):
         self.nodes(64, 64)
         self.cluster.run_strategy = "Once"

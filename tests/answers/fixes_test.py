@@ -214,6 +214,11 @@ class FixesTest(AnswerTest):
         cluster.objects.remove(cluster.get("VirtualMachine", "db"))
         self.assertEqual(self.blocked(cluster)["commands"], [])
 
+    def test_a_vmi_of_a_replica_set_gets_no_patch(self):
+        cluster = FaultyCluster()
+        cluster.give_to_replica_set(cluster.pinned("db", "n2"))
+        self.assertEqual(self.blocked(cluster)["commands"], [])
+
     def test_a_vm_without_a_target_is_not_told_to_block_the_drain(self):
         cluster = FaultyCluster()
         cluster.pinned("db", "n2")["spec"]["evictionStrategy"] = "None"

@@ -90,12 +90,14 @@ class MethodsTest(UpgradeTest):
         cluster.unmovable("external", "External")
         del cluster.unmovable("bare", "None")["metadata"]["ownerReferences"]
         cluster.objects.remove(cluster.get("VirtualMachine", "bare"))
+        cluster.give_to_replica_set(cluster.unmovable("replica", "None"))
         expected = {
             "web": ("migrates", ""),
             "always": ("restarts", "evicted"),
             "manual": ("stops", "run-strategy"),
             "rerun": ("stops", "run-strategy"),
             "bare": ("stops", "no-controller"),
+            "replica": ("restarts", "evicted"),
             "refuses": ("needs-restart", "rwo-disk"),
             "external": ("stays-outdated", "external-strategy"),
         }

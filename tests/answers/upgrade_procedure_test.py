@@ -139,6 +139,13 @@ class HarvesterTest(ProcedureTest):
         self.assertEqual(self.findings()["platform-stops-vm", "capacity"], ["vmi/prod/db"])
         self.assertEqual(self.plan("--all --platform kubernetes", 1)["verdict"], "blocks")
 
+    def test_a_vmi_of_a_replica_set_is_not_switched_off(self):
+        self.nodes(10, 10)
+        self.cluster.give_to_replica_set(self.cluster.vm("db", "n1", 6))
+        self.cluster.vm("web", "n2", 6)
+        answer = self.plan(exit_code=1)
+        self.assertEqual((answer["verdict"], [each["vmi"] for each in answer["blockers"]]), ("blocks", ["prod/db"]))
+
     def test_a_vm_with_a_selector_is_stopped_without_an_attempt(self):
         self.nodes(32, 32)
         self.cluster.vm("any", "n1", selector={"kubernetes.io/os": "linux"})

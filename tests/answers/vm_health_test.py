@@ -193,6 +193,14 @@ class VmHealthTest(AnswerTest):
         self.cluster.migration(other, "update", 5, workloadUpdateMigration="")
         self.assert_healthy()
 
+    def test_only_a_vm_is_restarted(self):
+        self.running()
+        self.vmi["metadata"]["labels"]["kubevirt.io/outdatedLauncherImage"] = ""
+        set_condition(self.vmi, "LiveMigratable", False, HOUR, reason="DisksNotLiveMigratable")
+        self.assertEqual([each["commands"] for each in self.findings()], [["virtctl restart app -n prod"]])
+        self.cluster.give_to_replica_set(self.vmi)
+        self.assertEqual([each["commands"] for each in self.findings()], [[]])
+
     def test_recent_crash(self):
         self.running()
         event = self.cluster.event(self.vmi, "Stopped", "The VirtualMachineInstance crashed.", 600, "virt-handler")

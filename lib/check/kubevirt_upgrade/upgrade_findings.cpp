@@ -161,7 +161,7 @@ void find_vm_updates(const Input& input, const KubeVirtUpgrade& upgrade, Finding
         auto problem = described_update(vm);
         problem.evidence = vm.reasons;
         problem.commands = vm.commands;
-        if (vm.outcome == UpdateOutcome::needs_restart && vm.object->controlled) {
+        if (vm.outcome == UpdateOutcome::needs_restart && vm.object->has_vm) {
             problem.commands = {fmt::format("virtctl{} restart {} -n {}", input.commands.access,
                                             shell_word(vm.object->meta.name),
                                             shell_word(vm.object->meta.space.view()))};

@@ -200,7 +200,7 @@ private:
                         {fmt::format("its run strategy is {}", found->second)});
         } else if (!vm.vmi->controlled) {
             set_outcome(out, UpdateOutcome::stops, "no-controller");
-        } else if (found == run_strategies_.end()) {
+        } else if (vm.vmi->has_vm && found == run_strategies_.end()) {
             set_outcome(out, UpdateOutcome::unknown, "eviction",
                         {"the input has no VirtualMachine that shows its run strategy"});
         } else if (vm.restart) {

@@ -210,7 +210,7 @@ void take_selectors(const ScheduledPod& launcher, RenderedTarget& out) {
 /// A live update removes a VM's host name from the VMI, and leaves the running pod as it is.
 void drop_removed_pin(const ObjectIndex& index, const kube::Vmi& vmi, RenderedTarget& out) {
     const auto* kubevirt = index.kubevirt();
-    if (vmi.controlled && kubevirt != nullptr && kubevirt->rollout_strategy != "Stage") {
+    if (vmi.has_vm && kubevirt != nullptr && kubevirt->rollout_strategy != "Stage") {
         out.perhaps_asked.erase(std::string{migration::hostname_label});
     }
 }

@@ -33,9 +33,10 @@ struct ActivePods {
 };
 [[nodiscard]] Status read_json(JsonValue value, ActivePods& target);
 
-/// metadata.ownerReferences: whether one of them is the controller.
+/// metadata.ownerReferences: whether one of them is the controller, and whether that is a VM.
 struct Controlled {
     bool& target;
+    bool& by_vm;
 };
 [[nodiscard]] Status read_json(JsonValue value, Controlled& target);
 

@@ -204,7 +204,7 @@ bool is_asked_about(const SeenEvent& event) {
 Result<VmiRecord> decode_vmi_record(JsonObject& object) {
     VmiRecord vmi;
     ActivePods active_pods{vmi.active_pods};
-    Controlled controlled{vmi.controlled};
+    Controlled controlled{vmi.controlled, vmi.has_vm};
     SharedText requested;
     QuantityText guest_memory{vmi.memory};
     QuantityText requested_memory{requested};

@@ -62,6 +62,7 @@ struct VmiRecord {
     SharedText migration_method;             ///< LiveMigration or BlockMigration
     std::vector<SharedText> migrated_sizes;  ///< of status.migratedVolumes; empty: not known
     bool controlled = false;                 ///< as of Vmi
+    bool has_vm = false;
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
     std::optional<std::chrono::seconds> shutdown_grace = {};  ///< terminationGracePeriodSeconds

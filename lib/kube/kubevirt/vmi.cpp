@@ -36,19 +36,21 @@ namespace {
 
 struct OwnerReference {
     bool controller = false;
+    SharedText kind;
 };
 
 }  // namespace
 
 [[nodiscard]] static Status read_json(JsonValue value, OwnerReference& target) {
-    return read_members(value, Field{"controller", target.controller});
+    return read_members(value, Field{"controller", target.controller}, Field{"kind", target.kind});
 }
 
 Status read_json(JsonValue value, Controlled& target) {
     std::vector<OwnerReference> owners;
     auto status = read_json(value, owners);
-    target.target = std::any_of(owners.begin(), owners.end(),
-                                [](const OwnerReference& owner) { return owner.controller; });
+    const auto controller = std::ranges::find_if(owners, &OwnerReference::controller);
+    target.target = controller != owners.end();
+    target.by_vm = target.target && controller->kind == "VirtualMachine";
     return status;
 }
 
@@ -444,7 +446,7 @@ Result<Vmi> decode_vmi(JsonObject& object) {
     Keys liveness{demands.liveness_probe};
     ActivePods active_pods{vmi.active_pods};
     EndTime ended{vmi.ended};
-    Controlled controlled{vmi.controlled};
+    Controlled controlled{vmi.controlled, vmi.has_vm};
     TraitFields fields;
     const Nested spec{
         "spec",

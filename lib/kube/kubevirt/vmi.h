@@ -137,6 +137,8 @@ struct Vmi {
     std::vector<std::string> other_demands;
     bool controlled =
         false;  ///< by a VirtualMachine or a replica set: an owner with controller: true
+    /// Only a VirtualMachine can be patched, stopped and restarted under the VMI's name.
+    bool has_vm = false;
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
     std::optional<WallTime> ended;  ///< when it came to Succeeded or Failed

@@ -60,11 +60,13 @@ TEST(RecordsTest, VmiTellsWhetherItIsControlled) {
         const auto vmi = decode(&decode_vmi, text);
         EXPECT_TRUE(record && vmi);
         EXPECT_EQ(record->controlled, vmi->controlled) << owners;
-        return vmi->controlled;
+        EXPECT_EQ(record->has_vm, vmi->has_vm) << owners;
+        return std::pair{vmi->controlled, vmi->has_vm};
     };
-    EXPECT_TRUE(with(R"([{"kind":"X"},{"kind":"VirtualMachine","controller":true}])"));
-    EXPECT_FALSE(with(R"([{"kind":"X"},{"kind":"Y","controller":false}])"));
-    EXPECT_FALSE(with("null"));
+    EXPECT_EQ(with(R"([{"kind":"X"},{"kind":"VirtualMachine","controller":true}])"), std::pair(true, true));
+    EXPECT_EQ(with(R"([{"kind":"VirtualMachine"},{"kind":"X","controller":true}])"), std::pair(true, false));
+    EXPECT_EQ(with(R"([{"kind":"X"},{"kind":"Y","controller":false}])"), std::pair(false, false));
+    EXPECT_EQ(with("null"), std::pair(false, false));
 }
 
 TEST(RecordsTest, VmiThatIsWatchedTellsItsEndAndTheTimeThatItWants) {
