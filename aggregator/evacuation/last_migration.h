@@ -18,22 +18,23 @@ template <class T>
 [[nodiscard]] inline cluster::LastMigration last_migration(const ClusterObjects& objects,
                                                            const kube::Vmi& vmi) {
     cluster::LastMigration last;
-    // Caches that have missed the hand-off may also lack the migration and its target pod.
+    if (!vmi.migration) {
+        return last;
+    }
+    const auto& uid = vmi.migration->uid;
+    // A stale cache may lack the target pod, so only its final phase shows that it has ended.
+    const auto target =
+        objects.launchers.find(vmi.meta.space.view(), vmi.migration->target_pod.view());
+    last.target_runs = target == nullptr || !target->is_final();
+
+    // Caches that have missed the hand-off may also lack the migration.
     const auto cached = objects.vmis.find_uid(vmi.meta.uid);
-    if (!vmi.migration || cached == nullptr) {
+    if (cached == nullptr || !is_up_to_date(objects.migrations)) {
         return last;
     }
-    if (const auto& seen = cached->migration; !seen || seen->uid != vmi.migration->uid) {
-        return last;
-    }
-    if (is_up_to_date(objects.migrations)) {
-        const auto object = objects.migrations.find_uid(vmi.migration->uid);
+    if (const auto& seen = cached->migration; seen && seen->uid == uid) {
+        const auto object = objects.migrations.find_uid(uid);
         last.unfinished = object != nullptr && !object->is_final();
-    }
-    if (is_up_to_date(objects.launchers) && !vmi.migration->target_pod.empty()) {
-        const auto target =
-            objects.launchers.find(vmi.meta.space.view(), vmi.migration->target_pod.view());
-        last.target_runs = target != nullptr && !target->is_final();
     }
     return last;
 }

@@ -42,7 +42,7 @@ rules:
     resourceNames: [virt-scout-aggregator]
     verbs: [get]
   # lib/cluster/evacuation/evacuation_acts.cpp, for the agent of the node on which the VM runs; fenced by fences.yaml. The VMI is read
-  # live; its mark and the annotation that lets its stop go on are patched
+  # live; its mark and the annotation that lets its stop go on are patched. aggregator/evacuation/source_pod_admission.cpp reads it too
   - apiGroups: [kubevirt.io]
     resources: [virtualmachineinstances]
     verbs: [get, patch]

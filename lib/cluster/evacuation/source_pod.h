@@ -26,7 +26,7 @@ enum class SourcePodHold : std::uint8_t {
 /// The state of the objects that the VMI's migrationState names. Unknown counts as true.
 struct LastMigration {
     bool unfinished = true;   ///< the migration object exists and is not final
-    bool target_runs = true;  ///< the target pod exists and is not final
+    bool target_runs = true;  ///< the target pod is not known to be final
 };
 
 /// Whether the pod has finished, less than the limit ago. No other pod is held.

@@ -133,9 +133,22 @@ TEST_F(SourcePodAdmissionTest, DoesNotTrustAWatchThatHasMissedTheMigration) {
     EXPECT_TRUE(ask().at("allowed").as_bool());
 }
 
+TEST_F(SourcePodAdmissionTest, DoesNotTrustAWatchThatHasMissedTheTargetPod) {
+    set("/status/migrationState/targetPod", "virt-launcher-web-unseen");
+    EXPECT_TRUE(is_held());
+    set("/status/migrationState/failed", true);
+    EXPECT_FALSE(is_held());
+}
+
 TEST_F(SourcePodAdmissionTest, ReleasesThePodOfAnEndedVmiWithoutARead) {
     read_status = 503;
     set("/status/phase", "Succeeded");
+    EXPECT_FALSE(is_held());
+}
+
+TEST_F(SourcePodAdmissionTest, ReleasesThePodOfADeletedVmiWithoutARead) {
+    read_status = 503;
+    set("/metadata/deletionTimestamp", "2026-01-01T00:00:00Z");
     EXPECT_FALSE(is_held());
 }
 
@@ -160,8 +173,7 @@ TEST_F(SourcePodAdmissionTest, ReleasesAPodThatTheVmiDoesNotNeed) {
           {"/status/migrationState", nullptr},
           {"/status/migrationState/failed", true},
           {"/status/migrationState/sourceNode", "n3"},
-          {"/status/migrationState/sourcePod", "virt-launcher-web-c"},
-          {"/status/migrationState/targetPod", "virt-launcher-web-gone"}}) {
+          {"/status/migrationState/sourcePod", "virt-launcher-web-c"}}) {
         vmi = migrating;
         ASSERT_TRUE(is_held()) << pointer;
         set(pointer, value);

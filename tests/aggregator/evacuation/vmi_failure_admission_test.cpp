@@ -113,6 +113,11 @@ TEST_F(VmiFailureAdmissionTest, DoesNotTrustAWatchThatHasMissedTheMigration) {
     EXPECT_FALSE(ask(failed()).at("allowed").as_bool());
 }
 
+TEST_F(VmiFailureAdmissionTest, DoesNotTrustAWatchThatHasMissedTheTargetPod) {
+    state_of(running)["targetPod"] = "virt-launcher-web-unseen";
+    EXPECT_TRUE(is_delayed(failed()));
+}
+
 TEST_F(VmiFailureAdmissionTest, DelaysNothingInModeObserve) {
     put_config({{"mode", "observe"}});
     EXPECT_FALSE(is_delayed(failed()));
