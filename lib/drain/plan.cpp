@@ -438,7 +438,7 @@ bool can_stop(const cluster::Objects& objects, const kube::Vmi& vmi) {
                vm.meta.space == vmi.meta.space;
     };
     return vmi.has_vm && (objects.scheduling == nullptr ||
-                              std::ranges::none_of(objects.scheduling->manual_vms, runs_once));
+                          std::ranges::none_of(objects.scheduling->manual_vms, runs_once));
 }
 
 Result<Plan> plan_drain(const cluster::Objects& objects, const Request& request,

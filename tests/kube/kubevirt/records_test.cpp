@@ -63,8 +63,10 @@ TEST(RecordsTest, VmiTellsWhetherItIsControlled) {
         EXPECT_EQ(record->has_vm, vmi->has_vm) << owners;
         return std::pair{vmi->controlled, vmi->has_vm};
     };
-    EXPECT_EQ(with(R"([{"kind":"X"},{"kind":"VirtualMachine","controller":true}])"), std::pair(true, true));
-    EXPECT_EQ(with(R"([{"kind":"VirtualMachine"},{"kind":"X","controller":true}])"), std::pair(true, false));
+    EXPECT_EQ(with(R"([{"kind":"X"},{"kind":"VirtualMachine","controller":true}])"),
+              std::pair(true, true));
+    EXPECT_EQ(with(R"([{"kind":"VirtualMachine"},{"kind":"X","controller":true}])"),
+              std::pair(true, false));
     EXPECT_EQ(with(R"([{"kind":"X"},{"kind":"Y","controller":false}])"), std::pair(false, false));
     EXPECT_EQ(with("null"), std::pair(false, false));
 }
