@@ -104,7 +104,7 @@ class MethodsTest(UpgradeTest):
         self.assertEqual(self.upgrade(cluster, "1.9", 1), expected)
         self.assertIn(("upgrade-stops-vm", "run-strategy", "vmi/prod/manual", "vmi/prod/rerun"), self.findings)
         self.assertIn(("upgrade-strands-vm", "rwo-disk", "vmi/prod/refuses"), self.findings)
-        self.assertIn(("upgrade-restarts-vm", "evicted", "vmi/prod/always"), self.findings)
+        self.assertIn(("upgrade-restarts-vm", "evicted", "vmi/prod/always", "vmi/prod/replica"), self.findings)
 
     def test_evict_alone_migrates_only_by_the_eviction_strategy(self):
         cluster = Installed(methods=("Evict",))
