@@ -174,8 +174,8 @@ class LateTargetTest(PreStopStory):
         self.standin.tell("pause-api")
         self.addCleanup(self.standin.tell, "resume-api")
         self.event("vm", "launcher-ended")
-        self.until(lambda: self.told("vm", "pod-delete-failed")
-                   or source not in [pod["metadata"]["name"] for pod in self.pods()])
+        # If virt-api resumes before virt-controller misses the pod, the target's report can save the VM by luck.
+        self.until(lambda: self.told("vm", "pod-delete-failed", "pod-missed"))
         self.standin.tell("resume-api")
         return source
 

@@ -152,7 +152,7 @@ func TestALateReportLosesTheVMIOfADeletedPodAndTheVMReplacesIt(t *testing.T) {
 	s.withHook("vm", "compute", "sleep 3600")
 	s.deletePodOf("vm")
 	s.create(moves, s.space, s.move("vm"))
-	s.expectOrder("vm", "guest-arrived", "vmi-lost-pod", "guest-killed", "vm-restarted")
+	s.expectOrder("vm", "guest-arrived", "pod-missed", "vmi-lost-pod", "guest-killed", "vm-restarted")
 	s.expectOrder("vm", "move-orphaned")
 	s.expectNone("vm", "moved", "acpi")
 	if err := s.merge(vms, "vm", `{"spec":{"runStrategy":"Halted"}}`); err != nil {

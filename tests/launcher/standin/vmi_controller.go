@@ -106,6 +106,7 @@ func (v *vmiController) fail(ctx context.Context, key string, all []object) erro
 		return err
 	}
 	space, name := split(key)
+	v.journal.tell(happening{Event: "pod-missed", VMI: key, Node: textOf(vmi, "status", "nodeName")})
 	_, err = v.cluster.controller.Resource(vmis).Namespace(space).Patch(ctx, name, types.JSONPatchType, patch, metav1.PatchOptions{})
 	if err == nil {
 		v.journal.tell(happening{Event: "vmi-lost-pod", VMI: key, Node: textOf(vmi, "status", "nodeName")})
