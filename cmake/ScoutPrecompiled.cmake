@@ -39,10 +39,19 @@ function(scout_sum_headers set)
     if(CMAKE_CROSSCOMPILING)
         set(cross "--target=${CMAKE_CXX_COMPILER_TARGET}" "--sysroot=${CMAKE_SYSROOT}")
     endif()
-    execute_process(COMMAND "${CMAKE_CXX_COMPILER}" ${cross} -std=c++20 -E -P -dD -x c++ "${stem}.in"
-        OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+    set(preprocess "${CMAKE_CXX_COMPILER}" ${cross} -std=c++20 -E -P -x c++ "${stem}.in")
+    execute_process(COMMAND ${preprocess} -dD OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
     string(SHA256 sum "${text}")
     file(CONFIGURE OUTPUT "${stem}.sum" CONTENT "${sum}")
+
+    # clang refuses the precompiled file after any change of a header, even of a comment. Upgraded packages keep
+    # their old file times, so the build tool does not notice such a change.
+    execute_process(COMMAND ${preprocess} -frewrite-includes OUTPUT_VARIABLE source COMMAND_ERROR_IS_FATAL ANY)
+    string(SHA256 source_sum "${source}")
+    if(NOT source_sum STREQUAL "${${set}_source_sum}")
+        file(REMOVE "${stem}")
+        set(${set}_source_sum "${source_sum}" CACHE INTERNAL "")
+    endif()
 endfunction()
 
 # scout_use_headers(TARGET SET): compiles TARGET with SET, if headers are precompiled.

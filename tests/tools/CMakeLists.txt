@@ -6,3 +6,9 @@ foreach(script new_files test_summary)
     set_tests_properties(tools_${script} PROPERTIES LABELS unit TIMEOUT 120
         ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/tools/lib")
 endforeach()
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    add_test(NAME tools_precompiled COMMAND Python3::Interpreter -B precompiled_test.py
+        WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+    set_tests_properties(tools_precompiled PROPERTIES LABELS unit TIMEOUT 120 ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
+endif()
