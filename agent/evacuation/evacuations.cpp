@@ -220,7 +220,8 @@ void Evacuations::follow(const launcher::LauncherTable& launchers, SteadyTime no
     const auto& all = launchers.launchers();
     for (auto& [pod, each] : followed_) {
         each.saw_stop_hook(stop_hooks_.contains(pod), now);
-        each.saw(domain_of(launchers, pod), now);
+        const auto* const domain = domain_of(launchers, pod);
+        each.saw(domain, domain != nullptr && all.at(pod).misses == 0, now);
     }
     forget_abandoned_stops(launchers);
     note_marks(launchers, now);

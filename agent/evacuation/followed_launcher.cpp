@@ -105,7 +105,7 @@ FollowedLauncher::FollowedLauncher(std::string pod_uid, const launcher::Domain& 
     }
     keep(domain);
     look_ahead(now);
-    saw(&domain, now);
+    saw(&domain, true, now);
 }
 
 void FollowedLauncher::keep(const launcher::Domain& domain) {
@@ -123,8 +123,20 @@ void FollowedLauncher::saw_stop_hook(bool running, SteadyTime now) {
     }
 }
 
-void FollowedLauncher::saw(const launcher::Domain* domain, SteadyTime now) {
+/// The kubelet deletes a pod that has ended with a grace period of 0, which is no deadline. Other
+/// controllers may fail and delete a pod whose launcher still runs.
+bool FollowedLauncher::has_pod_ended() const noexcept {
+    return pod_ && pod_->deletion_grace == std::chrono::seconds{0} &&
+           (pod_->phase == "Succeeded" || (pod_->phase == "Failed" && !responding_));
+}
+
+void FollowedLauncher::saw(const launcher::Domain* domain, bool responding, SteadyTime now) {
     gone_ = domain == nullptr;
+    responding_ = responding;
+    use_domain(has_pod_ended() ? nullptr : domain, now);
+}
+
+void FollowedLauncher::use_domain(const launcher::Domain* domain, SteadyTime now) {
     // Under observation the question is what would have happened had the guest been held.
     migration::LauncherFacts facts{.alive = observed_};
     if (domain != nullptr && !observed_) {
@@ -197,6 +209,9 @@ void FollowedLauncher::take(const EvacuationFacts& facts, const Clock& clock) {
         const bool with_mark = !pod_ || now - followed_since_ <= deletion_seen_within;
         deleted_first_ = deleted_first_ || (facts.pod->deletion_grace && with_mark);
         pod_ = facts.pod;
+    }
+    if (has_pod_ended()) {
+        use_domain(nullptr, now);
     }
     if (facts.vmi) {
         vmi_told_ = true;

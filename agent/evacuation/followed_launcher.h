@@ -53,8 +53,9 @@ public:
     FollowedLauncher(std::string pod_uid, const launcher::Domain& domain, const Made& made,
                      SteadyTime now);
 
-    /// What its launcher says now; null: it is gone, or has no domain any more.
-    void saw(const launcher::Domain* domain, SteadyTime now);
+    /// The launcher's last answer; null if it is gone or has no domain any more. `responding` is
+    /// false if the latest poll has failed.
+    void saw(const launcher::Domain* domain, bool responding, SteadyTime now);
     /// Whether its preStop hook runs. Call it before saw().
     void saw_stop_hook(bool running, SteadyTime now);
     /// A dirty rate counts only if it was measured after the first statistics were read.
@@ -126,6 +127,7 @@ private:
     [[nodiscard]] const std::optional<ToldPod>& known_pod() const noexcept {
         return pod_ ? pod_ : listed_pod_;
     }
+    [[nodiscard]] bool has_pod_ended() const noexcept;
     [[nodiscard]] migration::MoveSubject subject(SteadyTime now) const;
     [[nodiscard]] migration::StopTimes times(SteadyTime now) const;
     [[nodiscard]] std::optional<std::chrono::seconds> kubelet_grace(SteadyTime now) const;
@@ -134,6 +136,7 @@ private:
     [[nodiscard]] std::optional<SteadyTime> numbers_due() const;
     [[nodiscard]] migration::CopiedDisks disks() const;
     void take_moves(std::vector<migration::MoveFacts> moves, bool live, SteadyTime now);
+    void use_domain(const launcher::Domain* domain, SteadyTime now);
     void keep(const launcher::Domain& domain);
     void settle();
 
@@ -167,6 +170,7 @@ private:
     std::optional<SteadyTime> node_ends_;
     bool handler_stops_ = false;
     bool gone_ = false;
+    bool responding_ = true;
     std::optional<launcher::DomainStats> stats_;
     migration::CopySpeed copy_speed_;
     migration::WriteRate write_rate_;

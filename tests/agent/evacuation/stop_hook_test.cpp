@@ -11,6 +11,7 @@
 #include "agent/evacuation/evacuations.h"
 #include "agent/evacuation/stop_hook_times.h"
 #include "agent/state/messages.h"
+#include "base/result.h"
 #include "migration/evacuation/evacuation.h"
 #include "migration/evacuation/eviction.h"
 #include "tests/agent/evacuation/evacuations_fixture.h"
@@ -116,6 +117,62 @@ TEST_F(StopHookTest, ReleasesWhenTheVmHasMoved) {
     tell("a");
     EXPECT_EQ(state_of("p1"), "moved");
     EXPECT_FALSE(holds());
+}
+
+/// The kubelet deletes a pod that has ended with a grace period of 0. The agent may hear of that
+/// while it still has the domain from its last successful poll.
+class FinalDeletionTest : public StopHookTest {
+protected:
+    void SetUp() override {
+        begin_migration();
+        a().moves.back().phase = migration::MovePhase::running;
+        tell("a");
+        live(6s);
+    }
+    void delete_at_once(const std::string& phase) {
+        evacuations->take(EvacuationFacts{.vmi_uid = "uid-a",
+                                          .pod = ToldPod{.phase = phase, .deletion_grace = 0s}});
+        live(1s);
+    }
+    [[nodiscard]] migration::EvacuationWhy outcome() const {
+        return evacuations->followed().at("p1").why();
+    }
+};
+
+TEST_F(FinalDeletionTest, AMigratedVmIsNotReportedAsTooLate) {
+    delete_at_once("Succeeded");
+    live(3s);
+    EXPECT_EQ(state_of("p1"), "moving");
+    EXPECT_FALSE(holds());
+    a().vmi.facts.node = "n2";
+    tell("a");
+    EXPECT_EQ(outcome(), migration::EvacuationWhy::moved);
+    EXPECT_THAT(steps, Not(Contains("cancel-mark")));
+}
+
+TEST_F(FinalDeletionTest, ACrashedLauncherIsReportedAsStopped) {
+    domains["p1"] = fail(Errc::unavailable, "Transport closed");
+    turn();
+    delete_at_once("Failed");
+    live(10s);
+    EXPECT_EQ(outcome(), migration::EvacuationWhy::stopped);
+}
+
+TEST_F(FinalDeletionTest, AFailedPodWhoseLauncherRespondsHasRunOutOfTime) {
+    delete_at_once("Failed");
+    EXPECT_EQ(outcome(), migration::EvacuationWhy::too_late);
+}
+
+TEST_F(FinalDeletionTest, AForcedDeletionOfARunningPodLeavesNoTime) {
+    delete_at_once("Running");
+    EXPECT_EQ(outcome(), migration::EvacuationWhy::too_late);
+}
+
+TEST_F(FinalDeletionTest, AFailedPodWithASlowLauncherIsStillHeld) {
+    domains["p1"] = fail(Errc::timed_out, "no answer");
+    evacuations->take(EvacuationFacts{.vmi_uid = "uid-a", .pod = ToldPod{.phase = "Failed"}});
+    live(11s);
+    EXPECT_TRUE(holds());
 }
 
 TEST_F(StopHookTest, ThePluginDoesNotHoldWhatTheHookReleased) {
