@@ -43,7 +43,10 @@ SteadyTime Evacuation::cancel_at() const noexcept {
 }
 
 SteadyTime Evacuation::takeover_at() const noexcept {
-    return launcher_.post_copy || result_due_ ? ends_at() : cancel_at();
+    if (result_due_) {
+        return std::max(ends_at(), *result_due_);
+    }
+    return launcher_.post_copy ? ends_at() : cancel_at();
 }
 
 bool Evacuation::is_marked_by_kubevirt() const noexcept {
@@ -108,6 +111,8 @@ void Evacuation::saw_launcher(const LauncherFacts& facts, SteadyTime now, millis
     if (launcher_.alive && !facts.alive &&
         (was_migrating || (move != nullptr && move->phase >= MovePhase::prepared))) {
         result_due_ = now + result_timeout;
+    } else if (facts.alive) {
+        result_due_.reset();
     }
     launcher_ = facts;
     note_abort(was_migrating, now);

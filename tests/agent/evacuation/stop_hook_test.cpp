@@ -144,6 +144,8 @@ TEST_F(FinalDeletionTest, AMigratedVmIsNotReportedAsTooLate) {
     live(3s);
     EXPECT_EQ(state_of("p1"), "moving");
     EXPECT_FALSE(holds());
+    EXPECT_EQ(evacuations->followed().at("p1").line(clock).cancel_in, 6s)
+        << "the leader must not cancel while the agent waits for the result";
     a().vmi.facts.node = "n2";
     tell("a");
     EXPECT_EQ(outcome(), migration::EvacuationWhy::moved);
@@ -160,6 +162,15 @@ TEST_F(FinalDeletionTest, ACrashedLauncherIsReportedAsStopped) {
 
 TEST_F(FinalDeletionTest, AFailedPodWhoseLauncherRespondsHasRunOutOfTime) {
     delete_at_once("Failed");
+    EXPECT_EQ(outcome(), migration::EvacuationWhy::too_late);
+}
+
+TEST_F(FinalDeletionTest, ALauncherThatRespondsAgainIsNotWaitedFor) {
+    domains["p1"] = fail(Errc::timed_out, "no answer");
+    turn();
+    delete_at_once("Failed");
+    say("p1", domain_of("a"));
+    live(1s);
     EXPECT_EQ(outcome(), migration::EvacuationWhy::too_late);
 }
 
