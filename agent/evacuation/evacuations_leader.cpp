@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What evacuations tell the leader, and what they hear from it.
+#include <algorithm>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -147,6 +148,9 @@ EvacuationsMessage Evacuations::lines() const {
     for (const auto& [pod, each] : followed_) {
         message.lines.push_back(each.line(clock_));
     }
+    // The leader reads only the first line of a VMI, which may also have an earlier launcher here.
+    std::ranges::stable_partition(
+        message.lines, [this](const auto& line) { return !followed_.at(line.pod_uid).is_over(); });
     return message;
 }
 

@@ -71,6 +71,21 @@ TEST_F(EvacuationsTwinsTest, OneThatIsOverDoesNotAnswerForTheNextOneOfItsVmi) {
     EXPECT_EQ(allowed("a", {"p0", "p1"}), false);
 }
 
+TEST_F(EvacuationsTwinsTest, TheLeaderHearsOfTheOpenEvacuationFirst) {
+    say("p0", marked("a"));
+    settle();
+    cluster.at("uid-a").vmi.facts.node = "n2";
+    tell("a");
+    settle();
+    ASSERT_EQ(state_of("p0"), "moved");
+
+    vm("a").moves.clear();
+    say("p1", marked("a"));
+    settle();
+    ASSERT_EQ(lines.size(), 2U);
+    EXPECT_EQ(lines.front().pod_uid, "p1");
+}
+
 TEST_F(EvacuationsTwinsTest, WhereVirtHandlerNamesNoPodThatIsHereTheLauncherIsBelieved) {
     say("p1", marked("a"));
     settle();
