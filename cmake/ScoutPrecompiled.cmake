@@ -44,10 +44,10 @@ function(scout_sum_headers set)
     string(SHA256 sum "${text}")
     file(CONFIGURE OUTPUT "${stem}.sum" CONTENT "${sum}")
 
-    # clang refuses the precompiled file after any change of a header, even of a comment. Upgraded packages keep
-    # their old file times, so the build tool does not notice such a change.
+    # clang refuses the precompiled file after its own upgrade or any change of a header, even of a comment.
+    # Upgraded packages keep their old file times, so the build tool notices neither.
     execute_process(COMMAND ${preprocess} -frewrite-includes OUTPUT_VARIABLE source COMMAND_ERROR_IS_FATAL ANY)
-    string(SHA256 source_sum "${source}")
+    string(SHA256 source_sum "${sum}${source}")
     if(NOT source_sum STREQUAL "${${set}_source_sum}")
         file(REMOVE "${stem}")
         set(${set}_source_sum "${source_sum}" CACHE INTERNAL "")
