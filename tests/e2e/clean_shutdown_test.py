@@ -101,7 +101,7 @@ class CleanShutdownTest(PreStopStory):
         self.vm(**{TAKES: LONGER_THAN_ANY})
         self.delete_pod_within(20)
         self.event("vm", "move-started")
-        self.wait_for_state("vm", "moving")
+        self.until(lambda: self.event_notes("EvacuationBegan"))  # the leader knows the deadline
         with self.paused_agent():
             self.expect_shutdown_by("virt-handler")
         self.until(lambda: "silent_ms=" in self.whole_log_of("n1"))

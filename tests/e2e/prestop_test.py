@@ -102,7 +102,7 @@ class PreStopTest(PreStopStory):
         self.vm(grace=5, **{TAKES: LONGER_THAN_ANY})
         self.delete_pod()
         self.event("vm", "move-started")
-        self.wait_for_state("vm", "moving")
+        self.until(lambda: self.event_notes("EvacuationBegan"))  # the leader knows the deadline
         before = self.given_up()
         self.stop("n1", signal.SIGKILL)
         self.addCleanup(self.start_agent, "n1")
