@@ -18,7 +18,8 @@ struct ObjectRef {
 
 /// A command that changes nothing.
 struct Inspect {
-    enum class Tool : std::uint8_t { scoutctl, kubectl };
+    /// `live_scoutctl` reads the cluster even if the user asked about a dump.
+    enum class Tool : std::uint8_t { scoutctl, live_scoutctl, kubectl };
     Tool tool = Tool::scoutctl;
     std::string arguments;  ///< quoted for a shell
 };
@@ -48,16 +49,40 @@ struct Delete {
     ObjectRef object;
 };
 
-/// A step that has no command.
-struct Manual {
-    std::string text;
+/// Changes the settings of the VM's migrations.
+struct Tune {
+    std::string vm;
+    std::string arguments = {};  ///< of `scoutctl policy tune`, quoted; empty for no command
+    bool post_copy = false;
 };
 
-using Action = std::variant<Inspect, Patch, Migrate, Restart, Stop, Delete, Manual>;
+/// Any other change, such as a label. No rule of the guard reads it.
+struct Run {
+    enum class Tool : std::uint8_t { kubectl, virtctl, shell };
+    Tool tool = Tool::kubectl;
+    std::string arguments;  ///< quoted for a shell; with Tool::shell, the whole command
+    bool ends_guests = false;
+};
 
+/// A step that has no command. The changes after it depend on it, so they get no command either.
+struct Manual {
+    std::string text = {};  ///< empty if the remedy's text describes it
+};
+
+using Action = std::variant<Inspect, Patch, Migrate, Restart, Stop, Delete, Tune, Run, Manual>;
+
+/// Another way to the same end. It gets no commands, and is left out if it is refused.
+struct Alternative {
+    std::string text;  ///< continues the remedy's text: ", or restart it"
+    std::vector<Action> actions;
+};
+
+/// Each restart, stop or migration that a text advises must be among its actions.
 struct Remedy {
     std::string text;
     std::vector<Action> actions = {};
+    std::vector<Alternative> alternatives = {};
+    std::string if_refused = {};  ///< the part of `text` that needs none of the actions
 };
 
 }  // namespace scout::migration::remedy
