@@ -12,6 +12,9 @@ scout_library(cluster
         evacuation/launcher_grace.cpp evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp
         evacuation/source_pod.cpp evacuation/stop_holders.cpp evacuation/vm_protection.cpp
         evacuation/migration_overhead.cpp
+        guard/change_rules.cpp guard/disk_rules.cpp guard/disk_state.cpp guard/field_owner.cpp guard/guard.cpp
+        guard/lookups.cpp guard/migration_rules.cpp guard/network_signs.cpp guard/next_launcher.cpp guard/patches.cpp
+        guard/start_rules.cpp guard/stop_rules.cpp guard/subject.cpp guard/target_search.cpp
         levels/host_model_placement.cpp levels/label_check.cpp levels/label_plan.cpp levels/level_keeper.cpp
         levels/levels.cpp levels/node_classes.cpp levels/placement_rules.cpp levels/profile_care.cpp
         logs/log_causes.cpp logs/log_lines.cpp logs/log_search.cpp logs/pod_logs.cpp
@@ -44,6 +47,6 @@ scout_library(cluster
         source/byte_source.cpp source/collection.cpp source/dump_archive.cpp source/zip_links.cpp
         source/dump_files.cpp source/dump_reader.cpp source/dump_walk.cpp source/records.cpp
         source/api_reader.cpp source/dump_builder.cpp source/kept_fields.cpp source/kinds.cpp source/read.cpp
-        source/bundle_coverage.cpp source/distributions.cpp source/gaps.cpp
+        source/bundle_coverage.cpp source/distributions.cpp source/excerpts.cpp source/gaps.cpp
     PUBLIC scout::base scout::migration scout::kube
     PRIVATE Boost::json simdjson::simdjson PkgConfig::LIBYAML ZLIB::ZLIB ${CMAKE_DL_LIBS})

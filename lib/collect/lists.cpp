@@ -33,7 +33,7 @@ std::vector<List> longhorn_lists() {
     const std::string policy{cluster::drain_policy_setting};
     return {
         {.resource = longhorn_resource("volumes", "Volume"),
-         .fields = under("spec", "dataLocality accessMode migratable") +
+         .fields = under("spec", "dataLocality accessMode migratable numberOfReplicas") +
                    under("status", "currentNodeID robustness") +
                    under("status.kubernetesStatus",
                          "namespace pvcName lastPVCRefAt lastPodRefAt workloadsStatus.podName"),

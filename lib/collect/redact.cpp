@@ -51,10 +51,12 @@ bool keep_annotation(std::string_view key, json::value& value) {
         "field.cattle.io/resourceQuota",
         "harvesterhci.io/skipResourceQuotaAutoScaling",
         "kubevirt.io/allow-pod-bridge-network-live-migration",
+        "kubevirt.io/cluster-instancetype-name",
         "kubevirt.io/create-migration-target",
         "kubevirt.io/domain",
         "kubevirt.io/eviction-source",
         "kubevirt.io/heartbeat",
+        "kubevirt.io/instancetype-name",
         "machineconfiguration.openshift.io/currentConfig",
         "meta.helm.sh/release-name",
         "meta.helm.sh/release-namespace",
@@ -66,11 +68,12 @@ bool keep_annotation(std::string_view key, json::value& value) {
     if (key.starts_with(kube::our_annotations) || std::ranges::count(with_value, key) > 0) {
         return true;
     }
-    // These keys show the distribution and who manages KubeVirt.
+    // These keys show the distribution and who manages an object.
     value = redacted;
     return key.starts_with("kubeadm.alpha.kubernetes.io/") ||
            key.starts_with("machineconfiguration.openshift.io/") ||
-           key == "cluster.x-k8s.io/owner-kind" || key == "kubevirt.kubevirt.io/jsonpatch";
+           key == "argocd.argoproj.io/tracking-id" || key == "cluster.x-k8s.io/owner-kind" ||
+           key == "kubevirt.kubevirt.io/jsonpatch";
 }
 
 /// Keeps the two flags of virt-launcher that commands read.

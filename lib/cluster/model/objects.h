@@ -27,6 +27,7 @@
 
 namespace scout::cluster {
 
+struct GuardObjects;
 struct SchedulingObjects;
 
 /// A VirtualMachine that does not report that it is running.
@@ -59,7 +60,8 @@ struct Objects {
     std::vector<IdleVm> idle_vms = {};
     WallTime moment = {};   ///< as Dump::moment; the epoch if it is not known
     bool all_pods = false;  ///< a pod that is not in the input does not exist
-    std::vector<migration::DirtyRate> dirty_rates = {};  ///< as the agents report them
+    std::vector<migration::DirtyRate> dirty_rates = {};   ///< as the agents report them
+    std::shared_ptr<const GuardObjects> guard = nullptr;  ///< null without Part::guard
 };
 
 /// The KubeVirt object that is in force: the one with a phase (dossier §10), or the only one, for

@@ -47,11 +47,12 @@ bool waits_for_node(const kube::Vmi& vmi) {
            (vmi.phase.empty() || vmi.phase == "Pending" || vmi.phase == "Scheduling");
 }
 
-RenderedTarget render_restart(const SchedulingView& view, const kube::Vmi& vmi) {
+RenderedTarget render_restart(const SchedulingView& view, const kube::Vmi& vmi,
+                              const VmiWishes* spec) {
     auto vm = moving_vm(view.objects(), vmi, nullptr, nullptr);
     vm.moved = false;
     vm.machine_type = vmi.machine_asked.str();
-    auto first = render_first_launcher(view.index(), vmi, first_selectors(std::move(vm)));
+    auto first = render_first_launcher(view.index(), vmi, first_selectors(std::move(vm)), spec);
     doubt_absent_claims(view.cluster(), first);
     return first;
 }

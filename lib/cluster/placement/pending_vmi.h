@@ -12,9 +12,12 @@ namespace scout::cluster {
 
 class SchedulingView;
 struct RenderedTarget;
+struct VmiWishes;
 
-/// The first launcher that a running VMI would get if it were started again.
-[[nodiscard]] RenderedTarget render_restart(const SchedulingView& view, const kube::Vmi& vmi);
+/// The first launcher that a running VMI would get if it were started again. `spec` replaces its
+/// entry in the view.
+[[nodiscard]] RenderedTarget render_restart(const SchedulingView& view, const kube::Vmi& vmi,
+                                            const VmiWishes* spec = nullptr);
 
 /// For every node, whether it takes the first launcher of a VMI that waits for one. The launcher
 /// pod is judged if it exists; otherwise it is rendered from the VMI. `vm` is moving_vm() of the

@@ -526,7 +526,8 @@ NodeRules::NodeRules(const PodToPlace& pod) {
         pod_.tolerates_cordon = migration::scheduling::tolerates_cordon(pod.target->pod);
         pod_.attach_errors = rules::attach_errors(*pod.view, pod.target->pod);
         if (pod.situation == Case::first_start) {
-            pod_.missing_networks = check_networks(pod.view->index(), *pod.vmi, true).missing;
+            pod_.missing_networks =
+                check_networks(pod.view->index(), *pod.vmi, true, pod.spec).missing;
         }
     }
 }

@@ -45,6 +45,7 @@ struct PodToPlace {
     const SchedulingView* view = nullptr;
     const RenderedTarget* target = nullptr;
     const migration::scheduling::PodFilters* filters = nullptr;
+    const VmiWishes* spec = nullptr;  ///< if set, it replaces the VMI's entry in the view
 };
 
 struct NodeToCheck {

@@ -57,17 +57,18 @@ Result<LonghornVolume> decode_longhorn_volume(kube::JsonObject& object) {
     std::string access;
     std::string robustness;
     bool is_migratable = false;
-    auto status =
-        object.read(metadata(out.meta),
-                    kube::Nested{"spec", Field{"dataLocality", locality},
-                                 Field{"accessMode", access}, Field{"migratable", is_migratable}},
-                    kube::Nested{"status", Field{"currentNodeID", out.node},
-                                 Field{"robustness", robustness}, Field{"kubernetesStatus", use}});
+    auto status = object.read(
+        metadata(out.meta),
+        kube::Nested{"spec", Field{"dataLocality", locality}, Field{"accessMode", access},
+                     Field{"migratable", is_migratable}, Field{"numberOfReplicas", out.replicas}},
+        kube::Nested{"status", Field{"currentNodeID", out.node}, Field{"robustness", robustness},
+                     Field{"kubernetesStatus", use}});
     if (!use.claim.empty() && use.claim_gone_at.empty()) {
         out.claim = use.ns + "/" + use.claim;
     }
     out.has_workload = !use.workloads.empty() && use.pods_gone_at.empty();
     out.is_degraded = robustness == "degraded";
+    out.is_faulted = robustness == "faulted";
     out.is_strict_local = locality == "strict-local";
     out.is_exported = access == "rwx" && !is_migratable;
     return kube::decoded(std::move(out), std::move(status));

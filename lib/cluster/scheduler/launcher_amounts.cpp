@@ -365,10 +365,10 @@ void replace_devices(const ObjectIndex& index, const GuestSpec& guest, bool was_
 }  // namespace
 
 LauncherAmounts launcher_amounts(const ObjectIndex& index, const kube::Vmi& vmi,
-                                 const kube::LauncherPod* launcher) {
+                                 const kube::LauncherPod* launcher, const VmiWishes* spec) {
     static const kube::LauncherSettings defaults;
     const auto* pod = index.pod_of(launcher);
-    const auto* wishes = index.wishes_of(vmi);
+    const auto* wishes = spec != nullptr ? spec : index.wishes_of(vmi);
     LauncherAmounts out;
     if (pod != nullptr) {
         out = {.most = pod->when_new(), .least = pod->when_new(), .limits = pod->limits};

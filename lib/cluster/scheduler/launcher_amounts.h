@@ -18,7 +18,9 @@ struct LauncherAmounts {
 /// With `launcher`, its amounts are corrected for the settings of the KubeVirt object that have
 /// changed since it was created. Differences that no setting explains come from admission and stay.
 /// If `launcher` is null, the amounts come from the VMI alone; they are empty if it has no memory.
+/// `spec` replaces the VMI's entry in the index.
 [[nodiscard]] LauncherAmounts launcher_amounts(const ObjectIndex& index, const kube::Vmi& vmi,
-                                               const kube::LauncherPod* launcher);
+                                               const kube::LauncherPod* launcher,
+                                               const VmiWishes* spec = nullptr);
 
 }  // namespace scout::cluster

@@ -356,6 +356,8 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     name_pod(out.meta, pod);
     pod.deleting = out.deletion.has_value();
     out.pending = phase == "Pending";
+    out.has_empty_dir = std::ranges::any_of(
+        spec.volumes, [](const PodVolume& each) { return has_kind(each.kinds, "emptyDir"); });
     take_spec(spec, pod);
     out.final = kube::is_final_phase(phase);
     out.launcher = pod.labels.find("kubevirt.io") == "virt-launcher";

@@ -55,6 +55,7 @@ Status read_json(JsonValue value, Driver& target) {
 struct VolumeSpec {
     scheduling::Volume& volume;
     std::vector<std::string>& members;
+    std::string reclaim_policy = {};
 };
 Status read_json(JsonValue value, VolumeSpec& target) {
     return read_map(value, [&target](std::string_view key, JsonValue item) -> Status {
@@ -63,6 +64,9 @@ Status read_json(JsonValue value, VolumeSpec& target) {
         if (key == "csi") {
             return read_members(item, Field{"driver", volume.driver},
                                 Field{"volumeHandle", volume.handle});
+        }
+        if (key == "persistentVolumeReclaimPolicy") {
+            target.reclaim_policy = item.text().value_or("");
         }
         if (key == "nodeAffinity") {
             NodeTerms terms{volume.node_terms};
@@ -267,7 +271,12 @@ Result<PersistentVolume> decode_persistent_volume(JsonObject& object) {
     PlainLabels labels{volume.labels};
     std::vector<std::string> members;
     VolumeSpec spec{volume, members};
-    auto status = object.read(metadata(out.meta, Field{"labels", labels}), Field{"spec", spec});
+    std::optional<WallTime> deletion;
+    auto status = object.read(
+        metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion}),
+        Field{"spec", spec});
+    out.is_retained = spec.reclaim_policy == "Retain";
+    out.is_deleting = deletion.has_value();
     volume.translated = is_translated(members);
     return kube::decoded(std::move(out), std::move(status));
 }

@@ -61,6 +61,7 @@ struct ScheduledPod {
     kube::SharedText controller = {};  ///< the kind of its controller; "Node" for a mirror pod
     bool ready = false;
     bool pending = false;  ///< its phase
+    bool has_empty_dir = false;
     Preferences preferences = {};
     std::optional<WallTime> deletion = {};  ///< when its grace period ends
 
@@ -109,6 +110,8 @@ struct VolumeClaim {
 struct PersistentVolume {
     kube::ObjectMeta meta;
     migration::scheduling::Volume volume;
+    bool is_retained = false;  ///< its reclaim policy is Retain
+    bool is_deleting = false;
 };
 [[nodiscard]] Result<PersistentVolume> decode_persistent_volume(kube::JsonObject& object);
 
@@ -165,6 +168,8 @@ struct LonghornVolume {
     bool is_degraded = false;
     bool is_strict_local = false;  ///< its only replica must be on its workload's node
     bool is_exported = false;      ///< a share manager attaches it, not the pods that use it
+    bool is_faulted = false;
+    std::int64_t replicas = 0;  ///< spec.numberOfReplicas; 0 if it is not known
 };
 
 /// A longhorn.io Replica.

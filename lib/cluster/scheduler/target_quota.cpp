@@ -208,6 +208,18 @@ bool needs_raised_quota(const ObjectIndex& index, const kube::Vmi& vmi,
            first_quota_refusal(index, vmi, launcher, QuotaCase::unraised).has_value();
 }
 
+std::optional<migration::Reason> quota_against_restart(const ObjectIndex& index,
+                                                       const kube::Vmi& vmi,
+                                                       const ScheduledPod& present,
+                                                       const ScheduledPod& next) {
+    for (const auto* quota : index.quotas_of(vmi)) {
+        if (auto reason = quota_refusal(*quota, next, &present, true, {})) {
+            return reason;
+        }
+    }
+    return std::nullopt;
+}
+
 void raise_quota_limits(const ObjectIndex& index, const kube::Vmi& vmi,
                         const kube::LauncherPod* launcher, QuotaLimits& limits) {
     const auto pod = pod_for_quota(index, vmi, launcher, true);

@@ -28,6 +28,12 @@ namespace scout::cluster {
 [[nodiscard]] bool needs_raised_quota(const ObjectIndex& index, const kube::Vmi& vmi,
                                       const kube::LauncherPod* launcher);
 
+/// Why the API server would refuse `next` after the launcher `present` has ended.
+[[nodiscard]] std::optional<migration::Reason> quota_against_restart(const ObjectIndex& index,
+                                                                     const kube::Vmi& vmi,
+                                                                     const ScheduledPod& present,
+                                                                     const ScheduledPod& next);
+
 /// New hard limits, by quota.
 using QuotaLimits = std::map<const ResourceQuota*, migration::scheduling::Resources>;
 

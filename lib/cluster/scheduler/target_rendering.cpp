@@ -321,9 +321,10 @@ void add_doubts(const ObjectIndex& index, const kube::Vmi& vmi, RenderedTarget& 
 /// What the first launcher and every target pod have in common. `launcher` may be null.
 RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
                                const kube::LauncherPod* launcher,
-                               const migration::TargetPod& selectors) {
+                               const migration::TargetPod& selectors,
+                               const VmiWishes* spec = nullptr) {
     RenderedTarget out;
-    const auto* wishes = index.wishes_of(vmi);
+    const auto* wishes = spec != nullptr ? spec : index.wishes_of(vmi);
     const auto* running = index.pod_of(launcher);
     if (wishes != nullptr) {
         out.pod = wishes->pod;
@@ -336,7 +337,7 @@ RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
     pod.node_selector = SharedMap{migration::selectors_of(selectors)};
     render_labels(running, vmi, pod);
     render_affinity(selectors, vmi, out);
-    auto amounts = launcher_amounts(index, vmi, launcher);
+    auto amounts = launcher_amounts(index, vmi, launcher, wishes);
     pod.requests = std::move(amounts.most);
     out.least = std::move(amounts.least);
     take_settings(index, wishes, running, out);
@@ -371,8 +372,8 @@ RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
 }
 
 RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
-                                     const migration::TargetPod& selectors) {
-    auto out = render_launcher(index, vmi, nullptr, selectors);
+                                     const migration::TargetPod& selectors, const VmiWishes* spec) {
+    auto out = render_launcher(index, vmi, nullptr, selectors, spec);
     out.pod.labels = out.pod.labels.without("kubevirt.io/migrationJobUID");
     require_labels(out.pod, std::exchange(out.also_asked, {}));
     return out;

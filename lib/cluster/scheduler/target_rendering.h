@@ -38,9 +38,10 @@ struct RenderedTarget {
                                            const migration::TargetPod& selectors,
                                            const migration::scheduling::Cluster& cluster);
 
-/// The first launcher of a VMI that has no pod yet. Pure.
+/// The first launcher of a VMI that has no pod yet. `spec` replaces its entry in the index. Pure.
 [[nodiscard]] RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
-                                                   const migration::TargetPod& selectors);
+                                                   const migration::TargetPod& selectors,
+                                                   const VmiWishes* spec = nullptr);
 
 /// Adds the labels whose keys the node selector lacks.
 void require_labels(migration::scheduling::Pod& pod, migration::Labels more);

@@ -52,9 +52,10 @@ bool is_read_by_multus(const GuestNetwork& network) {
 
 }  // namespace
 
-NetworkCheck check_networks(const ObjectIndex& index, const kube::Vmi& vmi, bool restarts) {
+NetworkCheck check_networks(const ObjectIndex& index, const kube::Vmi& vmi, bool restarts,
+                            const VmiWishes* spec) {
     NetworkCheck out;
-    const auto* wishes = index.wishes_of(vmi);
+    const auto* wishes = spec != nullptr ? spec : index.wishes_of(vmi);
     if (wishes == nullptr || wishes->guest.networks.empty()) {
         return out;
     }

@@ -21,9 +21,10 @@ struct NetworkCheck {
     std::vector<std::string> unchecked;  ///< the input does not list their namespaces
 };
 
-/// A restart drops the interfaces that are being unplugged; a migration does not.
+/// A restart drops the interfaces that are being unplugged; a migration does not. `spec` replaces
+/// the VMI's entry in the index.
 [[nodiscard]] NetworkCheck check_networks(const ObjectIndex& index, const kube::Vmi& vmi,
-                                          bool restarts);
+                                          bool restarts, const VmiWishes* spec = nullptr);
 /// Why no launcher pod of the VM starts.
 [[nodiscard]] std::string missing_networks_text(const std::vector<std::string>& names);
 /// Empty if there are no names.

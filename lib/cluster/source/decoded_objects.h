@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "cluster/model/guard_objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "cluster/source/dump.h"
 #include "kube/client/resource_version.h"
@@ -32,6 +33,7 @@ struct NodeHeartbeat {
 struct DumpDraft {
     Objects objects;
     SchedulingObjects scheduling;
+    GuardObjects guard;
     Records records;
     std::vector<NodeHeartbeat> heartbeats;
     std::vector<WebhookConfiguration> webhooks;

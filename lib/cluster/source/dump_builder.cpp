@@ -12,6 +12,7 @@
 
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/platforms.h"
+#include "cluster/source/collection.h"
 #include "cluster/source/decoded_objects.h"
 #include "kube/json/json.h"
 
@@ -246,6 +247,11 @@ void DumpBuilder::finish(DumpDraft& draft, Dump& dump, ListScope networks) const
             parts_.has(Part::budgets) && is_complete("PodDisruptionBudget");
         draft.scheduling.knows_replicas = is_complete("Replica") && !lost_objects_of(dump, "");
         share_scheduling(draft);
+    }
+    if (parts_.has(Part::guard)) {
+        draft.guard.all_claims = has_whole_lists(dump) && is_complete("PersistentVolumeClaim");
+        draft.guard.is_harvester = recognise_platform(draft.objects).name == "harvester";
+        draft.objects.guard = std::make_shared<GuardObjects>(std::move(draft.guard));
     }
     dump.objects = std::move(draft.objects);
     dump.records = std::move(draft.records);

@@ -49,7 +49,8 @@ std::string under(std::string_view parent, std::string_view fields) {
 std::string vm_fields() {
     return "spec.running spec.runStrategy spec.template.metadata.labels status.printableStatus "
            "status.conditions status.startFailure status.stateChangeRequests.action "
-           "status.snapshotInProgress status.restoreInProgress" +
+           "status.snapshotInProgress status.restoreInProgress status.volumeUpdateState "
+           "spec.updateVolumesStrategy spec.instancetype.name spec.instancetype.kind" +
            under("spec.dataVolumeTemplates", "metadata.name spec.pvc spec.storage") +
            under("spec.template.spec", vmi_spec_fields());
 }

@@ -9,6 +9,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/longhorn_objects.h"
 #include "cluster/source/decoded_objects.h"
+#include "cluster/source/excerpts.h"
 #include "cluster/source/kept_fields.h"
 #include "kube/json/json.h"
 #include "kube/objects/read_meta.h"
@@ -98,6 +99,8 @@ Owner& member_of_draft(DumpDraft& draft) {
         return draft.scheduling;
     } else if constexpr (std::is_same_v<Owner, Records>) {
         return draft.records;
+    } else if constexpr (std::is_same_v<Owner, GuardObjects>) {
+        return draft.guard;
     } else {
         return draft;
     }
@@ -181,6 +184,23 @@ Decoder manual_vm_decoder() {
     return decoder;
 }
 
+/// The guard says by itself what its input lacks.
+Decoder guard_decoder(std::vector<Excerpt> GuardObjects::* target,
+                      Result<Excerpt> (*decode)(kube::JsonObject&),
+                      bool (*keep)(const Excerpt&) = nullptr) {
+    auto decoder = decode_into(Part::guard, target, decode, {.keep = keep});
+    decoder.is_optional = true;
+    return decoder;
+}
+
+Decoder short_lived_decoder(std::vector<Excerpt> GuardObjects::* target) {
+    auto decoder = guard_decoder(target, &decode_metadata_excerpt, [](const Excerpt& each) {
+        return each.is_deleting || each.owner_kind == "VirtualMachineInstance";
+    });
+    decoder.words = {"deletionTimestamp", "VirtualMachineInstance"};
+    return decoder;
+}
+
 Decoder drain_policy_decoder() {
     const auto is_policy = [](const LonghornSetting& setting) {
         return setting.meta.name == drain_policy_setting;
@@ -246,17 +266,20 @@ std::vector<KnownKind> table_of_kinds() {
          .decoders = {decode_into(Part::objects, &Objects::kubevirts, &kube::decode_kubevirt),
                       decode_into(Part::records, &Records::kubevirts, &kube::decode_kubevirt),
                       decode_into(Part::health, &Records::kubevirt_statuses,
-                                  &kube::decode_status_record)},
+                                  &kube::decode_status_record),
+                      guard_decoder(&GuardObjects::kubevirts, &decode_metadata_excerpt)},
          .fields = kept::kubevirt_fields()},
         {.resource = v1_resource("kubevirt.io", "virtualmachines", "VirtualMachine", true),
          .decoders = {decode_into(Part::records, &Records::vms, &decode_vm_record),
-                      idle_vm_decoder(), manual_vm_decoder()},
+                      idle_vm_decoder(), manual_vm_decoder(),
+                      guard_decoder(&GuardObjects::vms, &decode_vm_excerpt)},
          .fields = kept::vm_fields()},
         {.resource = api::virtual_machine_instances(),
          .decoders = {decode_into(Part::objects, &Objects::vmis, &kube::decode_vmi),
                       decode_into(Part::scheduling, &Scheduling::wishes, &decode_vmi_wishes,
                                   {.recover = &recover_wishes}),
-                      decode_into(Part::records, &Records::vmis, &kube::decode_vmi_record)},
+                      decode_into(Part::records, &Records::vmis, &kube::decode_vmi_record),
+                      guard_decoder(&GuardObjects::vmis, &decode_vmi_excerpt)},
          .fields = kept::vmi_fields()},
         {.resource = api::migrations(),
          .decoders = {decode_into(Part::objects, &Objects::migrations, &kube::decode_migration),
@@ -314,14 +337,16 @@ std::vector<KnownKind> table_of_kinds() {
          .absence = Absence::silent},
         {.resource = v1_resource("", "persistentvolumeclaims", "PersistentVolumeClaim", true),
          .decoders = {decode_into(Part::scheduling, &Scheduling::claims, &decode_volume_claim),
-                      decode_into(Part::health, &Records::claims, &kube::decode_status_record)},
+                      decode_into(Part::health, &Records::claims, &kube::decode_status_record),
+                      short_lived_decoder(&GuardObjects::claims)},
          .fields = "spec status"},
         {.resource = {.group = "cdi.kubevirt.io",
                       .version = "v1beta1",
                       .plural = "datavolumes",
                       .kind = "DataVolume"},
          .decoders = {decode_into(Part::health, &Records::data_volumes,
-                                  &kube::decode_status_record)},
+                                  &kube::decode_status_record),
+                      short_lived_decoder(&GuardObjects::data_volumes)},
          .fields = {},
          .absence = Absence::silent},
         {.resource = v1_resource("", "persistentvolumes", "PersistentVolume", false),
@@ -329,7 +354,8 @@ std::vector<KnownKind> table_of_kinds() {
                                   &decode_persistent_volume)},
          .fields =
              under("spec",
-                   "*.driver csi.volumeHandle nodeAffinity accessModes capacity storageClassName")},
+                   "*.driver csi.volumeHandle nodeAffinity accessModes capacity storageClassName "
+                   "persistentVolumeReclaimPolicy")},
         {.resource = v1_resource(storage, "storageclasses", "StorageClass", false),
          .decoders = {decode_into(Part::scheduling, &Scheduling::classes, &decode_storage_class)},
          .fields = "provisioner volumeBindingMode"},

@@ -22,6 +22,7 @@ enum class Part : std::uint8_t {
     health,    ///< the members of Records that only the assessment needs
     refusals,  ///< Objects::refusals
     idle_vms,  ///< Objects::idle_vms
+    guard,     ///< Objects::guard
 };
 
 class Parts {
@@ -53,7 +54,9 @@ inline constexpr Parts placement_parts{Part::objects, Part::policies,   Part::co
                                        Part::pods,    Part::scheduling, Part::refusals};
 /// The least that the assessment needs.
 inline constexpr Parts health_parts{Part::records, Part::health};
-/// Everything in Objects but `idle_vms`.
+/// What Guard reads.
+inline constexpr Parts guard_parts = placement_parts.with({Part::budgets, Part::guard});
+/// Everything in Objects but `idle_vms` and `guard`.
 inline constexpr Parts object_parts = placement_parts.with({Part::plugins, Part::budgets});
 
 }  // namespace scout::cluster

@@ -39,7 +39,8 @@ Result<Node> decode_node(JsonObject& object) {
                  Field{"deletionTimestamp", node.deletion}),
         Nested{"spec", Field{"unschedulable", node.unschedulable}, Field{"taints", node.taints}},
         Nested{"status", Field{"conditions", node.conditions},
-               Nested{"nodeInfo", Field{"kernelVersion", node.kernel}}});
+               Nested{"nodeInfo", Field{"kernelVersion", node.kernel},
+                      Field{"bootID", node.boot_id}}});
     keep_used(node.conditions);
     return decoded(std::move(node), std::move(status));
 }

@@ -32,6 +32,7 @@ struct Node {
     SharedText kernel;  ///< status.nodeInfo.kernelVersion
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
+    SharedText boot_id = {};  ///< status.nodeInfo.bootID
 
     bool operator==(const Node&) const = default;
 };

@@ -87,7 +87,8 @@ struct Pod {
     std::string node;  ///< empty: none yet
     SharedMap labels;
     bool deleting = false;
-    Resources requests;  ///< of all of its containers together
+    bool is_restart = false;  ///< the other launchers of its VMI end before it is placed
+    Resources requests;       ///< of all of its containers together
     DefaultRequests default_requests = {};
     std::vector<HostPort> ports;
     std::vector<std::string> claims;  ///< PersistentVolumeClaims of its namespace
@@ -100,6 +101,11 @@ struct Pod {
     std::vector<SpreadConstraint> spread;
     /// What else decides where it can go and is not looked at here, by the names of the fields.
     std::vector<std::string> not_judged;
+
+    [[nodiscard]] bool replaces(const Pod& other) const {
+        constexpr std::string_view vmi = "kubevirt.io/created-by";
+        return is_restart && other.labels.find(vmi) == labels.find(vmi);
+    }
 };
 
 struct Node {

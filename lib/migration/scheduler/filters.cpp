@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migration/scheduler/filters.h"
 
+#include <algorithm>
+#include <optional>
+
 #include "migration/scheduler/free_resources.h"
 #include "migration/scheduler/node_filters.h"
 #include "migration/scheduler/pod_affinity.h"
@@ -8,6 +11,24 @@
 #include "migration/scheduler/volumes.h"
 
 namespace scout::migration::scheduling {
+namespace {
+
+/// None if the pod replaces nothing on the node.
+std::optional<PlacedNode> without_replaced(const PlacedNode& placed, const Pod& pod) {
+    const auto is_replaced = [&pod](const Pod* other) { return pod.replaces(*other); };
+    if (!pod.is_restart || std::ranges::none_of(placed.use.pods, is_replaced)) {
+        return std::nullopt;
+    }
+    PlacedNode out{.node = placed.node, .use = {}};
+    for (const auto* other : placed.use.pods) {
+        if (!is_replaced(other)) {
+            out.use.add_pod(*other);
+        }
+    }
+    return out;
+}
+
+}  // namespace
 
 struct Filters::Index {
     const Cluster& cluster;
@@ -62,8 +83,9 @@ Findings PodFilters::judge(std::size_t node, NodeSelector selector) const {
     }
     judge_terms(pod, *placed.node, out);
     judge_taints(pod, *placed.node, out);
-    judge_ports(pod, placed, out);
-    judge_resources(pod, placed, out);
+    const auto freed = without_replaced(placed, pod);
+    judge_ports(pod, freed ? *freed : placed, out);
+    judge_resources(pod, freed ? *freed : placed, out);
     prepared_->volumes.judge(placed, out);
     prepared_->spread.judge(*placed.node, out);
     prepared_->affinity.judge(*placed.node, out);

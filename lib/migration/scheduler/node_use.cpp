@@ -20,6 +20,13 @@ void add(Resources& sum, const Resources& more) {
     }
 }
 
+void NodeUse::add_pod(const Pod& pod) {
+    pods.push_back(&pod);
+    add(requested, pod.requests);
+    claims += pod.claims.size();
+    ports.insert(ports.end(), pod.ports.begin(), pod.ports.end());
+}
+
 std::vector<PlacedNode> place(const Cluster& cluster) {
     std::vector<PlacedNode> nodes(cluster.nodes.size());
     std::unordered_map<std::string_view, std::size_t> by_name;
@@ -33,11 +40,7 @@ std::vector<PlacedNode> place(const Cluster& cluster) {
         if (found == by_name.end()) {
             continue;
         }
-        auto& use = nodes[found->second].use;
-        use.pods.push_back(&pod);
-        add(use.requested, pod.requests);
-        use.claims += pod.claims.size();
-        use.ports.insert(use.ports.end(), pod.ports.begin(), pod.ports.end());
+        nodes[found->second].use.add_pod(pod);
     }
     return nodes;
 }

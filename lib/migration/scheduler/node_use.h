@@ -16,6 +16,8 @@ struct NodeUse {
     Resources requested;
     std::vector<HostPort> ports;
     std::size_t claims = 0;  ///< one that several pods have counts for each
+
+    void add_pod(const Pod& pod);
 };
 
 /// A node and what is on it.

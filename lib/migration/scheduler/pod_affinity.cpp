@@ -74,7 +74,8 @@ std::int64_t PodAffinity::pods_at(const Places& places, const Node& node,
 
 /// The namespace and the labels of the other are what the term of the owner asks for.
 bool PodAffinity::chooses(const PodTerm& term, const Pod& owner, const Pod& other) const {
-    if (!term.pods || !matches(*term.pods, other.labels)) {
+    if (!term.pods || !matches(*term.pods, other.labels) ||
+        (&owner != &other && (owner.replaces(other) || other.replaces(owner)))) {
         return false;
     }
     if (term.spaces.empty() && !term.space_labels) {

@@ -20,7 +20,7 @@ std::map<std::string_view, std::int64_t> count_matching(const PodIndex& pods, co
     for (const auto* each : pods.pods_for(selector, pod.space)) {
         const auto& other = *each->pod;
         if (each->node != nullptr && eligible.contains[each->node_index] && !other.deleting &&
-            other.space == pod.space && matches(selector, other.labels)) {
+            other.space == pod.space && matches(selector, other.labels) && !pod.replaces(other)) {
             ++counts[each->node->labels.find(topology).value_or("")];
         }
     }

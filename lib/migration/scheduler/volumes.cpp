@@ -106,7 +106,7 @@ void PodVolumes::take(const std::string& claim, const std::vector<PlacedNode>& n
 
 bool PodVolumes::is_used(const std::string& claim, const std::vector<PlacedNode>& nodes) const {
     const auto uses = [this, &claim](const Pod* other) {
-        return other->space == pod_.space &&
+        return other->space == pod_.space && !pod_.replaces(*other) &&
                std::find(other->claims.begin(), other->claims.end(), claim) != other->claims.end();
     };
     return std::any_of(nodes.begin(), nodes.end(), [&uses](const PlacedNode& node) {

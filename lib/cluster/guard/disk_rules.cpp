@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "cluster/guard/by_name.h"
+#include "cluster/guard/disk_state.h"
+#include "cluster/guard/step.h"
+#include "migration/core/feature_set.h"
+
+namespace scout::cluster::guarding {
+namespace {
+
+/// The claims of the guest and of its next start, and whether the guest uses each now.
+std::map<std::string, bool> claims_of(const Subject& vm) {
+    std::map<std::string, bool> out;
+    for (const auto& volume : vm.next_volumes()) {
+        out[volume.claim] = false;
+    }
+    for (const auto& volume : vm.running_volumes()) {
+        out[volume.claim] = true;
+    }
+    if (vm.pod != nullptr && vm.has_guest()) {
+        for (const auto& claim : vm.pod->pod.claims) {
+            out[claim] = true;
+        }
+    }
+    out.erase("");
+    return out;
+}
+
+/// Completes "The claim NAME"; empty if the claim outlasts the guest.
+std::string_view why_claim_ends(const Step& step, const std::string& name) {
+    const auto& objects = *step.objects().guard;
+    if (const auto* claim = named(objects.claims, step.vm.ns, name)) {
+        if (claim->is_deleting || claim->owner_name == step.vm.name) {
+            return claim->is_deleting ? "is being deleted" : "is owned by the VMI";
+        }
+    }
+    const auto* source = named(objects.data_volumes, step.vm.ns, name);
+    if (source != nullptr && (source->is_deleting || source->owner_name == step.vm.name)) {
+        return source->is_deleting ? "belongs to a DataVolume that is being deleted"
+                                   : "belongs to a DataVolume that the VMI owns";
+    }
+    return {};
+}
+
+bool is_created_at_start(const Subject& vm, std::string_view claim) {
+    return std::ranges::any_of(
+        pointer::items(vm.next, "/spec/dataVolumeTemplates"),
+        [claim](const auto& each) { return pointer::text(each, "/metadata/name") == claim; });
+}
+
+/// `otherwise` stands for claims that are not known.
+std::string claim_names(const DiskComparison& disks, std::string ClaimChange::* which,
+                        const char* otherwise) {
+    std::vector<std::string> names;
+    for (const auto& change : disks.changes) {
+        if (!(change.*which).empty()) {
+            names.push_back(change.*which);
+        }
+    }
+    return names.empty() ? otherwise
+                         : fmt::format("the claim{} {}", names.size() == 1 ? "" : "s",
+                                       migration::join(names));
+}
+
+std::string current_claims(const DiskComparison& disks) {
+    return claim_names(disks, &ClaimChange::current, "the old claim");
+}
+
+std::string next_claims(const DiskComparison& disks) {
+    return claim_names(disks, &ClaimChange::next, "another volume");
+}
+
+}  // namespace
+
+void claim_deleted(Step& step) {
+    const auto& storage = *step.objects().scheduling;
+    for (const auto& [name, is_used] : claims_of(step.vm)) {
+        const auto* claim = named(storage.claims, step.vm.ns, name);
+        const auto* volume =
+            claim == nullptr ? nullptr : named(storage.volumes, "", claim->claim.volume);
+        const auto refuse = [&step, &claim_name = name](std::string_view why,
+                                                        std::string_view result,
+                                                        const char* way_out) {
+            step.add(Cost::refused, fmt::format("The claim {} {}, so {}.", claim_name, why, result),
+                     way_out, step.ref("pvc", claim_name));
+        };
+        constexpr auto copy = "Copy the data first, while the VM runs.";
+        const auto why = why_claim_ends(step, name);
+        if (why.empty()) {
+            // CSI's attacher refuses such a volume.
+            if (volume != nullptr && volume->is_deleting && !volume->volume.driver.empty()) {
+                refuse("has a volume that is being deleted", "it may not attach again", copy);
+            }
+        } else if (!is_used) {
+            refuse(why, "the VM would not start with it", "Name another claim in the VM.");
+        } else if (volume != nullptr && volume->is_retained) {
+            refuse(
+                why, "the VM would not start with it again",
+                "Its volume is retained. Prepare a new claim for that volume, or copy the data.");
+        } else {
+            refuse(why, "a stop destroys its data", copy);
+        }
+    }
+}
+
+void claim_missing(Step& step) {
+    const auto& vm = step.vm;
+    const auto& claims = step.objects().scheduling->claims;
+    for (const auto& [name, is_used] : claims_of(vm)) {
+        const auto* claim = named(claims, vm.ns, name);
+        if (claim != nullptr && claim->claim.lost) {
+            step.add(
+                Cost::refused,
+                fmt::format("The claim {} has lost its volume, so the VM would not start.", name),
+                "Restore the volume, or copy the data while the VM runs.", step.ref("pvc", name));
+        }
+        if (claim != nullptr || (!is_used && is_created_at_start(vm, name))) {
+            continue;
+        }
+        if (step.objects().guard->all_claims ||
+            (!is_used && !in_namespace(claims, vm.ns).empty())) {
+            step.add(Cost::refused,
+                     fmt::format("The claim {} does not exist, so the VM would not start.", name),
+                     "Create the claim, or correct the VM's volumes.", step.ref("pvc", name));
+        } else {
+            step.add(Cost::unknown, fmt::format("The input lacks the claim {}.", name), {},
+                     step.ref("pvc", name));
+        }
+    }
+}
+
+void disk_change(Step& step) {
+    const auto disks = compare_disks(step.vm);
+    const auto current = current_claims(disks);
+    const auto next = next_claims(disks);
+    const auto about = disks.changes.empty() ? "" : step.ref("pvc", disks.changes.front().current);
+    if (disks.state == DiskState::copying) {
+        step.add(
+            Cost::refused,
+            fmt::format("The copy from {} to {} has not finished. After a stop, the VM would not "
+                        "start, or would boot the incomplete copy.",
+                        current, next),
+            fmt::format("Let the copy finish, or name {} in the VM again while no migration runs.",
+                        current),
+            about);
+    } else if (disks.state == DiskState::needs_recovery) {
+        step.add(Cost::refused,
+                 fmt::format("The copy from {} to {} was cut off (ManualRecoveryRequired).",
+                             current, next),
+                 fmt::format("Name {} in the VM again, and keep updateVolumesStrategy.", current),
+                 about);
+    } else if (!disks.changes.empty()) {
+        step.add(Cost::refused,
+                 fmt::format("The guest writes to {}, but the VM would start from {}, which may be "
+                             "blank or stale.",
+                             current, next),
+                 fmt::format("Name {} in the VM again.", current), about);
+    }
+}
+
+void temporary_disk(Step& step) {
+    for (const auto& volume : step.vm.running_volumes()) {
+        const auto& kind = volume.kind;
+        if (!volume.is_read_only &&
+            (kind == "containerDisk" || kind == "emptyDisk" || kind == "ephemeral")) {
+            step.add(Cost::loses_state,
+                     fmt::format("What the guest wrote to the {} volume {} is lost.", kind,
+                                 volume.name));
+        }
+    }
+}
+
+void disk_dropped(Step& step) {
+    const auto next = step.vm.next_volumes();
+    for (const auto& volume : step.vm.running_volumes()) {
+        if (step.vm.has_template() && volume.is_written_claim() && !has_claim(next, volume.claim) &&
+            std::ranges::count(next, volume.name, &GuestVolume::name) == 0) {
+            step.add(
+                Cost::loses_state,
+                fmt::format(
+                    "The VM starts without the {}volume {} (claim {}), which only its VMI lists.",
+                    volume.is_hotplugged ? "hotplugged " : "", volume.name, volume.claim),
+                "Add it to the VM to keep it.", step.ref("pvc", volume.claim));
+        }
+    }
+}
+
+void copies_disk(Step& step) {
+    const auto disks = compare_disks(step.vm);
+    if (disks.state == DiskState::copying) {
+        const auto strategy = step.vm.run_strategy();
+        step.add(
+            Cost::none,
+            fmt::format("The migration also copies {} to {}.", current_claims(disks),
+                        next_claims(disks)),
+            strategy == "Always" || strategy == "RerunOnFailure"
+                ? "Set the run strategy Manual for that time, or a crash boots the incomplete copy."
+                : "");
+    } else if (disks.state == DiskState::split) {
+        step.add(Cost::refused,
+                 "The VMI does not name the claim that the guest writes to, so the target would "
+                 "get a stale disk.",
+                 fmt::format("Name {} in the VM first.", claim_names(disks, &ClaimChange::current,
+                                                                     "the launcher pod's claims")));
+    }
+}
+
+void patch_during_copy(Step& step) {
+    const auto before = compare_disks(step.lookups->subject(step.vm.ns + "/" + step.vm.name));
+    if (before.state != DiskState::copying && before.state != DiskState::needs_recovery) {
+        return;
+    }
+    const auto* strategy = step.edits.find("updateVolumesStrategy");
+    const bool changes_template = std::ranges::any_of(step.edits.list, [&step](const Edit& edit) {
+        return is_within(edit.path, "/spec/template/spec/volumes")
+                   ? is_migrating(step.vm.vmi)
+                   : is_within(edit.path, "/spec/template");
+    });
+    if ((strategy != nullptr && strategy->value != "Migration") ||
+        (before.state == DiskState::copying && changes_template)) {
+        step.add(
+            Cost::refused,
+            fmt::format("This change can leave the VM on the wrong disk, because the copy to {} "
+                        "has not finished.",
+                        next_claims(before)),
+            fmt::format("Let the copy finish, or name {} in the VM again while no migration runs.",
+                        current_claims(before)));
+    }
+}
+
+}  // namespace scout::cluster::guarding

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/guard/network_signs.h"
+#include "cluster/guard/subject.h"
+#include "cluster/guard/target_search.h"
+#include "cluster/scheduler/vm_scheduling.h"
+
+namespace scout::cluster::guarding {
+
+/// The VMIs that a change of KubeVirt's settings affects, as NAMESPACE/NAME.
+struct Census {
+    std::vector<std::string> migrating;
+    std::vector<std::string> in_post_copy;
+    std::size_t outdated = 0;
+    std::vector<std::string> outdated_unmovable;
+    std::vector<std::string> changing_volumes;
+};
+
+/// What reviews share. Each part is built on first use.
+class Lookups {
+public:
+    Lookups(const Objects& objects, const migration::CpuMap* map) : objects_(&objects), map_(map) {}
+
+    [[nodiscard]] const Objects& objects() const { return *objects_; }
+    [[nodiscard]] const migration::CpuMap* cpu_map() const { return map_; }
+    /// Whether the objects have their `guard` and `scheduling`.
+    [[nodiscard]] bool has_parts() const {
+        return objects_->guard != nullptr && objects_->scheduling != nullptr;
+    }
+
+    /// `vm` is NAMESPACE/NAME.
+    [[nodiscard]] Subject subject(std::string_view vm);
+    /// Needs Objects::scheduling.
+    [[nodiscard]] const SchedulingView& view();
+    [[nodiscard]] TargetSearch& targets();
+    [[nodiscard]] const NetworkSigns& network_signs();
+    [[nodiscard]] const Census& census();
+
+private:
+    const Objects* objects_;
+    const migration::CpuMap* map_;
+    std::vector<const kube::LauncherPod*> launchers_;  ///< sorted by the UID of their VMI
+    std::optional<SchedulingView> view_;
+    std::optional<TargetSearch> targets_;
+    std::optional<NetworkSigns> network_signs_;
+    std::optional<Census> census_;
+};
+
+}  // namespace scout::cluster::guarding
