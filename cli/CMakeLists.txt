@@ -40,7 +40,7 @@ scout_library(cli
         migrate/move_numbers.cpp migrate/move_output.cpp
         migrations/activity_display.cpp migrations/activity_output.cpp migrations/activity_watch.cpp
         migrations/dump_activity.cpp migrations/transfer_jobs.cpp
-        output/answers.cpp output/cause_entries.cpp
+        output/advice_parts.cpp output/answers.cpp output/cause_entries.cpp
         output/json_parts.cpp output/json_text.cpp output/object_stream.cpp output/progress.cpp
         output/prose.cpp output/render_gaps.cpp output/render_json.cpp output/settings.cpp output/style.cpp
         output/table_parts.cpp output/text.cpp output/text_sink.cpp output/write_levels.cpp output/yaml_text.cpp

@@ -60,7 +60,8 @@ AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
 
 /// Reads the objects that decide placement, and the records of what happened.
 Status read_check_objects(Session& session, CheckInput& input, bool needs_plugins) {
-    auto parts = cluster::health_parts.with({cluster::Part::drains, cluster::Part::pools});
+    auto parts = cluster::health_parts.with(cluster::guard_parts)
+                     .with({cluster::Part::drains, cluster::Part::pools});
     if (needs_plugins) {
         parts.add(cluster::Part::plugins);
     }

@@ -21,6 +21,7 @@
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cli/placement/drain_tables.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/causes.h"
 
 namespace scout::cli {
@@ -109,14 +110,14 @@ CauseEntry finding_entry(const check::Finding& finding, const TableStyle& style)
                                    : fmt::format("This affects {}.", finding.affected.size() == 1
                                                                          ? finding.affected.front()
                                                                          : affected),
-        .affected = finding.affected};
+        .affected = finding.affected,
+        .cost = cost_text(remedy::advice_of(finding))};
     for (const auto& each : finding.details) {
         entry.cases.push_back({.subject = each.subject,
                                .text = each.text,
                                .since = each.since.value_or(""),
                                .evidence = each.evidence,
-                               .fix = each.fix,
-                               .commands = each.commands});
+                               .advice = remedy::advice_of(each)});
         if (!style.wide && entry.cases.size() > 1) {
             break;
         }
@@ -152,6 +153,9 @@ void add_finding_case(pugi::xml_node suite, const check::Finding& finding, const
     for (const auto& detail : finding.details) {
         text += detail.subject.empty() ? "" : printable(detail.subject) + "\n";
         text += detail.text == finding.text ? "" : fmt::format("  {}\n", printable(detail.text));
+        text += detail.risks.empty() || detail.fix == finding.fix
+                    ? ""
+                    : fmt::format("  Fix: {}\n", printable(detail.fix));
         for (const auto* lines : {&detail.evidence, &detail.commands}) {
             for (const auto& line : *lines) {
                 text += fmt::format("  {}\n", printable(line));

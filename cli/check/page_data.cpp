@@ -23,6 +23,7 @@
 #include "cli/output/text.h"
 #include "cli/placement/drain_tables.h"
 #include "cluster/scheduler/vm_scheduling.h"
+#include "migration/remedy/advice.h"
 #include "migration/scheduler/free_resources.h"
 
 namespace scout::cli {
@@ -33,12 +34,34 @@ namespace json = boost::json;
 /// A finding's further subjects show its general text.
 constexpr std::size_t max_page_details = 1000;
 
+/// The page shows the cost in words, and needs neither the actions nor the risks.
+void shorten_advice(json::value& value, const remedy::Advice& advice) {
+    auto& object = value.as_object();
+    object.erase("actions");
+    object.erase("risks");
+    object["costText"] = cost_text(advice);
+}
+
+json::value page_drain(const rehearsal::Rehearsal& drain) {
+    auto out = json::parse(valid_utf8(rehearsal::to_json(drain)));
+    const auto shorten = [&out](std::string_view key, const auto& list) {
+        for (std::size_t i = 0; i < list.size(); ++i) {
+            shorten_advice(out.at(key).at(i), remedy::advice_of(list[i]));
+        }
+    };
+    shorten("blockers", drain.blockers);
+    shorten("shutdowns", drain.shutdowns);
+    shorten("notConverging", drain.not_converging);
+    return out;
+}
+
 json::array page_findings(const Report& report) {
     json::array out;
     for (const auto& each : report.findings) {
         json::array details;
         for (const auto& detail : each.details | std::views::take(max_page_details)) {
             details.push_back(described::write(detail, described::Empty::keep));
+            shorten_advice(details.back(), remedy::advice_of(detail));
         }
         out.push_back(json::object{{"code", each.code},
                                    {"severity", to_string(each.severity)},
@@ -46,6 +69,7 @@ json::array page_findings(const Report& report) {
                                    {"summary", each.summary},
                                    {"text", each.text},
                                    {"fix", each.fix},
+                                   {"costText", cost_text(remedy::advice_of(each))},
                                    {"subjects", json_list(each.subjects)},
                                    {"who", check::count_subjects_text(each.subjects)},
                                    {"affected", json_list(each.affected)},
@@ -63,7 +87,10 @@ json::object page_problems(const CheckInput& input) {
             each.kind == assess::Kind::vm || each.kind == assess::Kind::migration;
         if (!each.problems.empty() &&
             (input.ns.empty() || !is_namespaced || each.name().starts_with(input.ns + "/"))) {
-            out[each.id] = described_problems(each);
+            auto& problems = out[each.id] = described_problems(each);
+            for (std::size_t i = 0; i < each.problems.size(); ++i) {
+                shorten_advice(problems.at(i), each.problems[i].advice);
+            }
         }
     }
     return out;
@@ -147,7 +174,7 @@ std::string page_data(const Session& session, const CheckInput& input, const Rep
     out["headline"] = check_headline(input, report, is_filtered, {});
     out["findings"] = page_findings(report);
     out["problems"] = page_problems(input);
-    out["drain"] = json::parse(valid_utf8(rehearsal::to_json(input.drain)));
+    out["drain"] = page_drain(input.drain);
     out["drainHeadline"] = rehearsal_summary(input.drain, {});
     out["nodes"] = page_nodes(input);
     out["classes"] = page_classes(input, pool);

@@ -13,6 +13,8 @@
 #include <fmt/format.h>
 
 #include "cli/output/text.h"
+#include "cluster/advice/adviser.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/diagnosis/move_story.h"
 
 namespace scout::cli {
@@ -67,7 +69,8 @@ std::vector<PageEvent> newest_page_events(const CheckInput& input) {
     return out;
 }
 
-boost::json::object page_migration(const cluster::MoveStory& story) {
+boost::json::object page_migration(const cluster::MoveStory& story,
+                                   const cluster::Adviser& adviser) {
     const auto& move = story.move;
     const auto diagnosis = move.diagnosis.value_or(migration::MoveDiagnosis{});
     const auto cause = diagnosis.text().empty() ? move.failure : diagnosis.text();
@@ -75,7 +78,10 @@ boost::json::object page_migration(const cluster::MoveStory& story) {
         "{}{}{}, requested by {}{}{}", move.name, move.source.empty() ? "" : " from " + move.source,
         move.target.empty() ? "" : " to " + move.target, to_string(move.request.requester),
         cause.empty() ? "" : ": ", shortened(cause));
-    boost::json::object out{{"vmi", story.vmi}, {"text", text}, {"fix", diagnosis.next_step}};
+    boost::json::object out{
+        {"vmi", story.vmi},
+        {"text", text},
+        {"fix", adviser.advise(cluster::migration_remedy(diagnosis, story.vmi)).fix}};
     out["nodes"] = boost::json::array{move.source, move.target};
     if (move.phase == "Succeeded") {
         out["tone"] = "ok";
@@ -93,6 +99,7 @@ boost::json::object page_migration(const cluster::MoveStory& story) {
 }  // namespace
 
 boost::json::array page_events(const CheckInput& input) {
+    const cluster::Adviser adviser(input.dump.objects, input.commands, input.map);
     boost::json::array out;
     for (const auto& each : newest_page_events(input)) {
         boost::json::object row;
@@ -104,7 +111,7 @@ boost::json::array page_events(const CheckInput& input) {
         } else if (const auto story =
                        cluster::find_move_story(input.dump.records, {each.ns, each.name},
                                                 input.dump.latest, input.commands)) {
-            row = page_migration(*story);
+            row = page_migration(*story, adviser);
         } else {
             continue;
         }

@@ -13,11 +13,13 @@
 #include <utility>
 
 #include "cli/describe/description.h"
-#include "cli/evacuation/protection_causes.h"
 #include "cli/evacuation/protection_targets.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
 #include "cli/session/needs.h"
+#include "cluster/advice/adviser.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/policy/policy_answer.h"
 
@@ -94,13 +96,15 @@ PageColumn targets_column(const CheckInput& input, PagePool& pool) {
 
 PageColumn protection_column(const CheckInput& input, PagePool& pool) {
     PageColumn out;
+    const cluster::Adviser adviser(input.dump.objects, input.commands, input.map);
     for (const auto& vm : input.protection.vms) {
         if (is_on_page(input, vm.vmi)) {
-            out[vm.vmi] =
-                pool.index(json::object{{"verdict", to_string(vm.answer.verdict)},
-                                        {"isPartial", !vm.answer.not_against.empty()},
-                                        {"why", json_text(shortened(vm.answer.why))},
-                                        {"fix", json_text(protection_fix(vm, 1, input.commands))}});
+            const auto advice = adviser.advise(cluster::protection_remedy(vm));
+            out[vm.vmi] = pool.index(json::object{{"verdict", to_string(vm.answer.verdict)},
+                                                  {"isPartial", !vm.answer.not_against.empty()},
+                                                  {"why", json_text(shortened(vm.answer.why))},
+                                                  {"fix", json_text(fix_with_command(advice))},
+                                                  {"costText", cost_text(advice)}});
         }
     }
     return out;

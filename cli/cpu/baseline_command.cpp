@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/node_name.h"
+#include "cli/backend/objects_behind.h"
 #include "cli/cpu/default_model.h"
 #include "cli/cpu/host_documents.h"
 #include "cli/cpu/profile_output.h"
@@ -20,6 +21,7 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
+#include "cluster/advice/adviser.h"
 #include "fleet/dump_fleet.h"
 
 namespace scout::cli {
@@ -159,15 +161,6 @@ Result<BaselineAnswer> baseline_of_documents(Session& session,
     });
 }
 
-/// Null if the source is an aggregator alone, or the objects cannot be read.
-const cluster::Objects* objects_behind(Fleet& source) {
-    const auto* dump = dynamic_cast<const fleet::DumpFleet*>(&source);
-    if (auto* live = dynamic_cast<ClusterFleet*>(&source); live != nullptr && live->objects()) {
-        dump = live->objects()->get();
-    }
-    return dump == nullptr ? nullptr : &dump->objects();
-}
-
 Result<BaselineAnswer> baseline_of_nodes(Session& session,
                                          const std::vector<std::string>& arguments) {
     std::vector<std::string> nodes;
@@ -178,7 +171,7 @@ Result<BaselineAnswer> baseline_of_nodes(Session& session,
                         argument + ": no such file or folder, and not a valid node name");
         }
     }
-    const auto opened = session.fleet();
+    const auto opened = session.fleet(cluster::guard_parts);
     if (!opened) {
         return fail(opened.error());
     }
@@ -198,9 +191,9 @@ Result<BaselineAnswer> baseline_of_nodes(Session& session,
         return fail(std::move(baseline.error()));
     }
     BaselineAnswer answer{.baseline = *std::move(baseline)};
-    if (const auto* objects = objects_behind(**opened)) {
-        answer.as_default =
-            plan_default_model(answer.baseline, *objects, printed_commands(session.input()));
+    if (const auto* read = objects_behind(**opened)) {
+        const cluster::Adviser adviser(read->objects(), printed_commands(session.input()));
+        answer.as_default = plan_default_model(answer.baseline, read->objects(), adviser);
     }
     return answer;
 }

@@ -2,15 +2,17 @@
 #include "cli/cpu/default_model.h"
 
 #include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/model/find_vmi.h"
-#include "doctor/input.h"
 
 namespace scout::cli {
 namespace {
@@ -19,18 +21,45 @@ std::string_view node_label(const kube::Node& node, std::string_view key) {
     return node.labels.find(key).value_or("");
 }
 
-std::string default_model_patch(const kube::KubeVirt& kubevirt, const std::string& model,
-                                const migration::PrintedCommands& commands) {
-    const auto ns = shell_word(kubevirt.meta.space.view());
-    if (doctor::is_hyperconverged(kubevirt.meta.name)) {
-        return commands.kubectl(fmt::format(
-            "patch -n {} hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged "
-            R"(--type merge -p '{{"spec":{{"defaultCPUModel":"{}"}}}}')",
-            ns, model));
+void add_default_model_patch(const kube::KubeVirt& kubevirt, const std::string& model,
+                             const cluster::Adviser& adviser, DefaultModel& plan) {
+    const auto advice =
+        adviser.advise({.text = {},
+                        .actions = {remedy::Patch{
+                            .object = cluster::object_ref("KubeVirt", kubevirt.meta),
+                            .body = fmt::format(
+                                R"({{"spec":{{"configuration":{{"cpuModel":"{}"}}}}}})", model)}}});
+    plan.patch = advice.commands.empty() ? "" : advice.commands.front();
+    plan.caveat = advice.fix;
+}
+
+void add_restarts(const std::vector<std::string>& vms, const cluster::Adviser& adviser,
+                  DefaultModel& plan) {
+    auto& allowed = plan.vms.emplace();
+    for (const auto& vm : vms) {
+        auto advice = adviser.advise({.text = {}, .actions = {remedy::Restart{.vm = vm}}});
+        if (advice.cost != remedy::Cost::refused) {
+            allowed.push_back(vm);
+        }
+        if (!advice.risks.empty()) {
+            plan.restarts.emplace(vm, std::move(advice));
+        }
     }
-    return commands.kubectl(fmt::format(
-        R"(patch -n {} kubevirt {} --type merge -p '{{"spec":{{"configuration":{{"cpuModel":"{}"}}}}}}')",
-        ns, shell_word(kubevirt.meta.name), model));
+}
+
+std::string restart_risk_lines(const DefaultModel& plan, const TableStyle& style) {
+    constexpr std::size_t max_lines = 3;
+    std::string out;
+    std::size_t count = 0;
+    for (const auto& [vm, advice] : plan.restarts) {
+        if (!style.wide && count++ == max_lines) {
+            return out + prose(fmt::format("-o wide shows the risks for {}.",
+                                           count_of(plan.restarts.size() - max_lines, "more VM")),
+                               style);
+        }
+        out += prose(fmt::format("{}: {}.", vm, advice.fix), style, 0, Tone::doubtful);
+    }
+    return out;
 }
 
 /// KubeVirt writes the default into the VMI, so a VMI does not show whether its VM names a model.
@@ -52,7 +81,7 @@ std::vector<std::string> vms_on_default_model(const cluster::Objects& objects,
 
 std::optional<DefaultModel> plan_default_model(const migration::Baseline& baseline,
                                                const cluster::Objects& objects,
-                                               const migration::PrintedCommands& commands) {
+                                               const cluster::Adviser& adviser) {
     const auto* kubevirt = cluster::kubevirt_in_force(objects.kubevirts);
     const auto model = baseline.model.value_or("");
     if (kubevirt == nullptr || shell_word(model) != model) {
@@ -71,10 +100,10 @@ std::optional<DefaultModel> plan_default_model(const migration::Baseline& baseli
         }
     }
     if (!ruled_out && !plan.is_set) {
-        plan.patch = default_model_patch(*kubevirt, model, commands);
+        add_default_model_patch(*kubevirt, model, adviser, plan);
     }
     if (!objects.vmis.empty() && (plan.is_set || !ruled_out)) {
-        plan.vms = vms_on_default_model(objects, *kubevirt, model);
+        add_restarts(vms_on_default_model(objects, *kubevirt, model), adviser, plan);
     }
     return plan;
 }
@@ -84,10 +113,22 @@ void add_default_model_keys(boost::json::object& object, const std::optional<Def
     object["nodesWithoutModel"] =
         json_list_or_null(plan ? std::optional{plan->nodes_without_model} : std::nullopt);
     object["vmsToRestart"] = json_list_or_null(plan ? plan->vms : std::nullopt);
+    auto& risky = object["restartRisks"].emplace_array();
+    if (plan) {
+        for (const auto& [vm, advice] : plan->restarts) {
+            boost::json::object entry{{"vmi", json_text(vm)}};
+            add_advice_keys(entry, advice);
+            risky.push_back(std::move(entry));
+        }
+    }
 }
 
 std::string default_model_text(const DefaultModel& plan, const TableStyle& style) {
     const auto nodes = some_names(plan.nodes_without_model, style);
+    const auto caveat = plan.caveat.empty() ? "" : prose("Note: " + plan.caveat + ".", style);
+    if (plan.patch.empty() && !caveat.empty()) {
+        return "\n" + caveat;
+    }
     if (!plan.is_set && plan.patch.empty()) {
         return "\n" + prose(
                           "Do not make it the cluster's default. These nodes accept VMs and "
@@ -97,7 +138,7 @@ std::string default_model_text(const DefaultModel& plan, const TableStyle& style
     }
     auto out = plan.is_set ? prose("It is the cluster's default already.", style)
                            : prose("To make it the cluster's default, run:", style) + "  " +
-                                 printable(plan.patch) + "\n";
+                                 printable(plan.patch) + "\n" + caveat;
     if (!nodes.empty()) {
         out += prose(
             "VMs with this model cannot run on these nodes, which have no label for it: " + nodes,
@@ -111,7 +152,7 @@ std::string default_model_text(const DefaultModel& plan, const TableStyle& style
                      style) +
                prose("If a VM or its instance type sets cpu.model, change it there first.", style);
     }
-    return "\n" + out;
+    return "\n" + out + restart_risk_lines(plan, style);
 }
 
 }  // namespace scout::cli

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,9 +9,10 @@
 #include <boost/json/object.hpp>
 
 #include "cli/output/style.h"
+#include "cluster/advice/adviser.h"
 #include "cluster/model/objects.h"
 #include "migration/cpu/baseline.h"
-#include "migration/diagnosis/printed_commands.h"
+#include "migration/remedy/advice.h"
 
 namespace scout::cli {
 
@@ -20,12 +22,15 @@ struct DefaultModel {
     bool is_set = false;  ///< it is the default already
     std::vector<std::string> nodes_without_model;  ///< also nodes that accept no VMs right now
     std::optional<std::vector<std::string>> vms;   ///< to restart; nothing if no VMI was read
+    std::string caveat = {};                       ///< about the patch
+    /// By VM, if its restart has risks. One that is refused is not in `vms`.
+    std::map<std::string, remedy::Advice> restarts = {};
 };
 
 /// Returns nothing without a model or a KubeVirt object.
-[[nodiscard]] std::optional<DefaultModel> plan_default_model(
-    const migration::Baseline& baseline, const cluster::Objects& objects,
-    const migration::PrintedCommands& commands);
+[[nodiscard]] std::optional<DefaultModel> plan_default_model(const migration::Baseline& baseline,
+                                                             const cluster::Objects& objects,
+                                                             const cluster::Adviser& adviser);
 
 void add_default_model_keys(boost::json::object& object, const std::optional<DefaultModel>& plan);
 [[nodiscard]] std::string default_model_text(const DefaultModel& plan, const TableStyle& style);

@@ -144,7 +144,9 @@ int run_describe(Session& session, const DescribeOptions& options) {
     }
     const auto overview = make_overview(session, std::move(*dump), *scope);
     auto answer = make_description(overview, *scope);
-    answer.commands = printed_commands(session.input());
+    const cluster::Adviser adviser(overview.dump.objects, printed_commands(session.input()),
+                                   session.map().value_or(nullptr));
+    answer.adviser = &adviser;
     return session.show(answer, &description_json, &description_text,
                         described_exit_code(answer.subject.state));
 }

@@ -13,10 +13,10 @@
 #include "base/clock.h"
 #include "cli/describe/overview.h"
 #include "cli/output/style.h"
+#include "cluster/advice/adviser.h"
 #include "cluster/placement/vm_reach.h"
 #include "cluster/policy/policy_answer.h"
 #include "cluster/source/records.h"
-#include "migration/diagnosis/printed_commands.h"
 
 namespace scout::cli {
 
@@ -52,7 +52,7 @@ struct Description {
     NameSet running = {};                              ///< those of them that run
     std::vector<cluster::PolicyAnswer> policies = {};  ///< of those that run; empty if not checked
     std::vector<HistoryEntry> history = {};
-    migration::PrintedCommands commands = {};
+    const cluster::Adviser* adviser = nullptr;
 
     /// The subjects whose problems cause those of this one, the nearest first.
     [[nodiscard]] std::vector<const assess::Subject*> roots() const;

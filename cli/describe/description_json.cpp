@@ -10,9 +10,10 @@
 
 #include "cli/describe/description.h"
 #include "cli/diagnosis/report_parts.h"
-#include "cli/evacuation/protection_causes.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
+#include "cluster/advice/remedies.h"
 
 namespace scout::cli {
 namespace {
@@ -42,7 +43,9 @@ json::object described_vm(const Description& answer, const assess::Subject& vm) 
     out["protectionWhy"] =
         json_text_or_null(protection == nullptr ? "" : shortened(protection->answer.why));
     out["protectionFix"] = json_text_or_null(
-        protection == nullptr ? "" : protection_fix(*protection, 1, answer.commands));
+        protection == nullptr
+            ? ""
+            : fix_with_command(answer.adviser->advise(cluster::protection_remedy(*protection))));
     const auto policy = std::ranges::find(answer.policies, name, &cluster::PolicyAnswer::vmi);
     out["policy"] = nullptr;
     if (policy != answer.policies.end()) {
@@ -62,9 +65,10 @@ json::array described_problems(const assess::Subject& subject) {
                                    {"text", json_text(shortened(problem.text))},
                                    {"since", json_rfc3339(problem.since)},
                                    {"evidence", json_sentences(problem.evidence)},
-                                   {"fix", json_text_or_null(problem.fix)},
-                                   {"commands", json_list(problem.commands)},
+                                   {"fix", json_text_or_null(problem.advice.fix)},
+                                   {"commands", json_list(problem.advice.commands)},
                                    {"root", json_text_or_null(problem.root)}});
+        add_advice_keys(out.back().as_object(), problem.advice);
     }
     return out;
 }

@@ -15,8 +15,9 @@
 #include "base/text/duration.h"
 #include "cli/describe/description.h"
 #include "cli/diagnosis/report_parts.h"
-#include "cli/evacuation/protection_causes.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/prose.h"
+#include "cluster/advice/remedies.h"
 
 namespace scout::cli {
 namespace {
@@ -56,8 +57,9 @@ std::string described_problem(const assess::Problem& problem, const std::string&
         out += prose_field("  Evidence", quotation, style);
     }
     if (with_fix) {
-        out += prose_field("  Fix", problem.fix, style);
-        for (const auto& command : problem.commands) {
+        out += prose_field("  Fix", problem.advice.fix, style) +
+               prose_field("  Cost", cost_text(problem.advice), style);
+        for (const auto& command : problem.advice.commands) {
             out += command_field("  Run", command, style);
         }
     }
@@ -112,10 +114,12 @@ std::string running_vm_lines(const Description& answer, const TableStyle& style)
     const auto name = answer.subject.name();
     auto out = prose_field("Targets", described_reach(*answer.overview, name, style), style);
     if (const auto* vm = answer.overview->protection_of(name)) {
+        const auto advice = answer.adviser->advise(cluster::protection_remedy(*vm));
         out += prose_field("Protection",
                            fmt::format("{}: {}", to_string(vm->answer.verdict), vm->answer.why),
                            style) +
-               command_field("  Fix", protection_fix(*vm, 1, answer.commands), style);
+               command_field("  Fix", fix_with_command(advice), style) +
+               prose_field("  Cost", cost_text(advice), style);
     } else {
         out += prose_field("Protection", not_checked_text, style);
     }

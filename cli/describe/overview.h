@@ -16,7 +16,7 @@
 namespace scout::cli {
 
 inline constexpr cluster::Parts overview_parts =
-    cluster::placement_parts.with(cluster::health_parts).with({cluster::Part::plugins});
+    cluster::guard_parts.with(cluster::health_parts).with({cluster::Part::plugins});
 
 /// The VMs whose targets and protection are wanted. Empty members select all.
 struct OverviewScope {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <optional>
 #include <ranges>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,8 @@
 #include "cli/output/plugin_wording.h"
 #include "cli/output/progress.h"
 #include "cli/session/printed_commands.h"
+#include "cluster/advice/adviser.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/logs/log_causes.h"
 #include "cluster/logs/log_search.h"
 
@@ -189,6 +192,17 @@ std::string log_evidence_text(const LogEvidence& found, const TableStyle& style)
     return "\n" + out + unread_log_lines(found, style);
 }
 
+/// It comes last, because the logs can change a migration's cause.
+void review_next_steps(const Session& session, const cluster::Dump& dump, const std::string& vm,
+                       std::span<cluster::PastMove> moves) {
+    const cluster::Adviser adviser(dump.objects, printed_commands(session.input()));
+    for (auto& move : moves) {
+        if (auto& diagnosis = move.diagnosis) {
+            diagnosis->next_step = adviser.advise(cluster::migration_remedy(*diagnosis, vm)).fix;
+        }
+    }
+}
+
 template <class Answer>
 int show_answer_and_logs(Session& session, const Answer& answer,
                          const std::optional<LogEvidence>& found) {
@@ -205,7 +219,8 @@ int show_answer_and_logs(Session& session, const Answer& answer,
 
 }  // namespace
 
-int show_with_logs(Session& session, VmWhy answer, const cluster::Records& records) {
+int show_with_logs(Session& session, VmWhy answer, const cluster::Dump& dump) {
+    const auto& records = dump.records;
     auto& story = answer.story;
     auto found = read_logs(session, cluster::search_for_end(records, story));
     const auto* troubled = answer.troubled_move();
@@ -218,11 +233,14 @@ int show_with_logs(Session& session, VmWhy answer, const cluster::Records& recor
         auto& move = *std::ranges::find(story.moves, troubled->name, &cluster::PastMove::name);
         found = read_logs_of_move(session, records, story.vmi, move);
     }
+    review_next_steps(session, dump, story.vmi, story.moves);
     return show_answer_and_logs(session, answer, found);
 }
 
-int show_with_logs(Session& session, MoveWhy answer, const cluster::Records& records) {
+int show_with_logs(Session& session, MoveWhy answer, const cluster::Dump& dump) {
+    const auto& records = dump.records;
     const auto found = read_logs_of_move(session, records, answer.story.vmi, answer.story.move);
+    review_next_steps(session, dump, answer.story.vmi, {&answer.story.move, 1});
     return show_answer_and_logs(session, answer, found);
 }
 

@@ -17,33 +17,37 @@
 #include "cli/diagnosis/migrations_read.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/time_option.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
+#include "cluster/advice/adviser.h"
 #include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/model/find_vmi.h"
 
 namespace scout::cli {
 namespace {
 
-using migration::StuckAnswer;
+struct StuckRow : migration::StuckAnswer {
+    remedy::Advice reviewed;
+};
 
 struct StuckOptions {
     std::string at;
 };
 
 struct StuckList {
-    std::vector<StuckAnswer> rows;  ///< held drains, then VMs by namespace and name
+    std::vector<StuckRow> rows;  ///< held drains, then VMs by namespace and name
     WallTime at;
     std::string scope;          ///< " in namespace shop"; empty without a filter
     std::size_t filtered = 0;   ///< rows that the filter removed
     bool selects_none = false;  ///< no VM matches the filter
 };
 
-boost::json::object json_stuck(const StuckAnswer& stuck) {
+boost::json::object json_stuck(const StuckRow& stuck) {
     boost::json::object cancel;
     cancel["possible"] = stuck.cancel.possible;
     cancel["reason"] = json_text_or_null(stuck.cancel.reason);
@@ -60,14 +64,10 @@ boost::json::object json_stuck(const StuckAnswer& stuck) {
     object["failure"] = json_text_or_null(shortened(stuck.failure));
     object["nextTry"] = json_rfc3339(stuck.next_try);
     object["waitingFor"] = json_text(shortened(stuck.waiting_for));
-    object["advice"] = json_text(shortened(stuck.advice));
+    object["advice"] = json_text(stuck.reviewed.fix);
     object["cancel"] = std::move(cancel);
     object["cause"] = json_text_or_null(stuck.cause);
-    boost::json::array commands;
-    for (const auto& command : stuck.commands) {
-        commands.push_back(json_text(command));
-    }
-    object["commands"] = std::move(commands);
+    add_advice_keys(object, stuck.reviewed);
     return object;
 }
 
@@ -153,7 +153,7 @@ std::string stuck_headline(const StuckList& list, const TableStyle& style) {
     const auto when =
         list.at == WallTime{} ? ", but the objects have no timestamps" : " at " + rfc3339(list.at);
     const auto migrating = static_cast<std::size_t>(
-        std::ranges::count(list.rows, migration::StuckState::being_moved, &StuckAnswer::state));
+        std::ranges::count(list.rows, migration::StuckState::being_moved, &StuckRow::state));
     auto text = fmt::format("{}{}.", stuck_counts(list, migrating), when);
     if (list.selects_none) {
         text += fmt::format(" No VMs were found{}.", list.scope);
@@ -193,7 +193,7 @@ std::string stuck_rows(const StuckList& list, const TableStyle& style) {
     return table.text(style);
 }
 
-std::string cancel_lines(const StuckAnswer& row, const TableStyle& style) {
+std::string cancel_lines(const StuckRow& row, const TableStyle& style) {
     const auto& cancel = row.cancel;
     if (row.mark.empty() || (cancel.possible && cancel.command.empty())) {
         return {};
@@ -214,24 +214,27 @@ std::string stuck_advice(const StuckList& list, const TableStyle& style) {
         std::string vms;
         std::string cancel;
         std::vector<std::string> commands;  ///< the first VM's
+        std::string_view cost;
         bool commands_differ = false;
     };
     std::vector<Paragraph> paragraphs;
     for (const auto& row : list.rows) {
         const auto name = row.vmi.empty() ? "node " + row.node : row.vmi;
-        const auto same = std::ranges::find(paragraphs, row.advice, &Paragraph::advice);
+        const auto same = std::ranges::find(paragraphs, row.reviewed.fix, &Paragraph::advice);
         if (same == paragraphs.end()) {
-            paragraphs.push_back({row.advice, name, cancel_lines(row, style), row.commands});
+            paragraphs.push_back({row.reviewed.fix, name, cancel_lines(row, style),
+                                  row.reviewed.commands, cost_text(row.reviewed)});
         } else {
             same->vms += ", " + name;
-            same->commands_differ = same->commands_differ || same->commands != row.commands;
+            same->commands_differ =
+                same->commands_differ || same->commands != row.reviewed.commands;
             same->cancel += cancel_lines(row, style);
         }
     }
     std::string out;
     for (const auto& each : paragraphs) {
         out += "\n" + prose(each.vms, style, 0, Tone::strong) +
-               prose_field("Next step", each.advice, style);
+               prose_field("Next step", each.advice, style) + prose_field("Cost", each.cost, style);
         for (const auto& command : each.commands) {
             out += command_field(each.commands_differ ? "For example" : "Command", command, style);
         }
@@ -261,11 +264,16 @@ int show_stuck_names(Session& session, const StuckList& list, const NameFilter& 
     return session.show_names("virtualmachineinstance.kubevirt.io", names);
 }
 
-std::vector<StuckAnswer> find_stuck_rows(const cluster::Dump& dump, WallTime at,
-                                         const migration::PrintedCommands& commands) {
-    return assess::with_assessed_rows(
-        cluster::stuck_moves(dump.records, at, migrations_were_read(dump), commands),
-        assess::assess(dump, at, commands));
+std::vector<StuckRow> find_stuck_rows(const cluster::Dump& dump, WallTime at,
+                                      const migration::PrintedCommands& commands) {
+    const cluster::Adviser adviser(dump.objects, commands);
+    std::vector<StuckRow> rows;
+    for (const auto& each : assess::with_assessed_rows(
+             cluster::stuck_moves(dump.records, at, migrations_were_read(dump), commands),
+             assess::assess(dump, at, commands))) {
+        rows.push_back({each, adviser.advise(each.remedy)});
+    }
+    return rows;
 }
 
 int run_stuck(Session& session, const StuckOptions& options) {
@@ -275,8 +283,7 @@ int run_stuck(Session& session, const StuckOptions& options) {
     if (!asked) {
         return session.fail_with(asked.error());
     }
-    const auto dump =
-        session.records(cluster::health_parts.with({cluster::Part::pods, cluster::Part::budgets}));
+    const auto dump = session.records(cluster::health_parts.with(cluster::guard_parts));
     const auto filter = dump ? session.vm_filter() : fail(dump.error());
     if (!filter) {
         return session.fail_with(Error{filter.error()}.within("stuck"));
@@ -288,7 +295,7 @@ int run_stuck(Session& session, const StuckOptions& options) {
                    .scope = (filter->ns.empty() ? "" : " in namespace " + filter->ns) +
                             (selector.empty() ? "" : " with labels " + selector)};
     // A held drain belongs to no namespace, so no filter hides it.
-    list.filtered = std::erase_if(list.rows, [&filter](const StuckAnswer& row) {
+    list.filtered = std::erase_if(list.rows, [&filter](const StuckRow& row) {
         return !row.vmi.empty() && !filter->includes(row.vmi);
     });
     const auto selected = [&filter](const auto& vm) {

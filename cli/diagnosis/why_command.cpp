@@ -110,18 +110,17 @@ void drop_vmi_commands(cluster::CauseStory& story) {
     }
 }
 
-int show_vm_why(Session& session, VmWhy answer, const cluster::Records& records = {}) {
+int show_vm_why(Session& session, VmWhy answer, const cluster::Dump& dump = {}) {
     if (answer.story.vmi_phase.empty() && !session.style().incomplete) {
         drop_vmi_commands(answer.story);
     }
     answer.commands = printed_commands(session.input());
-    return show_with_logs(session, with_node_reasons(session, std::move(answer)), records);
+    return show_with_logs(session, with_node_reasons(session, std::move(answer)), dump);
 }
 
-int show_migration_why(Session& session, cluster::MoveStory story,
-                       const cluster::Records& records = {}) {
+int show_migration_why(Session& session, cluster::MoveStory story, const cluster::Dump& dump = {}) {
     return show_with_logs(session, with_node_reasons(session, MoveWhy{.story = std::move(story)}),
-                          records);
+                          dump);
 }
 
 /// The VM's name, or the launcher pod's if the user named the pod.
@@ -158,8 +157,9 @@ Result<VmWhy> explain_vm(Session& session, const std::string& name, const cluste
     return VmWhy{.story = std::move(*story), .not_started = std::move(not_started)};
 }
 
-int explain_migration(Session& session, const cluster::MoveName& name,
-                      const cluster::Records& records, WallTime at, History& history) {
+int explain_migration(Session& session, const cluster::MoveName& name, const cluster::Dump& dump,
+                      WallTime at, History& history) {
+    const auto& records = dump.records;
     const auto commands = printed_commands(session.input());
     const auto ns = name.ns.empty() ? preferred_namespace(session) : name.ns;
     auto story = cluster::find_move_story(records, {.ns = ns, .name = name.name}, at, commands);
@@ -180,7 +180,7 @@ int explain_migration(Session& session, const cluster::MoveName& name,
     if (const auto kept = history.find(story->vmi)) {
         add_history(story->move, *kept);
     }
-    return show_migration_why(session, std::move(*story), records);
+    return show_migration_why(session, std::move(*story), dump);
 }
 
 /// Explains where else a VM that was not found may be known.
@@ -199,14 +199,14 @@ void use_assessed_fix(VmWhy& answer) {
     if (answer.not_started && answer.present && answer.present->down) {
         const auto& problem = answer.present->problems.front().problem;
         if (problem.cause != "unschedulable" && problem.cause != "no-pod") {
-            answer.not_started->next_step = problem.fix;
+            answer.not_started->next_step = problem.advice.fix;
         }
     }
 }
 
 int why_from_objects(Session& session, const WhySubject& subject, std::optional<WallTime> asked) {
     History history(session);
-    const auto dump = session.records(cluster::health_parts);
+    const auto dump = session.records(cluster::health_parts.with(cluster::guard_parts));
     const auto at = dump ? asked.value_or(dump->moment) : WallTime{};
     auto error = dump ? Error{Errc::not_found, {}} : Error{dump.error()}.within("why");
     for (const auto& name : subject.vms) {
@@ -216,7 +216,7 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
                 answer->present =
                     present_state(*dump, answer->story, at, printed_commands(session.input()));
                 use_assessed_fix(*answer);
-                return show_vm_why(session, std::move(*answer), dump->records);
+                return show_vm_why(session, std::move(*answer), *dump);
             }
             error = std::move(answer.error());
         }
@@ -226,13 +226,13 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
             if (!dump) {
                 session.tell("only the aggregator's history is shown: " + dump.error().message);
             }
-            const cluster::Records none;
+            const cluster::Dump none;
             return show_vm_why(session, {.story = with_inferred_fate(std::move(*kept))},
-                               dump ? dump->records : none);
+                               dump ? *dump : none);
         }
     }
     if (dump && subject.migration) {
-        return explain_migration(session, *subject.migration, dump->records, at, history);
+        return explain_migration(session, *subject.migration, *dump, at, history);
     }
     if (dump && error.code == Errc::not_found) {
         history.report_failure();

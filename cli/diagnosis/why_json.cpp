@@ -8,6 +8,7 @@
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
 #include "cli/diagnosis/why_outcome.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
 
@@ -77,11 +78,8 @@ boost::json::value json_present_problems(const PresentState& present) {
         object["text"] = json_text(shortened(problem.text));
         object["since"] = json_rfc3339(problem.since);
         object["evidence"] = json_sentences(problem.evidence);
-        object["fix"] = json_text_or_null(problem.fix);
-        auto& commands = object["commands"].emplace_array();
-        for (const auto& command : problem.commands) {
-            commands.push_back(json_text(command));
-        }
+        object["fix"] = json_text_or_null(problem.advice.fix);
+        add_advice_keys(object, problem.advice);
         list.push_back(std::move(object));
     }
     return list;

@@ -62,7 +62,10 @@ PresentState present_state(const cluster::Dump& dump, const cluster::CauseStory&
                 continue;
             }
             out.down = out.down || (is_vm && problem.code == assess::Code::vm_down);
-            std::erase(problem.commands, this_command);
+            std::erase(problem.advice.commands, this_command);
+            std::erase_if(problem.advice.actions, [&this_command](const auto& each) {
+                return each.command == this_command;
+            });
             out.problems.push_back({.subject = subject->id, .problem = std::move(problem)});
         }
     }

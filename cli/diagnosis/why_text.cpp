@@ -232,8 +232,9 @@ std::string present_problem_lines(const VmWhy& answer, const TableStyle& style) 
                                        problem.text),
                            style) +
                evidence_lines(evidence, problem.evidence.size() - evidence.size(), style) +
-               prose_field("Fix", problem.root.empty() ? problem.fix : "", style);
-        for (const auto& command : problem.commands) {
+               prose_field("Fix", problem.root.empty() ? problem.advice.fix : "", style) +
+               prose_field("Cost", cost_text(problem.advice), style);
+        for (const auto& command : problem.advice.commands) {
             out += command_field("Run", command, style);
         }
     }

@@ -8,16 +8,20 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/backend/objects_behind.h"
 #include "cli/evacuation/installation.h"
 #include "cli/evacuation/protection_report.h"
 #include "cli/evacuation/protection_targets.h"
 #include "cli/evacuation/source_webhook.h"
 #include "cli/listing/listing.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
+#include "cluster/advice/adviser.h"
+#include "cluster/advice/remedies.h"
 
 namespace scout::cli {
 namespace {
@@ -49,7 +53,7 @@ json::value json_forecast(const migration::ProtectionAnswer& answer) {
     return object;
 }
 
-json::object json_vm(const cluster::VmProtection& vm) {
+json::object json_vm(const cluster::VmProtection& vm, const remedy::Advice& advice) {
     const auto& answer = vm.answer;
     json::object object;
     object["vmi"] = json_text(vm.vmi);
@@ -58,7 +62,7 @@ json::object json_vm(const cluster::VmProtection& vm) {
     object["strategyOf"] = vm.strategy_of_cluster ? "cluster" : "vmi";
     object["verdict"] = json_text(to_string(answer.verdict));
     object["why"] = json_text(shortened(answer.why));
-    object["advice"] = json_text_or_null(vm.advice);
+    object["advice"] = json_text_or_null(advice.risks.empty() ? vm.advice : advice.fix);
     object["budgetSeconds"] = answer.budget.ends.count();
     object["budgetLimit"] = json_text(to_string(answer.budget.limit));
     object["forecast"] = json_forecast(answer);
@@ -74,13 +78,14 @@ json::object json_vm(const cluster::VmProtection& vm) {
     }
     object["kubevirtChecked"] = vm.kubevirt_checked;
     object["kubeletChecked"] = vm.kubelet_checked;
+    add_advice_keys(object, advice);
     return object;
 }
 
-json::value protection_json(const ProtectionListing& answer) {
+json::value protection_json(const ProtectionListing& answer, const cluster::Adviser& adviser) {
     json::array vms;
     for (const auto& vm : answer.vms) {
-        vms.push_back(json_vm(vm));
+        vms.push_back(json_vm(vm, adviser.advise(cluster::protection_remedy(vm))));
     }
     auto object = json_answer();
     object["vms"] = std::move(vms);
@@ -88,20 +93,12 @@ json::value protection_json(const ProtectionListing& answer) {
     return object;
 }
 
-/// The objects that the fleet has read. Null if an aggregator answered without them.
-fleet::DumpFleet* objects_behind(Fleet& source) {
-    if (auto* both = dynamic_cast<ClusterFleet*>(&source)) {
-        return both->objects() ? both->objects()->get() : nullptr;
-    }
-    return dynamic_cast<fleet::DumpFleet*>(&source);
-}
-
-/// Corrects the verdicts by the VMs' targets. The fleet must not be used afterwards.
-void add_targets(Session& session, Fleet& source, const fleet::ProtectionQuestion& question,
-                 ProtectionListing& answer) {
+/// Corrects the verdicts by the VMs' targets. Takes the objects from the fleet.
+cluster::Objects add_targets(Session& session, Fleet& source,
+                             const fleet::ProtectionQuestion& question, ProtectionListing& answer) {
     auto* objects = objects_behind(source);
     if (objects == nullptr) {
-        return;
+        return {};
     }
     auto dump = objects->take_dump();
     NameSet candidates;
@@ -125,10 +122,11 @@ void add_targets(Session& session, Fleet& source, const fleet::ProtectionQuestio
         });
     }
     check_targets(answer, dump, reach, input);
+    return std::move(dump.objects);
 }
 
 Result<ProtectionListing> read_protection(Session& session, const std::vector<std::string>& names,
-                                          const std::string& node) {
+                                          const std::string& node, cluster::Objects& objects) {
     const auto opened = session.protected_fleet();
     if (!opened) {
         return fail(opened.error());
@@ -141,10 +139,10 @@ Result<ProtectionListing> read_protection(Session& session, const std::vector<st
         }
         question.vms.push_back(std::move(*vm));
     }
-    return query_fleet(session, opened, [&session, &question](Fleet& fleet) {
+    return query_fleet(session, opened, [&session, &question, &objects](Fleet& fleet) {
         auto answer = fleet.protection(question);
         if (answer) {
-            add_targets(session, fleet, question, *answer);
+            objects = add_targets(session, fleet, question, *answer);
         }
         return answer;
     });
@@ -170,14 +168,16 @@ void add_webhook_note(const Session& session, ProtectionListing& answer) {
 }
 
 int show_protection(Session& session, const ProtectionListing& answer, const NameFilter& filter,
-                    const std::string& node) {
+                    const std::string& node, const cluster::Objects& objects) {
+    const cluster::Adviser adviser(objects, printed_commands(session.input()),
+                                   session.map().value_or(nullptr));
     const auto scope = scope_text(session, filter, node);
     const ProtectionContext context{.scope = scope,
                                     .none_found = none_found("running VMs", scope, filter),
                                     .not_installed = prints_prose(session) &&
                                                      std::ranges::none_of(answer.vms, has_hook) &&
                                                      scout_is_absent(session),
-                                    .commands = printed_commands(session.input())};
+                                    .adviser = &adviser};
     if (answer.vms.empty() && !scope.empty() && !prints_prose(session)) {
         session.tell(context.none_found);
     }
@@ -189,10 +189,12 @@ int show_protection(Session& session, const ProtectionListing& answer, const Nam
         }
         return show_vm_names(session, filter, std::move(names));
     }
-    return session.show(answer, &protection_json,
-                        [&context](const ProtectionListing& list, const TableStyle& style) {
-                            return protection_report(list, context, style);
-                        });
+    return session.show(
+        answer,
+        [&adviser](const ProtectionListing& list) { return protection_json(list, adviser); },
+        [&context](const ProtectionListing& list, const TableStyle& style) {
+            return protection_report(list, context, style);
+        });
 }
 
 int run_protection(Session& session, const ProtectionOptions& options) {
@@ -210,7 +212,8 @@ int run_protection(Session& session, const ProtectionOptions& options) {
     session.expect(needs::question(
         {needs::all_vmis, needs::all_pods, needs::kubevirt_object, needs::any_policies},
         options.vms.size() == 1 ? options.vms.front() : "", *node));
-    auto answer = read_protection(session, options.vms, *node);
+    cluster::Objects objects;
+    auto answer = read_protection(session, options.vms, *node, objects);
     if (!answer) {
         return session.fail_with(answer.error());
     }
@@ -224,7 +227,7 @@ int run_protection(Session& session, const ProtectionOptions& options) {
     }
     std::erase_if(answer->vms, [&filter](const auto& vm) { return !filter->includes(vm.vmi); });
     add_webhook_note(session, *answer);
-    return show_protection(session, *answer, *filter, *node);
+    return show_protection(session, *answer, *filter, *node, objects);
 }
 
 }  // namespace

@@ -14,7 +14,10 @@
 #include <fmt/ranges.h>
 
 #include "cli/evacuation/protection_causes.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/prose.h"
+#include "cluster/advice/remedies.h"
+#include "migration/remedy/advice.h"
 
 namespace scout::cli {
 namespace {
@@ -100,6 +103,36 @@ std::string lines_by_text(const VmsByText& groups, std::string_view prefix,
     return out;
 }
 
+/// The fix of the first VM stands for all that have no risks of their own.
+std::string fix_lines(std::string_view title, const std::vector<remedy::SubjectAdvice>& all,
+                      const TableStyle& style) {
+    const auto plain =
+        std::ranges::find_if(all, [](const auto& each) { return each.advice.risks.empty(); });
+    const auto common = remedy::common_advice(all, plain == all.end() ? "" : plain->advice.fix);
+    if (common.fix.empty()) {
+        return {};
+    }
+    VmsByText details;
+    for (const auto& [vm, advice] : all) {
+        if (!advice.risks.empty() && common.fix.find(advice.fix) == std::string::npos) {
+            details[advice.fix].emplace_back(vm);
+        }
+    }
+    return prose(fix_label(cost_text(common), title) + fix_with_command(common), style,
+                 group_indent, Tone::strong) +
+           lines_by_text(details, "For ", style);
+}
+
+std::vector<remedy::SubjectAdvice> advice_of_cause(const ProtectionCause& cause,
+                                                   const cluster::Adviser& adviser) {
+    std::vector<remedy::SubjectAdvice> all;
+    for (const auto* vm : cause.members) {
+        all.insert(vm == cause.example ? all.begin() : all.end(),
+                   {.subject = vm->vmi, .advice = adviser.advise(cluster::protection_remedy(*vm))});
+    }
+    return all;
+}
+
 /// One group for each cause, the largest first.
 std::string unprotected_groups(const std::vector<VmProtection>& vms,
                                const ProtectionContext& context, const TableStyle& style) {
@@ -109,11 +142,10 @@ std::string unprotected_groups(const std::vector<VmProtection>& vms,
         // The first line of the report already gives this reason.
         const bool needs_install = context.not_installed && verdict == ProtectionVerdict::no_hook;
         const auto fix = needs_install
-                             ? "install virt-scout"
-                             : protection_fix(*cause.example, cause.vms.size(), context.commands);
+                             ? prose("Fix: install virt-scout", style, group_indent, Tone::strong)
+                             : fix_lines("Fix", advice_of_cause(cause, *context.adviser), style);
         out += heading_line(verdict, cause.vms.size(), style) +
-               lines_by_text({{needs_install ? "" : cause.reason, cause.vms}}, "", style) +
-               (fix.empty() ? "" : prose("Fix: " + fix, style, group_indent, Tone::strong));
+               lines_by_text({{needs_install ? "" : cause.reason, cause.vms}}, "", style) + fix;
     }
     return out;
 }
@@ -160,8 +192,11 @@ std::string protected_group(const std::vector<VmProtection>& vms, const TableSty
 std::string hook_line(const std::vector<VmProtection>& vms, const ProtectionContext& context,
                       const TableStyle& style) {
     std::vector<std::string> names;
+    std::vector<remedy::SubjectAdvice> all;
     for (const auto& vm : vms) {
         if (vm.needs_hook && !vm.advises_hook) {
+            all.push_back({.subject = vm.vmi,
+                           .advice = context.adviser->advise(cluster::hook_remedy(vm.vmi))});
             names.push_back(vm.vmi);
         }
     }
@@ -174,7 +209,7 @@ std::string hook_line(const std::vector<VmProtection>& vms, const ProtectionCont
                              "gate is removed.",
                              some_names(names, style, most_vm_names)),
                  style) +
-           prose("Recommended: " + hook_fix(names.front(), names.size(), context.commands), style);
+           fix_lines("Recommended", all, style);
 }
 
 /// The best, expected and worst duration, such as "3/5/22 s".

@@ -5,7 +5,7 @@
 
 #include "cli/output/answers.h"
 #include "cli/output/style.h"
-#include "migration/diagnosis/printed_commands.h"
+#include "cluster/advice/adviser.h"
 
 namespace scout::cli {
 
@@ -14,7 +14,7 @@ struct ProtectionContext {
     std::string scope;       ///< the filters, such as " in namespace shop"
     std::string none_found;  ///< the sentence for an empty list
     bool not_installed = false;
-    migration::PrintedCommands commands = {};
+    const cluster::Adviser* adviser = nullptr;
 };
 
 /// The verdict, then the VMs grouped by reason. With -o wide also a table of every VM; with

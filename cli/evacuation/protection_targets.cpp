@@ -22,18 +22,22 @@ namespace {
 using migration::ProtectionVerdict;
 using migration::ReasonCode;
 
+bool needs_other_cpu(const cluster::VmReach& vm) {
+    const auto most = vm.main_refusal();
+    return most == ReasonCode::vendor || most == ReasonCode::model || most == ReasonCode::feature ||
+           most == ReasonCode::stale_selector;
+}
+
 /// The fix for the main reason. It holds no names, so that VMs share it.
 std::string target_advice(const cluster::VmReach& vm) {
     const auto most = vm.main_refusal();
     if (!most) {
         return "add a second node that runs VMs";
     }
+    if (needs_other_cpu(vm)) {
+        return "give the VM a CPU model that other nodes can run, and restart it once";
+    }
     switch (*most) {
-        case ReasonCode::vendor:
-        case ReasonCode::model:
-        case ReasonCode::feature:
-        case ReasonCode::stale_selector:
-            return "give the VM a CPU model that other nodes can run, and restart it once";
         case ReasonCode::selector:
         case ReasonCode::node_affinity:
             return "change the VM's nodeSelector or affinity so that it allows other nodes";
@@ -68,6 +72,7 @@ void apply_reach(cluster::VmProtection& vm, const cluster::VmReach& reach) {
         const auto refusals = reach.cannot.empty() ? "" : " (" + refusals_text(reach) + ")";
         set_verdict(vm, ProtectionVerdict::no_target, "no other node can take it" + refusals,
                     target_advice(reach));
+        vm.advises_restart = needs_other_cpu(reach);
     } else if (reach.verdict() == migration::Verdict::unknown) {
         set_verdict(vm, ProtectionVerdict::unknown,
                     "it is not known whether another node can take it",

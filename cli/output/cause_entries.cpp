@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/output/advice_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/style.h"
 #include "cli/output/text.h"
@@ -65,7 +66,7 @@ std::string one_line_entry(const CauseEntry& entry, const TableStyle& style) {
 std::string short_entry(const CauseEntry& entry, EntryForm form, const TableStyle& style) {
     if (form == EntryForm::fix) {
         return "\n" + one_line_entry(entry, style) +
-               labelled_line("Fix: ", entry.fix, style, entry_indent);
+               labelled_line(fix_label(entry.cost), entry.fix, style, entry_indent);
     }
     const auto& first = entry.cases.front();
     const bool has_several = entry.subjects.size() > 1;
@@ -81,10 +82,10 @@ std::string short_entry(const CauseEntry& entry, EntryForm form, const TableStyl
                 first.evidence.front(), style, entry_indent);
         }
     }
-    out += labelled_line("Fix: ", entry.fix, style, entry_indent);
-    if (form >= EntryForm::commands && !first.commands.empty()) {
+    out += labelled_line(fix_label(entry.cost), entry.fix, style, entry_indent);
+    if (form >= EntryForm::commands && !first.advice.commands.empty()) {
         out += has_several ? prose(fmt::format("For {}:", first.subject), style, entry_indent) : "";
-        out += command_lines(first.commands, case_indent);
+        out += command_lines(first.advice.commands, case_indent);
     }
     return out;
 }
@@ -93,7 +94,7 @@ std::string wide_entry(const CauseEntry& entry, const TableStyle& style) {
     const bool has_several = entry.subjects.size() > 1;
     const auto indent = has_several ? case_indent : entry_indent;
     auto out = entry_heading(entry, style) + labelled_line("", entry.text, style, entry_indent);
-    const auto fix = labelled_line("Fix: ", entry.fix, style, entry_indent);
+    const auto fix = labelled_line(fix_label(entry.cost), entry.fix, style, entry_indent);
     out += has_several ? fix : "";
     std::string commands;
     for (const auto& each : entry.cases) {
@@ -105,8 +106,10 @@ std::string wide_entry(const CauseEntry& entry, const TableStyle& style) {
         for (const auto& evidence : each.evidence) {
             out += labelled_line("Evidence: ", evidence, style, indent);
         }
-        out += each.fix == entry.fix ? "" : labelled_line("Fix: ", each.fix, style, indent);
-        const auto lines = command_lines(each.commands, indent + entry_indent);
+        out += each.advice.fix == entry.fix ? ""
+                                            : labelled_line(fix_label(cost_text(each.advice)),
+                                                            each.advice.fix, style, indent);
+        const auto lines = command_lines(each.advice.commands, indent + entry_indent);
         if (has_several) {
             out += lines;
         } else if (commands.find(lines) == std::string::npos) {
@@ -189,6 +192,17 @@ private:
 };
 
 }  // namespace
+
+void set_common_fix(CauseEntry& entry, std::string_view general) {
+    std::vector<remedy::SubjectAdvice> all;
+    all.reserve(entry.cases.size());
+    for (const auto& each : entry.cases) {
+        all.push_back({.subject = each.subject, .advice = each.advice});
+    }
+    const auto common = remedy::common_advice(all, general);
+    entry.fix = common.fix;
+    entry.cost = cost_text(common);
+}
 
 std::size_t screen_lines(std::string_view text, const TableStyle& style) {
     std::size_t lines = 0;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/output/style.h"
+#include "migration/remedy/advice.h"
 
 /// Prints problems that are grouped by cause, so that they fit one screen.
 namespace scout::cli {
@@ -19,8 +20,7 @@ struct CauseCase {
     std::string text;
     std::string since = {};
     std::vector<std::string> evidence = {};
-    std::string fix = {};
-    std::vector<std::string> commands = {};
+    remedy::Advice advice = {};
 };
 
 struct CauseEntry {
@@ -34,7 +34,11 @@ struct CauseEntry {
     std::vector<CauseCase> cases = {};
     std::string effect = {};  ///< a sentence about `affected`
     std::vector<std::string> affected = {};
+    std::string_view cost = {};  ///< of `fix`, from remedy::cost_text()
 };
+
+/// Sets the fix and the cost from the cases; see remedy::common_advice().
+void set_common_fix(CauseEntry& entry, std::string_view general);
 
 /// The lines that the text takes on the terminal, or on one of 100 columns if output is piped.
 [[nodiscard]] std::size_t screen_lines(std::string_view text, const TableStyle& style);

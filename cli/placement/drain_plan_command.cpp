@@ -18,7 +18,6 @@
 
 #include "base/text/described_json.h"
 #include "base/text/duration.h"
-#include "base/text/shell_word.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
@@ -35,6 +34,7 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
+#include "migration/remedy/commands.h"
 #include "rehearsal/drain_plan.h"
 
 namespace scout::cli {
@@ -186,9 +186,9 @@ std::string targeted_commands(const rehearsal::DrainPlan& plan,
     }
     auto out = "\n" + prose("Before the drain, run these migrations one after the other:", style);
     for (const auto& [vmi, target] : plan.targeted) {
-        const auto words =
-            fmt::format("migrate {} --to {} --wait", shell_word(vmi), shell_word(target));
-        out += "  " + shown(commands.action(words)) + "\n";
+        out += "  " +
+               shown(remedy::command_of(remedy::Migrate{.vm = vmi, .target = target}, commands)) +
+               "\n";
     }
     return out;
 }

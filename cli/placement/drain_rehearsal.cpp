@@ -110,7 +110,7 @@ Result<cluster::Dump> read_drain_objects(Session& session, const DrainPlanOption
     if (options.fail && options.measure) {
         return fail(Errc::invalid, "--measure cannot be used with --fail, which migrates no VM");
     }
-    cluster::Parts more{cluster::Part::drains};
+    cluster::Parts more{cluster::Part::drains, cluster::Part::guard, cluster::Part::budgets};
     if (options.all) {
         more.add(cluster::Part::pools);
     }

@@ -20,6 +20,7 @@
 #include "cli/output/prose.h"
 #include "cli/placement/forecast_text.h"
 #include "cluster/platform/platforms.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/causes.h"
 
 namespace scout::cli {
@@ -75,15 +76,13 @@ void add_entries(CaseGroups groups, bool blocks, bool evicts_vms, std::vector<Ca
             .subjects = {},
             .text = count == 1 ? first.text
                                : fmt::format("They {}.", rehearsal::predicate(cause, count)),
-            .fix = first.fix};
+            .fix = {}};
         for (const auto& each : cases) {
             entry.subjects.push_back(each.subject);
-            if (each.fix != first.fix && !known.fix.empty()) {
-                entry.fix =
-                    blocks ? rehearsal::general_fix(cause, evicts_vms) : std::string{known.fix};
-            }
         }
         entry.cases = std::move(cases);
+        set_common_fix(entry,
+                       blocks ? rehearsal::general_fix(cause, evicts_vms) : std::string{known.fix});
         out.push_back(std::move(entry));
     }
 }
@@ -91,6 +90,9 @@ void add_entries(CaseGroups groups, bool blocks, bool evicts_vms, std::vector<Ca
 std::string shutdown_course(const rehearsal::Shutdown& shutdown) {
     if (shutdown.forced) {
         return " Its migration fails, so the upgrade stops it.";
+    }
+    if (shutdown.stays_off) {
+        return " It stays off until you start it, unlike with 'scoutctl drain --stop'.";
     }
     if (shutdown.times > 1) {
         return fmt::format(" If it restarts each time, it is shut down {} times.", shutdown.times);
@@ -316,8 +318,7 @@ std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blo
                  {.subject = each.pod ? "pod " + *each.pod : each.vmi,
                   .text = sentence(each),
                   .evidence = each.reasons,
-                  .fix = each.fix,
-                  .commands = each.commands});
+                  .advice = remedy::advice_of(each)});
     }
     CaseGroups stopped;
     for (const auto& each : shutdowns) {
@@ -325,8 +326,7 @@ std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blo
                  {.subject = each.vmi,
                   .text = sentence(each) + shutdown_course(each),
                   .evidence = each.evidence,
-                  .fix = each.fix,
-                  .commands = each.commands});
+                  .advice = remedy::advice_of(each)});
     }
     std::vector<CauseEntry> out;
     add_entries(std::move(blocked), true, evicts_vms, out);

@@ -17,6 +17,7 @@
 #include "cli/output/prose.h"
 #include "cli/output/style.h"
 #include "cli/output/table_parts.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/durations.h"
 #include "rehearsal/rehearsal.h"
 
@@ -54,15 +55,11 @@ CauseEntry not_converging_entry(const rehearsal::Rehearsal& answer, bool certain
                      .fix = {}};
     for (const auto& each : answer.not_converging) {
         if (each.certain == certain) {
-            entry.fix = entry.cases.empty() || entry.fix == each.fix
-                            ? each.fix
-                            : "tune the migration policy of each VM";
             entry.subjects.push_back(each.vmi);
             entry.cases.push_back({.subject = each.vmi,
                                    .text = entry.text,
                                    .evidence = {each.reason},
-                                   .fix = each.fix,
-                                   .commands = each.commands});
+                                   .advice = remedy::advice_of(each)});
         }
     }
     entry.brief =
@@ -100,6 +97,7 @@ std::vector<CauseEntry> with_not_converging(std::vector<CauseEntry> entries,
                                             const rehearsal::Rehearsal& answer) {
     for (const bool certain : {true, false}) {
         if (auto entry = not_converging_entry(answer, certain); !entry.cases.empty()) {
+            set_common_fix(entry, "tune the migration policy of each VM");
             entries.push_back(std::move(entry));
         }
     }

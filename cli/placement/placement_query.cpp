@@ -7,8 +7,12 @@
 #include <utility>
 #include <vector>
 
+#include "cli/backend/objects_behind.h"
 #include "cli/backend/offline.h"
 #include "cli/output/progress.h"
+#include "cluster/advice/adviser.h"
+#include "cluster/model/find_vmi.h"
+#include "migration/placement/cheapest_change.h"
 
 namespace scout::cli {
 namespace {
@@ -21,6 +25,31 @@ CommandNeeds placement_needs(const Subject& subject, bool one_target) {
         std::erase_if(kinds, [](const auto& need) { return need.kind == "Node"; });
     }
     return needs::question(std::move(kinds), subject.name);
+}
+
+/// Only a restart removes stale CPU selectors, so the answer says what it would risk.
+void add_restart_note(Fleet& source, const std::string& vm, migration::Placement& placement) {
+    const auto is_stale = [](const migration::NodeAnswer& node) {
+        return std::ranges::count(node.comparison.reasons, migration::ReasonCode::stale_selector,
+                                  &migration::Reason::code) > 0;
+    };
+    const auto* read =
+        std::ranges::any_of(placement.nodes, is_stale) ? objects_behind(source) : nullptr;
+    const auto* vmi =
+        read == nullptr ? nullptr : cluster::find_vmi(read->objects(), vm).value_or(nullptr);
+    if (vmi == nullptr) {
+        return;
+    }
+    const auto advice =
+        cluster::Adviser(read->objects(), {})
+            .advise({.text = "a restart has risks",
+                     .actions = {remedy::Restart{.vm = cluster::full_name(vmi->meta)}}});
+    if (!advice.risks.empty()) {
+        add_note(placement, migration::NoteKind::warning,
+                 std::string{advice.cost == remedy::Cost::refused ? migration::restart_refused_note
+                                                                  : "restart-risk"},
+                 advice.fix);
+    }
 }
 
 }  // namespace
@@ -82,6 +111,7 @@ Result<migration::Placement> query_placement(Session& session, const Subject& su
     }
     if (placement) {
         drop_settled_notes(session, placement->notes, placement->note_kinds);
+        add_restart_note(**fleet, query.subject.name, *placement);
     }
     return placement;
 }

@@ -18,6 +18,7 @@
 #include "cli/policy/tune_output.h"
 #include "cli/session/dry_run_flag.h"
 #include "cli/session/printed_commands.h"
+#include "cluster/advice/adviser.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/policy/tune_calls.h"
 #include "kube/client/resource.h"
@@ -264,6 +265,20 @@ WallTime moment(const Session& session, const cluster::Dump& dump) {
     return session.asks_live() ? session.clock().wall() : dump.moment;
 }
 
+/// The user has asked for post-copy, so a refusal is only a warning.
+void warn_of_post_copy(const cluster::Objects& objects, cluster::TunePlan& plan) {
+    const cluster::Adviser adviser(objects, {});
+    for (const auto& vm : plan.vms) {
+        for (const auto& risk :
+             adviser.advise({.text = {}, .actions = {remedy::Tune{.vm = vm, .post_copy = true}}})
+                 .risks) {
+            if (risk.cost == remedy::Cost::refused) {
+                plan.notes.push_back(risk.text + " " + risk.way_out);
+            }
+        }
+    }
+}
+
 int make_planned(Session& session, const TuneOptions& tune, const std::vector<std::string>& vms,
                  const cluster::Dump& dump, std::chrono::milliseconds lasts) {
     const auto now = std::chrono::floor<std::chrono::seconds>(moment(session, dump));
@@ -272,6 +287,9 @@ int make_planned(Session& session, const TuneOptions& tune, const std::vector<st
         chosen ? plan_policy(tune, std::move(*chosen), dump.objects, now) : fail(chosen.error());
     if (!planned) {
         return session.fail_with(std::move(planned.error()).within(tune_command));
+    }
+    if (tune.post_copy == true) {
+        warn_of_post_copy(dump.objects, *planned);
     }
     TuneAnswer answer{.plan = *std::move(planned),
                       .ends = now + lasts,

@@ -79,8 +79,8 @@ const Result<kube::ClusterAccess>& Session::access() const {
     return found;
 }
 
-Result<std::unique_ptr<Fleet>> Session::fleet() {
-    return open_source({cluster::Part::objects}, false, list_ns());
+Result<std::unique_ptr<Fleet>> Session::fleet(cluster::Parts parts) {
+    return open_source(parts, false, list_ns());
 }
 
 Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
@@ -89,7 +89,7 @@ Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
         settings_.aggregator.reset();
     }
     using cluster::Part;
-    auto parts = cluster::placement_parts.with({Part::plugins});
+    auto parts = cluster::guard_parts.with({Part::plugins});
     // In a cluster, the one configuration is requested only if the answer depends on it.
     if (!asks_live()) {
         parts.add(Part::webhooks);
@@ -98,7 +98,8 @@ Result<std::unique_ptr<Fleet>> Session::protected_fleet() {
 }
 
 Result<std::unique_ptr<Fleet>> Session::placing_fleet() {
-    return open_source(cluster::placement_parts.with({cluster::Part::idle_vms}), true, {});
+    return open_source(
+        cluster::placement_parts.with({cluster::Part::idle_vms, cluster::Part::guard}), true, {});
 }
 
 Result<std::unique_ptr<Fleet>> Session::open_source(cluster::Parts parts, bool names_vms,

@@ -132,7 +132,8 @@ public:
     /// The source that the command line names. Without one: the local aggregator, or else the
     /// cluster's objects and its aggregator. Call it before printing or reading stdin: scoutctl may
     /// replace itself with scoutctl-fleet. The session must outlive the fleet.
-    [[nodiscard]] Result<std::unique_ptr<Fleet>> fleet();
+    [[nodiscard]] Result<std::unique_ptr<Fleet>> fleet(cluster::Parts parts = {
+                                                           cluster::Part::objects});
     /// The cluster's own aggregator. From here on the local one is used only if it was named. Call
     /// it before reading objects or printing: scoutctl may replace itself with scoutctl-fleet.
     /// Errors: not_found or unavailable, if the source is a dump or --live, or there is no such

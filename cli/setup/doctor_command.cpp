@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/described_json.h"
+#include "cli/output/advice_parts.h"
 #include "cli/output/style.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
@@ -80,7 +81,10 @@ std::string doctor_prose(std::string_view prose, std::string_view indent, const 
 
 /// Commands and YAML are never wrapped, so that they can be copied.
 std::string doctor_fix_text(const doctor::Fix& fix, const TableStyle& style) {
-    auto out = doctor_prose("Fix: " + fix.text, "  ", style);
+    const auto cost = remedy::cost_text({.actions = fix.actions,
+                                         .cost = fix.cost.value_or(remedy::Cost::none),
+                                         .risks = fix.risks});
+    auto out = doctor_prose(fix_label(cost) + fix.text, "  ", style);
     const auto config = fix.config.value_or("");
     for (std::size_t at = 0; at < config.size();) {
         const auto end = std::min(config.find('\n', at), config.size());

@@ -56,6 +56,9 @@ std::vector<DoctorList> doctor_lists(const std::string& ns) {
         {known::kubevirts()},
         {known::plugins()},
         {known::virtual_machine_instances()},
+        {{"kubevirt.io", "v1", "virtualmachines", "VirtualMachine"}, {}, true},
+        {{"", "v1", "persistentvolumeclaims", "PersistentVolumeClaim"}, {}, true},
+        {{"", "v1", "persistentvolumes", "PersistentVolume", false}, {}, true},
         {known::pods(), {.labels = "kubevirt.io=virt-launcher"}, true},
         {known::pods(), {.labels = kube::component_selector}, true},
     };

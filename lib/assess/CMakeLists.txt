@@ -14,6 +14,7 @@ scout_library(assess
         stuck.cpp
         stuck_problems.cpp
         vm_conditions.cpp
+        vm_disk_change.cpp
         vm_disks.cpp
         vm_facts.cpp
         vm_history.cpp

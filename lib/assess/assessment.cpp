@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "assess/facts.h"
+#include "cluster/advice/adviser.h"
 
 namespace scout::assess {
 namespace {
@@ -49,6 +50,12 @@ Assessment assess(const cluster::Dump& dump, WallTime now,
     assess_vms(facts, roots, out.subjects);
     assess_migrations(facts, roots, out.subjects);
     std::ranges::sort(out.subjects, {}, sort_key);
+    const cluster::Adviser adviser(dump.objects, commands);
+    for (auto& subject : out.subjects) {
+        for (auto& problem : subject.problems) {
+            problem.advice = adviser.advise(problem.remedy);
+        }
+    }
     return out;
 }
 

@@ -11,6 +11,8 @@
 #include "base/clock.h"
 #include "cluster/source/dump.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/remedy/advice.h"
+#include "migration/remedy/remedy.h"
 
 /// Gives each VM, migration, node and component one state. Only the listed good states are healthy.
 /// Pure.
@@ -30,13 +32,13 @@ struct Problem {
     std::string cause;
     /// The cause as a noun phrase without names or numbers: "a launcher pod that no node accepts".
     std::string summary;
-    std::string text;      ///< sentences about this subject
-    std::string fix = {};  ///< advice in lower case, without commands and without a full stop
-    std::vector<std::string> commands = {};  ///< that carry the fix out, or show more
+    std::string text;            ///< sentences about this subject
+    remedy::Remedy remedy = {};  ///< its text is in lower case, and has no full stop
     std::optional<WallTime> since = {};
     std::vector<std::string> evidence = {};  ///< quotations from the objects
     /// The id of the subject whose problem causes this one. Output shows only the root.
     std::string root = {};
+    remedy::Advice advice = {};  ///< the reviewed remedy, which is what output shows
 };
 
 /// A VirtualMachine and its VMI are one subject.
@@ -66,8 +68,9 @@ struct Assessment {
     [[nodiscard]] const Subject* find(Kind kind, std::string_view name) const;
 };
 
-/// The dump must have cluster::health_parts. With placement_parts and Part::budgets, nodes are also
-/// checked for held drains and for launchers that the kubelet would reject.
+/// The dump must have cluster::health_parts, and guard_parts for the cost of fixes. With
+/// placement_parts and Part::budgets, nodes are also checked for held drains and for launchers that
+/// the kubelet would reject.
 [[nodiscard]] Assessment assess(const cluster::Dump& dump, WallTime now,
                                 const migration::PrintedCommands& commands = {});
 

@@ -20,6 +20,7 @@
 #include "cluster/source/collection.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -63,9 +64,10 @@ void explain_crash(const Facts& facts, const kube::PodRecord& pod,
     const bool is_killed = container.last_reason == "OOMKilled";
     problem.cause += is_killed ? "-out-of-memory" : "-crashing";
     problem.summary += is_killed ? " that runs out of memory" : " that keeps crashing";
-    problem.fix = is_killed ? "raise the container's memory limit, or free memory on its node"
-                            : "read the log of the container's last run, and correct what it names";
-    problem.commands = {facts.commands().kubectl(fmt::format(
+    problem.remedy.text =
+        is_killed ? "raise the container's memory limit, or free memory on its node"
+                  : "read the log of the container's last run, and correct what it names";
+    problem.remedy.actions = {remedy::kubectl(fmt::format(
         "logs {} -c {} --previous", kubectl_name(pod.meta), shell_word(container.name.view())))};
     problem.evidence.push_back(fmt::format(
         "container {} has restarted {} times{}", container.name.view(), container.restarts,
@@ -113,8 +115,8 @@ Problem pod_problem(const Facts& facts, std::string_view component, const kube::
         .cause = std::string{component},
         .summary = fmt::format("a {} pod", component),
         .text = fmt::format("The {} pod {} does not work.", component, pod.meta.name),
-        .fix = "repair what the pod's status and Events name",
-        .commands = {facts.commands().kubectl("describe pod " + kubectl_name(pod.meta))},
+        .remedy = {.text = "repair what the pod's status and Events name",
+                   .actions = {remedy::kubectl("describe pod " + kubectl_name(pod.meta))}},
         .since = since,
         .evidence = facts.evidence_of(pod)};
     if (const auto* crashing = crashing_container(facts, pod)) {
@@ -122,12 +124,12 @@ Problem pod_problem(const Facts& facts, std::string_view component, const kube::
     } else if (find_container(pod, lacks_image) != nullptr) {
         problem.cause += "-image-pull";
         problem.summary += " whose image cannot be pulled";
-        problem.fix =
+        problem.remedy.text =
             "correct the image's name or its pull secret, or let the node reach the registry";
     } else if (pod.node.empty()) {
         problem.cause += "-unschedulable";
         problem.summary += " that no node accepts";
-        problem.fix = "make a node available that meets what the scheduler's message names";
+        problem.remedy.text = "make a node available that meets what the scheduler's message names";
     } else {
         problem.cause += "-not-ready";
         problem.summary += " that is not ready";

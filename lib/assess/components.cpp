@@ -21,6 +21,7 @@
 #include "cluster/model/objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/kubevirt/records.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -115,14 +116,15 @@ bool lacks_pods(const Facts& facts, const KnownComponent& component) {
 
 Problem missing_component(const Facts& facts, const KnownComponent& component) {
     const auto space = kubevirt_namespace(facts);
-    return {.cause = fmt::format("{}-missing", component.name),
-            .summary = fmt::format("no {} pod", component.name),
-            .text = fmt::format("The cluster has no {} pod.", component.name),
-            .fix = "scale its Deployment up, or repair what keeps it from creating pods",
-            .commands = {facts.commands().kubectl(
-                fmt::format("describe deployment,replicaset {} -l kubevirt.io={}",
-                            space.empty() ? "-A" : "-n " + shell_word(space), component.name))},
-            .evidence = workload_warnings(facts, component.name)};
+    return {
+        .cause = fmt::format("{}-missing", component.name),
+        .summary = fmt::format("no {} pod", component.name),
+        .text = fmt::format("The cluster has no {} pod.", component.name),
+        .remedy = {.text = "scale its Deployment up, or repair what keeps it from creating pods",
+                   .actions = {remedy::kubectl(fmt::format(
+                       "describe deployment,replicaset {} -l kubevirt.io={}",
+                       space.empty() ? "-A" : "-n " + shell_word(space), component.name))}},
+        .evidence = workload_warnings(facts, component.name)};
 }
 
 /// The state of a component's pods.
@@ -195,8 +197,8 @@ std::optional<Subject> assess_component(const Facts& facts, const Roots& roots,
     auto problem = is_down ? component_down(facts, component, pods, replicas)
                            : failing_replica(facts, component, replicas);
     if (component.product == Product::scout) {
-        problem.fix = "check virt-scout's installation";
-        problem.commands = {facts.commands().query("doctor")};
+        problem.remedy.text = "check virt-scout's installation";
+        problem.remedy.actions = {remedy::scoutctl("doctor")};
     }
     subject.add(std::move(problem));
     return subject;
@@ -213,7 +215,7 @@ void assess_handlers(const Facts& facts, const Roots& roots, std::vector<Subject
                     .summary = "nodes on which virt-handler does not work",
                     .text = fmt::format("virt-handler does not work on {} of the nodes.",
                                         roots.without_handler.size()),
-                    .fix = "repair virt-handler on those nodes",
+                    .remedy = {.text = "repair virt-handler on those nodes"},
                     .evidence = workload_warnings(facts, "virt-handler")};
     const auto& handlers = facts.records().handlers;
     const auto is_unbound = [&facts](const kube::PodRecord& pod) {

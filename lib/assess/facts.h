@@ -84,7 +84,7 @@ void assess_components(const Facts& facts, Roots& roots, std::vector<Subject>& o
 void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
 void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
 /// Gives each listed VM its problem. assess_migrations() calls it.
-void add_stuck_problems(const Facts& facts, const std::vector<migration::StuckAnswer>& listed,
+void add_stuck_problems(const std::vector<migration::StuckAnswer>& listed,
                         std::vector<Subject>& subjects);
 
 }  // namespace scout::assess

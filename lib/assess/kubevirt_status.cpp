@@ -20,6 +20,7 @@
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -67,8 +68,9 @@ Problem status_problem(const Facts& facts, const kube::StatusRecord& status) {
         .text = fmt::format("KubeVirt has been {}{}. Its phase is '{}'.",
                             is_available ? "degraded" : "unavailable", facts.duration_since(since),
                             status.phase.view()),
-        .fix = "repair what the KubeVirt object's conditions or virt-operator's log name",
-        .commands = {facts.commands().kubectl("describe kubevirt " + kubectl_name(status.meta))},
+        .remedy = {.text =
+                       "repair what the KubeVirt object's conditions or virt-operator's log name",
+                   .actions = {remedy::kubectl("describe kubevirt " + kubectl_name(status.meta))}},
         .since = since};
     for (const auto& condition : status.conditions) {
         if (!is_good_for_kubevirt(condition)) {
@@ -92,8 +94,8 @@ void blame_failing_pod(const Facts& facts, Problem& problem) {
                 health_of(facts, pod) == PodHealth::failing) {
                 auto cause = pod_problem(facts, pod.role.view(), pod);
                 problem.text += " " + cause.text;
-                problem.fix = std::move(cause.fix);
-                problem.commands = std::move(cause.commands);
+                problem.remedy.text = std::move(cause.remedy.text);
+                problem.remedy.actions = std::move(cause.remedy.actions);
                 problem.evidence.insert(problem.evidence.begin(), cause.evidence.begin(),
                                         cause.evidence.end());
                 return;

@@ -24,6 +24,7 @@
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 #include "migration/diagnosis/stuck.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -59,8 +60,8 @@ Problem odd_migration(const Facts& facts, const kube::MoveRecord& move) {
         .summary = "a migration that does not finish",
         .text = fmt::format("The migration of {} has been in the phase '{}'{}.",
                             vm_of_migration(move), move.phase.view(), facts.duration_since(since)),
-        .fix = "look at the migration's Events and at virt-controller's log",
-        .commands = {facts.commands().kubectl("describe vmim " + kubectl_name(move.meta))},
+        .remedy = {.text = "look at the migration's Events and at virt-controller's log",
+                   .actions = {remedy::kubectl("describe vmim " + kubectl_name(move.meta))}},
         .since = since};
 }
 
@@ -76,10 +77,10 @@ void assess_finished_migration(const Facts& facts, const kube::MoveRecord& move,
              .cause = "failed",
              .summary = "a failed migration",
              .text = "The migration failed.",
-             .fix = "find the cause before the next attempt",
-             .commands = {facts.commands().query(fmt::format("why {} -n {}",
-                                                             shell_word("vmim/" + move.meta.name),
-                                                             shell_word(move.meta.space.view())))},
+             .remedy = {.text = "find the cause before the next attempt",
+                        .actions = {remedy::scoutctl(
+                            fmt::format("why {} -n {}", shell_word("vmim/" + move.meta.name),
+                                        shell_word(move.meta.space.view())))}},
              .since = phase_start(move),
              .root = "vmi/" + vm_of_migration(move)});
 }
@@ -90,7 +91,7 @@ Problem stuck_migration(const migration::StuckAnswer& stuck) {
             .cause = std::string{to_string(stuck.state)},
             .summary = waits ? "a migration that waits for a slot" : "a stuck migration",
             .text = fmt::format("The migration waits for {}.", stuck.waiting_for),
-            .fix = stuck.advice,
+            .remedy = stuck.remedy,
             .since = stuck.since,
             .root = "vmi/" + stuck.vmi};
 }
@@ -142,7 +143,7 @@ void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subje
     const bool are_known = !facts.records().moves.empty() ||
                            facts.dump().kinds.contains("VirtualMachineInstanceMigration");
     auto listed = cluster::stuck_moves(facts.records(), facts.now(), are_known, facts.commands());
-    add_stuck_problems(facts, listed, out);
+    add_stuck_problems(listed, out);
     const auto stuck = stuck_by_vm(std::move(listed));
     for (const auto& move : facts.records().moves) {
         Subject subject{.kind = Kind::migration,

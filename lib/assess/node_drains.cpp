@@ -19,6 +19,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/operators.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "migration/remedy/remedy.h"
 #include "migration/scheduler/label_selector.h"
 
 namespace scout::assess {
@@ -49,12 +50,11 @@ bool refuses_eviction(const cluster::DisruptionBudget& budget, const cluster::Sc
 
 std::optional<Problem> held_by_budget(const NodeFacts& node, const cluster::ScheduledPod& pod,
                                       const cluster::DisruptionBudget& budget) {
-    const auto& commands = node.all->commands();
     Problem problem{
         .cause = "budget",
         .summary = "a PodDisruptionBudget that allows no disruption",
-        .fix = cluster::budget_fix(budget, &pod),
-        .commands = {commands.kubectl("describe pdb " + kubectl_name(budget.meta))},
+        .remedy = {.text = cluster::budget_fix(budget, &pod),
+                   .actions = {remedy::kubectl("describe pdb " + kubectl_name(budget.meta))}},
         .evidence = {fmt::format("the eviction of pod {}, which PodDisruptionBudget {} refuses",
                                  cluster::full_name(pod.meta), budget.meta.name)}};
     const auto* known = cluster::operator_budget(budget);
@@ -72,7 +72,7 @@ std::optional<Problem> held_by_budget(const NodeFacts& node, const cluster::Sche
     }
     problem.cause = known->owner->cause;
     problem.summary = known->owner->summary;
-    problem.commands = {commands.kubectl(command)};
+    problem.remedy.actions = {remedy::kubectl(command)};
     return problem;
 }
 
@@ -92,8 +92,8 @@ std::optional<Problem> held_by_pod(const NodeFacts& node, const cluster::Schedul
     return Problem{
         .cause = "pod-terminating",
         .summary = "a pod that does not terminate",
-        .fix = "check the pod's finalizers and volumes, and the kubelet on the node",
-        .commands = {node.all->commands().kubectl("describe pod " + kubectl_name(pod.meta))},
+        .remedy = {.text = "check the pod's finalizers and volumes, and the kubelet on the node",
+                   .actions = {remedy::kubectl("describe pod " + kubectl_name(pod.meta))}},
         .evidence = {fmt::format("the end of pod {}, which has outlasted its grace period{}",
                                  cluster::full_name(pod.meta),
                                  node.all->duration_since(pod.deletion))}};

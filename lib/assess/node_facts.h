@@ -12,6 +12,7 @@
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/node.h"
+#include "migration/remedy/remedy.h"
 
 // What the parts of a node's assessment share.
 namespace scout::assess {
@@ -38,8 +39,10 @@ struct NodeFacts {
     [[nodiscard]] bool has_vms() const { return !vmis.empty() || starts_vm; }
     /// Null if the node has no such taint.
     [[nodiscard]] const kube::Taint* taint(std::string_view key) const;
+    [[nodiscard]] remedy::Inspect describe() const;
     /// `kubectl VERB node NAME REST`
-    [[nodiscard]] std::string kubectl(std::string_view verb, std::string_view rest = {}) const;
+    [[nodiscard]] remedy::Run change(std::string_view verb, std::string_view rest,
+                                     bool ends_guests = false) const;
 };
 
 /// Checks virt-handler's pod, heartbeat and label. Returns false if virt-handler does not work.

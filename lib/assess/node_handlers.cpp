@@ -18,6 +18,7 @@
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 #include "kube/objects/node.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -28,12 +29,12 @@ Problem missing_handler(const NodeFacts& node) {
         .cause = "virt-handler-missing",
         .summary = "a node without a virt-handler pod",
         .text = "The node has no virt-handler pod.",
-        .fix =
-            "make spec.workloads of the KubeVirt object select the node, or repair "
-            "what keeps the DaemonSet from creating the pod",
-        .commands = {node.all->commands().kubectl(
-            space.empty() ? "describe daemonset -A -l kubevirt.io=virt-handler"
-                          : "describe daemonset virt-handler -n " + shell_word(space))}};
+        .remedy = {
+            .text = "make spec.workloads of the KubeVirt object select the node, or repair "
+                    "what keeps the DaemonSet from creating the pod",
+            .actions = {remedy::kubectl(
+                space.empty() ? "describe daemonset -A -l kubevirt.io=virt-handler"
+                              : "describe daemonset virt-handler -n " + shell_word(space))}}};
     // Every DaemonSet's pod tolerates the taints of a cordon and of pressure.
     const auto taint = std::ranges::find_if(node.node->taints, [](const kube::Taint& each) {
         return each.effect != "PreferNoSchedule" &&
@@ -43,16 +44,16 @@ Problem missing_handler(const NodeFacts& node) {
         !taint->key.view().starts_with("node-role.kubernetes.io/")) {
         problem.cause = "virt-handler-tainted";
         problem.summary = "a tainted node without a virt-handler pod";
-        problem.fix =
+        problem.remedy.text =
             "remove the node's taint, or tolerate it in spec.workloads of the KubeVirt object";
         problem.evidence = {
             fmt::format("the node has the taint {}:{}", taint->key.view(), taint->effect.view())};
-        problem.commands = {
-            node.kubectl("taint", fmt::format("{}:{}-", shell_word(taint->key.view()),
-                                              shell_word(taint->effect.view())))};
+        problem.remedy.actions = {
+            node.change("taint", fmt::format("{}:{}-", shell_word(taint->key.view()),
+                                             shell_word(taint->effect.view())))};
     }
     if (!node.has_vms()) {
-        problem.fix +=
+        problem.remedy.text +=
             "; if the node is not meant for VMs, remove its label kubevirt.io/schedulable";
     }
     return problem;
@@ -75,18 +76,18 @@ std::optional<Problem> silent_handler(const NodeFacts& node, const kube::PodReco
         .summary = "a node that KubeVirt has marked as not schedulable",
         .text = fmt::format("The node has the label kubevirt.io/schedulable={}, so it gets no VMs.",
                             label.view()),
-        .fix =
-            "read virt-handler's log; it sets the label once its device plugins have "
-            "registered with the kubelet",
-        .commands = {pod == nullptr ? node.kubectl("describe")
-                                    : node.all->commands().kubectl(fmt::format(
-                                          "logs {} -c virt-handler", kubectl_name(pod->meta)))}};
+        .remedy = {
+            .text = "read virt-handler's log; it sets the label once its device plugins have "
+                    "registered with the kubelet",
+            .actions = {pod == nullptr ? node.describe()
+                                       : remedy::kubectl(fmt::format("logs {} -c virt-handler",
+                                                                     kubectl_name(pod->meta)))}}};
     if (is_stale) {
         problem.cause = "stale-heartbeat";
         problem.summary = "a virt-handler that sends no heartbeat";
         problem.text = fmt::format("virt-handler has sent no heartbeat from the node{}.",
                                    node.all->duration_since(heartbeat));
-        problem.fix = "make sure that virt-handler runs and reaches the API server";
+        problem.remedy.text = "make sure that virt-handler runs and reaches the API server";
         problem.since = heartbeat;
     }
     return problem;

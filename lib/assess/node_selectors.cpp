@@ -22,6 +22,7 @@
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/kubevirt/records.h"
 #include "migration/placement/node_selector.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -49,7 +50,7 @@ bool is_label_of_handler(std::string_view key) {
     return mentions(key, "kubevirt.io/") || key == "cpumanager";
 }
 
-Problem rejection(const NodeFacts& node, const RejectedVms& vms) {
+Problem rejection(const RejectedVms& vms) {
     constexpr std::size_t max_commands = 3;
     Problem problem{
         .code = Code::kubelet_restart_stops_vm,
@@ -59,12 +60,13 @@ Problem rejection(const NodeFacts& node, const RejectedVms& vms) {
                             "of {}. The next restart of the kubelet stops {}.",
                             cluster::first_names(vms.names),
                             vms.names.size() == 1 ? "that VM" : "those VMs"),
-        .fix =
-            "before the kubelet restarts, migrate the VMs to a matching node, or undo the "
-            "change that altered the node's labels"};
+        .remedy = {
+            .text = "before the kubelet restarts, migrate the VMs to a matching node, or undo the "
+                    "change that altered the node's labels",
+            .if_refused =
+                "before the kubelet restarts, undo the change that altered the node's labels"}};
     for (std::size_t i = 0; i < std::min(max_commands, vms.names.size()); ++i) {
-        problem.commands.push_back(
-            node.all->commands().action("migrate " + shell_word(vms.names[i])));
+        problem.remedy.actions.emplace_back(remedy::Migrate{.vm = vms.names[i]});
     }
     for (const auto& label : vms.labels) {
         problem.evidence.push_back("the node lacks the label " + label);
@@ -111,16 +113,16 @@ void assess_selectors(const NodeFacts& node, Subject& out) {
         }
     }
     if (!restorable.names.empty()) {
-        auto problem = rejection(node, restorable);
+        auto problem = rejection(restorable);
         problem.cause = "label-removed";
         problem.summary = "a launcher whose node has lost a label that it selects";
-        problem.fix = "before the kubelet restarts, restore the label, or migrate the VMs";
-        problem.commands = {
-            node.kubectl("label", fmt::format("{}", fmt::join(restorable.labels, " ")))};
+        problem.remedy.text = "before the kubelet restarts, restore the label";
+        problem.remedy.actions = {
+            node.change("label", fmt::format("{}", fmt::join(restorable.labels, " ")))};
         out.add(std::move(problem));
     }
     if (!others.names.empty()) {
-        out.add(rejection(node, others));
+        out.add(rejection(others));
     }
 }
 

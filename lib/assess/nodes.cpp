@@ -22,6 +22,7 @@
 #include "cluster/source/dump.h"
 #include "kube/objects/meta.h"
 #include "kube/objects/node.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -77,17 +78,19 @@ NodesByName index_nodes(const Facts& facts) {
 }
 
 Problem removed_node(const NodeFacts& node) {
-    return {.code = Code::node_lost,
-            .cause = "node-removed",
-            .summary = "a deleted Node object that still has VMs",
+    return {
+        .code = Code::node_lost,
+        .cause = "node-removed",
+        .summary = "a deleted Node object that still has VMs",
+        .text =
+            "The Node object is gone, but VMIs still name it. Kubernetes deletes their "
+            "pods, and KubeVirt can then restart the VMs on other nodes.",
+        .remedy = {
             .text =
-                "The Node object is gone, but VMIs still name it. Kubernetes deletes their "
-                "pods, and KubeVirt can then restart the VMs on other nodes.",
-            .fix =
                 "make sure that the machine is off, because otherwise its VMs can run twice; if "
                 "the VMIs remain, check virt-controller",
-            .commands = {node.all->commands().kubectl("get vmi -A -l kubevirt.io/nodeName=" +
-                                                      shell_word(node.name))}};
+            .actions = {
+                remedy::kubectl("get vmi -A -l kubevirt.io/nodeName=" + shell_word(node.name))}}};
 }
 
 /// KubeVirt fails a VMI only when its pod has ended or is gone, and only the kubelet confirms that.
@@ -101,27 +104,29 @@ Problem lost_node(const NodeFacts& node, const kube::Condition& ready) {
                             "restart them on other nodes until their pods have ended.",
                             responds ? "not been ready" : "not responded",
                             node.all->duration_since(time_of(ready))),
-        .fix =
-            "bring the node back, or make sure that it is powered off and only then mark it as "
-            "out of service; if it is still on, its VMs can run twice and corrupt their disks",
-        .commands = {node.kubectl("taint",
-                                  fmt::format("{}=nodeshutdown:NoExecute", out_of_service))},
+        .remedy =
+            {.text =
+                 "bring the node back, or make sure that it is powered off and only then mark it "
+                 "as "
+                 "out of service; if it is still on, its VMs can run twice and corrupt their disks",
+             .actions = {node.change(
+                 "taint", fmt::format("{}=nodeshutdown:NoExecute", out_of_service), true)}},
         .since = time_of(ready),
         .evidence = {quote("the node", ready)}};
     if (responds) {
-        problem.fix =
+        problem.remedy.text =
             "repair what the kubelet reports, because the node is on and its VMs can run twice if "
             "you mark it as out of service; if it cannot be repaired, power it off first";
-        problem.commands = {node.kubectl("describe")};
+        problem.remedy.actions = {node.describe()};
     }
     if (node.taint(out_of_service) != nullptr) {
         problem.cause = "out-of-service";
         problem.summary = "a node that is out of service and still has VMs";
-        problem.fix =
+        problem.remedy.text =
             "make sure that the node is powered off, because otherwise its VMs can run twice; if "
             "their pods remain, check kube-controller-manager and the pods' tolerations";
-        problem.commands = {node.all->commands().kubectl(
-            "get pods -A --field-selector spec.nodeName=" + shell_word(node.name))};
+        problem.remedy.actions = {
+            remedy::kubectl("get pods -A --field-selector spec.nodeName=" + shell_word(node.name))};
     }
     return problem;
 }
@@ -150,8 +155,8 @@ void assess_unready_node(const NodeFacts& node, const kube::Condition& ready, Su
                  .summary = "a node without VMs that is not ready",
                  .text = fmt::format("The node has not been ready{}. It has no VMs.",
                                      node.all->duration_since(since)),
-                 .fix = "bring the node back, or delete it if the machine is gone",
-                 .commands = {node.kubectl("describe")},
+                 .remedy = {.text = "bring the node back, or delete it if the machine is gone",
+                            .actions = {node.describe()}},
                  .since = since,
                  .evidence = {quote("the node", ready)}});
     }
@@ -170,8 +175,8 @@ void assess_node_condition(const NodeFacts& node, const kube::Condition& conditi
                     .summary = "a node condition that is not a known good one",
                     .text = fmt::format("The node has had the condition {}={}{}.", type,
                                         condition.status.view(), node.all->duration_since(since)),
-                    .fix = "repair what the condition's message names",
-                    .commands = {node.kubectl("describe")},
+                    .remedy = {.text = "repair what the condition's message names",
+                               .actions = {node.describe()}},
                     .since = since,
                     .evidence = {quote("the node", condition)}};
     if (kube::is_true(&condition) &&
@@ -179,7 +184,7 @@ void assess_node_condition(const NodeFacts& node, const kube::Condition& conditi
         problem.code = Code::node_under_pressure;
         problem.cause = "pressure";
         problem.summary = "a node under pressure";
-        problem.fix = "free the resource, or migrate VMs off the node";
+        problem.remedy.text = "free the resource, or migrate VMs off the node";
         problem.root = out.id;  // `check` reports pressure together with the agents' signals.
     } else if (!node.all->is_overdue(since, usual::reaction)) {
         set_changing(out);
@@ -187,7 +192,7 @@ void assess_node_condition(const NodeFacts& node, const kube::Condition& conditi
     } else if (type == "NetworkUnavailable") {
         problem.cause = "network-unavailable";
         problem.summary = "a node without a working pod network";
-        problem.fix = "repair the network plugin on the node";
+        problem.remedy.text = "repair the network plugin on the node";
     }
     out.add(std::move(problem));
 }
@@ -198,14 +203,16 @@ void assess_ready_node(const NodeFacts& node, Subject& out) {
         assess_node_condition(node, condition, out);
     }
     if (const auto* taint = node.taint(out_of_service)) {
-        out.add({.code = Code::node_unhealthy,
-                 .cause = "out-of-service",
-                 .summary = "a running node that is marked as out of service",
-                 .text = "The node is ready, but is marked as out of service. It gets no pods.",
-                 .fix = "make sure that none of its former VMs still runs on it, then remove the "
-                        "taint",
-                 .commands = {node.kubectl("taint", fmt::format("{}-", out_of_service))},
-                 .since = taint->added});
+        out.add(
+            {.code = Code::node_unhealthy,
+             .cause = "out-of-service",
+             .summary = "a running node that is marked as out of service",
+             .text = "The node is ready, but is marked as out of service. It gets no pods.",
+             .remedy =
+                 {.text = "make sure that none of its former VMs still runs on it, then remove the "
+                          "taint",
+                  .actions = {node.change("taint", fmt::format("{}-", out_of_service))}},
+             .since = taint->added});
     }
 }
 
@@ -268,9 +275,14 @@ const kube::Taint* NodeFacts::taint(std::string_view key) const {
     return found == node->taints.end() ? nullptr : &*found;
 }
 
-std::string NodeFacts::kubectl(std::string_view verb, std::string_view rest) const {
-    return all->commands().kubectl(
-        fmt::format("{} node {}{}{}", verb, shell_word(name), rest.empty() ? "" : " ", rest));
+remedy::Inspect NodeFacts::describe() const {
+    return remedy::kubectl("describe node " + shell_word(name));
+}
+
+remedy::Run NodeFacts::change(std::string_view verb, std::string_view rest,
+                              bool ends_guests) const {
+    return {.arguments = fmt::format("{} node {} {}", verb, shell_word(name), rest),
+            .ends_guests = ends_guests};
 }
 
 void assess_nodes(const Facts& facts, Roots& roots, std::vector<Subject>& out) {

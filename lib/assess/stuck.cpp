@@ -77,10 +77,9 @@ StuckAnswer assessed_row(const Subject& subject, const Problem& problem, StuckSt
     row.state = state;
     row.since = problem.since;
     row.waiting_for = awaited(subject, problem, state);
-    row.advice = problem.fix;
     row.cancel.reason = "there is no evacuation mark to cancel";
     row.cause = problem.cause;
-    row.commands = problem.commands;
+    row.remedy = problem.remedy;
     return row;
 }
 

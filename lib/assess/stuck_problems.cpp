@@ -15,8 +15,8 @@
 #include "assess/codes.h"
 #include "assess/facts.h"
 #include "base/text/shell_word.h"
-#include "migration/diagnosis/printed_commands.h"
 #include "migration/diagnosis/stuck.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -56,8 +56,7 @@ std::string stuck_summary(StuckState state) {
                                                 : found->second};
 }
 
-Problem stuck_problem(const migration::StuckAnswer& stuck,
-                      const migration::PrintedCommands& commands) {
+Problem stuck_problem(const migration::StuckAnswer& stuck) {
     const bool waits = stuck.state == StuckState::queued || stuck.state == StuckState::external ||
                        stuck.state == StuckState::already_moved;
     const auto summary = stuck_summary(stuck.state);
@@ -65,28 +64,27 @@ Problem stuck_problem(const migration::StuckAnswer& stuck,
                     .cause = std::string{to_string(stuck.state)},
                     .summary = summary,
                     .text = fmt::format("The VM has {}.", summary),
-                    .fix = stuck.advice.empty() ? "wait, and check again" : stuck.advice,
+                    .remedy = stuck.advice.empty() ? remedy::Remedy{.text = "wait, and check again"}
+                                                   : stuck.remedy,
                     .since = stuck.since,
                     .evidence = {"it waits for " + stuck.waiting_for}};
     const bool only_marked = stuck.state == StuckState::stale_mark ||
                              stuck.state == StuckState::already_moved ||
                              stuck.state == StuckState::unwanted;
     if (only_marked && stuck.cancel.possible && !stuck.cancel.command.empty()) {
-        problem.commands = {stuck.cancel.command};
-    } else if (!stuck.move.empty()) {
-        problem.commands = {
-            commands.kubectl(fmt::format("describe vmim {} -n {}", shell_word(stuck.move),
-                                         shell_word(stuck.vmi.substr(0, stuck.vmi.find('/')))))};
+        problem.remedy.actions = {
+            remedy::Run{.tool = remedy::Run::Tool::shell, .arguments = stuck.cancel.command}};
+    } else if (!stuck.move.empty() && problem.remedy.actions.empty()) {
+        problem.remedy.actions = {
+            remedy::kubectl(fmt::format("describe vmim {} -n {}", shell_word(stuck.move),
+                                        shell_word(stuck.vmi.substr(0, stuck.vmi.find('/')))))};
     }
-    std::erase_if(problem.commands, [&stuck](const std::string& command) {
-        return stuck.advice.find(command) != std::string::npos;
-    });
     return problem;
 }
 
 }  // namespace
 
-void add_stuck_problems(const Facts& facts, const std::vector<migration::StuckAnswer>& listed,
+void add_stuck_problems(const std::vector<migration::StuckAnswer>& listed,
                         std::vector<Subject>& subjects) {
     std::map<std::string, const migration::StuckAnswer*, std::less<>> open;
     for (const auto& stuck : listed) {
@@ -99,7 +97,7 @@ void add_stuck_problems(const Facts& facts, const std::vector<migration::StuckAn
         if (found == open.end()) {
             continue;
         }
-        auto problem = stuck_problem(*found->second, facts.commands());
+        auto problem = stuck_problem(*found->second);
         const auto effect = std::ranges::find_if(
             subject.problems, [](const Problem& each) { return !each.root.empty(); });
         if (effect != subject.problems.end() && found->second->state != StuckState::may_run_twice) {
@@ -110,7 +108,7 @@ void add_stuck_problems(const Facts& facts, const std::vector<migration::StuckAn
     }
     for (const auto& [name, stuck] : open) {
         subjects.push_back({.kind = Kind::vm, .id = "vmi/" + name, .status = "unknown"});
-        subjects.back().add(stuck_problem(*stuck, facts.commands()));
+        subjects.back().add(stuck_problem(*stuck));
     }
 }
 

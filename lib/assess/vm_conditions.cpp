@@ -14,8 +14,10 @@
 #include "assess/assessment.h"
 #include "assess/facts.h"
 #include "assess/vm_facts.h"
+#include "cluster/advice/remedies.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -92,12 +94,15 @@ bool blame_update_methods(const VmFacts& vm, Problem& problem) {
     }
     problem.cause = "no-update-method";
     problem.summary = "a KubeVirt that is not allowed to migrate VMs for updates";
-    problem.fix =
+    problem.remedy.text =
         "add LiveMigrate to spec.workloadUpdateStrategy.workloadUpdateMethods of the KubeVirt "
         "object, or of the object that manages it";
-    problem.commands = {vm.all->commands().kubectl(fmt::format(
-        R"(patch kubevirt {} --type merge -p '{{"spec":{{"workloadUpdateStrategy":{{"workloadUpdateMethods":["LiveMigrate"{}]}}}}}}')",
-        kubectl_name(kubevirt->meta), updates_by(vm, "Evict") ? R"(,"Evict")" : ""))};
+    problem.remedy.alternatives.clear();
+    problem.remedy.actions = {remedy::Patch{
+        .object = cluster::object_ref("KubeVirt", kubevirt->meta),
+        .body = fmt::format(
+            R"({{"spec":{{"workloadUpdateStrategy":{{"workloadUpdateMethods":["LiveMigrate"{}]}}}}}})",
+            updates_by(vm, "Evict") ? R"(,"Evict")" : "")}};
     return true;
 }
 
@@ -108,12 +113,16 @@ Problem awaited_migration(const VmFacts& vm, const kube::Condition& condition) {
         .summary = "a live change whose migration does not come",
         .text = fmt::format("A change of the VM has waited for a migration{}, and none is running.",
                             vm.all->duration_since(time_of(condition))),
-        .fix = "remove what keeps the VM from migrating, or restart it",
-        .commands = {vm.query("where")},
+        .remedy = {.text = "remove what keeps the VM from migrating",
+                   .actions = {vm.query("where")},
+                   .alternatives = {remedy::or_restart(vm.name())}},
         .since = time_of(condition),
         .evidence = {quote("the VMI", condition)}};
     if (!blame_update_methods(vm, problem)) {
         problem.root = vm.roots->controller;
+    } else if (condition.type == "VolumesChange") {
+        // The refusal of a restart names the claims.
+        problem.remedy.alternatives = {{.text = {}, .actions = {remedy::Restart{.vm = vm.name()}}}};
     }
     return problem;
 }
@@ -126,8 +135,8 @@ Problem problem_of_condition(const VmFacts& vm, const kube::Condition& condition
         .text =
             fmt::format("The VM runs, but has had the condition {}={}{}.", condition.type.view(),
                         condition.status.view(), vm.all->duration_since(time_of(condition))),
-        .fix = "repair what the condition's message names",
-        .commands = {vm.all->commands().kubectl("describe vmi " + kubectl_name(vm.meta()))},
+        .remedy = {.text = "repair what the condition's message names",
+                   .actions = {remedy::kubectl("describe vmi " + kubectl_name(vm.meta()))}},
         .since = time_of(condition),
         .evidence = {quote("the VM", condition)}};
     if (condition.type == "RestartRequired" && kube::is_true(&condition)) {
@@ -138,15 +147,16 @@ Problem problem_of_condition(const VmFacts& vm, const kube::Condition& condition
             "A change of the VM has waited for a restart{}. KubeVirt applies no further live "
             "changes until then.",
             vm.all->duration_since(time_of(condition)));
-        problem.fix = "restart the VM when its owner agrees, or undo the change";
-        problem.commands = vm.restart_commands();
+        problem.remedy = {.text = "restart the VM when its owner agrees, or undo the change",
+                          .actions = {remedy::Restart{.vm = vm.name()}},
+                          .named_risk = "staged-change"};
     } else if (condition.type == "Ready") {
         problem.cause = "not-ready";
         problem.summary = "a guest that is not ready";
         problem.text =
             fmt::format("The VM runs, but has not been ready{}. Services send it no traffic.",
                         vm.all->duration_since(time_of(condition)));
-        problem.fix = "check the guest and its readiness probe";
+        problem.remedy.text = "check the guest and its readiness probe";
         std::ranges::move(vm.evidence(time_of(condition)), std::back_inserter(problem.evidence));
     } else {
         apply_signature(problem);
@@ -186,19 +196,21 @@ void assess_outdated_launcher(const VmFacts& vm, Subject& out) {
                     .cause = "update-stalled",
                     .summary = "an update of the launcher that does not finish",
                     .text = "The VM runs on the launcher of an earlier KubeVirt version.",
-                    .fix = "remove what keeps the VM from migrating, or restart it",
-                    .commands = {vm.query("where")}};
+                    .remedy = {.text = "remove what keeps the VM from migrating",
+                               .actions = {vm.query("where")},
+                               .alternatives = {remedy::or_restart(vm.name())}}};
     if (stays) {
         problem.cause = "not-migratable";
         problem.summary = "an outdated launcher that only a restart replaces";
-        problem.fix = "restart the VM when its owner agrees, because it cannot migrate";
-        problem.commands = vm.restart_commands();
+        problem.remedy = {.text = "restart the VM when its owner agrees, because it cannot migrate",
+                          .actions = {remedy::Restart{.vm = vm.name()}}};
         problem.evidence = {quote("the VMI", *migratable)};
     } else if (conflict != nullptr) {
         problem.cause = "launcher-upgrade";
         problem.summary = "an outdated launcher that it cannot migrate from";
-        problem.fix = "restart the VM when its owner agrees, because its migration would fail";
-        problem.commands = vm.restart_commands();
+        problem.remedy = {
+            .text = "restart the VM when its owner agrees, because its migration would fail",
+            .actions = {remedy::Restart{.vm = vm.name()}}};
         problem.evidence = {*conflict};
     } else {
         blame_update_methods(vm, problem);

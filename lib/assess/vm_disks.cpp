@@ -17,6 +17,7 @@
 #include "cluster/source/collection.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -24,16 +25,16 @@ namespace {
 constexpr std::int64_t repeated_imports = 3;
 
 Problem disk_problem(const VmFacts& vm, std::string_view kind, const kube::StatusRecord& disk) {
-    Problem problem{
-        .code = Code::vm_down,
-        .cause = "disk-not-ready",
-        .summary = "a disk that does not become ready",
-        .text = fmt::format("The VM waits for the {} {}, which is in the phase '{}'.", kind,
-                            disk.meta.name, disk.phase.view()),
-        .fix = "repair what the disk's conditions and Events name",
-        .commands = {vm.all->commands().kubectl(fmt::format(
-            "describe {} {}", kind == "DataVolume" ? "dv" : "pvc", kubectl_name(disk.meta)))},
-        .since = disk.creation};
+    Problem problem{.code = Code::vm_down,
+                    .cause = "disk-not-ready",
+                    .summary = "a disk that does not become ready",
+                    .text = fmt::format("The VM waits for the {} {}, which is in the phase '{}'.",
+                                        kind, disk.meta.name, disk.phase.view()),
+                    .remedy = {.text = "repair what the disk's conditions and Events name",
+                               .actions = {remedy::kubectl(fmt::format(
+                                   "describe {} {}", kind == "DataVolume" ? "dv" : "pvc",
+                                   kubectl_name(disk.meta)))}},
+                    .since = disk.creation};
     if (const auto* pod = vm.index->importer(vm, disk.meta.name)) {
         problem.evidence = vm.all->evidence_of(*pod);
     }
@@ -117,7 +118,7 @@ Problem missing_claim(const VmFacts& vm, std::string_view name) {
             .summary = "a claim that does not exist",
             .text = fmt::format("The VM uses the PersistentVolumeClaim {}, which does not exist.",
                                 name),
-            .fix = "create or restore the claim, or remove the volume from the VM",
+            .remedy = {.text = "create or restore the claim, or remove the volume from the VM"},
             .evidence = vm.evidence(std::nullopt)};
 }
 
@@ -156,15 +157,17 @@ DiskState state_of_disk(const VmFacts& vm, std::string_view name) {
 
 void assess_claim(const VmFacts& vm, const kube::StatusRecord& claim, Subject& out) {
     if (claim.deletion) {
-        out.add({.code = Code::vm_unhealthy,
-                 .cause = "disk-deleted",
-                 .summary = "a claim that is being deleted",
-                 .text = fmt::format("The PersistentVolumeClaim {} was deleted. It disappears when "
-                                     "the VM stops, and the VM cannot migrate.",
-                                     claim.meta.name),
-                 .fix = "set the reclaim policy of its PersistentVolume to Retain, and copy the "
-                        "data before you stop the VM",
-                 .since = claim.deletion});
+        out.add(
+            {.code = Code::vm_unhealthy,
+             .cause = "disk-deleted",
+             .summary = "a claim that is being deleted",
+             .text = fmt::format("The PersistentVolumeClaim {} was deleted. It disappears when "
+                                 "the VM stops, and the VM cannot migrate.",
+                                 claim.meta.name),
+             .remedy =
+                 {.text = "set the reclaim policy of its PersistentVolume to Retain, and copy the "
+                          "data before you stop the VM"},
+             .since = claim.deletion});
     } else if (claim.phase != "Bound" && !claim.phase.empty() &&
                vm.all->is_overdue(claim.creation, usual::disk_transfer)) {
         auto problem = disk_problem(vm, "PersistentVolumeClaim", claim);
@@ -193,10 +196,10 @@ void assess_hotplug(const VmFacts& vm, const kube::VolumeStatus& volume, Subject
         .summary = "a hotplugged volume that is not attached",
         .text = fmt::format("The hotplugged volume {} has been in the phase '{}'{}.",
                             volume.name.view(), volume.phase.view(), vm.all->duration_since(since)),
-        .fix = "repair what the Events of its attachment pod or its claim name",
-        .commands = {vm.all->commands().kubectl(pod == nullptr
-                                                    ? "describe vmi " + kubectl_name(vm.meta())
-                                                    : "describe pod " + kubectl_name(pod->meta))},
+        .remedy = {.text = "repair what the Events of its attachment pod or its claim name",
+                   .actions = {remedy::kubectl(pod == nullptr
+                                                   ? "describe vmi " + kubectl_name(vm.meta())
+                                                   : "describe pod " + kubectl_name(pod->meta))}},
         .since = since};
     if (pod != nullptr) {
         problem.evidence = vm.all->evidence_of(*pod);

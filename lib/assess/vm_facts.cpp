@@ -18,6 +18,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/objects.h"
 #include "cluster/placement/launcher_upgrade.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -140,20 +141,19 @@ std::vector<std::string> VmFacts::evidence(std::optional<WallTime> since) const 
     return out;
 }
 
-std::string VmFacts::query(std::string_view command) const {
-    return all->commands().query(
-        fmt::format("{} {}", command, shell_word(cluster::full_name(meta()))));
+remedy::Inspect VmFacts::query(std::string_view command) const {
+    return remedy::scoutctl(fmt::format("{} {}", command, shell_word(name())));
 }
 
-std::string VmFacts::virtctl(std::string_view verb) const {
-    return fmt::format("virtctl{} {} {}", all->commands().access, verb, kubectl_name(meta()));
+std::string VmFacts::name() const {
+    return cluster::full_name(meta());
 }
 
-std::vector<std::string> VmFacts::restart_commands() const {
-    if (vm == nullptr && !vmi->has_vm) {
-        return {};
+remedy::Alternative VmFacts::then_start() const {
+    if (vm == nullptr) {
+        return {.text = ", then start the VM again", .actions = {remedy::Manual{}}};
     }
-    return {virtctl("restart")};
+    return {.text = ", then start the VM again", .actions = {remedy::Restart{.vm = name()}}};
 }
 
 VmIndex::VmIndex(const Facts& facts) : facts_(&facts) {

@@ -12,9 +12,11 @@
 #include "assess/assessment.h"
 #include "assess/facts.h"
 #include "base/clock.h"
+#include "cluster/guard/guard.h"
 #include "cluster/source/records.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 // What the parts of a VM's assessment share.
 namespace scout::assess {
@@ -60,11 +62,11 @@ struct VmFacts {
     /// The conditions that report an error, and the newest Warning Events since that time.
     [[nodiscard]] std::vector<std::string> evidence(std::optional<WallTime> since) const;
     /// A scoutctl command with the VM as its argument.
-    [[nodiscard]] std::string query(std::string_view command) const;
-    /// `virtctl VERB` for the VM.
-    [[nodiscard]] std::string virtctl(std::string_view verb) const;
-    /// Empty for a VMI without a VM, which virtctl cannot restart.
-    [[nodiscard]] std::vector<std::string> restart_commands() const;
+    [[nodiscard]] remedy::Inspect query(std::string_view command) const;
+    /// NAMESPACE/NAME
+    [[nodiscard]] std::string name() const;
+    /// Continues the remedy for a VM that is down.
+    [[nodiscard]] remedy::Alternative then_start() const;
 };
 
 /// Finds objects by name. Refers to the records.
@@ -130,6 +132,9 @@ void assess_start(const VmFacts& vm, Subject& out);
 void assess_running(const VmFacts& vm, Subject& out);
 /// Recent crashes, failed migrations and recurring warnings, unless the VM already has an error.
 void assess_history(const VmFacts& vm, Subject& out);
+/// A VM that would start from another claim than the one that has its data. This replaces the
+/// problems that are its effects.
+void assess_disk_change(const VmFacts& vm, const cluster::Guard& guard, Subject& out);
 /// The conditions of a running VM.
 void assess_conditions(const VmFacts& vm, Subject& out);
 

@@ -62,8 +62,7 @@ void assess_crashes(const VmFacts& vm, Subject& out) {
                             out.status == "running" || out.status == "migrating"
                                 ? "It runs again."
                                 : "It does not run again yet."),
-        .fix = "find the cause before it happens again",
-        .commands = {vm.query("why")},
+        .remedy = {.text = "find the cause before it happens again", .actions = {vm.query("why")}},
         .since = crashes.empty() ? vm.phase_time() : crashes.front()->at};
     for (const auto* pod : vm.launchers) {
         if (pod->phase == "Failed" && (pod->migration_uid.empty() || pod == vm.launcher())) {
@@ -75,7 +74,7 @@ void assess_crashes(const VmFacts& vm, Subject& out) {
     }
     if (auto known = problem; apply_signature(known)) {
         problem.evidence = std::move(known.evidence);
-        problem.fix = std::move(known.fix);
+        problem.remedy.text = std::move(known.remedy.text);
     }
     out.add(std::move(problem));
 }
@@ -101,8 +100,9 @@ void assess_eviction(const VmFacts& vm, Subject& out) {
                  .text = fmt::format("The VM has been down{}. Its pod was evicted, and its run "
                                      "strategy does not restart it.",
                                      vm.all->duration_since(eviction->at)),
-                 .fix = "remove the cause of the eviction, then start the VM again",
-                 .commands = {vm.query("why")},
+                 .remedy = {.text = "remove the cause of the eviction",
+                            .actions = {vm.query("why")},
+                            .alternatives = {vm.then_start()}},
                  .since = eviction->at,
                  .evidence = {quote(*eviction)}});
     }
@@ -133,8 +133,7 @@ void assess_last_migration(const VmFacts& vm, Subject& out) {
         .summary = "a recent failed migration",
         .text = fmt::format("The VM's last migration, {}, failed. The guest kept running.",
                             last.meta.name),
-        .fix = "find the cause before the next drain",
-        .commands = {vm.query("why")},
+        .remedy = {.text = "find the cause before the next drain", .actions = {vm.query("why")}},
         .since = end};
     if (state && !state->failure.empty()) {
         problem.evidence.push_back(fmt::format("failureReason: {}", state->failure.view()));
@@ -173,7 +172,7 @@ void assess_warnings(const VmFacts& vm, Subject& out) {
                     .summary = "a warning that keeps recurring",
                     .text = fmt::format("A warning about the VM has recurred{}.",
                                         vm.all->duration_since(event.first)),
-                    .fix = "repair what the Event names",
+                    .remedy = {.text = "repair what the Event names"},
                     .since = event.first,
                     .evidence = {quote(event)}};
     apply_signature(problem);

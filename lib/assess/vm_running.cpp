@@ -12,9 +12,11 @@
 #include "assess/assessment.h"
 #include "assess/facts.h"
 #include "assess/vm_facts.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/source/collection.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -38,16 +40,45 @@ void blame_attachment_pod(const VmFacts& vm, Problem& problem) {
             problem.text +=
                 fmt::format(" The pod {}, which attaches its hotplugged volume {}, does not run.",
                             pod->meta.name, volume.name.view());
-            problem.fix =
-                "let that pod run again, by uncordoning the VM's node if it is cordoned; if the VM "
-                "stays paused, stop and start it";
-            problem.commands = {
-                vm.all->commands().kubectl("describe pod " + kubectl_name(pod->meta))};
+            problem.remedy.text =
+                "let that pod run again, by uncordoning the VM's node if it is cordoned";
+            problem.remedy.alternatives = {{.text = "; if the VM stays paused, stop and start it",
+                                            .actions = {remedy::Stop{.vm = vm.name()}}}};
+            problem.remedy.actions = {remedy::kubectl("describe pod " + kubectl_name(pod->meta))};
             const auto evidence = vm.all->evidence_of(*pod);
             problem.evidence.insert(problem.evidence.begin(), evidence.begin(), evidence.end());
             return;
         }
     }
+}
+
+Problem unwanted_pause(const VmFacts& vm, const kube::Condition& paused) {
+    const auto since = time_of(paused);
+    const remedy::Run unpause{.tool = remedy::Run::Tool::virtctl,
+                              .arguments = "unpause vmi " + kubectl_name(vm.meta())};
+    Problem problem{
+        .code = Code::vm_down,
+        .cause = "paused",
+        .summary = "a pause that its owner did not ask for",
+        .text = fmt::format("The VM has been paused{}, and its owner did not ask for that.",
+                            vm.all->duration_since(since)),
+        .remedy = {.text = "make sure that no migration has left a copy of the VM running "
+                           "elsewhere, then unpause "
+                           "it",
+                   .actions = {unpause}},
+        .since = since,
+        .evidence = vm.evidence(std::nullopt)};
+    problem.evidence.insert(problem.evidence.begin(), quote("the VMI", paused));
+    if (paused.reason == "PausedIOError") {
+        problem.cause = "io-error";
+        problem.summary = "an I/O error on a disk";
+        problem.text = fmt::format("The VM has been paused{} because of an I/O error on a disk.",
+                                   vm.all->duration_since(since));
+        problem.remedy.text =
+            "restore the storage, or enlarge the claim if its volume is full, then unpause the VM";
+    }
+    blame_attachment_pod(vm, problem);
+    return problem;
 }
 
 void assess_pause(const VmFacts& vm, const kube::Condition& paused, Subject& out) {
@@ -61,30 +92,8 @@ void assess_pause(const VmFacts& vm, const kube::Condition& paused, Subject& out
         set_state(out, State::changing, "paused");
         return;
     }
-    Problem problem{
-        .code = Code::vm_down,
-        .cause = "paused",
-        .summary = "a pause that its owner did not ask for",
-        .text = fmt::format("The VM has been paused{}, and its owner did not ask for that.",
-                            vm.all->duration_since(since)),
-        .fix =
-            "make sure that no migration has left a copy of the VM running elsewhere, then unpause "
-            "it",
-        .commands = {vm.virtctl("unpause vmi")},
-        .since = since,
-        .evidence = vm.evidence(std::nullopt)};
-    problem.evidence.insert(problem.evidence.begin(), quote("the VMI", paused));
-    if (paused.reason == "PausedIOError") {
-        problem.cause = "io-error";
-        problem.summary = "an I/O error on a disk";
-        problem.text = fmt::format("The VM has been paused{} because of an I/O error on a disk.",
-                                   vm.all->duration_since(since));
-        problem.fix =
-            "restore the storage, or enlarge the claim if its volume is full, then unpause the VM";
-    }
-    blame_attachment_pod(vm, problem);
     out.status = "paused";
-    out.add(std::move(problem));
+    out.add(unwanted_pause(vm, paused));
 }
 
 /// KubeVirt normally fails such a VMI within seconds.
@@ -95,17 +104,22 @@ void assess_ended_launcher(const VmFacts& vm, const kube::PodRecord* pod, Subjec
         return;
     }
     out.status = "down";
-    out.add({.code = Code::vm_down,
-             .cause = "launcher-gone",
-             .summary = "a VMI that is Running without a launcher",
-             .text = fmt::format("The VMI is still Running, but its launcher {}.",
-                                 pod == nullptr ? "pod does not exist" : "has ended"),
-             .fix = "make sure that no QEMU process of the VM is left on the node, then delete the "
-                    "VMI; otherwise the VM could run twice",
-             .commands = {vm.query("why")},
-             .since = since,
-             .evidence = vm.evidence(std::nullopt),
-             .root = vm.roots->controller});
+    out.add(
+        {.code = Code::vm_down,
+         .cause = "launcher-gone",
+         .summary = "a VMI that is Running without a launcher",
+         .text = fmt::format("The VMI is still Running, but its launcher {}.",
+                             pod == nullptr ? "pod does not exist" : "has ended"),
+         .remedy =
+             {.text =
+                  "make sure that no QEMU process of the VM is left on the node, then delete the "
+                  "VMI; otherwise the VM could run twice",
+              .actions = {vm.query("why"), remedy::Manual{},
+                          remedy::Delete{
+                              .object = cluster::object_ref("VirtualMachineInstance", vm.meta())}}},
+         .since = since,
+         .evidence = vm.evidence(std::nullopt),
+         .root = vm.roots->controller});
 }
 
 void assess_deleted_launcher(const VmFacts& vm, const kube::PodRecord& pod, Subject& out) {
@@ -114,16 +128,17 @@ void assess_deleted_launcher(const VmFacts& vm, const kube::PodRecord& pod, Subj
         return;
     }
     out.status = "stopping";
-    out.add({.code = Code::vm_stuck,
-             .cause = "launcher-terminating",
-             .summary = "a launcher pod that does not terminate",
-             .text = fmt::format("The launcher pod {} has outlasted its grace period{}.",
-                                 pod.meta.name, vm.all->duration_since(pod.deletion)),
-             .fix = "check the kubelet, the container runtime and the storage on the node; "
-                    "deleting the pod by force can run the VM twice",
-             .commands = {vm.all->commands().kubectl("describe pod " + kubectl_name(pod.meta))},
-             .since = pod.deletion,
-             .evidence = vm.evidence(std::nullopt)});
+    out.add(
+        {.code = Code::vm_stuck,
+         .cause = "launcher-terminating",
+         .summary = "a launcher pod that does not terminate",
+         .text = fmt::format("The launcher pod {} has outlasted its grace period{}.", pod.meta.name,
+                             vm.all->duration_since(pod.deletion)),
+         .remedy = {.text = "check the kubelet, the container runtime and the storage on the node; "
+                            "deleting the pod by force can run the VM twice",
+                    .actions = {remedy::kubectl("describe pod " + kubectl_name(pod.meta))}},
+         .since = pod.deletion,
+         .evidence = vm.evidence(std::nullopt)});
 }
 
 void assess_live_launcher(const VmFacts& vm, const kube::PodRecord& pod, Subject& out) {
@@ -145,8 +160,8 @@ void assess_live_launcher(const VmFacts& vm, const kube::PodRecord& pod, Subject
                  .text = fmt::format(
                      "The VM runs, but its launcher pod {} is not healthy. Its phase is '{}'.",
                      pod.meta.name, pod.phase.view()),
-                 .fix = "look at the pod's containers and Events",
-                 .commands = {vm.all->commands().kubectl("describe pod " + kubectl_name(pod.meta))},
+                 .remedy = {.text = "look at the pod's containers and Events",
+                            .actions = {remedy::kubectl("describe pod " + kubectl_name(pod.meta))}},
                  .evidence = vm.all->evidence_of(pod)});
     }
 }
@@ -177,11 +192,11 @@ Problem two_launchers(const VmFacts& vm, const kube::PodRecord& own, const kube:
         .text = fmt::format("The VM has two running launcher pods and no migration: {} on {}, and "
                             "{} on {}. Both may write to its disks.",
                             own.meta.name, own.node.view(), other.meta.name, other.node.view()),
-        .fix = "find out which pod runs the guest, then delete the other one",
+        .remedy = {.text = "find out which pod runs the guest, then delete the other one"},
         .since = since,
         .evidence = vm.all->evidence_of(other)};
     for (const auto* each : {&own, &other}) {
-        problem.commands.push_back(vm.all->commands().kubectl(
+        problem.remedy.actions.push_back(remedy::kubectl(
             fmt::format("exec {} -c compute -- virsh list", kubectl_name(each->meta))));
     }
     return problem;
@@ -217,26 +232,11 @@ void assess_other_launchers(const VmFacts& vm, Subject& out) {
         .text = fmt::format(
             "The old launcher pod {} has not ended. KubeVirt starts no migration while it exists.",
             pod.meta.name),
-        .fix = "delete the old pod, whose QEMU has ended",
-        .commands = {vm.all->commands().kubectl("delete pod " + kubectl_name(pod.meta))},
+        .remedy = {.text = "delete the old pod, whose QEMU has ended",
+                   .actions = {remedy::Delete{.object = cluster::object_ref("Pod", pod.meta)}}},
         .since = since,
         .evidence = vm.all->evidence_of(pod)};
     out.add(has_guest_ended(pod) ? std::move(problem) : two_launchers(vm, *own, pod, since));
-}
-
-void forbid_restart_without_disk(Subject& out) {
-    if (std::ranges::count(out.problems, "disk-deleted", &Problem::cause) == 0) {
-        return;
-    }
-    for (auto& problem : out.problems) {
-        if (problem.code == Code::vm_needs_restart || problem.code == Code::vm_outdated ||
-            problem.code == Code::vm_stuck) {
-            problem.fix =
-                "copy the data of its deleted claim first, which a restart destroys; then " +
-                problem.fix;
-            problem.commands.clear();
-        }
-    }
 }
 
 }  // namespace
@@ -252,7 +252,6 @@ void assess_running(const VmFacts& vm, Subject& out) {
     assess_other_launchers(vm, out);
     assess_conditions(vm, out);
     assess_disks(vm, out);
-    forbid_restart_without_disk(out);
     const auto& nodes = vm.roots->without_handler;
     if (const auto found = nodes.find(vm.vmi->node.view()); found != nodes.end()) {
         out.add({.code = Code::vm_unhealthy,
@@ -260,7 +259,7 @@ void assess_running(const VmFacts& vm, Subject& out) {
                  .summary = "a node on which virt-handler does not work",
                  .text = "The VM runs, but KubeVirt cannot migrate or stop it without virt-handler "
                          "on its node.",
-                 .fix = "repair virt-handler on the node",
+                 .remedy = {.text = "repair virt-handler on the node"},
                  .root = found->second});
     }
 }

@@ -29,7 +29,7 @@ constexpr auto vm_signatures = std::to_array<VmSignature>({
     {.phrases = {"exceeded quota", "failed quota"},
      .cause = "quota",
      .summary = "a full ResourceQuota",
-     .fix = "raise the namespace's ResourceQuota, or stop another VM in the namespace"},
+     .fix = "raise the namespace's ResourceQuota, or free some of it"},
     {.phrases = {"failed calling webhook"},
      .cause = "webhook",
      .summary = "an admission webhook that does not answer",
@@ -176,7 +176,7 @@ bool apply_signature(Problem& problem) {
     std::rotate(problem.evidence.begin(), first, first + 1);
     problem.cause = best->row->cause;
     problem.summary = best->row->summary;
-    problem.fix = best->row->fix;
+    problem.remedy.text = best->row->fix;
     return true;
 }
 

@@ -12,6 +12,7 @@
 #include "assess/vm_facts.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -30,8 +31,8 @@ Problem crash_loop(const VmFacts& vm) {
         .summary = "repeated failures to start",
         .text = fmt::format("The VM fails to start. KubeVirt has counted {} failures in a row.",
                             vm.vm->start_failures),
-        .fix = "read the launcher's log of the next attempt, and correct what it names",
-        .commands = {vm.query("why")},
+        .remedy = {.text = "read the launcher's log of the next attempt, and correct what it names",
+                   .actions = {vm.query("why")}},
         .evidence = vm.evidence(std::nullopt)};
     if (vm.vm->start_failures < repeated_start_failures) {
         problem.text = "The VM failed to start, and KubeVirt waits before the next attempt.";
@@ -43,15 +44,15 @@ Problem crash_loop(const VmFacts& vm) {
 /// The step at which the start stands, if no message says more.
 Problem stalled_start(const VmFacts& vm, std::optional<WallTime> since) {
     const auto duration = vm.all->duration_since(since);
-    Problem problem{
-        .code = Code::vm_down,
-        .cause = "not-started",
-        .summary = "a start that does not finish",
-        .fix = "correct what the evidence or the newest Events name",
-        .commands = {vm.all->commands().kubectl(fmt::format(
-            "describe {} {}", vm.vmi == nullptr ? "vm" : "vmi", kubectl_name(vm.meta())))},
-        .since = since,
-        .evidence = vm.evidence(vm.vmi == nullptr ? std::nullopt : vm.vmi->creation)};
+    Problem problem{.code = Code::vm_down,
+                    .cause = "not-started",
+                    .summary = "a start that does not finish",
+                    .remedy = {.text = "correct what the evidence or the newest Events name",
+                               .actions = {remedy::kubectl(
+                                   fmt::format("describe {} {}", vm.vmi == nullptr ? "vm" : "vmi",
+                                               kubectl_name(vm.meta())))}},
+                    .since = since,
+                    .evidence = vm.evidence(vm.vmi == nullptr ? std::nullopt : vm.vmi->creation)};
     const bool lacks_pod = vm.vmi != nullptr && vm.launcher() == nullptr && vm.vmi->node.empty() &&
                            vm.vmi->phase != "Scheduling";
     if (vm.vmi == nullptr) {
@@ -121,7 +122,7 @@ void assess_start(const VmFacts& vm, Subject& out) {
         problem.root = root_of_start(vm);
     }
     if (is_known) {
-        problem.commands = {vm.query(waits_for_scheduler(vm) ? "where" : "why")};
+        problem.remedy.actions = {vm.query(waits_for_scheduler(vm) ? "where" : "why")};
     }
     out.status = "down";
     out.add(std::move(problem));

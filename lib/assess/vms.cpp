@@ -17,6 +17,7 @@
 #include "cluster/source/collection.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -33,9 +34,10 @@ void add_unexpected_status(const VmFacts& vm, Code code, std::string text, Subje
              .cause = "unexpected-status",
              .summary = "a status that is not a known good one",
              .text = std::move(text),
-             .fix = "look at the newest Events and conditions",
-             .commands = {vm.all->commands().kubectl(fmt::format(
-                 "describe {} {}", vm.vm == nullptr ? "vmi" : "vm", kubectl_name(vm.meta())))},
+             .remedy = {.text = "look at the newest Events and conditions",
+                        .actions = {remedy::kubectl(fmt::format("describe {} {}",
+                                                                vm.vm == nullptr ? "vmi" : "vm",
+                                                                kubectl_name(vm.meta())))}},
              .since = since,
              .evidence = vm.evidence(std::nullopt),
              .root = vm.roots->controller});
@@ -51,17 +53,17 @@ void assess_deleted_vm(const VmFacts& vm, Subject& out) {
     for (const auto& finalizer : vm.vm->finalizers) {
         evidence.push_back(fmt::format("the VM has the finalizer {}", finalizer.view()));
     }
-    out.add(
-        {.code = Code::vm_stuck,
-         .cause = "not-deleted",
-         .summary = "a deletion that does not finish",
-         .text = fmt::format("The VM has been deleted{}, and still exists.",
-                             vm.all->duration_since(vm.vm->deletion)),
-         .fix = "repair the controller that owns its finalizer, or finish its snapshot or restore",
-         .commands = {vm.all->commands().kubectl("describe vm " + kubectl_name(vm.meta()))},
-         .since = vm.vm->deletion,
-         .evidence = std::move(evidence),
-         .root = vm.roots->controller});
+    out.add({.code = Code::vm_stuck,
+             .cause = "not-deleted",
+             .summary = "a deletion that does not finish",
+             .text = fmt::format("The VM has been deleted{}, and still exists.",
+                                 vm.all->duration_since(vm.vm->deletion)),
+             .remedy = {.text = "repair the controller that owns its finalizer, or finish its "
+                                "snapshot or restore",
+                        .actions = {remedy::kubectl("describe vm " + kubectl_name(vm.meta()))}},
+             .since = vm.vm->deletion,
+             .evidence = std::move(evidence),
+             .root = vm.roots->controller});
 }
 
 void assess_stopped_vm(const VmFacts& vm, Subject& out) {
@@ -82,7 +84,7 @@ void assess_stopped_vm(const VmFacts& vm, Subject& out) {
                  .summary = "a condition that reports an error",
                  .text = fmt::format("The VM is stopped, and has the condition {}.",
                                      error->type.view()),
-                 .fix = "repair what the condition's message names",
+                 .remedy = {.text = "repair what the condition's message names"},
                  .since = time_of(*error),
                  .evidence = {quote("the VM", *error)}});
     } else if (disks.preparing || (status == "Provisioning" && !vm.all->has_all("DataVolume"))) {
@@ -130,12 +132,14 @@ void assess_deleted_vmi(const VmFacts& vm, Subject& out) {
          .summary = "a stop that does not finish",
          .text = fmt::format("The VM has been stopping{}, which is longer than its grace period.",
                              vm.all->duration_since(since)),
-         .fix = only_pod_remains
-                    ? "the guest has ended; find out from the kubelet's log why its pod remains, "
-                      "which is often a volume or network that cannot be released"
-                    : "check virt-handler, the kubelet and the storage on its node; removing "
-                      "finalizers while QEMU runs can run the VM twice",
-         .commands = {vm.query("why")},
+         .remedy =
+             {.text =
+                  only_pod_remains
+                      ? "the guest has ended; find out from the kubelet's log why its pod remains, "
+                        "which is often a volume or network that cannot be released"
+                      : "check virt-handler, the kubelet and the storage on its node; removing "
+                        "finalizers while QEMU runs can run the VM twice",
+              .actions = {vm.query("why")}},
          .since = since,
          .evidence = vm.evidence(since),
          .root =
@@ -178,8 +182,10 @@ void assess_ended_vmi(const VmFacts& vm, Subject& out) {
                                  vm.all->duration_since(since), failed ? "failed" : "was shut down",
                                  restarts ? "KubeVirt has not replaced it"
                                           : "its run strategy does not restart it"),
-             .fix = restarts ? "check virt-controller" : "find the cause, then start the VM again",
-             .commands = {vm.query("why")},
+             .remedy = {.text = restarts ? "check virt-controller" : "find the cause",
+                        .actions = {vm.query("why")},
+                        .alternatives = restarts ? std::vector<remedy::Alternative>{}
+                                                 : std::vector{vm.then_start()}},
              .since = since,
              .evidence = vm.evidence(std::nullopt),
              .root = restarts ? vm.roots->controller : std::string{}});
@@ -209,16 +215,15 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
     const auto lost = vm.roots->lost_nodes.find(vm.vmi->node.view());
     if (lost != vm.roots->lost_nodes.end() && (!has_ended || vm.vmi->deletion)) {
         out.status = "unreachable";
-        out.add(
-            {.code = Code::vm_down,
-             .cause = "node-lost",
-             .summary = "a node that does not respond",
-             .text = fmt::format("The VM's node {} does not respond. The guest may still run "
-                                 "there, so KubeVirt does not restart it.",
-                                 lost->first),
-             .fix =
-                 "bring the node back, or make sure that it is off and mark it as out of service",
-             .root = lost->second});
+        out.add({.code = Code::vm_down,
+                 .cause = "node-lost",
+                 .summary = "a node that does not respond",
+                 .text = fmt::format("The VM's node {} does not respond. The guest may still run "
+                                     "there, so KubeVirt does not restart it.",
+                                     lost->first),
+                 .remedy = {.text = "bring the node back, or make sure that it is off and mark it "
+                                    "as out of service"},
+                 .root = lost->second});
     } else if (has_start_failed(vm) || (starts && !vm.vmi->deletion)) {
         assess_start(vm, out);
     } else if (vm.vmi->deletion) {
@@ -244,7 +249,8 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
 }  // namespace
 
 void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& out) {
-    VmIndex(facts).each_vm(roots, [&out](const VmFacts& vm) {
+    const cluster::Guard guard(facts.dump().objects);
+    VmIndex(facts).each_vm(roots, [&guard, &out](const VmFacts& vm) {
         Subject subject{.kind = Kind::vm,
                         .id = (vm.vmi == nullptr ? "vm/" : "vmi/") + cluster::full_name(vm.meta())};
         if (vm.vmi == nullptr) {
@@ -253,6 +259,7 @@ void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& ou
             subject.node = vm.vmi->node.str();
             assess_with_vmi(vm, subject);
         }
+        assess_disk_change(vm, guard, subject);
         assess_history(vm, subject);
         out.push_back(std::move(subject));
     });

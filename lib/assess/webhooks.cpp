@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/text/shell_word.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
@@ -89,10 +90,10 @@ FailedWebhooks find_failed_webhooks(const Facts& facts) {
 }
 
 /// Shows the endpoints of the Service in "https://NAME.NAMESPACE.svc".
-std::string webhook_command(const Facts& facts, std::string_view quotation) {
+remedy::Inspect webhook_command(std::string_view quotation) {
     const auto host = text_between(quotation, "https://", ".svc");
     const auto dot = host.find('.');
-    return facts.commands().kubectl(
+    return remedy::kubectl(
         dot == std::string_view::npos
             ? "get validatingwebhookconfigurations,mutatingwebhookconfigurations"
             : fmt::format("get endpointslices -n {} -l kubernetes.io/service-name={}",
@@ -106,19 +107,20 @@ Problem webhook_problem(const Facts& facts, std::string_view name, const FailedC
         .summary = "an admission webhook that does not answer",
         .text = fmt::format("The API server has failed to call the webhook {}{}.", name,
                             facts.duration_since(calls.first)),
-        .fix =
-            "restore the webhook's pods, and let the API server reach them through firewalls "
-            "and NetworkPolicies; if its product was uninstalled, delete its configuration",
-        .commands = {webhook_command(facts, calls.quotation)},
+        .remedy =
+            {.text =
+                 "restore the webhook's pods, and let the API server reach them through firewalls "
+                 "and NetworkPolicies; if its product was uninstalled, delete its configuration",
+             .actions = {webhook_command(calls.quotation)}},
         .since = calls.first,
         .evidence = {calls.quotation}};
     if (mentions(calls.quotation, "x509:")) {
         problem.cause = "webhook-certificate";
         problem.summary = "an admission webhook whose certificate is not accepted";
-        problem.fix =
+        problem.remedy.text =
             "check the nodes' clocks, and have the webhook's operator renew its certificate and "
             "CA bundle";
-        problem.commands = {};
+        problem.remedy.actions = {};
     }
     return problem;
 }

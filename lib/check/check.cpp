@@ -15,6 +15,7 @@
 #include "check/findings.h"
 #include "cluster/policy/move_policy.h"
 #include "cluster/policy/policy_lint.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::check {
 namespace {
@@ -38,8 +39,10 @@ void find_policy_problems(const Input& input, Findings& out) {
                      .cause = std::string{finding.code},
                      .summary = "selectors that match no VM",
                      .text = "The policy matches no VM.",
-                     .fix = "correct its selectors, or delete it",
-                     .commands = {input.commands.kubectl("delete " + name)}},
+                     .remedy = {.text = "correct its selectors, or delete it",
+                                .actions = {remedy::Delete{.object = {.kind = "MigrationPolicy",
+                                                                      .ns = {},
+                                                                      .name = finding.policy}}}}},
                     "migrationpolicy/" + finding.policy);
             continue;
         }
@@ -48,8 +51,8 @@ void find_policy_problems(const Input& input, Findings& out) {
             .cause = std::string{finding.code},
             .summary = "an ineffective setting",
             .text = fmt::format("The policy does not do what it says: {}.", finding.text),
-            .fix = "correct the policy",
-            .commands = {input.commands.kubectl("edit " + name)}};
+            .remedy = {.text = "correct the policy",
+                       .actions = {remedy::Run{.arguments = "edit " + name}}}};
         if (const auto [known, is_new] = defects.try_emplace(finding.policy, first); !is_new) {
             known->second.evidence.push_back(finding.text);
         }

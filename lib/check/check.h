@@ -17,7 +17,7 @@ struct Options {
     // that is not selected.
     std::set<Code> codes = {};
     std::string cause = {};
-    bool with_details = true;  ///< false keeps one detail of each finding, to save memory
+    bool with_details = true;  ///< false keeps one detail of each finding, without its fix
 };
 
 /// Turns the answers into problems, groups them by code and cause, and ranks them by harm. Pure.

@@ -4,6 +4,7 @@
 #include "assess/codes.h"
 #include "check/findings.h"
 #include "check/input.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/durations.h"
 
 namespace scout::check {
@@ -18,10 +19,9 @@ void find_not_converging(const Input& input, Findings& out) {
                     .summary = "a migration that is expected to time out",
                     .text = std::string{"The VM's migration "} + (vm.certain ? "would" : "may") +
                             " time out under its policy, " + effect,
-                    .fix = vm.fix,
-                    .commands = vm.commands,
                     .evidence = {vm.reason},
-                    .root = out.roots().lost_node_of(vm.vmi)},
+                    .root = out.roots().lost_node_of(vm.vmi),
+                    .advice = remedy::advice_of(vm)},
                    vm.vmi);
     }
 }

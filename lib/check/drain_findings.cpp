@@ -15,6 +15,8 @@
 #include "cluster/placement/target_conditions.h"
 #include "cluster/placement/vm_reach.h"
 #include "migration/core/verdict.h"
+#include "migration/remedy/advice.h"
+#include "migration/remedy/remedy.h"
 #include "rehearsal/causes.h"
 #include "rehearsal/rehearsal.h"
 
@@ -31,14 +33,13 @@ Problem with_cause(Code code, std::string_view cause, std::string_view subject,
         .cause = std::string{cause},
         .summary = std::string{known.summary},
         .text = fmt::format("The {} {}, so {}.", subject, rehearsal::predicate(cause, 1), effect),
-        .fix = std::string{known.fix}};
+        .remedy = {.text = std::string{known.fix}}};
 }
 
 Problem blocker_problem(Code code, const rehearsal::Blocker& blocker, std::string_view effect,
                         const Roots& roots) {
     auto problem = with_cause(code, blocker.cause, blocker.pod ? "pod" : "VM", effect);
-    problem.fix = blocker.fix;
-    problem.commands = blocker.commands;
+    problem.advice = remedy::advice_of(blocker);
     problem.evidence = blocker.reasons;
     // The VM's own specification still blocks the drain when its node is back.
     if (code != Code::drain_blocked || !rehearsal::cause_of(blocker.cause).is_own) {
@@ -67,10 +68,12 @@ void find_drain_blockers(const Input& input, Findings& out) {
                            ? with_cause(Code::platform_stops_vm, shutdown.cause, "VM",
                                         "its migration would fail and the upgrade would stop it")
                            : with_cause(Code::drain_shuts_down, shutdown.cause, "VM",
-                                        "a drain would shut it down");
+                                        shutdown.stays_off
+                                            ? "a drain would shut it down. It stays off until you "
+                                              "start it, unlike with 'scoutctl drain --stop'"
+                                            : "a drain would shut it down");
         problem.evidence = shutdown.evidence;
-        problem.fix = shutdown.fix;
-        problem.commands = shutdown.commands;
+        problem.advice = remedy::advice_of(shutdown);
         problem.root = out.roots().lost_node_of(shutdown.vmi);
         out.add_vm(std::move(problem), shutdown.vmi);
     }
@@ -82,13 +85,15 @@ Problem may_fail_problem() {
             .cause = std::string{cause.key},
             .summary = "a target where the migration fails",
             .text = "KubeVirt may send the VM to a node where the migration fails.",
-            .fix = std::string{cause.fix}};
+            .remedy = {.text = std::string{cause.fix}}};
 }
 
 Problem no_target_problem(const cluster::VmReach& vm) {
     const auto most = vm.main_refusal();
     const auto cause = most ? rehearsal::cause_of_refusal(*most) : "no-other-node";
-    return with_cause(Code::vm_cannot_migrate, cause, "VM", "it cannot migrate now");
+    auto problem = with_cause(Code::vm_cannot_migrate, cause, "VM", "it cannot migrate now");
+    problem.remedy = rehearsal::general_remedy(cause, vm.vmi);
+    return problem;
 }
 
 void find_limited_reach(const Input& input, Findings& out) {
@@ -108,11 +113,11 @@ void find_limited_reach(const Input& input, Findings& out) {
                        .cause = "targets",
                        .summary = "targets that could not be checked",
                        .text = "It is unknown whether the VM can migrate.",
-                       .fix = "see what is unknown about each node"};
+                       .remedy = {.text = "see what is unknown about each node"}};
         } else {
             continue;
         }
-        problem.commands = {input.commands.query("where " + shell_word(vm.vmi))};
+        problem.remedy.actions.emplace_back(remedy::scoutctl("where " + shell_word(vm.vmi)));
         problem.root = problem.code == Code::not_checked ? out.roots().of_workload(vm.vmi)
                                                          : out.roots().lost_node_of(vm.vmi);
         out.add_vm(std::move(problem), vm.vmi);
@@ -121,17 +126,19 @@ void find_limited_reach(const Input& input, Findings& out) {
 
 Problem hang_risk(const rehearsal::Warning& warning) {
     if (warning.cause == "terminating") {
-        return {.code = Code::drain_may_block,
-                .cause = warning.cause,
-                .summary = "a pod that is already terminating",
-                .text = "A drain waits for the pod, which is already terminating.",
-                .fix = "if the pod does not disappear, look at its finalizers and its kubelet"};
+        return {
+            .code = Code::drain_may_block,
+            .cause = warning.cause,
+            .summary = "a pod that is already terminating",
+            .text = "A drain waits for the pod, which is already terminating.",
+            .remedy = {
+                .text = "if the pod does not disappear, look at its finalizers and its kubelet"}};
     }
     return {.code = Code::drain_may_block,
             .cause = warning.cause,
             .summary = "a target that is cordoned now",
             .text = "A rolling drain would migrate the VM to a node that is cordoned now.",
-            .fix = "make sure that the upgrade uncordons each node after its drain"};
+            .remedy = {.text = "make sure that the upgrade uncordons each node after its drain"}};
 }
 
 Problem limit_problem(const rehearsal::Warning& warning) {
@@ -143,16 +150,20 @@ Problem limit_problem(const rehearsal::Warning& warning) {
             .cause = warning.cause,
             .summary = warning.summary,
             .text = std::move(text),
-            .fix = warning.fix};
+            .remedy = {.text = warning.fix}};
 }
 
-Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
+Problem lost_pod_problem() {
+    return {.code = Code::drain_deletes_pod,
+            .cause = "no-controller",
+            .summary = "a pod without a controller",
+            .text = "A drain would delete the pod, and no controller recreates it.",
+            .remedy = {.text = "run it under a controller, or delete it before the drain"}};
+}
+
+Problem drain_risk(const rehearsal::Warning& warning) {
     if (warning.code == "pod-lost") {
-        return {.code = Code::drain_deletes_pod,
-                .cause = "no-controller",
-                .summary = "a pod without a controller",
-                .text = "A drain would delete the pod, and no controller recreates it.",
-                .fix = "run it under a controller, or delete it before the drain"};
+        return lost_pod_problem();
     }
     if (warning.code == "maintenance-label") {
         return with_cause(Code::drain_shuts_down, warning.code, "VM",
@@ -163,7 +174,7 @@ Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
                 .cause = warning.code,
                 .summary = "a paused MachineConfigPool",
                 .text = "The upgrade waits for a paused MachineConfigPool.",
-                .fix = "unpause the pool when its nodes are due",
+                .remedy = {.text = "unpause the pool when its nodes are due"},
                 .evidence = {warning.text}};
     }
     if (!warning.summary.empty()) {
@@ -175,15 +186,17 @@ Problem drain_risk(const rehearsal::Warning& warning, const Input& input) {
     auto problem =
         warning.code == "may-fail"
             ? may_fail_problem()
-            : Problem{.code = Code::drain_may_block,
-                      .cause = warning.code,
-                      .summary = "few targets, which other VMs may take first",
-                      .text =
-                          "A rolling drain may hang if the scheduler chooses other targets "
-                          "than expected.",
-                      .fix = "add capacity, or migrate the VMs with the fewest targets first"};
+            : Problem{
+                  .code = Code::drain_may_block,
+                  .cause = warning.code,
+                  .summary = "few targets, which other VMs may take first",
+                  .text =
+                      "A rolling drain may hang if the scheduler chooses other targets "
+                      "than expected.",
+                  .remedy = {.text =
+                                 "add capacity, or migrate the VMs with the fewest targets first"}};
     problem.evidence = {warning.text};
-    problem.commands = {input.commands.query("where --all")};
+    problem.remedy.actions = {remedy::scoutctl("where --all")};
     return problem;
 }
 
@@ -196,7 +209,7 @@ void find_drain_risks(const Input& input, Findings& out) {
         if (warning.code == cluster::node_condition_code) {
             continue;  // The node has the finding node-unhealthy.
         }
-        auto problem = drain_risk(warning, input);
+        auto problem = drain_risk(warning);
         // The subjects of budget-ignored are budgets, which its text names.
         if (warning.subjects.empty() || warning.code == "budget-ignored") {
             out.add(problem);
@@ -264,15 +277,17 @@ void find_drain_unknowns(const Input& input, Findings& out) {
                  all_in_other_namespaces(names->second, out))) {
                 continue;
             }
-            out.add({.code = Code::not_checked,
-                     .cause = "drain",
-                     .summary = "drains and failover that are not fully checked",
-                     .text = "Drains and failover are not fully checked.",
-                     .fix = "supply what the evidence names, or check again when it has passed",
-                     .evidence = {text},
-                     .root = names == answer.unknown_subjects.end()
-                                 ? std::string{}
-                                 : common_root(names->second, out.roots())});
+            out.add(
+                {.code = Code::not_checked,
+                 .cause = "drain",
+                 .summary = "drains and failover that are not fully checked",
+                 .text = "Drains and failover are not fully checked.",
+                 .remedy =
+                     {.text = "supply what the evidence names, or check again when it has passed"},
+                 .evidence = {text},
+                 .root = names == answer.unknown_subjects.end()
+                             ? std::string{}
+                             : common_root(names->second, out.roots())});
         }
     };
     add(input.drain);

@@ -8,7 +8,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -18,6 +17,7 @@
 #include "base/clock.h"
 #include "check/check.h"
 #include "check/report.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/causes.h"
 
 namespace scout::check {
@@ -57,16 +57,17 @@ std::string common_text(Code code, const Finding& finding) {
                : text;
 }
 
-std::string common_fix(Code code, const Finding& finding, bool evicts_vms) {
-    const auto& first = finding.details.front();
-    if (finding.subjects.size() < 2 || all_agree(finding.details, &Detail::fix)) {
-        return first.fix;
+remedy::Advice finding_advice(Code code, const Finding& finding, bool evicts_vms) {
+    std::vector<remedy::SubjectAdvice> all;
+    all.reserve(finding.details.size());
+    for (const auto& each : finding.details) {
+        all.push_back({.subject = each.subject, .advice = remedy::advice_of(each)});
     }
-    if (has_drain_causes(code) && !rehearsal::cause_of(finding.cause).fix.empty()) {
-        return code == Code::drain_blocked ? rehearsal::general_fix(finding.cause, evicts_vms)
-                                           : std::string{rehearsal::cause_of(finding.cause).fix};
+    if (code == Code::drain_blocked) {
+        return remedy::common_advice(all, rehearsal::general_fix(finding.cause, evicts_vms));
     }
-    return fmt::format("for {}, {}", first.subject, first.fix);
+    return remedy::common_advice(
+        all, has_drain_causes(code) ? rehearsal::cause_of(finding.cause).fix : "");
 }
 
 }  // namespace
@@ -116,9 +117,12 @@ void Findings::add(Problem problem, const std::string& subject) {
         {.subject = subject,
          .text = std::move(problem.text),
          .since = problem.since ? std::optional{rfc3339(*problem.since)} : std::nullopt,
-         .evidence = std::move(problem.evidence),
-         .fix = std::move(problem.fix),
-         .commands = std::move(problem.commands)});
+         .evidence = std::move(problem.evidence)});
+    if (options_->with_details) {
+        remedy::set_advice(group.details.back(), problem.advice.fix.empty()
+                                                     ? adviser_.advise(std::move(problem.remedy))
+                                                     : std::move(problem.advice));
+    }
 }
 
 bool Findings::has(Code code, const std::string& vmi) const {
@@ -138,12 +142,7 @@ Finding Findings::finding_of(Code code, const std::string& cause, Group group) c
     finding.details = std::move(group.details);
     std::ranges::stable_sort(finding.details, {}, &Detail::subject);
     finding.text = common_text(code, finding);
-    finding.fix = common_fix(code, finding, input_->drain.evicts_vms);
-    std::unordered_set<std::string_view> seen;
-    for (const auto& detail : finding.details) {
-        std::ranges::copy_if(detail.commands, std::back_inserter(finding.commands),
-                             [&seen](const std::string& each) { return seen.insert(each).second; });
-    }
+    remedy::set_advice(finding, finding_advice(code, finding, input_->drain.evicts_vms));
     return finding;
 }
 
@@ -166,10 +165,11 @@ Report Findings::take_report() {
 
 Problem with_complete_input(const Input& input, Problem problem) {
     if (input.dump.files == 0) {
-        problem.fix = "run the check as a user who may list these objects cluster-wide";
+        problem.remedy.text = "run the check as a user who may list these objects cluster-wide";
     } else {
-        problem.fix = "make a complete dump, and check that";
-        problem.commands = {input.commands.action("collect -o dump.json")};
+        problem.remedy.text = "make a complete dump, and check that";
+        problem.remedy.actions = {remedy::Inspect{.tool = remedy::Inspect::Tool::live_scoutctl,
+                                                  .arguments = "collect -o dump.json"}};
     }
     return problem;
 }

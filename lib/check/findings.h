@@ -14,6 +14,7 @@
 #include "check/input.h"
 #include "check/report.h"
 #include "check/roots.h"
+#include "cluster/advice/adviser.h"
 
 namespace scout::check {
 
@@ -23,12 +24,15 @@ using assess::Problem;
 class Findings {
 public:
     Findings(const Input& input, const Options& options)
-        : input_(&input), options_(&options), roots_(input) {}
+        : input_(&input),
+          options_(&options),
+          roots_(input),
+          adviser_(input.dump.objects, input.commands, input.map) {}
 
     [[nodiscard]] const Roots& roots() const { return roots_; }
 
     /// An empty `subject` is the whole cluster. A namespaced one is skipped outside Input::ns. An
-    /// effect is only counted with its root.
+    /// effect is only counted with its root. A problem without advice gets that of its remedy.
     void add(Problem problem, const std::string& subject = {});
     void add_vm(Problem problem, const std::string& vmi) { add(std::move(problem), "vmi/" + vmi); }
 
@@ -54,6 +58,7 @@ private:
     const Input* input_;
     const Options* options_;
     Roots roots_;
+    cluster::Adviser adviser_;
     std::map<std::pair<Code, std::string>, Group> groups_;
     std::map<Code, std::set<std::string>> subjects_;
     bool hides_unknown_ = false;

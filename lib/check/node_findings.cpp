@@ -15,6 +15,7 @@
 #include "check/findings.h"
 #include "fleet/pressure_status.h"
 #include "migration/core/quantity.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::check {
 namespace {
@@ -53,7 +54,7 @@ std::string pressed_resource(const std::set<std::string>& signs) {
     return has("PIDPressure", "pid.") ? "pid" : "disk";
 }
 
-void find_pressure(const fleet::PressureNode& node, const Input& input, Findings& out) {
+void find_pressure(const fleet::PressureNode& node, Findings& out) {
     const auto status = fleet::pressure_status(node);
     if (status == fleet::PressureStatus::normal ||
         (status == fleet::PressureStatus::unknown && !out.roots().lost_node(node.name).empty())) {
@@ -64,10 +65,11 @@ void find_pressure(const fleet::PressureNode& node, const Input& input, Findings
         .cause = "pressure",
         .summary = "pressure that is unknown",
         .text = "The node's pressure is unknown.",
-        .fix = "check the kubelet and the agent on the node",
-        // Only an agent's report has more than the node's conditions.
-        .commands = {node.told ? input.commands.query("pressure " + shell_word(node.name))
-                               : input.commands.kubectl("describe node " + shell_word(node.name))},
+        .remedy = {.text = "check the kubelet and the agent on the node",
+                   // Only an agent's report has more than the node's conditions.
+                   .actions = {node.told
+                                   ? remedy::scoutctl("pressure " + shell_word(node.name))
+                                   : remedy::kubectl("describe node " + shell_word(node.name))}},
         .root = out.roots().lost_node(node.name)};
     if (status != fleet::PressureStatus::unknown) {
         const bool passed = status == fleet::PressureStatus::pressure;
@@ -79,7 +81,7 @@ void find_pressure(const fleet::PressureNode& node, const Input& input, Findings
         problem.text =
             fmt::format("The node {} an eviction threshold ({}), so the kubelet may stop its VMs.",
                         passed ? "has passed" : "is near", fmt::join(signs, ", "));
-        problem.fix = "free the resource, or migrate VMs off the node";
+        problem.remedy.text = "free the resource, or migrate VMs off the node";
     }
     out.add(std::move(problem), "node/" + node.name);
 }
@@ -103,16 +105,16 @@ std::map<std::string_view, std::uint64_t> launcher_limits(const cluster::Records
 /// Agents report the memory usage only of the launchers that the kubelet would evict first.
 void find_full_launchers(const Input& input, Findings& out) {
     const auto limits = launcher_limits(input.dump.records);
-    const Problem problem{
+    Problem problem{
         .code = Code::launcher_near_limit,
         .cause = "memory-limit",
         .summary = "a launcher pod near its memory limit",
         .text = fmt::format("The launcher pod is within {} of its memory limit, at which the "
                             "kernel kills the VM.",
                             byte_text(min_launcher_headroom)),
-        .fix =
-            "raise the VM's memory limit, or additionalGuestMemoryOverheadRatio in the KubeVirt "
-            "object, and restart the VM"};
+        .remedy = {.text = "raise the VM's memory limit, or additionalGuestMemoryOverheadRatio in "
+                           "the KubeVirt "
+                           "object, and restart the VM"}};
     for (const auto& node : input.pressure.nodes) {
         if (!node.told || node.told->freshness != "fresh") {
             continue;
@@ -125,6 +127,7 @@ void find_full_launchers(const Input& input, Findings& out) {
                 const auto limit = limits.find(launcher.pod_uid);
                 if (limit != limits.end() && !launcher.vmi.empty() &&
                     launcher.usage.value_or(0) + min_launcher_headroom > limit->second) {
+                    problem.remedy.actions = remedy::change_and_restart(launcher.vmi);
                     out.add_vm(problem, launcher.vmi);
                 }
             }
@@ -154,9 +157,9 @@ void find_label_problems(const Input& input, Findings& out) {
                      .cause = std::string{to_string(finding.code)},
                      .summary = "faulty labels",
                      .text = fmt::format("The node's labels have a problem: {}.", finding.text),
-                     .fix = label_advice(finding.code),
-                     .commands = {input.commands.kubectl(
-                         fmt::format("get node {} --show-labels", shell_word(node.node)))},
+                     .remedy = {.text = label_advice(finding.code),
+                                .actions = {remedy::kubectl(fmt::format("get node {} --show-labels",
+                                                                        shell_word(node.node)))}},
                      .root = of_handler ? out.roots().of_node(node.node) : std::string{}},
                     "node/" + node.node);
         }
@@ -167,7 +170,7 @@ void find_label_problems(const Input& input, Findings& out) {
 
 void find_node_problems(const Input& input, Findings& out) {
     for (const auto& node : input.pressure.nodes) {
-        find_pressure(node, input, out);
+        find_pressure(node, out);
     }
     find_full_launchers(input, out);
     find_label_problems(input, out);

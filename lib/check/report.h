@@ -9,6 +9,7 @@
 #include <boost/describe/class.hpp>
 
 #include "assess/codes.h"
+#include "migration/remedy/advice.h"
 
 /// The answer of `scoutctl check`. Member names are the JSON keys (docs/reference/json.md).
 namespace scout::check {
@@ -22,10 +23,14 @@ struct Detail {
     std::string text;
     std::optional<std::string> since;  ///< RFC 3339
     std::vector<std::string> evidence;
-    std::string fix;
-    std::vector<std::string> commands;
+    std::string fix = {};
+    std::vector<std::string> commands = {};
+    std::vector<remedy::PrintedAction> actions = {};
+    remedy::Cost cost = remedy::Cost::none;
+    std::vector<remedy::Risk> risks = {};
 };
-BOOST_DESCRIBE_STRUCT(Detail, (), (subject, text, since, evidence, fix, commands))
+BOOST_DESCRIBE_STRUCT(Detail, (),
+                      (subject, text, since, evidence, fix, commands, actions, cost, risks))
 
 /// The problems that have the same code and cause.
 struct Finding {
@@ -40,10 +45,13 @@ struct Finding {
     std::vector<std::string> commands;  ///< of all details, each once
     std::vector<std::string> affected;  ///< subjects whose problems are effects of this one
     std::vector<Detail> details;        ///< sorted by subject; a subject can have several
+    std::vector<remedy::PrintedAction> actions = {};
+    remedy::Cost cost = remedy::Cost::none;
+    std::vector<remedy::Risk> risks = {};
 };
 BOOST_DESCRIBE_STRUCT(Finding, (),
                       (code, severity, subjects, text, fix, cause, summary, commands, affected,
-                       details))
+                       details, actions, cost, risks))
 
 struct Report {
     std::int64_t schema = 1;

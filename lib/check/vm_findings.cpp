@@ -10,7 +10,9 @@
 
 #include "base/text/shell_word.h"
 #include "check/findings.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/model/evacuation_rules.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::check {
 namespace {
@@ -53,8 +55,9 @@ void find_failing_migrations(const Input& input, Findings& out) {
                  .cause = "repeated-failures",
                  .summary = "migrations that keep failing",
                  .text = fmt::format("The VM's last {} migrations failed.", found->second),
-                 .fix = "find the cause of the failures, and remove it before the next drain",
-                 .commands = {input.commands.query("why " + shell_word(vm.vmi))},
+                 .remedy =
+                     {.text = "find the cause of the failures, and remove it before the next drain",
+                      .actions = {remedy::scoutctl("why " + shell_word(vm.vmi))}},
                  .root = out.roots().lost_node_of(vm.vmi)},
                 vm.vmi);
         }
@@ -95,8 +98,7 @@ std::string protection_summary(ProtectionVerdict verdict) {
     }
 }
 
-Problem protection_problem(const cluster::VmProtection& vm,
-                           const migration::PrintedCommands& commands) {
+Problem protection_problem(const cluster::VmProtection& vm) {
     const auto verdict = vm.answer.verdict;
     const bool unknown = verdict == ProtectionVerdict::unknown;
     Problem problem{
@@ -107,17 +109,13 @@ Problem protection_problem(const cluster::VmProtection& vm,
                             unknown ? "The VM's protection is unknown"
                                     : "The VM would shut down if its node stopped its pod",
                             vm.answer.why),
-        .fix = vm.advice};
-    // An aggregator's answer has no `advises_hook`.
-    if (vm.advises_hook || vm.advice == cluster::get_hook_advice) {
-        problem.fix = "migrate or restart the VM once, so that its new launcher gets the hook";
-        problem.commands = {commands.action("migrate " + shell_word(vm.vmi))};
-    } else if (vm.advice.empty() && unknown) {
-        problem.fix = "check the installation";
-        problem.commands = {commands.query("doctor")};
+        .remedy = cluster::protection_remedy(vm)};
+    if (vm.advice.empty() && unknown) {
+        problem.remedy.text = "check the installation";
+        problem.remedy.actions = {remedy::scoutctl("doctor")};
     } else if (vm.advice.empty()) {
-        problem.fix = "make the VM migratable, or accept that it shuts down with its pod";
-        problem.commands = {commands.query("where " + shell_word(vm.vmi))};
+        problem.remedy.text = "make the VM migratable, or accept that it shuts down with its pod";
+        problem.remedy.actions = {remedy::scoutctl("where " + shell_word(vm.vmi))};
     }
     return problem;
 }
@@ -141,8 +139,8 @@ void find_unprotected_vms(const Input& input, Findings& out) {
                  .summary = "protection that is off or not installed",
                  .text = "VM protection is off or not installed, so a VM shuts down when its node "
                          "stops its pod.",
-                 .fix = "install virt-scout and set evacuation.mode to act",
-                 .commands = {input.commands.query("doctor")}});
+                 .remedy = {.text = "install virt-scout and set evacuation.mode to act",
+                            .actions = {remedy::scoutctl("doctor")}}});
         return;
     }
     for (const auto& vm : input.protection.vms) {
@@ -156,7 +154,7 @@ void find_unprotected_vms(const Input& input, Findings& out) {
             verdict == ProtectionVerdict::unknown && out.has(Code::migration_failing, vm.vmi);
         if (verdict != ProtectionVerdict::guarded && !times_out && !keeps_failing &&
             !(same_cause && is_known_to_stay(out, vm.vmi))) {
-            auto problem = protection_problem(vm, input.commands);
+            auto problem = protection_problem(vm);
             problem.root = protection_root(vm, out.roots());
             out.add_vm(std::move(problem), vm.vmi);
         }

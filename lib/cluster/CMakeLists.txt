@@ -2,6 +2,7 @@
 scout_library(cluster
     SOURCES
         settings_in_force.cpp
+        advice/adviser.cpp advice/remedies.cpp
         diagnosis/cause_events.cpp
         diagnosis/cause_facts.cpp diagnosis/cause_story.cpp diagnosis/launcher_names.cpp diagnosis/move_requester.cpp
         diagnosis/own_acts.cpp diagnosis/stuck_moves.cpp

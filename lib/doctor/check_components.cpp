@@ -13,7 +13,9 @@
 #include "cluster/model/kubevirt_components.h"
 #include "cluster/source/collection.h"
 #include "doctor/checks.h"
+#include "doctor/fixes.h"
 #include "doctor/handler_patch.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::doctor {
 namespace {
@@ -93,20 +95,26 @@ void check_handlers_stay(const Installation& installation, const KubeVirtCompone
 
 void check_vm_priorities(const Installation& installation, const KubeVirtComponents& components,
                          Check& check) {
+    Finding finding{.code = "vm-outranks-virt-handler",
+                    .status = Severity::warning,
+                    .message =
+                        "A VM's priority is not below virt-handler's, so the kubelet may stop "
+                        "virt-handler first."};
     for (const auto& launcher : installation.input.dump.objects.launchers) {
         const auto* const handler = components.handler_like(launcher.node.view());
         if (handler != nullptr && !launcher.is_final() && launcher.priority > 0 &&
             cluster::causes_that_remove(*handler, &launcher)
                 .contains(migration::StopCause::shutdown)) {
-            check.add(
-                {.code = "vm-outranks-virt-handler",
-                 .status = Severity::warning,
-                 .message = "A VM's priority is not below virt-handler's, so the kubelet may stop "
-                            "virt-handler first.",
-                 .objects = {fmt::format("{}/{}", launcher.meta.space.view(), launcher.vmi_name)},
-                 .fix = Fix{.text = "Give the VM a PriorityClass below 1000000000, and restart "
-                                    "it."}});
+            finding.objects.push_back(
+                fmt::format("{}/{}", launcher.meta.space.view(), launcher.vmi_name));
         }
+    }
+    if (!finding.objects.empty()) {
+        check.add(with_vm_fix(installation, std::move(finding), [](const std::string& vm) {
+            return remedy::Remedy{
+                .text = "give the VM a PriorityClass below 1000000000, and restart it",
+                .actions = remedy::change_and_restart(vm)};
+        }));
     }
 }
 

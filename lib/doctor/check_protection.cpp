@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
@@ -94,23 +95,25 @@ void check_kubevirt_version(const kube::KubeVirt& kubevirt, Check& check) {
     }
 }
 
-Finding needs_hook(const Installation& installation, const std::string& vm) {
-    Fix fix{.text = "Migrate or restart each VM once.",
-            .commands = {installation.commands.action("migrate " + shell_word(vm))}};
+Finding needs_hook(const Installation& installation, std::vector<std::string> vms) {
+    auto finding = with_vm_fix(
+        installation,
+        {.code = "vm-needs-hook",
+         .status = Severity::warning,
+         .message = "A VM is not protected, because its launcher pod has no preStop hook.",
+         .objects = std::move(vms)},
+        cluster::hook_remedy);
     const auto* kubevirt = installation.kubevirt;
-    if (kubevirt != nullptr && !installation.settings.evacuation.hooks &&
+    if (finding.fix && kubevirt != nullptr && !installation.settings.evacuation.hooks &&
         cluster::kubevirt_rules(kubevirt).plugins != cluster::GateDefault::absent &&
         std::ranges::none_of(kubevirt->disabled_feature_gates,
                              [](const auto& gate) { return gate == cluster::hooks_gate; })) {
         auto gate = enable_gate(installation, cluster::hooks_gate);
-        fix.text += " The second command protects them without a migration instead. " + gate.text;
-        fix.commands.push_back(gate.commands.front());
+        auto& fix = *finding.fix;
+        fix.text += " A feature gate protects them without a migration instead. " + gate.text;
+        fix.commands.insert(fix.commands.end(), gate.commands.begin(), gate.commands.end());
     }
-    return {.code = "vm-needs-hook",
-            .status = Severity::warning,
-            .message = "A VM is not protected, because its launcher pod has no preStop hook.",
-            .objects = {vm},
-            .fix = std::move(fix)};
+    return finding;
 }
 
 void check_plugin(const Installation& installation, Check& check) {
@@ -126,9 +129,9 @@ void check_plugin(const Installation& installation, Check& check) {
 }
 
 void check_launcher(const Installation& installation, const cluster::VmProtection& vm,
-                    Check& check) {
+                    std::vector<std::string>& without_hook, Check& check) {
     if (vm.mechanism == cluster::Mechanism::none && vm.needs_hook) {
-        check.add(needs_hook(installation, vm.vmi));
+        without_hook.push_back(vm.vmi);
     } else if (vm.mechanism == cluster::Mechanism::none ||
                vm.mechanism == cluster::Mechanism::unknown) {
         const bool known = vm.mechanism == cluster::Mechanism::none;
@@ -222,6 +225,7 @@ void check_mechanism(const Installation& installation, Check& check) {
         return;
     }
     check_plugin(installation, check);
+    std::vector<std::string> without_hook;
     if (check.has_read("VirtualMachineInstance")) {
         const auto& input = installation.input;
         for (const auto& vm :
@@ -229,9 +233,12 @@ void check_mechanism(const Installation& installation, Check& check) {
             // A VM that KubeVirt would not migrate gains nothing from a hook.
             if (vm.answer.verdict != migration::ProtectionVerdict::strategy &&
                 vm.answer.verdict != migration::ProtectionVerdict::not_migratable) {
-                check_launcher(installation, vm, check);
+                check_launcher(installation, vm, without_hook, check);
             }
         }
+    }
+    if (!without_hook.empty()) {
+        check.add(needs_hook(installation, std::move(without_hook)));
     }
     check.pass(installation.plugin_works()
                    ? "The preStop hook and KubeVirt's gate Plugins delay the stop of VMs."
@@ -253,17 +260,23 @@ void check_eviction_strategy(const Installation& installation, Check& check) {
                    .fix = set_eviction_strategy(installation)});
     }
     check.has_read("VirtualMachineInstance");
+    Finding finding{.code = "vm-strategy-none",
+                    .status = Severity::warning,
+                    .message = "A VM is not protected, because its evictionStrategy is None."};
     for (const auto& vmi : installation.input.dump.objects.vmis) {
         const auto own = vmi.eviction_strategy.view();
         if (cluster::is_running(vmi) && !own.empty() &&
             migration::effective_strategy(own, of_cluster) == EvictionStrategy::none) {
-            check.add({.code = "vm-strategy-none",
-                       .status = Severity::warning,
-                       .message = "A VM is not protected, because its evictionStrategy is None.",
-                       .objects = {fmt::format("{}/{}", vmi.meta.space.view(), vmi.meta.name)},
-                       .fix = Fix{.text = "Set evictionStrategy: LiveMigrateIfPossible in the VM's "
-                                          "template, and restart the VM."}});
+            finding.objects.push_back(fmt::format("{}/{}", vmi.meta.space.view(), vmi.meta.name));
         }
+    }
+    if (!finding.objects.empty()) {
+        check.add(with_vm_fix(installation, std::move(finding), [](const std::string& vm) {
+            return remedy::Remedy{.text =
+                                      "set evictionStrategy: LiveMigrateIfPossible in the VM's "
+                                      "template, and restart the VM",
+                                  .actions = remedy::change_and_restart(vm)};
+        }));
     }
     check.pass(fmt::format("The default eviction strategy is {}.", of_cluster));
 }

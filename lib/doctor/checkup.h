@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/advice/adviser.h"
 #include "cluster/settings_in_force.h"
 #include "doctor/input.h"
 #include "doctor/report.h"
@@ -36,6 +37,7 @@ struct Installation {
     const Input& input;
     std::string ns;
     migration::PrintedCommands commands;
+    cluster::Adviser adviser;
     const Object* deployment;  ///< these four may be null
     const Object* daemon_set;
     const kube::KubeVirt* kubevirt;

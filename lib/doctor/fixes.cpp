@@ -2,23 +2,39 @@
 #include "doctor/fixes.h"
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
 #include "base/version.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/model/kubevirt_version.h"
 #include "doctor/helm_release.h"
+#include "migration/remedy/advice.h"
 
 namespace scout::doctor {
 namespace {
 
-std::string harvester_remark(const Installation& installation) {
-    return installation.input.distribution == Distribution::harvester
-               ? " Harvester manages the KubeVirt object with a chart, so check the setting after "
-                 "each upgrade."
-               : "";
+Fix fix_of(remedy::Advice advice) {
+    advice.fix += '.';
+    advice.fix.front() =
+        static_cast<char>(std::toupper(static_cast<unsigned char>(advice.fix.front())));
+    return {.text = std::move(advice.fix),
+            .commands = std::move(advice.commands),
+            .actions = std::move(advice.actions),
+            .cost = advice.cost,
+            .risks = std::move(advice.risks)};
+}
+
+Fix configure_kubevirt(const Installation& installation, std::string advice, std::string body,
+                       remedy::Patch::Type type = remedy::Patch::Type::merge) {
+    const remedy::Patch patch{
+        .object = cluster::object_ref("KubeVirt", installation.kubevirt->meta),
+        .body = std::move(body),
+        .type = type};
+    return fix_of(installation.adviser.advise({.text = std::move(advice), .actions = {patch}}));
 }
 
 constexpr std::string_view stock_image = "docker.io/library/virt-scout";
@@ -85,6 +101,24 @@ Fix apply_rendered_chart(const Installation& installation, bool with_query_api) 
 }
 
 }  // namespace
+
+Finding with_vm_fix(const Installation& installation, Finding finding,
+                    const std::function<remedy::Remedy(const std::string& vm)>& remedy_of) {
+    std::vector<remedy::SubjectAdvice> all;
+    all.reserve(finding.objects.size());
+    for (const auto& vm : finding.objects) {
+        all.push_back({.subject = vm, .advice = installation.adviser.advise(remedy_of(vm))});
+    }
+    auto common = remedy::common_advice(all);
+    for (const auto& [vm, advice] : all) {
+        if (common.fix.find(advice.fix) == std::string::npos) {
+            finding.details.push_back(fmt::format("{}: {}", vm, advice.fix));
+        }
+    }
+    common.commands.resize(std::min<std::size_t>(common.commands.size(), 1));
+    finding.fix = fix_of(std::move(common));
+    return finding;
+}
 
 std::string change_kubevirt(const Installation& installation, std::string_view verb) {
     const auto& meta = installation.kubevirt->meta;
@@ -154,38 +188,32 @@ Fix read_aggregator_log(const Installation& installation, std::string_view what)
 }
 
 Fix set_eviction_strategy(const Installation& installation) {
-    constexpr std::string_view setting = R"({"evictionStrategy":"LiveMigrateIfPossible"})";
-    const auto spec = is_hyperconverged(installation.kubevirt->meta.name)
-                          ? std::string{setting}
-                          : fmt::format(R"({{"configuration":{}}})", setting);
-    return {.text = "Set a default strategy. A running VM may need a restart to get it." +
-                    harvester_remark(installation),
-            .commands = {fmt::format(R"({} --type merge -p '{{"spec":{}}}')",
-                                     change_kubevirt(installation, "patch"), spec)}};
+    return configure_kubevirt(
+        installation, "Set a default strategy. A running VM may get it only at its next start",
+        R"({"spec":{"configuration":{"evictionStrategy":"LiveMigrateIfPossible"}}})");
 }
 
 Fix enable_gate(const Installation& installation, std::string_view gate) {
     const auto append = fmt::format(
         R"([{{"op":"add","path":"/spec/configuration/developerConfiguration/featureGates/-","value":"{}"}}])",
         gate);
-    auto advice = fmt::format("Enable KubeVirt's feature gate {}.", gate);
+    auto advice = fmt::format("Enable KubeVirt's feature gate {}", gate);
     if (is_hyperconverged(installation.kubevirt->meta.name)) {
         return {.text = advice +
-                        " If the HyperConverged object has this annotation already, add to its "
+                        ". If the HyperConverged object has this annotation already, add to its "
                         "list instead. Its operator then reports an unsupported modification.",
                 .commands = {fmt::format("{} kubevirt.kubevirt.io/jsonpatch='{}'",
                                          change_kubevirt(installation, "annotate"), append)}};
     }
     // A merge patch replaces the list, and a JSON patch cannot append to an absent one.
-    const auto patch =
-        installation.kubevirt->feature_gates.empty()
-            ? fmt::format(
-                  R"(merge -p '{{"spec":{{"configuration":{{"developerConfiguration":{{"featureGates":["{}"]}}}}}}}}')",
-                  gate)
-            : fmt::format("json -p '{}'", append);
-    return {
-        .text = advice + harvester_remark(installation),
-        .commands = {fmt::format("{} --type {}", change_kubevirt(installation, "patch"), patch)}};
+    if (!installation.kubevirt->feature_gates.empty()) {
+        return configure_kubevirt(installation, advice, append, remedy::Patch::Type::json);
+    }
+    return configure_kubevirt(
+        installation, advice,
+        fmt::format(
+            R"({{"spec":{{"configuration":{{"developerConfiguration":{{"featureGates":["{}"]}}}}}}}})",
+            gate));
 }
 
 }  // namespace scout::doctor

@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
 #include "doctor/checkup.h"
 #include "doctor/report.h"
+#include "migration/remedy/remedy.h"
 
 /// Fixes that depend on the distribution, or that several checks share.
 namespace scout::doctor {
+
+/// For a finding whose objects are one or more VMs. Its fix has the commands for one of them, and
+/// its details have the risks of the others.
+[[nodiscard]] Finding with_vm_fix(
+    const Installation& installation, Finding finding,
+    const std::function<remedy::Remedy(const std::string& vm)>& remedy_of);
 
 /// Applies the distribution's manifests, with Helm if a Helm release manages them.
 [[nodiscard]] Fix apply_manifests(const Installation& installation);

@@ -24,7 +24,8 @@ using migration::StopCause;
 constexpr std::string_view tolerations_path = "/spec/workloads/nodePlacement/tolerations";
 constexpr std::string_view patches_path = "/spec/customizeComponents/patches";
 constexpr const char* rollout_remark =
-    " KubeVirt then replaces the virt-handler pods, and VMs keep running.";
+    " KubeVirt then replaces the virt-handler pods. That can fail a VM that has just migrated, so "
+    "choose a time without migrations.";
 
 /// Entries for one list of the KubeVirt object.
 struct Addition {

@@ -83,9 +83,12 @@ const Object* Input::find(std::string_view kind, std::string_view name,
 }
 
 InputReader::InputReader()
-    : reader_({}, [this](std::string_view json, std::string_view /*group*/, std::string_view kind) {
-          return see(json, kind);
-      }) {}
+    : reader_(
+          {},
+          [this](std::string_view json, std::string_view /*group*/, std::string_view kind) {
+              return see(json, kind);
+          },
+          cluster::object_parts.with(cluster::guard_parts)) {}
 
 Status InputReader::read_files(const std::vector<std::filesystem::path>& paths,
                                const cluster::DumpProgress& progress) {

@@ -9,6 +9,8 @@
 
 #include <boost/describe/class.hpp>
 
+#include "migration/remedy/advice.h"
+
 /// The answer of `scoutctl doctor`. Member names are the JSON keys (docs/reference/json.md).
 namespace scout::doctor {
 
@@ -20,8 +22,11 @@ struct Fix {
     std::string text;
     std::vector<std::string> commands = {};
     std::optional<std::string> config = {};  ///< `text` says where it goes
+    std::vector<remedy::PrintedAction> actions = {};
+    std::optional<remedy::Cost> cost = {};  ///< none: the guard has no rules for this fix
+    std::vector<remedy::Risk> risks = {};
 };
-BOOST_DESCRIBE_STRUCT(Fix, (), (text, commands, config))
+BOOST_DESCRIBE_STRUCT(Fix, (), (text, commands, config, actions, cost, risks))
 
 struct Finding {
     std::string check = {};

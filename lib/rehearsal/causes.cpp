@@ -39,26 +39,33 @@ constexpr auto known_causes = std::to_array<Cause>({
      .fix = "use the masquerade binding on the VM's pod network, and restart the VM",
      .is_own = true,
      .is_not_migratable = true,
-     .kubevirt_reason = "InterfaceNotLiveMigratable"},
+     .kubevirt_reason = "InterfaceNotLiveMigratable",
+     .restarts = true},
     {.key = "not-migratable",
      .summary = "a feature that prevents migration",
      .fix = "remove the feature that the condition LiveMigratable names, and restart the VM",
      .is_own = true,
-     .is_not_migratable = true},
+     .is_not_migratable = true,
+     .restarts = true},
     {.key = "external-strategy",
      .summary = "the eviction strategy External",
      .fix = "make sure that the external controller handles evictions; if there is none, set the "
             "VM's evictionStrategy to LiveMigrate and restart the VM",
-     .is_own = true},
+     .is_own = true,
+     .restarts = true,
+     .without_restart = "make sure that the external controller handles evictions"},
     {.key = "no-strategy",
      .summary = "the eviction strategy None",
      .fix = "set the VM's evictionStrategy to LiveMigrate, and restart the VM once",
-     .is_own = true},
+     .is_own = true,
+     .restarts = true},
     {.key = "missing-network",
      .summary = "a missing NetworkAttachmentDefinition",
      .fix = "create the NetworkAttachmentDefinition again, or correct its name in the VM and "
             "restart the VM",
-     .is_own = true},
+     .is_own = true,
+     .restarts = true,
+     .without_restart = "create the NetworkAttachmentDefinition again"},
     {.key = "quota",
      .summary = "a full ResourceQuota",
      .fix = "raise the ResourceQuota, because a migration needs a second launcher pod"},
@@ -75,18 +82,21 @@ constexpr auto known_causes = std::to_array<Cause>({
          "make sure that the guest does not run in the other launcher pod, then delete that pod"},
     {.key = "persistent-state",
      .summary = "persistent state without a claim",
-     .fix = "restart the VM, so that KubeVirt attaches a claim for its state"},
+     .fix = "restart the VM, so that KubeVirt attaches a claim for its state",
+     .restarts = true},
     {.key = "selinux",
      .summary = "no SELinux context",
      .fix = "make virt-handler work on the VM's node, or set "
             "migrations.matchSELinuxLevelOnMigration to false in the KubeVirt object"},
     {.key = "image-digest",
      .summary = "a disk image without a digest",
-     .fix = "use an image from a registry, and restart the VM"},
+     .fix = "use an image from a registry, and restart the VM",
+     .restarts = true},
     {.key = "launcher-upgrade",
      .summary = "an outdated launcher that it cannot migrate from",
      .fix = "restart the VM, so that it gets the current launcher",
-     .is_own = true},
+     .is_own = true,
+     .restarts = true},
     {.key = "source-model",
      .summary = "a node without a host-model label",
      .fix = "let KubeVirt's node labeller label the VM's node again"},
@@ -105,6 +115,11 @@ constexpr auto known_causes = std::to_array<Cause>({
      .fix =
          "replace the VM's nodeSelector by a node affinity, or migrate it before its node's turn",
      .is_own = true},
+    {.key = "guest-node",
+     .summary = "a guest cluster's node",
+     .fix = "make sure that the guest cluster can do without one node; Cluster API drains it for "
+            "up to 10 minutes before the shutdown",
+     .state = "part of a guest cluster"},
     {.key = "timeout",
      .summary = "a migration that times out",
      .fix = "change the VM's migration policy with scoutctl policy tune, so that it converges"},
@@ -119,13 +134,17 @@ constexpr auto known_causes = std::to_array<Cause>({
      .fix = "remove the node's name from the VM's nodeSelector or node affinity, and restart the "
             "VM if it then gets the condition RestartRequired",
      .is_own = true,
-     .state = "pinned to a node"},
+     .state = "pinned to a node",
+     .restarts = true},
     {.key = "cpu",
      .summary = "a CPU that no other node offers",
-     .fix = "set a CPU model that the other nodes support, and restart the VM once"},
+     .fix = "set a CPU model that the other nodes support, and restart the VM once",
+     .restarts = true,
+     .without_restart = "add a node with the VM's CPU"},
     {.key = "stale-selector",
      .summary = "outdated CPU selectors",
-     .fix = "restart the VM once to reset its CPU selectors"},
+     .fix = "restart the VM once to reset its CPU selectors",
+     .restarts = true},
     {.key = "platform",
      .summary = "a platform that no other node offers",
      .fix = "add a node with the VM's architecture, CPU vendor, machine type and TSC frequency"},
@@ -198,6 +217,19 @@ std::string general_fix(std::string_view key, bool evicts_vms) {
     const auto cause = cause_of(key);
     const auto advice = evicts_vms ? shutdown_advice : stop_advice;
     return fmt::format("{}{}", cause.fix, cause.is_not_migratable ? advice : "");
+}
+
+remedy::Remedy general_remedy(std::string_view key, const std::string& vm,
+                              const std::string& text) {
+    const auto cause = cause_of(key);
+    remedy::Remedy out{.text = text.empty() ? std::string{cause.fix} : text,
+                       .if_refused = std::string{cause.without_restart}};
+    if (cause.restarts) {
+        out.actions = remedy::change_and_restart(vm);
+    } else if (cause.is_own) {
+        out.actions = {remedy::Manual{.vm = vm}};
+    }
+    return out;
 }
 
 std::string_view cause_of_obstacle(std::string_view name) {

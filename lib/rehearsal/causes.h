@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "migration/core/verdict.h"
+#include "migration/remedy/remedy.h"
 
 /// Why a VM or a pod does not leave its node. docs/guide/blockers.md lists the causes.
 namespace scout::rehearsal {
@@ -20,12 +21,18 @@ struct Cause {
     bool is_not_migratable = false;         ///< KubeVirt reports it in the condition LiveMigratable
     std::string_view state = {};            ///< what the VM is, if that reads better than `summary`
     std::string_view kubevirt_reason = {};  ///< of that condition
+    bool restarts = false;                  ///< `fix` includes a restart
+    std::string_view without_restart = {};  ///< what is left of `fix` then
 };
 
 /// A key that is not listed gets a general summary, and no fix.
 [[nodiscard]] Cause cause_of(std::string_view key);
 /// The fix for a blocker with this cause, without names.
 [[nodiscard]] std::string general_fix(std::string_view key, bool evicts_vms = true);
+/// The cause's fix for one VM, without commands. A `text` replaces the table's.
+[[nodiscard]] remedy::Remedy general_remedy(std::string_view key, const std::string& vm,
+                                            const std::string& text = {});
+
 /// The cause for an Obstacle's key, or for its code if it has no key.
 [[nodiscard]] std::string_view cause_of_obstacle(std::string_view name);
 /// The cause for a node that refuses a VM with this code.

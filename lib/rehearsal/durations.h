@@ -12,6 +12,8 @@
 #include <boost/describe/class.hpp>
 #include <boost/describe/enum.hpp>
 
+#include "migration/remedy/advice.h"
+
 /// What a rehearsal says about durations. Member names, in camelCase, are the JSON keys.
 namespace scout::rehearsal {
 
@@ -41,9 +43,13 @@ struct NotConverging {
     Basis basis = Basis::assumed;
     bool certain = false;  ///< no assumption about the guest or the network is involved
     std::string reason;
-    std::string fix;
+    std::string fix = {};
     std::vector<std::string> commands = {};
+    std::vector<remedy::PrintedAction> actions = {};
+    remedy::Cost cost = remedy::Cost::none;
+    std::vector<remedy::Risk> risks = {};
 };
-BOOST_DESCRIBE_STRUCT(NotConverging, (), (vmi, basis, certain, reason, fix, commands))
+BOOST_DESCRIBE_STRUCT(NotConverging, (),
+                      (vmi, basis, certain, reason, fix, commands, actions, cost, risks))
 
 }  // namespace scout::rehearsal

@@ -17,22 +17,25 @@
 #include <fmt/ranges.h>
 
 #include "base/text/shell_word.h"
-#include "cluster/model/node_profile.h"
+#include "cluster/advice/adviser.h"
+#include "cluster/advice/remedies.h"
 #include "cluster/model/node_state.h"
 #include "cluster/model/objects.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/scheduler/target_quota.h"
 #include "kube/objects/meta.h"
-#include "migration/cpu/baseline.h"
 #include "migration/cpu/cpu_map.h"
-#include "migration/cpu/profile.h"
 #include "migration/diagnosis/printed_commands.h"
 #include "migration/labels/labels.h"
 #include "migration/labels/stock_gate.h"
+#include "migration/remedy/advice.h"
+#include "migration/remedy/remedy.h"
 #include "rehearsal/blockers.h"
 #include "rehearsal/causes.h"
+#include "rehearsal/common_cpu.h"
 #include "rehearsal/model.h"
 #include "rehearsal/rehearsal.h"
+#include "rehearsal/vm_stops.h"
 #include "rehearsal/workload.h"
 
 namespace scout::rehearsal {
@@ -40,16 +43,17 @@ namespace {
 
 namespace json = boost::json;
 
-struct Fix {
-    std::string text;
-    std::vector<std::string> commands = {};
-};
+using remedy::Remedy;
 
 /// Whether KubeVirt can apply a change of the VM's template to the running VMI.
 enum class Change : std::uint8_t { live, restart };
 
-std::string namespaced_name(const kube::ObjectMeta& meta) {
-    return fmt::format("{} -n {}", shell_word(meta.name), shell_word(meta.space.view()));
+remedy::Patch merge_patch(const char* kind, const kube::ObjectMeta& meta, const json::value& body) {
+    return {.object = cluster::object_ref(kind, meta), .body = json::serialize(body)};
+}
+
+remedy::Delete delete_vmi(const Workload& vm) {
+    return {.object = cluster::object_ref("VirtualMachineInstance", vm.vmi->meta)};
 }
 
 /// The object that has `value` at the end of the path of keys.
@@ -72,13 +76,33 @@ std::string quota_quantity(std::string_view name, std::int64_t amount) {
     return fmt::format("{}{}", amount, name == "cpu" || name.ends_with(".cpu") ? "m" : "");
 }
 
+json::object cpu_field(const CommonCpu& cpu) {
+    json::object out{{"model", cpu.model}};
+    json::array features;
+    for (const auto& name : cpu.kept) {
+        features.push_back(json::object{{"name", name}});
+    }
+    // The default policy of a feature is require.
+    if (!features.empty()) {
+        out["features"] = std::move(features);
+    }
+    return out;
+}
+
+std::string loss_clause(const CommonCpu& cpu) {
+    if (!cpu.lost) {
+        return "; it is unknown which CPU features the guest loses";
+    }
+    return cpu.lost->empty() ? "" : fmt::format("; the guest loses {}", fmt::join(*cpu.lost, ", "));
+}
+
 class FixWriter {
 public:
     FixWriter(const Model& model, const migration::CpuMap* map,
               const migration::PrintedCommands& commands)
         : model_(&model),
-          map_(map),
-          commands_(&commands),
+          cpus_(model.objects(), map),
+          adviser_(model.objects(), commands, map),
           kubevirt_(cluster::kubevirt_in_force(model.objects().kubevirts)) {
         for (const auto& each : model.workloads()) {
             if (each.vmi != nullptr) {
@@ -93,56 +117,59 @@ public:
         if (found == vms_.end()) {
             return;
         }
-        auto fix = blocker_fix(*found->second, blocker);
-        if (!fix.text.empty()) {
-            blocker.fix = std::move(fix.text);
-        }
-        blocker.commands = std::move(fix.commands);
-        protect_deleted_claims(*found->second, blocker.fix, blocker.commands);
+        remedy::set_advice(blocker, adviser_.advise(remedy_for(*found->second, blocker)));
     }
 
     void complete(Shutdown& shutdown) {
         const auto& vm = *vms_.at(shutdown.vmi);
-        if (shutdown.forced || shutdown.cause == "pinned") {
-            Blocker same{.vmi = shutdown.vmi,
-                         .node = shutdown.node,
-                         .reasons = {},
-                         .fix = shutdown.fix,
-                         .cause = shutdown.cause,
-                         .nearest = shutdown.nearest};
-            complete(same);
-            shutdown.fix = std::move(same.fix);
-            shutdown.commands = std::move(same.commands);
-            return;
+        auto fix = shutdown_fix(vm, shutdown);
+        // Without the fix the drain ends the VMI, so the advice names what that destroys.
+        if (!vm.is_guest_node) {
+            fix.alternatives.push_back({.text = {}, .actions = {delete_vmi(vm)}});
         }
-        auto fix = shutdown.cause == "no-strategy" ? strategy_fix(vm, shutdown.cause)
-                                                   : migratable_fix(vm, shutdown.cause);
-        if (shutdown.cause != "no-strategy" && vm.stop_cause.empty() && vm.strategy == "None") {
-            fix.text += "; then set its evictionStrategy to LiveMigrate";
-        }
-        shutdown.fix = std::move(fix.text);
-        shutdown.commands = std::move(fix.commands);
-        protect_deleted_claims(vm, shutdown.fix, shutdown.commands);
-    }
-
-    /// A claim that is being deleted disappears when the VM's pod ends.
-    void protect_deleted_claims(const Workload& vm, std::string& fix,
-                                std::vector<std::string>& commands) const {
-        for (const auto& name : vm.pod->claims) {
-            const auto* claim = model_->cluster().find_claim(vm.pod->space, name);
-            if (claim != nullptr && claim->deleting) {
-                fix = fmt::format(
-                    "copy the data of the deleted claim {} first, which a stop or restart "
-                    "destroys; then {}",
-                    name, fix);
-                commands.clear();
-                return;
-            }
-        }
+        remedy::set_advice(shutdown, adviser_.advise(std::move(fix)));
+        shutdown.stays_off = !shutdown.forced && vm.stop_cause.empty() && stays_off(vm);
     }
 
 private:
-    [[nodiscard]] Fix blocker_fix(const Workload& vm, const Blocker& blocker) {
+    /// Only the run strategy Always starts a VM again after a clean shutdown.
+    [[nodiscard]] bool stays_off(const Workload& vm) const {
+        const auto strategy = adviser_.guard().run_strategy_of(vm.name);
+        return !strategy.empty() && strategy != "Always";
+    }
+
+    [[nodiscard]] Remedy shutdown_fix(const Workload& vm, const Shutdown& shutdown) {
+        if (shutdown.forced || shutdown.cause == "pinned") {
+            return remedy_for(vm, {.vmi = shutdown.vmi,
+                                   .node = shutdown.node,
+                                   .reasons = {},
+                                   .fix = shutdown.fix,
+                                   .cause = shutdown.cause,
+                                   .nearest = shutdown.nearest});
+        }
+        if (shutdown.cause == "no-strategy") {
+            return strategy_fix(vm, shutdown.cause);
+        }
+        auto fix = migratable_fix(vm, shutdown.cause);
+        if (vm.stop_cause.empty() && vm.strategy == "None") {
+            fix.text += "; then set its evictionStrategy to LiveMigrate";
+        }
+        return fix;
+    }
+
+    [[nodiscard]] Remedy remedy_for(const Workload& vm, const Blocker& blocker) {
+        auto fix = blocker_fix(vm, blocker);
+        if (!fix.text.empty()) {
+            return fix;
+        }
+        auto general = general_remedy(blocker.cause, vm.name, blocker.fix);
+        if (!fix.actions.empty()) {
+            general.actions = std::move(fix.actions);
+        }
+        return general;
+    }
+
+    [[nodiscard]] Remedy blocker_fix(const Workload& vm, const Blocker& blocker) {
         const auto& cause = blocker.cause;
         if (cause == "pinned") {
             return unpin(vm);
@@ -166,48 +193,33 @@ private:
             return label_fix(vm, blocker.nearest);
         }
         if (cause == "cordoned") {
-            return {.text = fmt::format("uncordon {} if its maintenance is over", blocker.nearest),
-                    .commands = {commands_->kubectl("uncordon " + shell_word(blocker.nearest))}};
+            return {
+                .text = fmt::format("uncordon {} if its maintenance is over", blocker.nearest),
+                .actions = {remedy::Run{.arguments = "uncordon " + shell_word(blocker.nearest)}}};
         }
         if ((cause == "stale-selector" || cause == "launcher-upgrade") && vm.vmi->has_vm) {
-            return {.text = {}, .commands = {restart(vm)}};
+            return {.text = {}, .actions = {remedy::Restart{.vm = vm.name}}};
         }
         return {};
     }
 
-    [[nodiscard]] std::string patch(std::string_view kind, const kube::ObjectMeta& meta,
-                                    const json::value& body) const {
-        std::string quoted;
-        for (const char each : json::serialize(body)) {
-            quoted += each == '\'' ? std::string{R"(\u0027)"} : std::string(1, each);
-        }
-        return commands_->kubectl(
-            fmt::format("patch {} {} --type merge -p '{}'", kind, namespaced_name(meta), quoted));
-    }
-
-    [[nodiscard]] std::string restart(const Workload& vm) const {
-        return fmt::format("virtctl{} restart {}", commands_->access,
-                           namespaced_name(vm.vmi->meta));
-    }
-
     /// A VMI's own specification cannot be changed, so one without a VM gets no commands.
-    [[nodiscard]] Fix change(const Workload& vm, std::string text, json::value spec,
-                             Change how) const {
+    [[nodiscard]] Remedy change(const Workload& vm, std::string text, json::value spec,
+                                Change how) const {
         if (!vm.vmi->has_vm) {
-            return {.text = text + "; this VMI has no VM, so " +
-                            (vm.vmi->controlled ? "change its owner's template and delete the VMI"
-                                                : "change its manifest and create it again")};
+            return {.text = std::move(text),
+                    .actions = {remedy::Manual{.vm = vm.name}, delete_vmi(vm)}};
         }
-        Fix fix{.text = std::move(text),
-                .commands = {patch("vm", vm.vmi->meta,
-                                   nested({"spec", "template", "spec"}, std::move(spec)))}};
+        Remedy fix{.text = std::move(text),
+                   .actions = {merge_patch("VirtualMachine", vm.vmi->meta,
+                                           nested({"spec", "template", "spec"}, std::move(spec)))}};
         if (how == Change::restart) {
-            fix.commands.push_back(restart(vm));
+            fix.actions.emplace_back(remedy::Restart{.vm = vm.name});
         }
         return fix;
     }
 
-    [[nodiscard]] Fix unpin(const Workload& vm) const {
+    [[nodiscard]] Remedy unpin(const Workload& vm) const {
         json::object spec;
         std::string field = "nodeSelector";
         if (vm.vmi->node_selector.contains(hostname_label)) {
@@ -219,48 +231,56 @@ private:
                 nested({"nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution"}, nullptr);
         }
         const bool staged = kubevirt_ == nullptr || kubevirt_->rollout_strategy == "Stage";
-        return change(vm,
-                      fmt::format("remove the node's name from the VM's {}{}", field,
-                                  staged ? ", and restart the VM once"
-                                         : "; a restart is needed only if the VM then gets the "
-                                           "condition RestartRequired"),
-                      std::move(spec), staged ? Change::restart : Change::live);
+        auto fix = change(vm,
+                          fmt::format("remove the node's name from the VM's {}{}", field,
+                                      staged ? ", and restart the VM once" : ""),
+                          std::move(spec), staged ? Change::restart : Change::live);
+        if (!staged && vm.vmi->has_vm) {
+            fix.alternatives = {
+                {.text =
+                     "; a restart is needed only if the VM then gets the condition RestartRequired",
+                 .actions = {fix.actions.front(), remedy::Restart{.vm = vm.name}}}};
+        }
+        return fix;
     }
 
-    [[nodiscard]] Fix migratable_fix(const Workload& vm, std::string_view cause) const {
+    [[nodiscard]] Remedy migratable_fix(const Workload& vm, std::string_view cause) const {
         std::vector<std::string> claims;
         claims.reserve(vm.vmi->traits.unshared_claims.size());
         for (const auto& claim : vm.vmi->traits.unshared_claims) {
             claims.push_back(shell_word(claim.view()));
         }
         if (cause != "rwo-disk" || claims.empty()) {
-            return {.text = std::string{cause_of(cause).fix}};
+            return general_remedy(cause, vm.name);
         }
         // The size and the class are needed for the new claim.
-        return {
-            .text = fmt::format("move the claim{} {} to ReadWriteMany storage",
-                                claims.size() == 1 ? "" : "s", fmt::join(claims, ", ")),
-            .commands = {commands_->kubectl(fmt::format("get pvc {} -n {}", fmt::join(claims, " "),
-                                                        shell_word(vm.vmi->meta.space.view())))}};
+        return {.text = fmt::format("move the claim{} {} to ReadWriteMany storage",
+                                    claims.size() == 1 ? "" : "s", fmt::join(claims, ", ")),
+                .actions = {remedy::kubectl(fmt::format("get pvc {} -n {}", fmt::join(claims, " "),
+                                                        shell_word(vm.vmi->meta.space.view()))),
+                            remedy::Manual{.vm = vm.name}}};
     }
 
     /// A disk or a network can be changed. For a device, a shutdown is the usual answer.
-    [[nodiscard]] Fix with_shutdown(const Workload& vm, std::string_view cause) const {
+    [[nodiscard]] Remedy with_shutdown(const Workload& vm, std::string_view cause) const {
         auto fix = migratable_fix(vm, cause);
         if (model_->procedure().stops_vms()) {
-            fix.text += stop_advice;
+            fix.alternatives = {
+                {.text = std::string{stop_advice}, .actions = {remedy::Stop{.vm = vm.name}}}};
             return fix;
         }
-        fix.text += shutdown_advice;
         if (cause != "host-device") {
+            const auto* off = stays_off(vm) ? " until you start it" : "";
+            fix.alternatives = {{.text = std::string{shutdown_advice} + off,
+                                 .actions = remedy::change_and_restart(vm.name)}};
             return fix;
         }
-        return change(vm, std::move(fix.text),
+        return change(vm, fix.text + std::string{shutdown_advice},
                       nested({"evictionStrategy"}, "LiveMigrateIfPossible"), Change::restart);
     }
 
     /// Without a target, LiveMigrate would make the VM block the drain.
-    [[nodiscard]] Fix strategy_fix(const Workload& vm, std::string_view cause) const {
+    [[nodiscard]] Remedy strategy_fix(const Workload& vm, std::string_view cause) const {
         const std::string text{cause_of(cause).fix};
         const auto& fits = vm.fits->front();
         const bool has_obstacle = std::ranges::any_of(
@@ -272,69 +292,38 @@ private:
             }
         }
         return {.text = "give the VM a node to migrate to; then " + text,
-                .commands = {commands_->query("where " + shell_word(vm.name))}};
+                .actions = {remedy::scoutctl("where " + shell_word(vm.name)), remedy::Manual{},
+                            remedy::Restart{.vm = vm.name}}};
     }
 
-    /// The baseline of the nodes that accept VMs and have this node's architecture and vendor.
-    /// Empty if there is none.
-    const std::string& common_model(const kube::Node& home) {
-        const auto kind_of = [](const kube::Node& node) {
-            std::string kind{node.labels.find(migration::label::arch).value_or("")};
-            for (const auto& vendor : node.labels.with_prefix(migration::label::vendor)) {
-                kind += vendor.first.view();
-            }
-            return kind;
-        };
-        const auto [known, is_new] = models_.try_emplace(kind_of(home));
-        if (!is_new) {
-            return known->second;
+    [[nodiscard]] Remedy cpu_fix(const Workload& vm) {
+        const auto cpu = cpus_.of(*vm.vmi, model_->objects().nodes[vm.home]);
+        auto by_hand = general_remedy("cpu", vm.name,
+                                      "give the VM a CPU model and features that another node "
+                                      "supports, or add a node with its CPU");
+        by_hand.actions.emplace_back(remedy::scoutctl("where " + shell_word(vm.name) + " -o wide"));
+        if (!cpu) {
+            return by_hand;
         }
-        const auto& objects = model_->objects();
-        std::vector<migration::Profile> profiles;
-        profiles.reserve(objects.nodes.size());
-        std::vector<migration::NamedProfile> hosts;
-        for (const auto& node : objects.nodes) {
-            if (kind_of(node) == known->first &&
-                node.labels.find(migration::label::schedulable) == "true") {
-                const auto stock = migration::stock_node(cluster::plain_labels(node.labels));
-                profiles.push_back(cluster::truth_profile(
-                    cluster::node_profile(node, stock, objects), stock, map_));
-                hosts.push_back({.name = node.meta.name, .profile = profiles.back()});
-            }
-        }
-        if (hosts.size() > 1) {
-            known->second = migration::find_baseline(hosts, map_).model.value_or("");
-        }
-        return known->second;
-    }
-
-    [[nodiscard]] Fix cpu_fix(const Workload& vm) {
-        const auto& home = model_->objects().nodes[vm.home];
-        const auto& model = common_model(home);
-        if (model.empty() || vm.vmi->cpu_model == model ||
-            !home.labels.contains(std::string{migration::label::cpu_model} + model)) {
-            return {.text =
-                        "give the VM a CPU model and features that another node supports, or "
-                        "add a node with its CPU",
-                    .commands = {commands_->query("where " + shell_word(vm.name) + " -o wide")}};
-        }
-        json::object cpu{{"model", model}};
         const bool has_features = !vm.vmi->cpu_features.empty();
-        auto fix = change(
-            vm,
-            fmt::format("set the VM's CPU model to the common model {}{}, and "
-                        "restart the VM once",
-                        model, has_features ? ", require no features that other nodes lack" : ""),
-            nested({"domain", "cpu"}, std::move(cpu)), Change::restart);
+        auto text = fmt::format(
+            "set the VM's CPU model to the common model {}{}, and restart the VM once{}",
+            cpu->model, has_features ? ", require no features that other nodes lack" : "",
+            loss_clause(*cpu));
         if (has_features) {
-            fix.commands = {commands_->query("where " + shell_word(vm.name) + " -o wide")};
+            by_hand.text = std::move(text);
+            return by_hand;
         }
+        auto fix = change(vm, std::move(text), nested({"domain", "cpu"}, cpu_field(*cpu)),
+                          Change::restart);
+        fix.if_refused = std::move(by_hand.if_refused);
+        fix.named_risk = "cpu-features";
         return fix;
     }
 
     /// Labels that KubeVirt or Kubernetes sets describe the node, so adding them is no fix. Nor is
     /// a new value for a label, which other pods may select.
-    [[nodiscard]] Fix label_fix(const Workload& vm, const std::string& node) const {
+    [[nodiscard]] Remedy label_fix(const Workload& vm, const std::string& node) const {
         const auto& labels = model_->objects().nodes[model_->node_index(node)].labels;
         std::vector<std::string> lacking;
         std::vector<std::string> words;
@@ -352,15 +341,16 @@ private:
         if (lacking.empty()) {
             return {};
         }
-        return {.text = fmt::format("label {} with {} if that is true of it, or remove that from "
-                                    "the VM's nodeSelector",
-                                    node, fmt::join(lacking, ", ")),
-                .commands = {commands_->kubectl(
-                    fmt::format("label node {} {}", shell_word(node), fmt::join(words, " ")))}};
+        return {
+            .text = fmt::format("label {} with {} if that is true of it, or remove that from "
+                                "the VM's nodeSelector",
+                                node, fmt::join(lacking, ", ")),
+            .actions = {remedy::Run{.arguments = fmt::format("label node {} {}", shell_word(node),
+                                                             fmt::join(words, " "))}}};
     }
 
     /// One fix serves the whole namespace, so that no command undoes another.
-    [[nodiscard]] Fix quota_fix(const Workload& vm) {
+    [[nodiscard]] Remedy quota_fix(const Workload& vm) {
         const auto space = vm.vmi->meta.space.view();
         const auto [known, is_new] = quota_fixes_.try_emplace(space);
         if (!is_new) {
@@ -377,8 +367,8 @@ private:
                 hard[name] = quota_quantity(name, amount);
             }
             names.push_back(quota->meta.name);
-            known->second.commands.push_back(
-                patch("resourcequota", quota->meta, nested({"spec", "hard"}, std::move(hard))));
+            known->second.actions.emplace_back(merge_patch(
+                "ResourceQuota", quota->meta, nested({"spec", "hard"}, std::move(hard))));
         }
         if (!names.empty()) {
             known->second.text = fmt::format(
@@ -388,7 +378,7 @@ private:
         return known->second;
     }
 
-    [[nodiscard]] Fix limit_fix() const {
+    [[nodiscard]] Remedy limit_fix() const {
         const cluster::MoveLimits defaults;
         const auto limits = cluster::move_limits(kubevirt_);
         json::object raised;
@@ -399,19 +389,18 @@ private:
             raised["parallelMigrationsPerCluster"] = defaults.in_cluster;
         }
         return {.text = {},
-                .commands = {
-                    patch("kubevirt", kubevirt_->meta,
-                          nested({"spec", "configuration", "migrations"}, std::move(raised)))}};
+                .actions = {merge_patch(
+                    "KubeVirt", kubevirt_->meta,
+                    nested({"spec", "configuration", "migrations"}, std::move(raised)))}};
     }
 
     const Model* model_;
-    const migration::CpuMap* map_;
-    const migration::PrintedCommands* commands_;
+    CommonCpus cpus_;
+    cluster::Adviser adviser_;
     const kube::KubeVirt* kubevirt_;  ///< may be null
     std::unordered_map<std::string_view, const Workload*> vms_;
     std::unordered_map<std::string_view, std::vector<const Workload*>> by_namespace_;
-    std::map<std::string, std::string> models_;    ///< by architecture and vendor
-    std::map<std::string_view, Fix> quota_fixes_;  ///< by namespace
+    std::map<std::string_view, Remedy> quota_fixes_;  ///< by namespace
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rehearsal/forecast_results.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -9,15 +10,18 @@
 #include <unordered_set>
 #include <utility>
 
+#include "cluster/advice/adviser.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/policy/tune_advice.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/durations.h"
 #include "rehearsal/forecasts.h"
 #include "rehearsal/model.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/rolling_drain.h"
+#include "rehearsal/vm_stops.h"
 
 namespace scout::rehearsal {
 namespace {
@@ -38,6 +42,16 @@ TimeRange step_range(const cluster::MoveLimits& limits, const Step& step) {
             .max_seconds = has_end ? std::optional{slow.seconds} : std::nullopt};
 }
 
+std::unordered_set<const Step*> steps_with_guest_nodes(const Rehearsal& result) {
+    std::unordered_set<const Step*> out;
+    for (const auto& each : result.shutdowns) {
+        if (each.cause == guest_node_cause) {
+            out.insert(&result.steps.at(each.step));
+        }
+    }
+    return out;
+}
+
 void add_ranges(const Model& model, const Forecasts& forecasts, const cluster::MoveLimits& limits,
                 Rehearsal& result) {
     std::unordered_map<std::string_view, const kube::Vmi*> vmis;
@@ -46,6 +60,7 @@ void add_ranges(const Model& model, const Forecasts& forecasts, const cluster::M
             vmis.emplace(each.name, each.vmi);
         }
     }
+    const auto waiting = steps_with_guest_nodes(result);
     std::int64_t least = 0;
     std::int64_t most = 0;
     bool has_end = true;
@@ -57,6 +72,9 @@ void add_ranges(const Model& model, const Forecasts& forecasts, const cluster::M
             each.basis = forecast.basis;
         }
         step.range = step_range(limits, step);
+        if (auto& longest = step.range.max_seconds; longest && waiting.contains(&step)) {
+            longest = std::max(*longest, guest_drain_seconds);
+        }
         least += step.range.min_seconds;
         most += step.range.max_seconds.value_or(0);
         has_end = has_end && step.range.max_seconds.has_value();
@@ -76,19 +94,19 @@ void add_not_converging(const Model& model, const Forecasts& forecasts,
     const auto* effect =
         model.procedure().stops_vms() ? "; the upgrade stops a VM whose migration fails" : "";
     std::optional<cluster::TuneCommands> tunes;
+    const cluster::Adviser adviser(model.objects(), commands);
     for (const auto& vm : model.workloads()) {
         if (vm.converges || !vm.migrates() || !vm.obstacles.empty() || !drained.contains(vm.home)) {
             continue;
         }
         const auto forecast = forecasts.of(*vm.vmi);
-        const auto& writer = tunes ? *tunes : tunes.emplace(model.objects().vmis, commands);
-        auto tune = writer.of(*vm.vmi, forecast.advice);
+        const auto& writer = tunes ? *tunes : tunes.emplace(model.objects().vmis);
         result.not_converging.push_back({.vmi = vm.name,
                                          .basis = forecast.basis,
                                          .certain = forecast.certain,
-                                         .reason = forecast.evidence + effect,
-                                         .fix = std::move(tune.fix),
-                                         .commands = std::move(tune.commands)});
+                                         .reason = forecast.evidence + effect});
+        remedy::set_advice(result.not_converging.back(),
+                           adviser.advise(writer.of(*vm.vmi, forecast.advice)));
     }
 }
 

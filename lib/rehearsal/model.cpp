@@ -328,8 +328,7 @@ void Model::add_obstacles(Workload& vm) const {
          migrates ? obstacles_.of(*vm.vmi, vm.launcher, true) : obstacles_.of_start(*vm.vmi)) {
         if (each.effect == Effect::blocks && migrates) {
             vm.obstacle_names.emplace_back(each.key.empty() ? each.code : each.key);
-            block(std::move(each.text),
-                  each.fix.empty() ? "resolve this condition, or stop the VM" : each.fix);
+            block(std::move(each.text), each.fix.empty() ? "resolve this condition" : each.fix);
         } else if (each.effect != Effect::note) {
             vm.doubts.push_back(std::move(each.text));
         } else if (each.code == "quota-raised") {
@@ -339,7 +338,7 @@ void Model::add_obstacles(Workload& vm) const {
     const bool under_way = migrates && is_migrating(view_.index(), *vm.vmi);
     if (vm.in_drain == cluster::InDrain::awaited && under_way) {
         vm.in_drain = cluster::InDrain::moved;  // The other controller has started its migration.
-    } else if (vm.in_drain == cluster::InDrain::awaited) {
+    } else if (vm.in_drain == cluster::InDrain::awaited && !leave_to_cluster_api(procedure_, vm)) {
         block(
             "its eviction strategy is External: the drain waits for another controller",
             "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");

@@ -17,6 +17,7 @@
 #include "migration/cpu/cpu_map.h"
 #include "migration/cpu/profile.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/durations.h"
 
 /// Simulates a rolling drain, or the loss of a node. Pure. Member names, in camelCase, are the JSON
@@ -84,8 +85,12 @@ struct Blocker {
     std::string cause = {};                         ///< the main one; see causes.h
     std::vector<std::string> commands = {};         ///< that carry the fix out, or show more
     std::string nearest = {};  ///< the node that needs the smallest change; not in JSON
+    std::vector<remedy::PrintedAction> actions = {};
+    remedy::Cost cost = remedy::Cost::none;
+    std::vector<remedy::Risk> risks = {};
 };
-BOOST_DESCRIBE_STRUCT(Blocker, (), (vmi, node, reasons, fix, pod, step, cause, commands))
+BOOST_DESCRIBE_STRUCT(Blocker, (),
+                      (vmi, node, reasons, fix, pod, step, cause, commands, actions, cost, risks))
 
 struct Shutdown {
     std::string vmi;
@@ -101,10 +106,14 @@ struct Shutdown {
     std::size_t times = 1;                   ///< a VM that restarts can be shut down again
     std::vector<std::string> restarts = {};  ///< the nodes on which it starts again, in turn
     std::string nearest = {};                ///< as in Blocker; not in JSON
+    std::vector<remedy::PrintedAction> actions = {};
+    remedy::Cost cost = remedy::Cost::none;
+    std::vector<remedy::Risk> risks = {};
+    bool stays_off = false;  ///< its run strategy does not start it after a clean shutdown
 };
 BOOST_DESCRIBE_STRUCT(Shutdown, (),
                       (vmi, node, reason, cause, fix, commands, step, forced, evidence, times,
-                       restarts))
+                       restarts, actions, cost, risks, stays_off))
 
 /// The VMs and pods that a sentence of `unknowns` is about, by that sentence.
 using UnknownSubjects = std::map<std::string, std::vector<std::string>>;

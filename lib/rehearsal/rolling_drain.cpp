@@ -448,8 +448,7 @@ private:
         } else if (is_uncertain(vm)) {
             doubt(vm,
                   "no target was found, but the requirements of its next launcher pod are not "
-                  "certain; 'scoutctl where VM' shows how the current pod differs, and a restart "
-                  "ends the doubt");
+                  "certain; 'scoutctl where VM' shows how the current pod differs");
         } else {
             block(explain_vm(index));
         }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "cluster/evacuation/in_drain.h"
+#include "cluster/guard/guard.h"
 #include "rehearsal/blockers.h"
 #include "rehearsal/causes.h"
 #include "rehearsal/procedure.h"
@@ -44,6 +45,14 @@ bool asks_for_shutdown(const Procedure& procedure, const Workload& vm) {
         .starts_with("Shutdown");
 }
 
+bool leave_to_cluster_api(const Procedure& procedure, Workload& vm) {
+    vm.is_guest_node = !procedure.stops_vms() && cluster::is_guest_cluster_node(*vm.vmi);
+    if (vm.is_guest_node) {
+        stop_by_platform(vm, guest_node_cause, vm.restarts);
+    }
+    return vm.is_guest_node;
+}
+
 void apply_platform(const Procedure& procedure, bool is_pinned, Workload& vm) {
     const auto label = vm.vmi->labels.find(procedure.platform->maintenance_label).value_or("");
     // The platform stops a VM through its VirtualMachine.
@@ -66,6 +75,10 @@ void apply_platform(const Procedure& procedure, bool is_pinned, Workload& vm) {
 }
 
 std::string shutdown_reason(const Procedure& procedure, const Workload& vm) {
+    if (vm.stop_cause == guest_node_cause) {
+        return "Cluster API drains the guest's node for up to 10 minutes, and then shuts the VM "
+               "down";
+    }
     if (vm.stop_cause == "maintenance-label") {
         return fmt::format("its label {} tells {}'s maintenance mode to stop it",
                            procedure.platform->maintenance_label, procedure.platform->title);

@@ -1,13 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "rehearsal/procedure.h"
 #include "rehearsal/workload.h"
 
 /// Which VMs a drain shuts down on each platform, and whether they start again.
 namespace scout::rehearsal {
+
+/// On an eviction, Cluster API's KubeVirt provider drains the guest's node for at most this long,
+/// and then deletes the VMI.
+inline constexpr std::int64_t guest_drain_seconds = 600;
+inline constexpr std::string_view guest_node_cause = "guest-node";
+
+/// For a VM with the eviction strategy External: makes it a shutdown and returns true, if it is a
+/// guest cluster's node and the drain evicts it.
+bool leave_to_cluster_api(const Procedure& procedure, Workload& vm);
 
 /// Changes what the eviction strategy decided to what the platform does. Call it after the VM's
 /// obstacles and its run strategy are known. `is_pinned`: its node affinity names one node.

@@ -79,6 +79,7 @@ struct Workload {
     std::optional<std::size_t> origin = std::nullopt;
     bool may_need_less = false;  ///< `next` may be stricter than the real target pod
     bool needs_raised_quota = false;
+    bool is_guest_node = false;  ///< Cluster API shuts it down after an eviction
 
     [[nodiscard]] bool migrates() const {
         return role == Role::vm && in_drain != cluster::InDrain::shut_down;

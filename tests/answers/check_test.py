@@ -11,6 +11,7 @@ from sources_test import SourceTest
 HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
 MIB = 1 << 20
 FINDING_KEYS = ["code", "severity", "subjects", "text", "fix", "cause", "summary", "commands", "affected", "details"]
+FINDING_KEYS += ["actions", "cost", "risks"]
 
 
 class HealthyCluster(Cluster):

@@ -63,6 +63,18 @@ class LiveObjects:
         program, verb, *words = options.words
         getattr(self, f"{program}_{verb}")(options, *words)
 
+    def apply(self, action):
+        """One entry of `actions`. Only the type run needs its command."""
+        if action["type"] == "run":
+            self.run(action["command"])
+            return
+        kind, *namespace, name = action["object"].split("/")
+        options = argparse.Namespace(namespace=next(iter(namespace), None), type="merge", patch=action["patch"])
+        if action["type"] == "restart":
+            self.virtctl_restart(options, name)
+        else:
+            {"patch": self.kubectl_patch, "delete": self.kubectl_delete}[action["type"]](options, kind, name)
+
     def all(self, kind):
         kind = KINDS.get(kind, kind).lower()
         return [each for each in self.objects if each["kind"].lower() == kind]
@@ -164,6 +176,8 @@ class LiveObjects:
         selector |= new.get("nodeSelector", {})
         if (model := new["domain"]["cpu"]["model"]) not in ("host-model", "host-passthrough"):
             selector[f"cpu-model.node.kubevirt.io/{model}"] = "true"
+        for feature in new["domain"]["cpu"].get("features", []):
+            selector[f"cpu-feature.node.kubevirt.io/{feature['name']}"] = "true"
         assert selector.items() <= self.get("node", pod["spec"]["nodeName"])["metadata"]["labels"].items()
         pod["spec"]["nodeSelector"] = selector
         if not new.get("affinity", {}).get("nodeAffinity"):

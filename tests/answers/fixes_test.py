@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Each cause is reported once, and the commands of its fix remove the finding.
+"""Each cause is reported once, and the commands or actions of its fix remove the finding.
 
 FIXES_SEED and FIXES_CLUSTERS choose other random clusters.
 """
@@ -156,9 +156,13 @@ class FixesTest(AnswerTest):
         for finding in findings:
             if not (commands := list(filter(changes_objects, finding["commands"]))):
                 continue
-            live = LiveObjects(cluster.objects)
+            live, by_commands = LiveObjects(cluster.objects), LiveObjects(cluster.objects)
+            for action in finding["actions"]:
+                if action["type"] != "inspect":
+                    live.apply(action)
             for command in commands:
-                live.run(command)
+                by_commands.run(command)
+            self.assertEqual(live.objects, by_commands.objects, commands)
             for after in self.findings(live.objects):
                 self.assertNotEqual(key_of(after), key_of(finding), commands)
                 self.assertLessEqual(doubts_of([after]), doubts_of(findings), f"a new unknown after {commands}")

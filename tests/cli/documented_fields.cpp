@@ -42,7 +42,9 @@ std::set<std::string> documented_fields(std::string_view section) {
 }
 
 void add_fields(const boost::json::value& value, std::set<std::string>& fields) {
-    constexpr std::array<std::string_view, 6> opaque{"labels",
+    constexpr std::array<std::string_view, 8> opaque{"actions",
+                                                     "risks",
+                                                     "labels",
                                                      "losses",
                                                      "lossesNotKnown",
                                                      "reasons",

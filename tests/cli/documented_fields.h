@@ -14,7 +14,7 @@ namespace scout::cli::test {
 [[nodiscard]] std::set<std::string> documented_fields(std::string_view section);
 
 /// Adds the names of all fields in the value; keys that are data (labels, hosts of losses) and the
-/// fields of reasons, which have a paragraph of their own, are left out.
+/// fields of reasons and fixes, which have a paragraph of their own, are left out.
 void add_fields(const boost::json::value& value, std::set<std::string>& fields);
 
 }  // namespace scout::cli::test

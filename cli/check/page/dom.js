@@ -59,3 +59,5 @@ export function commandLine(command) {
   };
   return el("div", { class: "command" }, code, el("button", { type: "button", onclick }, "Copy"));
 }
+
+export const withCost = (label, costText) => (costText ? `${label} (${costText})` : label);

@@ -82,7 +82,7 @@ function stoppedSection(id, title, noun, items) {
     notice(
       "error",
       reasons(each).map((text) => paragraph(text)),
-      labelled("Fix", each.fix),
+      labelled(withCost("Fix", each.costText), each.fix),
       each.commands.map(commandLine),
     );
   const text = (each) => () => [name(each), each.node, each.cause, ...reasons(each)].join(" ");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The findings of the check, and the problems of one VM or node.
-import { commandLine, el, emptySection, labelled, notice, paragraph, section, status } from "./dom.js";
+import { commandLine, el, emptySection, labelled, notice, paragraph, section, status, withCost } from "./dom.js";
 import {
   isProblem,
   link,
@@ -20,10 +20,10 @@ const MAX_EVIDENCE = 2;
 
 const findingKey = ({ code, cause, severity }) => `${severity}/${code}/${cause}`;
 
-function advice({ evidence = [], fix, commands = [] }) {
+function advice({ evidence = [], fix, costText, commands = [] }) {
   return [
     evidence.slice(0, MAX_EVIDENCE).map((text) => labelled("Evidence", text)),
-    labelled("Fix", fix),
+    labelled(withCost("Fix", costText), fix),
     commands.map(commandLine),
   ];
 }
@@ -61,10 +61,11 @@ function findingDetail(finding) {
 function problemCell(finding) {
   const key = findingKey(finding);
   const isOpen = selected("show") === key;
+  const label = withCost("Fix", finding.costText);
   const open = () => select({ show: isOpen ? "" : key });
   return [
     button(key, finding.summary, open, { class: "link strong", "aria-expanded": isOpen }),
-    !isOpen && finding.fix && el("div", { class: "muted clipped" }, `Fix: ${finding.fix}`),
+    !isOpen && finding.fix && el("div", { class: "muted clipped" }, `${label}: ${finding.fix}`),
   ];
 }
 

@@ -126,7 +126,7 @@ function vmView(vm) {
       labelled("Status", [vm.status || "unknown", vm.node && [" on ", nodeLink(vm.node)]]),
       isRunning(vm) && [
         labelled("Protection", vm.protection ? [protectionStatus(vm), " ", vm.protection.why] : NOT_CHECKED),
-        labelled("To protect it", vm.protection?.fix),
+        labelled(withCost("To protect it", vm.protection?.costText), vm.protection?.fix),
         labelled("Migration policy", vm.policy ?? NOT_CHECKED),
       ],
     ),

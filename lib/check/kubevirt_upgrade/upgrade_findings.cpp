@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -19,6 +20,7 @@
 #include "check/report.h"
 #include "cluster/model/objects.h"
 #include "cluster/placement/launcher_upgrade.h"
+#include "migration/remedy/remedy.h"
 #include "rehearsal/causes.h"
 
 namespace scout::check {
@@ -31,6 +33,8 @@ struct UpdateCause {
     std::string_view summary;
     std::string_view text;
     std::string_view fix;
+    bool restarts = false;                  ///< `fix` includes a restart
+    std::string_view without_restart = {};  ///< what is left of `fix` then
 };
 
 constexpr auto update_causes = std::to_array<UpdateCause>({
@@ -44,7 +48,9 @@ constexpr auto update_causes = std::to_array<UpdateCause>({
      .summary = "an eviction that restarts the guest",
      .text = "KubeVirt would evict the VM. It would shut down and start again.",
      .fix = "to choose the time yourself, remove Evict from workloadUpdateMethods before the "
-            "upgrade, and restart the VM later"},
+            "upgrade, and restart the VM later",
+     .restarts = true,
+     .without_restart = "remove Evict from workloadUpdateMethods before the upgrade"},
     {.outcome = UpdateOutcome::stops,
      .key = "run-strategy",
      .summary = "an eviction, and a run strategy other than Always",
@@ -76,7 +82,8 @@ constexpr auto update_causes = std::to_array<UpdateCause>({
      .key = "budget",
      .summary = "a PodDisruptionBudget that allows no eviction",
      .text = "The VM would keep its old launcher, because a budget refuses its eviction.",
-     .fix = "restart the VM after the upgrade, when its owner agrees"},
+     .fix = "restart the VM after the upgrade, when its owner agrees",
+     .restarts = true},
     {.outcome = UpdateOutcome::stays_outdated,
      .key = "not-converging",
      .summary = "a migration that would time out",
@@ -91,14 +98,16 @@ constexpr auto update_causes = std::to_array<UpdateCause>({
      .key = cluster::launcher_upgrade,
      .summary = "a guest that the new launcher may refuse",
      .text = "The new launcher may refuse the running guest.",
-     .fix = "plan a restart of the VM in case its migration fails"},
+     .fix = "plan a restart of the VM in case its migration fails",
+     .restarts = true},
     {.outcome = UpdateOutcome::unknown,
      .key = "machine-type",
      .summary = "a machine type that the new launcher may lack",
      .text = "The new launcher may lack the VM's machine type. The VM could then neither migrate "
              "nor start with that type.",
      .fix = "before the upgrade, remove the machine type from the VM's template or set a current "
-            "one, and restart the VM"},
+            "one, and restart the VM",
+     .restarts = true},
     {.outcome = UpdateOutcome::unknown,
      .key = "eviction",
      .summary = "an eviction that could not be checked",
@@ -126,6 +135,13 @@ Code update_code(const VmUpdate& vm) {
     }
 }
 
+remedy::Remedy update_remedy(const UpdateCause& cause, const std::string& vm) {
+    return {
+        .text = std::string{cause.fix},
+        .actions = cause.restarts ? remedy::change_and_restart(vm) : std::vector<remedy::Action>{},
+        .if_refused = std::string{cause.without_restart}};
+}
+
 Problem described_update(const VmUpdate& vm) {
     const auto* own = std::ranges::find_if(update_causes, [&vm](const UpdateCause& each) {
         return each.outcome == vm.outcome && each.key == vm.cause;
@@ -135,17 +151,19 @@ Problem described_update(const VmUpdate& vm) {
                 .cause = vm.cause,
                 .summary = std::string{own->summary},
                 .text = std::string{own->text},
-                .fix = vm.fix.empty() ? std::string{own->fix} : vm.fix};
+                .remedy = vm.remedy.text.empty() ? update_remedy(*own, vm.vmi) : vm.remedy};
     }
     const auto cause = rehearsal::cause_of(vm.cause);
-    Problem problem{.code = update_code(vm),
-                    .cause = vm.cause,
-                    .summary = std::string{cause.summary},
-                    .text = fmt::format("The VM {}, so it would keep its old launcher.",
-                                        rehearsal::predicate(vm.cause, 1)),
-                    .fix = vm.fix.empty() ? std::string{cause.fix} : vm.fix};
-    if (vm.outcome == UpdateOutcome::needs_restart || problem.fix.empty()) {
-        problem.fix = "restart the VM after the upgrade, when its owner agrees";
+    Problem problem{
+        .code = update_code(vm),
+        .cause = vm.cause,
+        .summary = std::string{cause.summary},
+        .text = fmt::format("The VM {}, so it would keep its old launcher.",
+                            rehearsal::predicate(vm.cause, 1)),
+        .remedy = vm.remedy.text.empty() ? rehearsal::general_remedy(vm.cause, vm.vmi) : vm.remedy};
+    if (vm.outcome == UpdateOutcome::needs_restart || problem.remedy.text.empty()) {
+        problem.remedy = {.text = "restart the VM after the upgrade, when its owner agrees",
+                          .actions = remedy::change_and_restart(vm.vmi)};
     }
     if (vm.outcome == UpdateOutcome::needs_restart && vm.is_attempted) {
         problem.text += " Its eviction strategy LiveMigrate refuses each eviction.";
@@ -153,20 +171,17 @@ Problem described_update(const VmUpdate& vm) {
     return problem;
 }
 
-void find_vm_updates(const Input& input, const KubeVirtUpgrade& upgrade, Findings& out) {
+void find_vm_updates(const KubeVirtUpgrade& upgrade, Findings& out) {
     for (const auto& vm : upgrade.vms) {
         if (vm.cause.empty()) {
             continue;
         }
         auto problem = described_update(vm);
         problem.evidence = vm.reasons;
-        problem.commands = vm.commands;
-        if (vm.outcome == UpdateOutcome::needs_restart && vm.object->has_vm) {
-            problem.commands = {fmt::format("virtctl{} restart {} -n {}", input.commands.access,
-                                            shell_word(vm.object->meta.name),
-                                            shell_word(vm.object->meta.space.view()))};
+        if (vm.outcome == UpdateOutcome::needs_restart) {
+            problem.remedy.actions = {remedy::Restart{.vm = vm.vmi}};
         } else if (vm.cause == "targets") {
-            problem.commands = {input.commands.query("where " + shell_word(vm.vmi))};
+            problem.remedy.actions = {remedy::scoutctl("where " + shell_word(vm.vmi))};
         }
         out.add_vm(std::move(problem), vm.vmi);
     }
@@ -182,7 +197,7 @@ void find_unsupported_path(const KubeVirtUpgrade& upgrade, Findings& out) {
              .text = fmt::format("KubeVirt does not support a downgrade from {} to {}. An older "
                                  "launcher may refuse any running guest.",
                                  from, upgrade.to),
-             .fix = "name a later version"});
+             .remedy = {.text = "name a later version"}});
     } else if (const auto& now = upgrade.change.from;
                now && upgrade.path == UpgradePath::skips_minor) {
         out.add({.code = Code::upgrade_unsupported,
@@ -191,7 +206,8 @@ void find_unsupported_path(const KubeVirtUpgrade& upgrade, Findings& out) {
                  .text = fmt::format("KubeVirt supports upgrades only to the next minor version, "
                                      "and not from {} to {}.",
                                      from, upgrade.to),
-                 .fix = fmt::format("upgrade to {}.{} first", now->major, now->minor + 1)});
+                 .remedy = {
+                     .text = fmt::format("upgrade to {}.{} first", now->major, now->minor + 1)}});
     }
 }
 
@@ -231,8 +247,8 @@ void find_unfinished_rollout(const Input& input, Findings& out) {
              .cause = "rollout",
              .summary = "a rollout of KubeVirt that has not ended",
              .text = "KubeVirt's own rollout has not ended. It updates no VM until then.",
-             .fix = "wait for the rollout, or find what holds it",
-             .commands = {input.commands.query("check")}});
+             .remedy = {.text = "wait for the rollout, or find what holds it",
+                        .actions = {remedy::scoutctl("check")}}});
 }
 
 }  // namespace
@@ -248,16 +264,18 @@ Report examine_upgrade(const Input& input, const KubeVirtUpgrade& upgrade, const
                     .text = fmt::format("The upgrade is not fully checked: {}.", text)}));
     }
     if (auto text = unknown_version_text(upgrade); !text.empty()) {
-        findings.add({.code = Code::not_checked,
-                      .cause = "unknown-version",
-                      .summary = "a version that the table of launchers does not cover",
-                      .text = std::move(text),
-                      .fix = "read the release notes, and try the upgrade on a test cluster with "
-                             "running VMs"});
+        findings.add(
+            {.code = Code::not_checked,
+             .cause = "unknown-version",
+             .summary = "a version that the table of launchers does not cover",
+             .text = std::move(text),
+             .remedy = {.text =
+                            "read the release notes, and try the upgrade on a test cluster with "
+                            "running VMs"}});
     }
     find_unsupported_path(upgrade, findings);
     find_unfinished_rollout(input, findings);
-    find_vm_updates(input, upgrade, findings);
+    find_vm_updates(upgrade, findings);
     return findings.take_report();
 }
 

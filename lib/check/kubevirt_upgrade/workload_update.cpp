@@ -69,7 +69,7 @@ class WorkloadUpdater {
 public:
     WorkloadUpdater(const rehearsal::Model& model, const Input& input, const VersionChange& change)
         : model_(&model),
-          input_(&input),
+
           kubevirt_(cluster::kubevirt_in_force(model.objects().kubevirts)),
           change_(change),
           obstacles_(model.objects(), &model.view().index()),
@@ -171,7 +171,7 @@ private:
         out.is_attempted = true;
         if (batch_size() <= 0) {
             set_outcome(out, UpdateOutcome::stays_outdated, "batch-size");
-        } else if (vm.strategy == "External") {
+        } else if (vm.strategy == "External" && !vm.is_guest_node) {
             set_outcome(out, UpdateOutcome::stays_outdated, "external-strategy");
         } else if (vm.in_drain == cluster::InDrain::shut_down) {
             shut_down(index, out);
@@ -291,11 +291,8 @@ private:
         auto forecast = forecasts_.of(*vm.vmi);
         set_outcome(out, forecast.certain ? UpdateOutcome::stays_outdated : UpdateOutcome::unknown,
                     "not-converging", {std::move(forecast.evidence)});
-        const auto& writer =
-            tunes_ ? *tunes_ : tunes_.emplace(model_->objects().vmis, input_->commands);
-        auto tune = writer.of(*vm.vmi, forecast.advice);
-        out.fix = std::move(tune.fix);
-        out.commands = std::move(tune.commands);
+        const auto& writer = tunes_ ? *tunes_ : tunes_.emplace(model_->objects().vmis);
+        out.remedy = writer.of(*vm.vmi, forecast.advice);
         return forecast.certain;
     }
 
@@ -341,7 +338,7 @@ private:
                 auto blocker = rehearsal::explain_no_node(state_, index, node);
                 set_outcome(out, UpdateOutcome::stays_outdated, blocker.cause,
                             std::move(blocker.reasons));
-                out.fix = std::move(blocker.fix);
+                out.remedy = rehearsal::general_remedy(blocker.cause, out.vmi, blocker.fix);
             }
         }
         state_.reopen(node, false);
@@ -387,7 +384,6 @@ private:
     }
 
     const rehearsal::Model* model_;
-    const Input* input_;
     const kube::KubeVirt* kubevirt_;
     VersionChange change_;
     cluster::Obstacles obstacles_;

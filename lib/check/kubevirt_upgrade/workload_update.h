@@ -12,6 +12,7 @@
 #include "check/input.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "kube/kubevirt/vmi.h"
+#include "migration/remedy/remedy.h"
 #include "rehearsal/durations.h"
 
 /// Simulates KubeVirt's workload updater (workload-updater.go). Pure. Member names, in camelCase,
@@ -41,8 +42,7 @@ struct VmUpdate {
     const kube::Vmi* object = nullptr;
     bool is_attempted = false;  ///< KubeVirt tries to update it
     std::vector<std::string> reasons = {};
-    std::string fix = {};  ///< empty: the cause's general one
-    std::vector<std::string> commands = {};
+    remedy::Remedy remedy = {};  ///< without a text: the cause's general one
 };
 BOOST_DESCRIBE_STRUCT(VmUpdate, (), (vmi, node, outcome, cause, target))
 

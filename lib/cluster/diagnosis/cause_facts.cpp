@@ -190,6 +190,20 @@ void take_taints(CauseFacts& facts, const kube::NodeRecord& node, const kube::Po
     }
 }
 
+void take_handler(CauseFacts& facts, const Records& records) {
+    for (const auto& pod : records.handlers) {
+        auto started = pod.creation;
+        for (const auto& container : pod.containers) {
+            started = std::max(started, container.last_finished);
+        }
+        if (!facts.node.empty() && pod.node == facts.node && started &&
+            *started > facts.handler_started) {
+            facts.handler = pod.meta.name;
+            facts.handler_started = *started;
+        }
+    }
+}
+
 void take_node(CauseFacts& facts, const Records& records, const kube::PodRecord* pod) {
     facts.nodes_known = !records.nodes.empty();
     const auto found =
@@ -364,6 +378,7 @@ migration::CauseFacts cause_facts(const Records& records, const LauncherSeen& la
     }
     take_vm(facts, records, launcher, vmi);
     take_node(facts, records, launcher.pod);
+    take_handler(facts, records);
     add_cause_events(facts, records, launcher, vmi);
     if (const auto* move = move_away(records, launcher)) {
         facts.moved_to = move->target_node.str();

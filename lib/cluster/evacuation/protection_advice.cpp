@@ -14,7 +14,7 @@ using migration::ProtectionVerdict;
 using std::chrono::seconds;
 
 constexpr const char* speed_advice =
-    "raise the bandwidth or completionTimeoutPerGiB, or allow auto-converge or post-copy, in a "
+    "raise the bandwidth or completionTimeoutPerGiB, or allow auto-converge, in a "
     "MigrationPolicy or the KubeVirt object";
 constexpr const char* escalation_advice =
     ", or set spec.evacuation.escalation in the ScoutConfig to affect only evacuations";
@@ -22,7 +22,7 @@ constexpr const char* doctor_advice =
     "run 'scoutctl doctor' for the fixes for KubeVirt and the kubelet";
 constexpr const char* hotplug_advice =
     "migrate the VM before its node is shut down or gets a NoExecute taint, or list its hotplugged "
-    "disk in the VM's template without hotpluggable: true and restart the VM";
+    "disk in the VM's template without hotpluggable: true (effective at its next start)";
 
 /// How it gets the time that it needs.
 std::string raise_advice(migration::StopLimit limit, seconds needed) {

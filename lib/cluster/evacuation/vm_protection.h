@@ -44,6 +44,7 @@ struct VmProtection {
     bool kubevirt_checked = false;  ///< KubeVirt's own pods were among the objects
     bool kubelet_checked = false;   ///< the settings of its node's kubelet were known
     bool advises_hook = false;      ///< `advice` is only to get the preStop hook
+    bool advises_restart = false;   ///< `advice` ends in a restart; never set by an aggregator
 };
 
 /// What is known around a VMI. What is null is not known.

@@ -79,7 +79,7 @@ void check_quota(const VmToCheck& vm, std::vector<Obstacle>& out) {
     if (auto full = exceeded_quota(*vm.index, *vm.vmi, vm.launcher)) {
         out.push_back({.code = "quota",
                        .text = std::move(full->text),
-                       .fix = "raise the ResourceQuota, or stop another VM in the namespace",
+                       .fix = "raise the ResourceQuota, or free some of it",
                        .reason_code = ReasonCode::resources,
                        .reason_keys = std::move(full->keys)});
     } else if (may_exceed_quota(*vm.index, *vm.vmi, vm.launcher)) {

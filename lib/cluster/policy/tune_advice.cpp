@@ -13,11 +13,11 @@
 #include "cluster/model/node_state.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/core/quantity.h"
-#include "migration/diagnosis/printed_commands.h"
 #include "migration/policy/convergence.h"
 #include "migration/policy/copy_speed.h"
 #include "migration/policy/escalation.h"
 #include "migration/policy/migration_settings.h"
+#include "migration/remedy/remedy.h"
 
 namespace scout::cluster {
 namespace {
@@ -50,9 +50,9 @@ std::vector<TuneCandidate> tune_candidates(const migration::MigrationSettings& s
     both.allow_auto_converge = true;
     both.completion_per_gib = longer;
     if (supports_post_copy) {
-        auto& post_copy = add("--post-copy --workload-disruption",
-                              "allow post-copy, during which a network failure ends the guest");
+        auto& post_copy = add("--post-copy --workload-disruption", "allow post-copy");
         post_copy.allow_post_copy = post_copy.allow_workload_disruption = true;
+        out.back().advice.post_copy = true;
     }
     add("--workload-disruption", "allow KubeVirt to pause the guest until the copy is complete")
         .allow_workload_disruption = true;
@@ -77,7 +77,7 @@ TuneAdvice advise_tune(migration::MigrationLoad load, const migration::Migration
             return std::move(each.advice);
         }
     }
-    return {.flags = {}, .fix = "reduce the guest's load, or stop the VM"};
+    return {.flags = {}, .fix = "reduce the guest's load"};
 }
 
 std::uint64_t dirty_rate_of_timeout(std::uint64_t link,
@@ -91,8 +91,7 @@ std::uint64_t dirty_rate_of_timeout(std::uint64_t link,
     return settings.allow_auto_converge ? 200 * rate : rate + (rate / 2);
 }
 
-TuneCommands::TuneCommands(const std::vector<kube::Vmi>& vmis, migration::PrintedCommands commands)
-    : commands_(std::move(commands)) {
+TuneCommands::TuneCommands(const std::vector<kube::Vmi>& vmis) {
     for (const auto& vmi : vmis) {
         ++counts_[{vmi.meta.space.view(), "", ""}];
         for (const auto& [key, value] : selectable_labels(vmi)) {
@@ -101,9 +100,9 @@ TuneCommands::TuneCommands(const std::vector<kube::Vmi>& vmis, migration::Printe
     }
 }
 
-TuneCommand TuneCommands::of(const kube::Vmi& vmi, const TuneAdvice& advice) const {
+remedy::Remedy TuneCommands::of(const kube::Vmi& vmi, const TuneAdvice& advice) const {
     if (advice.flags.empty()) {
-        return {.fix = advice.fix};
+        return {.text = advice.fix, .alternatives = {remedy::or_stop(full_name(vmi.meta))}};
     }
     const auto space = vmi.meta.space.view();
     bool is_unique = counts_.at({space, "", ""}) == 1;
@@ -117,9 +116,10 @@ TuneCommand TuneCommands::of(const kube::Vmi& vmi, const TuneAdvice& advice) con
                                      (selector.empty() ? "" : " -l " + shell_word(selector));
     const auto* caveat =
         is_unique ? "" : "; the VM has no unique label, so other VMs may be tuned too";
-    return {.fix = advice.fix + caveat,
-            .commands = {
-                commands_.action(fmt::format("policy tune {} --for 4h {}", vms, advice.flags))}};
+    return {.text = advice.fix + caveat,
+            .actions = {remedy::Tune{.vm = full_name(vmi.meta),
+                                     .arguments = fmt::format("{} --for 4h {}", vms, advice.flags),
+                                     .post_copy = advice.post_copy}}};
 }
 
 }  // namespace scout::cluster

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "kube/kubevirt/vmi.h"
-#include "migration/diagnosis/printed_commands.h"
 #include "migration/policy/convergence.h"
 #include "migration/policy/migration_settings.h"
+#include "migration/remedy/remedy.h"
 
 /// The `policy tune` command for a VM whose migration would time out. Pure.
 namespace scout::cluster {
@@ -20,6 +20,7 @@ namespace scout::cluster {
 struct TuneAdvice {
     std::string flags;  ///< empty: no setting helps
     std::string fix;    ///< what the flags do, and what that costs
+    bool post_copy = false;
 };
 
 /// The least disruptive change with which the migration finishes even at the highest dirty rate.
@@ -31,21 +32,15 @@ struct TuneAdvice {
 [[nodiscard]] std::uint64_t dirty_rate_of_timeout(std::uint64_t link,
                                                   const migration::MigrationSettings& settings);
 
-struct TuneCommand {
-    std::string fix;
-    std::vector<std::string> commands = {};  ///< empty if no setting helps
-};
-
 /// Writes `policy tune` commands that the VMs' labels allow. Refers to the VMIs.
 class TuneCommands {
 public:
-    TuneCommands(const std::vector<kube::Vmi>& vmis, migration::PrintedCommands commands);
+    explicit TuneCommands(const std::vector<kube::Vmi>& vmis);
 
     /// Names the VM if one of its labels is unique in its namespace, or else uses a selector.
-    [[nodiscard]] TuneCommand of(const kube::Vmi& vmi, const TuneAdvice& advice) const;
+    [[nodiscard]] remedy::Remedy of(const kube::Vmi& vmi, const TuneAdvice& advice) const;
 
 private:
-    migration::PrintedCommands commands_;
     /// By namespace, key and value. An empty key counts all VMIs of the namespace.
     std::map<std::tuple<std::string_view, std::string, std::string>, std::size_t> counts_;
 };

@@ -36,6 +36,7 @@ private:
     void excuse_hints();
     void decide(const Vote& vote);
     void doubt_owner();
+    void suspect_new_handler();
     void put_first(const std::string& sentence);
 
     /// The launcher ended, or ends.
@@ -225,6 +226,22 @@ void Judgement::doubt_owner() {
     answer_.certain = false;
 }
 
+/// A new virt-handler fails a VMI whose launcher it has no record of, although the guest runs.
+void Judgement::suspect_new_handler() {
+    const auto age = std::chrono::duration_cast<std::chrono::seconds>(facts_.vmi_ended_at -
+                                                                      facts_.handler_started);
+    if (facts_.handler.empty() || age.count() < 0 || age > std::chrono::minutes{1}) {
+        return;
+    }
+    const auto sentence = "pod " + facts_.handler + " started on node " + facts_.node + " " +
+                          std::to_string(age.count()) + " s before the VMI failed";
+    say(sentence);
+    put_first(sentence);
+    answer_.advice =
+        "read the log of " + facts_.handler +
+        ", because a new virt-handler can fail a healthy VM that has recently migrated to its node";
+}
+
 CauseAnswer Judgement::judge() {
     const bool by_itself =
         said_.guest_ended && !is_stopped() && !is_deletion(Deletion::perhaps_owners);
@@ -249,6 +266,7 @@ CauseAnswer Judgement::judge() {
                              (answer_.cause == Cause::guest_crash && said_.told.empty());
     if (unexplained && said_.guest_failed && !is_stopped()) {
         answer_.advice = crash_advice(facts_.memory_limit);
+        suspect_new_handler();
     }
     answer_.lost_at_handover = said_.lost_at_handover;
     answer_.ended = said_.ended;

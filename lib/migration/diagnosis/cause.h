@@ -119,6 +119,8 @@ struct CauseFacts {
     std::optional<WallTime> cordoned;              ///< since when; the epoch: not known
     std::vector<CauseTaint> node_taints;
     bool node_closed = false;  ///< label kubevirt.io/schedulable is not true
+    std::string handler;       ///< the node's newest virt-handler pod
+    WallTime handler_started;
 
     bool events_known = false;  ///< Events are among what was read
     /// Why it is not known what ended a launcher of the VM, though nothing ends this one; empty: it

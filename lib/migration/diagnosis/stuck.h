@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "migration/diagnosis/move_diagnosis.h"
 #include "migration/evacuation/eviction.h"
+#include "migration/remedy/remedy.h"
 
 /// Evacuation marks that are left behind, and migrations that wait: for what, until when, and what
 /// an admin can do (dossier §4.2, §6.5, §16; cases 19, 23). Pure: facts and time are passed in. Any
@@ -149,10 +150,10 @@ struct StuckAnswer {
     std::optional<WallTime> next_try;
     std::optional<WallTime> since;  ///< marked, or in this phase
     std::string waiting_for;
-    std::string advice;
+    std::string advice;  ///< `remedy` with its command, before any review
     CancelOutlook cancel;
-    std::string cause = {};                  ///< the assessment's key; empty for other states
-    std::vector<std::string> commands = {};  ///< that carry out the advice, unless it has them
+    std::string cause = {};  ///< the assessment's key; empty for other states
+    remedy::Remedy remedy = {};
 };
 
 /// How long a phase may last before a migration that is not of a marked VM counts as stuck. Those

@@ -19,10 +19,11 @@ bool StuckJudge::judge_drain() {
                       (tainted ? " has the taint " + around_.own_drain_taint : " is cordoned");
     if (vm_.strategy == EvictionStrategy::live_migrate && !vm_.migratable) {
         return move_ == nullptr && (tainted || !vm_.not_migratable.empty()) &&
-               set(StuckState::not_migratable,
-                   "a change to the VM, because " + node + " and the VM cannot be migrated" +
-                       (vm_.not_migratable.empty() ? "" : ": " + vm_.not_migratable),
-                   "to drain the node, remove what prevents the migration, or stop the VM");
+               set_remedy(StuckState::not_migratable,
+                          "a change to the VM, because " + node + " and the VM cannot be migrated" +
+                              (vm_.not_migratable.empty() ? "" : ": " + vm_.not_migratable),
+                          {.text = "to drain the node, remove what prevents the migration",
+                           .alternatives = {remedy::or_stop(vm_.vmi)}});
     }
     const bool evacuated = vm_.strategy != EvictionStrategy::none &&
                            vm_.strategy != EvictionStrategy::external && vm_.migratable;
@@ -52,11 +53,12 @@ bool StuckJudge::judge_tainted(const std::string& node) {
                    "KubeVirt's next attempt after " + tries_text(tries_) + "; " + node,
                    advice_for_tries());
     }
-    return set(StuckState::no_migration,
-               "a migration that has not been created, although " + node +
-                   (around_.moves_known ? "" : "; the input contains no migrations"),
-               "read virt-controller's log and the VMI's Events, or migrate it: " +
-                   around_.commands.action("migrate " + shell_word(vm_.vmi)));
+    return set_remedy(StuckState::no_migration,
+                      "a migration that has not been created, although " + node +
+                          (around_.moves_known ? "" : "; the input contains no migrations"),
+                      {.text = "read virt-controller's log and the VMI's Events, or migrate it",
+                       .actions = {remedy::Migrate{.vm = vm_.vmi}},
+                       .if_refused = "read virt-controller's log and the VMI's Events"});
 }
 
 }  // namespace scout::migration

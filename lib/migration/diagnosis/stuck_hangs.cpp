@@ -68,10 +68,10 @@ bool StuckJudge::judge_running() {
         return set(StuckState::overdue, std::move(waits),
                    logs + "; delete neither pod: in post-copy that loses the VM");
     }
-    return set(StuckState::overdue, std::move(waits),
-               logs + "; to cancel it: " +
-                   around_.commands.kubectl("delete vmim -n " + quoted_namespace() + " " +
-                                            shell_word(move_->name)));
+    return set_remedy(StuckState::overdue, std::move(waits),
+                      {.text = logs + ", or cancel the migration",
+                       .actions = {delete_migration()},
+                       .if_refused = logs});
 }
 
 }  // namespace scout::migration

@@ -9,6 +9,7 @@
 
 #include "base/text/shell_word.h"
 #include "migration/diagnosis/stuck.h"
+#include "migration/remedy/commands.h"
 
 /// Private to the stuck*.cpp files.
 namespace scout::migration {
@@ -45,9 +46,6 @@ public:
 private:
     [[nodiscard]] CancelOutlook cancel() const;
     [[nodiscard]] std::string cancel_command() const;
-    [[nodiscard]] std::string quoted_namespace() const {
-        return shell_word(vm_.vmi.substr(0, vm_.vmi.find('/')));
-    }
     [[nodiscard]] bool is_stopping() const {
         return !vm_.launcher_stop.empty() && vm_.mark == vm_.node;
     }
@@ -82,8 +80,25 @@ private:
     bool set(StuckState state, std::string waiting_for, std::string advice) {
         answer_.state = state;
         answer_.waiting_for = std::move(waiting_for);
+        answer_.remedy = {.text = advice};
         answer_.advice = std::move(advice);
         return true;
+    }
+    bool set_remedy(StuckState state, std::string waiting_for, remedy::Remedy fix) {
+        set(state, std::move(waiting_for), fix.text);
+        for (const auto& each : fix.alternatives) {
+            answer_.advice += each.text;
+        }
+        for (const auto& each : fix.actions) {
+            answer_.advice += ": " + remedy::command_of(each, around_.commands);
+        }
+        answer_.remedy = std::move(fix);
+        return true;
+    }
+    [[nodiscard]] remedy::Delete delete_migration() const {
+        return {.object = {.kind = "VirtualMachineInstanceMigration",
+                           .ns = vm_.vmi.substr(0, vm_.vmi.find('/')),
+                           .name = move_->name}};
     }
     [[nodiscard]] std::string advice_for_moved() const {
         return answer_.cancel.possible ? "cancel the mark: if it returns to " + vm_.mark +

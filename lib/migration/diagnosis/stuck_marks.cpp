@@ -99,11 +99,14 @@ void StuckJudge::judge_moveless_mark() {
             "a manual migration, because KubeVirt does not migrate VMs with eviction strategy None",
             advice_to_cancel("migrate it manually")));
     } else if (!vm_.migratable) {
-        static_cast<void>(
-            set(StuckState::not_migratable,
-                "a change to the VM, because it cannot be migrated" +
-                    (vm_.not_migratable.empty() ? std::string{} : ": " + vm_.not_migratable),
-                advice_to_cancel("remove what prevents the migration, or stop the VM")));
+        remedy::Remedy fix{.text = advice_to_cancel("remove what prevents the migration")};
+        if (!answer_.cancel.possible) {
+            fix.alternatives = {remedy::or_stop(vm_.vmi)};
+        }
+        set_remedy(StuckState::not_migratable,
+                   "a change to the VM, because it cannot be migrated" +
+                       (vm_.not_migratable.empty() ? std::string{} : ": " + vm_.not_migratable),
+                   std::move(fix));
     } else if (vm_.active_pods.size() > 1) {
         static_cast<void>(
             set(StuckState::two_active_pods,

@@ -26,16 +26,21 @@ bool StuckJudge::judge_sender() {
     const auto slash = vm_.vmi.find('/');
     const auto object =
         "-n " + shell_word(vm_.vmi.substr(0, slash)) + " " + shell_word(vm_.vmi.substr(slash + 1));
-    return set(
+    // Two guests on one disk do more harm than any stop, so no rule may refuse this one.
+    const remedy::Run halt{
+        .arguments =
+            vm_.kept_running
+                ? "patch vm " + object +
+                      R"( --type merge -p '{"spec":{"running":null,"runStrategy":"Halted"}}')"
+                : "delete vmi " + object,
+        .ends_guests = true};
+    return set_remedy(
         StuckState::may_run_twice,
         "manual action, because VMIM " + last->name +
             " migrated the VM to another cluster, but it is not halted in this one, so it may run "
             "twice",
-        "confirm that the VM runs in the other cluster, then run in this one: " +
-            (vm_.kept_running
-                 ? around_.commands.kubectl("patch vm " + object) +
-                       R"( --type merge -p '{"spec":{"running":null,"runStrategy":"Halted"}}')"
-                 : around_.commands.kubectl("delete vmi " + object)));
+        {.text = "confirm that the VM runs in the other cluster, then halt it in this one",
+         .actions = {halt}});
 }
 
 /// A true receiver does not run before its migration does.
@@ -48,13 +53,13 @@ bool StuckJudge::judge_receiver() {
         return false;
     }
     answer_.since = known(move_->created);
-    return set(StuckState::may_run_twice,
-               "manual action, because VMIM " + move_->name +
-                   " receives into a running VM, and KubeVirt starts a second launcher, so the VM "
-                   "may run twice",
-               "delete the sending VMIM in the other cluster, then this one: " +
-                   around_.commands.kubectl("delete vmim -n " + quoted_namespace() + " " +
-                                            shell_word(move_->name)));
+    return set_remedy(
+        StuckState::may_run_twice,
+        "manual action, because VMIM " + move_->name +
+            " receives into a running VM, and KubeVirt starts a second launcher, so the VM "
+            "may run twice",
+        {.text = "delete the sending VMIM in the other cluster, then this one",
+         .actions = {delete_migration()}});
 }
 
 }  // namespace scout::migration

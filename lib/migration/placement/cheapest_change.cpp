@@ -84,7 +84,7 @@ struct Way {
 };
 
 /// None: there is none to this node.
-std::optional<Way> way_to(const NodeAnswer& answer) {
+std::optional<Way> way_to(const NodeAnswer& answer, bool may_restart) {
     const auto& [node, comparison] = answer;
     if (comparison.truth == Verdict::cannot || comparison.gate != Verdict::cannot) {
         return std::nullopt;
@@ -102,7 +102,7 @@ std::optional<Way> way_to(const NodeAnswer& answer) {
         }
         restarted = restarted || reason.code == ReasonCode::stale_selector;
         const auto change = change_for(reason);
-        if (!change) {
+        if (!change || (restarted && !may_restart)) {
             return std::nullopt;
         }
         if (words.insert(change->words).second) {
@@ -120,12 +120,15 @@ std::optional<Way> way_to(const NodeAnswer& answer) {
 std::optional<std::string> cheapest_change(const Placement& placement) {
     std::optional<Way> best;
     bool may_go = false;
+    const bool may_restart = std::ranges::none_of(placement.note_kinds, [](const auto& each) {
+        return each.second.code == restart_refused_note;
+    });
     for (const auto& answer : placement.nodes) {
         if (answer.comparison.verdict == Verdict::can) {
             return std::nullopt;
         }
         may_go = may_go || answer.comparison.verdict == Verdict::unknown;
-        auto way = way_to(answer);
+        auto way = way_to(answer, may_restart);
         if (way && (!best || std::pair{way->open, way->cost} < std::pair{best->open, best->cost})) {
             best = std::move(way);
         }

@@ -11,6 +11,8 @@ namespace scout::migration {
 
 /// The Reason::rule of an exhausted ResourceQuota.
 inline constexpr std::string_view quota_rule = "quota";
+/// The code of the note that rules out a restart as the cheapest change.
+inline constexpr std::string_view restart_refused_note = "restart-refused";
 
 /// Of a guest that can go nowhere: what would have to be done so that it could go to one node, the
 /// least that there is, as one clause. A node of which something else cannot be told is named only

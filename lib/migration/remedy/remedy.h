@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -67,6 +68,7 @@ struct Run {
 /// A step that has no command. The changes after it depend on it, so they get no command either.
 struct Manual {
     std::string text = {};  ///< empty if the remedy's text describes it
+    std::string vm = {};    ///< set if the step changes this VM's template
 };
 
 using Action = std::variant<Inspect, Patch, Migrate, Restart, Stop, Delete, Tune, Run, Manual>;
@@ -83,6 +85,32 @@ struct Remedy {
     std::vector<Action> actions = {};
     std::vector<Alternative> alternatives = {};
     std::string if_refused = {};  ///< the part of `text` that needs none of the actions
+    std::string named_risk = {};  ///< the code of a risk that `text` describes already
 };
 
+[[nodiscard]] inline Inspect scoutctl(std::string arguments) {
+    return {.tool = Inspect::Tool::scoutctl, .arguments = std::move(arguments)};
+}
+
+[[nodiscard]] inline Inspect kubectl(std::string arguments) {
+    return {.tool = Inspect::Tool::kubectl, .arguments = std::move(arguments)};
+}
+
+/// A change by hand, and the restart that applies it.
+[[nodiscard]] inline std::vector<Action> change_and_restart(std::string vm) {
+    return {Manual{.vm = vm}, Restart{.vm = std::move(vm)}};
+}
+
+[[nodiscard]] inline Alternative or_restart(std::string vm) {
+    return {.text = ", or restart it", .actions = {Restart{.vm = std::move(vm)}}};
+}
+
+[[nodiscard]] inline Alternative or_stop(std::string vm) {
+    return {.text = ", or stop the VM", .actions = {Stop{.vm = std::move(vm)}}};
+}
+
 }  // namespace scout::migration::remedy
+
+namespace scout {
+namespace remedy = migration::remedy;
+}  // namespace scout

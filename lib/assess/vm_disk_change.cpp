@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+// A VM that names another claim than the one that has its data.
+#include <utility>
+#include <vector>
+
+#include "assess/assessment.h"
+#include "assess/codes.h"
+#include "assess/vm_facts.h"
+#include "cluster/guard/by_name.h"
+#include "cluster/guard/disk_state.h"
+#include "cluster/guard/guard.h"
+#include "cluster/model/guard_objects.h"
+#include "migration/remedy/remedy.h"
+
+namespace scout::assess {
+namespace {
+
+/// Comparing the disks of every VM would slow the check down.
+bool may_have_changed_disks(const VmFacts& vm) {
+    const auto& read = vm.all->dump().objects.guard;
+    const auto* excerpt =
+        read == nullptr || vm.vm == nullptr
+            ? nullptr
+            : cluster::guarding::named(read->vms, vm.meta().space.view(), vm.meta().name);
+    return excerpt != nullptr && (excerpt->fields.contains("/spec/updateVolumesStrategy") ||
+                                  vm.condition("VolumesChange") != nullptr ||
+                                  vm.condition("ManualRecoveryRequired") != nullptr ||
+                                  (vm.vmi != nullptr && vm.vm->volumes != vm.vmi->volumes));
+}
+
+}  // namespace
+
+void assess_disk_change(const VmFacts& vm, const cluster::Guard& guard, Subject& out) {
+    if (out.state == State::unknown || vm.is_migrating() || !may_have_changed_disks(vm)) {
+        return;
+    }
+    const auto disks = guard.disks_of(vm.name());
+    if (disks.state == cluster::DiskState::settled || disks.state == cluster::DiskState::copying) {
+        return;
+    }
+    const bool is_held = vm.vmi == nullptr;
+    // The code is not vm-needs-restart, because a script may restart the VMs that have it.
+    Problem problem{.code = is_held && out.status == "down" ? Code::vm_down : Code::vm_unhealthy,
+                    .cause = "disk-change",
+                    .summary = "a claim that may lack the guest's data",
+                    .text = "The VM names another claim than the one that has the guest's data.",
+                    .remedy = {.text = "name the old claim in the VM again",
+                               .actions = {remedy::Manual{}, remedy::Restart{.vm = vm.name()}}}};
+    for (const auto* type : {"ManualRecoveryRequired", "RestartRequired"}) {
+        if (const auto* condition = vm.condition(type); kube::is_true(condition)) {
+            problem.evidence.push_back(quote("the VM", *condition));
+        }
+    }
+    std::erase_if(out.problems, [is_held](const Problem& each) {
+        return each.code == Code::vm_needs_restart || (is_held && each.code != Code::vm_stuck);
+    });
+    out.add(std::move(problem));
+}
+
+}  // namespace scout::assess
