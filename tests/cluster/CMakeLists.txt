@@ -24,6 +24,11 @@ scout_test(cluster
         source/dump_test.cpp source/records_test.cpp
     LINK scout::cluster scout::documents scout::fleet Boost::json simdjson::simdjson ZLIB::ZLIB)
 
+scout_test(cluster_guard
+    SOURCES
+        guard/change_test.cpp guard/disk_test.cpp guard/stop_test.cpp
+    LINK scout::cluster Boost::json)
+
 # On a real API server: tests/bed/README.md.
 scout_test(cluster_bed
     SOURCES

@@ -76,6 +76,19 @@ std::string next_claims(const DiskComparison& disks) {
     return claim_names(disks, &ClaimChange::next, "another volume");
 }
 
+/// Completes "the copy". Without a record of its direction, it names all claims that may take part.
+std::string copied_claims(const Subject& vm, const DiskComparison& disks) {
+    if (!disks.changes.empty()) {
+        return fmt::format("from {} to {}", current_claims(disks), next_claims(disks));
+    }
+    auto names = vm.target_pod == nullptr ? std::vector<std::string>{} : vm.target_pod->pod.claims;
+    for (const auto& each : claims_of(vm)) {
+        names.push_back(each.first);
+    }
+    return fmt::format("of the VM's disks ({})",
+                       migration::join(migration::make_feature_set(names)));
+}
+
 }  // namespace
 
 void claim_deleted(Step& step) {
@@ -143,16 +156,16 @@ void disk_change(Step& step) {
     if (disks.state == DiskState::copying) {
         step.add(
             Cost::refused,
-            fmt::format("The copy from {} to {} has not finished. After a stop, the VM would not "
-                        "start, or would boot the incomplete copy.",
-                        current, next),
+            fmt::format("The copy {} has not finished. After a stop, the VM would not start, or "
+                        "would boot the incomplete copy.",
+                        copied_claims(step.vm, disks)),
             fmt::format("Let the copy finish, or name {} in the VM again while no migration runs.",
                         current),
             about);
     } else if (disks.state == DiskState::needs_recovery) {
         step.add(Cost::refused,
-                 fmt::format("The copy from {} to {} was cut off (ManualRecoveryRequired).",
-                             current, next),
+                 fmt::format("The copy {} was cut off (ManualRecoveryRequired).",
+                             copied_claims(step.vm, disks)),
                  fmt::format("Name {} in the VM again, and keep updateVolumesStrategy.", current),
                  about);
     } else if (!disks.changes.empty()) {
@@ -197,8 +210,7 @@ void copies_disk(Step& step) {
         const auto strategy = step.vm.run_strategy();
         step.add(
             Cost::none,
-            fmt::format("The migration also copies {} to {}.", current_claims(disks),
-                        next_claims(disks)),
+            fmt::format("The migration also makes the copy {}.", copied_claims(step.vm, disks)),
             strategy == "Always" || strategy == "RerunOnFailure"
                 ? "Set the run strategy Manual for that time, or a crash boots the incomplete copy."
                 : "");
@@ -226,9 +238,9 @@ void patch_during_copy(Step& step) {
         (before.state == DiskState::copying && changes_template)) {
         step.add(
             Cost::refused,
-            fmt::format("This change can leave the VM on the wrong disk, because the copy to {} "
-                        "has not finished.",
-                        next_claims(before)),
+            fmt::format("This change can leave the VM on the wrong disk, because the copy {} has "
+                        "not finished.",
+                        copied_claims(step.vm, before)),
             fmt::format("Let the copy finish, or name {} in the VM again while no migration runs.",
                         current_claims(before)));
     }

@@ -38,6 +38,7 @@ constexpr auto rule_list = std::to_array<Rule>({
     {.code = guest_cluster_node_rule, .effects = does::start, .check = guest_cluster_node},
     {.code = "claim-missing", .effects = does::start, .check = claim_missing, .needs_parts = true},
     {.code = "kubevirt-down", .effects = does::start, .check = kubevirt_down, .needs_parts = true},
+    {.code = "node-lost", .effects = does::start, .check = node_lost},
     {.code = "no-node", .effects = does::start, .check = no_node, .needs_parts = true},
     {.code = "host-disk", .effects = does::start, .check = host_disk, .needs_parts = true},
     {.code = "quota", .effects = does::start, .check = quota, .needs_parts = true},

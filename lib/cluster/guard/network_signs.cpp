@@ -2,9 +2,11 @@
 #include "cluster/guard/network_signs.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <optional>
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
 
 #include "cluster/guard/subject.h"
@@ -44,7 +46,12 @@ bool names_network(const kube::MigrationState& state) {
             return each.cause == migration::MoveCause::network;
         }
     }
-    return evidence.message.find("dial tcp") != std::string::npos;
+    constexpr std::array phrases{"dial tcp",           "connection reset", "connection timed out",
+                                 "connection refused", "no route to host", "network is unreachable",
+                                 "broken pipe"};
+    return std::ranges::any_of(phrases, [&evidence](const char* each) {
+        return boost::icontains(evidence.message, each);
+    });
 }
 
 void note_ended(const EndedMigration& ended, NetworkSigns& out) {

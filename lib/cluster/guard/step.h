@@ -76,6 +76,7 @@ void vm_deleted(Step& step);
 void run_strategy(Step& step);
 void guest_cluster_node(Step& step);
 void kubevirt_down(Step& step);
+void node_lost(Step& step);
 void paused(Step& step);
 void firmware_state(Step& step);
 void staged_change(Step& step);

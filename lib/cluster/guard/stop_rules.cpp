@@ -99,6 +99,19 @@ void kubevirt_down(Step& step) {
     }
 }
 
+void node_lost(Step& step) {
+    const auto* node =
+        step.vm.has_guest() ? named(step.objects().nodes, "", step.vm.vmi->node.view()) : nullptr;
+    const auto* ready = node == nullptr ? nullptr : kube::find_condition(node->conditions, "Ready");
+    if (ready != nullptr && !kube::is_true(ready)) {
+        step.add(
+            Cost::unknown,
+            fmt::format("The node {} is not ready, so a stop may hang while the guest runs on.",
+                        node->meta.name),
+            "Bring the node back first, or make sure that it is off.", "node/" + node->meta.name);
+    }
+}
+
 void paused(Step& step) {
     if (step.vm.has_guest() && step.vm.has_condition("Paused")) {
         step.add(Cost::loses_state,

@@ -60,7 +60,7 @@ TargetResult TargetSearch::search_nodes(const Subject& vm, const kube::Node& own
     auto& shared = shared_for(vm, own);
     const VmSearch search(*objects_, *vm.vmi, vm.launcher, shared.demand, view_,
                           failures_.against(*vm.vmi, shared.demand.cpu));
-    const auto counts = [&](std::size_t i) {
+    const auto counts = [&nodes, &own, target](std::size_t i) {
         return &nodes[i] != &own && (target.empty() || nodes[i].meta.name == target);
     };
     if (counts(shared.last_target) && search.outcome(shared.last_target).verdict == Verdict::can) {
