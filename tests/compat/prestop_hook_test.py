@@ -102,6 +102,7 @@ class ReleasedHookTest(StoryTest):
         self.assertTrue(files)
         for file in files:
             with self.subTest(releases.label(file)):
+                self.release = releases.version(file.parent)
                 self.webhook.hooks = json.loads(file.read_text())
                 shutil.rmtree(self.traces, ignore_errors=True)
                 self.traces.mkdir()
@@ -112,10 +113,13 @@ class ReleasedHookTest(StoryTest):
                 self.tell("evict", name, "60")
                 check(name)
 
+    def compute_trace(self):
+        (trace,) = [text for file in self.traces.iterdir() if "/sockets/virt-scout-stop" in (text := file.read_text())]
+        return trace
+
     def last_word_read(self):
         """By the hook of compute. After "hold", the hook has lapsed or was killed."""
-        (trace,) = [text for file in self.traces.iterdir() if "/sockets/virt-scout-stop" in (text := file.read_text())]
-        return re.findall(r"^\+ '\[' (\w+) = hold '\]'$", trace, re.MULTILINE)[-1]
+        return re.findall(r"^\+ '\[' (\w+) = hold '\]'$", self.compute_trace(), re.MULTILINE)[-1]
 
     def expect_released(self, name):
         self.assertEqual(self.end_of(name)["event"], "guest-stopped")
@@ -124,9 +128,12 @@ class ReleasedHookTest(StoryTest):
     def test_1_both_containers_are_held_until_the_vm_has_migrated(self):
         def check(name):
             self.assertEqual(self.end_of(name)["event"], "moved")
-            self.assertEqual(self.told(name, "sigterm", "acpi", "move-failed", "moved")[0]["event"], "moved")
+            first = self.told(name, "sigterm", "acpi", "move-failed", "guest-arrived")[0]
+            self.assertEqual(first["event"], "guest-arrived")
             self.assertEqual({each["by"] for each in self.told(name, "prestop-started")}, set(self.webhook.hooks))
             self.event(name, "launcher-ended")
+            # Since 0.8.0, a hook gets "hold SECONDS". After a plain "hold", it sets its own timeout.
+            self.assertEqual("+ t=4\n" in self.compute_trace(), self.release < (0, 8, 0))
 
         self.for_each_release(check, **{TAKES: "8"})  # twice as long as a hook waits for a line
 
