@@ -41,6 +41,15 @@ RIGHTS = {
         "check": f"{POLICIES} {STORAGE} resourcequotas poddisruptionbudgets events virtualmachines plugins",
     },
 }
+RIGHTS["0.8.0"] = dict.fromkeys(
+    [*RIGHTS["0.7.0"], "vms", "describe vm/prod/web", "migrations", "drain n1 --dry-run", "drain --all --dry-run"],
+    f"{POLICIES} {STORAGE} resourcequotas poddisruptionbudgets events virtualmachines plugins datavolumes "
+    "machineconfigpools network-attachment-definitions volumes replicas settings validatingwebhookconfigurations",
+)
+DUMP_0_8 = (
+    f"nodes kubevirts virtualmachines virtualmachineinstances {MIGRATIONS} pods events {STORAGE} resourcequotas "
+    f"poddisruptionbudgets {POLICIES} cpuprofiles scoutconfigs plugins"
+)
 DUMP_0_7 = (
     f"{BASE} virtualmachines {MIGRATIONS} events persistentvolumeclaims persistentvolumes csinodes "
     f"resourcequotas poddisruptionbudgets {POLICIES} plugins"
@@ -54,6 +63,8 @@ DUMPS = {
         **dict.fromkeys(PLACEMENT, f"{BASE} {POLICIES} {STORAGE}"),
     },
     "0.7.0": dict.fromkeys(RIGHTS["0.7.0"], DUMP_0_7),
+    # A dump without migrations does not show that there are none, so `migrations` exited with 3.
+    "0.8.0": {command: DUMP_0_8 for command in RIGHTS["0.8.0"] if command != "migrations"},
 }
 
 

@@ -3,7 +3,7 @@
 # `own` tests use the fixtures in this folder; `released` tests use $SCOUT_TEST_DATA/../released.
 scout_test(compat LABEL compat
     SOURCES readers_test.cpp
-    LINK scout::agent scout::preflight Boost::json)
+    LINK scout::agent scout::drain scout::preflight Boost::json)
 target_compile_definitions(compat_test PRIVATE SCOUT_COMPAT_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}")
 
 if(NOT (TARGET scoutctl AND TARGET virt-scout-agent AND TARGET virt-scout-aggregator))
@@ -27,6 +27,9 @@ set_tests_properties(compat_wire PROPERTIES TIMEOUT 900)
 scout_compat_test(prestop_hook bed prestop_hook_test.py
     "${CMAKE_SOURCE_DIR}/build/launchers/launchers" "${CMAKE_SOURCE_DIR}/build/bed/bed")
 set_tests_properties(compat_prestop_hook PROPERTIES TIMEOUT 900)
+scout_compat_test(drains bed stored_drains_test.py
+    "${CMAKE_SOURCE_DIR}/build/launchers/launchers" "${CMAKE_SOURCE_DIR}/build/bed/bed")
+set_tests_properties(compat_drains PROPERTIES TIMEOUT 900)
 scout_compat_test(dump compat stored_dump_test.py)
 foreach(which own released)
     scout_compat_test(${which}_files compat stored_files_test.py ${which})

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks the stored values that no program prints, by calling the readers that the programs use.
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -14,6 +15,7 @@
 #include "agent/evacuation/handover.h"
 #include "agent/evacuation/mark_times.h"
 #include "base/os/files.h"
+#include "drain/record.h"
 #include "libvirt_glue/adapter/host_fingerprint.h"
 #include "migration/policy/escalation.h"
 #include "preflight/model/messages.h"
@@ -98,6 +100,34 @@ void check_preflight_settings(const fs::path& file) {
     }
 }
 
+/// `current` may have additional keys.
+void expect_kept(const json::value& stored, const json::value& current) {
+    if (const auto* members = stored.if_object()) {
+        for (const auto& member : *members) {
+            ASSERT_TRUE(current.as_object().contains(member.key())) << member.key();
+            expect_kept(member.value(), current.at(member.key()));
+        }
+    } else if (const auto* items = stored.if_array()) {
+        ASSERT_EQ(current.as_array().size(), items->size());
+        for (std::size_t i = 0; i < items->size(); ++i) {
+            expect_kept(items->at(i), current.at(i));
+        }
+    } else {
+        EXPECT_EQ(current, stored);
+    }
+}
+
+void check_drain_records(const fs::path& file) {
+    const auto state = json::parse(read_file(file).value());
+    for (const auto& node : state.at("records").as_object()) {
+        const auto text = json::value_to<std::string>(node.value());
+        SCOPED_TRACE(text);
+        const auto read = drain::parse_record(text);
+        ASSERT_TRUE(read) << read.error().message;
+        expect_kept(json::parse(text), json::parse(drain::record_text(*read)));
+    }
+}
+
 /// Checks the files in every release folder under `parent` and returns their number.
 int check_releases(const fs::path& parent) {
     int checked = 0;
@@ -116,6 +146,8 @@ int check_releases(const fs::path& parent) {
                 check_fingerprint(entry.path());
             } else if (name.starts_with("scoutconfig")) {
                 check_preflight_settings(entry.path());
+            } else if (name.starts_with("drain-")) {
+                check_drain_records(entry.path());
             } else {
                 continue;
             }

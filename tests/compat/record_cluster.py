@@ -7,6 +7,7 @@ environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's defin
 """
 
 import shutil
+import socket
 import subprocess
 import sys
 from datetime import UTC, datetime
@@ -44,29 +45,13 @@ class Recorder(PreStopStory):
         hooks = {each["name"]: each["lifecycle"] for each in pod["spec"]["containers"]}
         write_json(self.target / releases.PRESTOP_HOOKS, hooks)
 
-    def add_kubevirt_pod(self, name, node, memory):
-        """The stand-in has no pods of its own. These have the requests and the priority of KubeVirt's."""
-        pods = "/api/v1/namespaces/kubevirt/pods"
-        self.api.make(pods, {
-            "metadata": {"name": f"{name}-{node}", "labels": {"kubevirt.io": name}},
-            "spec": {"nodeName": node, "priorityClassName": "kubevirt-cluster-critical",
-                     "tolerations": [{"key": "CriticalAddonsOnly", "operator": "Exists"}],
-                     "containers": [{"name": name, "image": f"{name}:v1.9.0",
-                                     "resources": {"requests": {"cpu": "10m", "memory": memory}}}]}})
-        self.api.merge(f"{pods}/{name}-{node}/status", {"status": {
-            "phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}})
-
-    def add_kubevirt(self):
-        """Adds the node status and the KubeVirt pods of a healthy cluster."""
-        self.kubectl("create", "priorityclass", "kubevirt-cluster-critical", "--value=1000000000")
-        self.kubectl("create", "serviceaccount", "-n", "kubevirt", "default")
+    def mark_nodes_ready(self):
+        """The stand-in writes no node status and no heartbeat."""
         now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         for node in self.nodes:
             self.api.merge(f"/api/v1/nodes/{node}/status", {"status": {
                 "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": now}]}})
             self.api.merge(f"/api/v1/nodes/{node}", {"metadata": {"annotations": {"kubevirt.io/heartbeat": now}}})
-            for name, memory in (("virt-handler", "325Mi"), ("virt-api", "500Mi"), ("virt-controller", "275Mi")):
-                self.add_kubevirt_pod(name, node, memory)
 
     def test_2_dump(self):
         self.vm("moved")
@@ -76,10 +61,12 @@ class Recorder(PreStopStory):
         self.vm("vm")
         self.vm("pinned", migratable="False")
         self.vm("unwanted", strategy="None", node="n2")
-        self.add_kubevirt()
+        self.mark_nodes_ready()
         dump = self.target / releases.DUMP
         dump.unlink(missing_ok=True)
         subprocess.run([self.bin / "scoutctl", "collect", "-o", dump, "--kubeconfig", self.kubeconfig], check=True)
+        # The leader's identity begins with the name of the machine that ran this script.
+        dump.write_text(dump.read_text().replace(f'"{socket.gethostname()}_', '"aggregator_'))
         questions = [each.format(self.space) for each in QUESTIONS]
         write_json(self.target / releases.DUMP_ANSWERS, {each: answer(self.bin, dump, each) for each in questions})
 

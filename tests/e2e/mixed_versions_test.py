@@ -15,7 +15,7 @@ from pathlib import Path
 
 import yaml
 from cluster import ROOT, SPACE, Service, vmis
-from stories import LONGER_THAN_ANY, TAKES, TwoReplicasTest, run_stories
+from stories import LONGER_THAN_ANY, TAKES, WRITES, TwoReplicasTest, run_stories
 
 OLD = Path(os.environ.get("SCOUT_OLD_RELEASE") or "absent").resolve()
 CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
@@ -163,9 +163,17 @@ class OldAgentsTest(MixedTest):
         def versions():
             return [(each["code"], each["status"]) for each in self.scoutctl("doctor")["findings"]
                     if each["check"] == "versions"]
-        self.until(lambda: versions() == [("agent-rollout", "warning")])
+        # This tree has the previous release's version until the next release is prepared.
+        old, new = (subprocess.check_output([folder / "virt-scout-agent", "--version"]) for folder in (OLD, self.bin))
+        self.until(lambda: versions() == [("versions-ok", "ok") if old == new else ("agent-rollout", "warning")])
 
-    def test_6_without_the_plugin_old_and_upgraded_agents_hold_the_hook(self):
+    def test_6_an_old_agent_measures_dirty_rates(self):
+        self.vm(memory="1Gi", **{WRITES: "300"})
+        (node,) = self.api.get("/apis/query.virt-scout.io/v1alpha1/measurements?node=n1")["nodes"]
+        rates = {each["vmiUid"]: each["bytesPerSecond"] for each in node["guests"]}
+        self.assertEqual(rates[self.read()["metadata"]["uid"]], 300 * 2**20)
+
+    def test_7_without_the_plugin_old_and_upgraded_agents_hold_the_hook(self):
         self.set_gates()
         self.wait_for_reason("PreStopHook")
         self.vm(**{TAKES: "6"})
