@@ -12,6 +12,7 @@
 #include "base/text/duration.h"
 #include "cluster/source/api_reader.h"
 #include "cluster/source/dump_builder.h"
+#include "kube/client/query.h"
 #include "kube/json/json.h"
 #include "kube/json/padded_text.h"
 #include "kube/watch/object_sink.h"
@@ -43,9 +44,10 @@ public:
           name_(kube::display_name(objects.kind().resource)),
           progress_at_(clock_->steady()),
           vital_(is_vital(objects.kind(), source)),
+          ns_(list_namespace(objects.kind().resource, source)),
           reflector_(transport, *clock_, *this,
                      {.resource = objects.kind().resource,
-                      .selection = {.space = list_namespace(objects.kind().resource, source),
+                      .selection = {.space = ns_,
                                     .labels = objects.selector(),
                                     .fields = objects.field_selector()}},
                      reflector_settings()) {}
@@ -53,6 +55,8 @@ public:
     void start(TaskScope& scope) {
         scope.spawn(name_, [this] { return reflector_.run(); });
     }
+
+    void observe(ChangeObserver observer) { observer_ = std::move(observer); }
 
     void list_began(bool /*doubted*/) override { listing_ = true; }
     void listed(kube::ChangeKind kind, const kube::ObjectIdentity& identity,
@@ -80,6 +84,9 @@ public:
     void changed(kube::ChangeKind kind, const kube::ObjectIdentity& identity,
                  kube::JsonObject& object) override {
         ++changes_;
+        if (observer_) {
+            observer_(object, kind == kube::ChangeKind::deleted);
+        }
         // A decoder may not keep the new state of an object that it has kept so far.
         if (kind != kube::ChangeKind::added) {
             objects_->remove(identity);
@@ -106,6 +113,25 @@ public:
     [[nodiscard]] bool has_lost_watch() const {
         return ended_ && (is_listed_again_ || reflector_.state() == kube::ReflectorState::failing);
     }
+    [[nodiscard]] const kube::Reflector& reflector() const noexcept { return reflector_; }
+
+    /// Whether changes were missed for good, so that only a new lister can be current.
+    [[nodiscard]] bool has_gap() const {
+        const auto lists = reflector_.counters().lists;
+        return is_listed_again_ || lists > 1 || (lists == 1 && reflector_.version().empty());
+    }
+
+    /// The request for the changes that the watch has not delivered.
+    [[nodiscard]] std::string missed_changes_path() const {
+        kube::Query query;
+        query.add("watch", "1")
+            .add("timeoutSeconds", "5")
+            .add("labelSelector", objects_->selector())
+            .add("fieldSelector", objects_->field_selector())
+            .add("resourceVersion", reflector_.version());
+        return kube::collection_path(reflector_.resource(), ns_) + query.text();
+    }
+
     /// Nothing more will come.
     [[nodiscard]] bool is_done() const { return ended_ || is_forbidden(); }
     /// The list keeps failing without getting any further. A running attempt may finish, and there
@@ -190,6 +216,8 @@ private:
     std::size_t changes_ = 0;
     SteadyTime progress_at_;
     bool vital_;  ///< there is no answer without the right to list the kind
+    std::string ns_;
+    ChangeObserver observer_;
     std::size_t unreadable_ = 0;
     std::string first_error_;
     bool listing_ = false;
