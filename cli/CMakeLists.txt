@@ -31,8 +31,8 @@ scout_library(cli
         diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_headline.cpp diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_outcome.cpp
         diagnosis/why_present.cpp diagnosis/why_text.cpp
-        drain/drain_run.cpp drain/drain_output.cpp drain/live_cluster.cpp drain/mover.cpp drain/node_records.cpp
-        drain/plan_output.cpp drain/processes.cpp drain/rights.cpp drain/rolling_upgrade.cpp drain/vm_power.cpp
+        drain/drain_run.cpp drain/drain_output.cpp drain/live_cluster.cpp drain/plan_output.cpp drain/processes.cpp
+        drain/progress_meter.cpp drain/rights.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
         evacuation/protection_causes.cpp evacuation/protection_targets.cpp evacuation/source_webhook.cpp
         listing/listing.cpp

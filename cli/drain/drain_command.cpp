@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <iostream>
-#include <iterator>
 #include <optional>
-#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,17 +16,15 @@
 
 #include "base/crypto/digest.h"
 #include "base/result.h"
-#include "base/text/shell_word.h"
+#include "base/text/go_duration.h"
 #include "base/text/trimmed.h"
-#include "cli/backend/api_server.h"
+#include "cli/drain/drain_output.h"
 #include "cli/drain/drain_run.h"
-#include "cli/drain/node_records.h"
+#include "cli/drain/live_cluster.h"
 #include "cli/drain/plan_output.h"
 #include "cli/drain/processes.h"
 #include "cli/drain/rights.h"
-#include "cli/drain/rolling_upgrade.h"
 #include "cli/drain/run_flags.h"
-#include "cli/drain/vm_power.h"
 #include "cli/output/answers.h"
 #include "cli/placement/drain_rehearsal.h"
 #include "cli/session/command_list.h"
@@ -38,9 +35,15 @@
 #include "cli/session/session.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/objects.h"
-#include "cluster/source/parts.h"
+#include "cluster/source/dump.h"
+#include "drain/gates.h"
+#include "drain/lookup.h"
+#include "drain/node_status.h"
 #include "drain/plan.h"
+#include "drain/plan_review.h"
 #include "drain/record.h"
+#include "drain/stop_review.h"
+#include "drain/task.h"
 #include "migration/cpu/cpu_map.h"
 #include "rehearsal/rehearsal.h"
 
@@ -54,18 +57,21 @@ struct DrainOptions {
     std::string exec;
     std::vector<std::string> stop;
     std::vector<std::string> skip;
+    std::vector<std::string> waive;
+    std::vector<std::string> upgraded;
+    std::optional<std::string> settle;
+    bool reboot = false;
+    bool no_reboot = false;
+    bool evict_pods = false;
     bool stop_unmovable = false;
     bool yes = false;
     bool dry_run = false;
 };
 
 /// What the command line asks for, after the first read.
-struct DrainTask {
-    drain::Request request;
-    std::optional<Upgrade> upgrade;
-    std::vector<std::string> nodes;  ///< all of them, by name
-    drain::Names named_stops = {};   ///< by --stop
-    bool has_open_nodes = false;     ///< an interrupted upgrade has not undrained them
+struct DrainInput {
+    drain::Task task;
+    drain::Progress progress = {};
     std::vector<std::string> notes = {};
 };
 
@@ -73,11 +79,15 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
     const bool named = !options.run.nodes.empty();
     const bool rolls = !session.input().selection.selector.empty() || options.max_unavailable ||
                        !options.exec.empty();
-    const std::array<std::pair<bool, const char*>, 7> expectations{
+    const std::array<std::pair<bool, const char*>, 9> expectations{
         {{named || options.all,
           "NODE is required, unless --all is given; put it before --stop and --skip"},
          {!named || !options.all, "expected NODE or --all, found both"},
          {options.all || !rolls, "--selector, --max-unavailable and --exec need --all"},
+         {options.all ||
+              !(options.reboot || options.no_reboot || options.settle || !options.upgraded.empty()),
+          "--reboot, --no-reboot, --settle and --upgraded need --all"},
+         {!options.reboot || !options.no_reboot, "expected --reboot or --no-reboot, found both"},
          {!options.all || options.dry_run || !options.exec.empty(),
           "--all needs --exec COMMAND, or --dry-run"},
          {options.max_unavailable.value_or(1) >= 1, "--max-unavailable must be at least 1"},
@@ -91,6 +101,52 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
         }
     }
     return {};
+}
+
+Result<drain::Names> waived_gates(const std::vector<std::string>& typed) {
+    drain::Names known;
+    for (const auto& gate : drain::all_gates()) {
+        // --skip names the VMs that may stay.
+        if (gate.name != drain::empty_node_gate) {
+            known.emplace(gate.name);
+        }
+    }
+    for (const auto& name : typed) {
+        if (!known.contains(name)) {
+            return fail(Errc::invalid, fmt::format("--waive must be one of {}, found '{}'",
+                                                   fmt::join(known, ", "), name));
+        }
+    }
+    return drain::Names(typed.begin(), typed.end());
+}
+
+Result<drain::Settings> drain_settings(const DrainOptions& options) {
+    auto settings = run_settings(options.run);
+    auto waived = settings ? waived_gates(options.waive) : fail(settings.error());
+    if (!waived) {
+        return fail(std::move(waived.error()));
+    }
+    settings->waived = std::move(*waived);
+    for (const auto& node : options.upgraded) {
+        settings->upgraded.insert(node_name(node));
+    }
+    if (options.reboot || options.no_reboot) {
+        settings->reboot = options.reboot ? drain::Reboot::always : drain::Reboot::never;
+    }
+    if (const auto& text = options.settle) {
+        const auto settle = parse_go_duration(*text);
+        if (!settle || settle->count() < 0) {
+            return fail(
+                Errc::invalid,
+                fmt::format("--settle must be a time such as 90s or 5m, found '{}'", *text));
+        }
+        settings->settle = *settle;
+    } else if (options.all && settings->reboot == drain::Reboot::maybe &&
+               settings->timeout >= std::chrono::minutes{1}) {
+        // A command line of 0.8.0, such as one with --timeout 90s, has no time for the settling.
+        settings->min_return_timeout = settings->settle + std::chrono::seconds{15};
+    }
+    return settings;
 }
 
 /// `stopped`: VMs without a VMI, which a repeated command may still name.
@@ -114,68 +170,38 @@ Result<drain::Names> named_vms(const Session& session, const cluster::Objects& o
     return out;
 }
 
-/// The records of the task's nodes; a blank one where there is none.
-Result<std::vector<drain::Record>> records_of(const cluster::Objects& objects,
-                                              const DrainTask& task) {
-    std::vector<drain::Record> out;
-    for (const auto& name : task.nodes) {
-        const auto node = cluster::find_node(objects, name);
-        const auto found = node ? record_of(**node) : fail(node.error());
-        if (!found) {
-            return fail(found.error());
-        }
-        out.push_back(found->value_or(drain::Record{}));
-    }
-    return out;
-}
-
-/// An unfinished run of the same command has decided what --stop-unmovable stands for.
-void take_accepted_stops(const std::vector<drain::Record>& records, DrainTask& task) {
-    const auto id = task.upgrade ? task.upgrade->id : "";
-    drain::Names accepted;
-    for (const auto& record : records | std::views::take(task.upgrade ? 1 : std::ssize(records))) {
-        if (!record.may_stop || record.upgrade != id) {
-            return;
-        }
-        accepted.insert(record.may_stop->begin(), record.may_stop->end());
-    }
-    task.request.stop.merge(accepted);
-    task.request.stop_unmovable = false;
-    task.notes.emplace_back(
-        "this continues an earlier run, so --stop-unmovable covers only the VMs of its plan; name "
-        "others with --stop");
-}
-
-Status check_stops(const cluster::Objects& objects, DrainTask& task) {
-    for (const auto& name : task.named_stops) {
-        const auto vmi = cluster::find_vmi(objects, name);
-        if (task.request.skip.contains(name)) {
+Status check_stops(const cluster::Objects& objects, const migration::CpuMap* map,
+                   DrainInput& input) {
+    const auto& request = input.task.request;
+    const cluster::Guard guard(objects, map);
+    for (const auto& name : request.stop) {
+        if (request.skip.contains(name)) {
             return fail(Errc::invalid, fmt::format("{} is named by both --stop and --skip", name));
         }
-        if (vmi && !drain::can_stop(objects, **vmi)) {
-            return fail(Errc::refused,
-                        fmt::format("{} has no VirtualMachine, or the run strategy Once, so it "
-                                    "could not be started again; stop it yourself, or use --skip",
-                                    name));
+        const auto* vmi = drain::find_named(objects.vmis, name);
+        if (vmi == nullptr || !cluster::is_running(*vmi)) {
+            continue;
         }
-        if (vmi && std::ranges::count(task.nodes, (*vmi)->node.view()) == 0) {
-            task.notes.push_back(name + " does not run on these nodes, so it is not stopped");
+        if (!input.progress.records.contains(vmi->node.view())) {
+            input.notes.push_back(name + " does not run on these nodes, so it is not stopped");
+        } else if (const auto review = drain::review_stop(guard, request, name);
+                   review.cost == migration::remedy::Cost::refused && !input.task.is_continued) {
+            return fail(
+                Errc::refused,
+                fmt::format("{} must not be stopped. {} To leave it on its node, use --skip.", name,
+                            drain::risks_text(review.risks)));
         }
     }
     return {};
 }
 
 Status choose_vms(const Session& session, const DrainOptions& options,
-                  const cluster::Objects& objects, DrainTask& task) {
-    const auto records = records_of(objects, task);
-    if (!records) {
-        return fail(records.error());
-    }
+                  const cluster::Objects& objects, DrainInput& input) {
     drain::Names stopped;
     for (const auto& vm : objects.idle_vms) {
         stopped.insert(cluster::full_name(vm.meta));
     }
-    for (const auto& record : *records) {
+    for (const auto& [node, record] : input.progress.records) {
         for (const auto& each : record.stopped) {
             stopped.insert(each.vm);
         }
@@ -185,23 +211,29 @@ Status choose_vms(const Session& session, const DrainOptions& options,
     if (!skip) {
         return fail(std::move(skip.error()));
     }
-    task.request.stop = task.named_stops = std::move(*stop);
-    task.request.skip = std::move(*skip);
-    task.request.stop_unmovable = options.stop_unmovable;
-    if (options.stop_unmovable) {
-        take_accepted_stops(*records, task);
+    auto& request = input.task.request;
+    request.stop = std::move(*stop);
+    request.skip = std::move(*skip);
+    if (options.stop_unmovable && !request.stop_unmovable) {
+        input.notes.emplace_back(
+            "this continues an earlier run, so --stop-unmovable covers only the VMs of its plan; "
+            "name others with --stop");
     }
-    if (task.upgrade && !task.request.skip.empty()) {
-        task.notes.emplace_back(
+    if (options.all && !request.skip.empty()) {
+        input.notes.emplace_back(
             "the command runs while the skipped VMs are on their nodes; a restart of the node "
             "kills them");
     }
-    return check_stops(objects, task);
+    return {};
 }
 
-Status add_upgrade(Session& session, const DrainOptions& options, const cluster::Objects& objects,
-                   DrainTask& task) {
+Status choose_nodes(Session& session, const DrainOptions& options, const cluster::Objects& objects,
+                    drain::Task& task) {
     constexpr std::size_t digits = 16;
+    if (!options.all) {
+        task.nodes = run_nodes(options.run);
+        return {};
+    }
     const auto filter = session.node_filter();
     if (!filter) {
         return fail(filter.error());
@@ -211,30 +243,37 @@ Status add_upgrade(Session& session, const DrainOptions& options, const cluster:
             task.nodes.push_back(node.meta.name);
         }
     }
-    const auto& selector = session.input().selection.selector;
-    if (task.nodes.empty()) {
+    task.mode = drain::Mode::upgrade;
+    task.upgrade =
+        sha256_hex(session.input().selection.selector + "\n" + options.exec).substr(0, digits);
+    task.request.later_at_once = static_cast<std::size_t>(options.max_unavailable.value_or(1));
+    return {};
+}
+
+Status check_upgrade(const std::string& selector, DrainInput& input) {
+    const auto& records = input.progress.records;
+    if (records.empty()) {
         return fail(Errc::not_found,
                     selector.empty() ? "the input has no nodes"
                                      : fmt::format("no node matches --selector '{}'", selector));
     }
-    auto& request = task.request;
-    request.later_at_once = static_cast<std::size_t>(options.max_unavailable.value_or(1));
-    task.upgrade = {.id = sha256_hex(selector + "\n" + options.exec).substr(0, digits),
-                    .nodes = task.nodes,
-                    .command = options.exec,
-                    .command_writes_to_stderr = !session.for_people()};
-    const auto upgraded = resume_upgrade(*task.upgrade, objects, request);
-    if (!upgraded) {
-        return fail(upgraded.error());
+    for (const auto& name : input.task.settings.upgraded) {
+        if (!records.contains(name) ||
+            (!records.at(name).attempt && records.at(name).phase < drain::Phase::drained)) {
+            return fail(
+                Errc::invalid,
+                fmt::format("--upgraded names node {}, for which this upgrade has run no command",
+                            name));
+        }
     }
-    task.has_open_nodes = !upgraded->empty();
-    auto done = task.nodes;
-    std::erase_if(done, [&request](const std::string& name) {
-        return std::ranges::count(request.nodes, name) + std::ranges::count(request.later, name) >
-               0;
-    });
+    std::vector<std::string> done;
+    for (const auto& [name, record] : records) {
+        if (record.phase >= drain::Phase::upgraded) {
+            done.push_back(name);
+        }
+    }
     if (!done.empty()) {
-        task.notes.push_back(
+        input.notes.push_back(
             fmt::format("an unfinished run of this command has upgraded {} already; to upgrade a "
                         "node again, undrain it first",
                         fmt::join(done, ", ")));
@@ -242,16 +281,23 @@ Status add_upgrade(Session& session, const DrainOptions& options, const cluster:
     return {};
 }
 
-Result<DrainTask> drain_task(Session& session, const DrainOptions& options,
-                             const cluster::Objects& objects) {
-    DrainTask task{.request = {.nodes = run_nodes(options.run),
-                               .missing = missing_drain_input(session),
-                               .commands = printed_commands(session.input())},
-                   .upgrade = {},
-                   .nodes = run_nodes(options.run)};
-    auto done = options.all ? add_upgrade(session, options, objects, task) : Status{};
-    done = done ? choose_vms(session, options, objects, task) : done;
-    return done ? Result<DrainTask>{std::move(task)} : fail(std::move(done.error()));
+Result<DrainInput> drain_input(Session& session, const DrainOptions& options,
+                               const drain::Settings& settings, const cluster::Objects& objects) {
+    DrainInput input{.task = {.request = {.stop_unmovable = options.stop_unmovable,
+                                          .evicts_pods = options.evict_pods,
+                                          .missing = missing_drain_input(session),
+                                          .commands = printed_commands(session.input())},
+                              .settings = settings}};
+    auto done = choose_nodes(session, options, objects, input.task);
+    auto progress = done ? drain::resume(input.task, objects) : fail(done.error());
+    if (!progress) {
+        return fail(std::move(progress.error()));
+    }
+    input.progress = std::move(*progress);
+    done = options.all ? check_upgrade(session.input().selection.selector, input) : done;
+    done = done ? choose_vms(session, options, objects, input) : done;
+    done = done ? check_stops(objects, session.map().value_or(nullptr), input) : done;
+    return done ? Result<DrainInput>{std::move(input)} : fail(std::move(done.error()));
 }
 
 int plan_exit_code(const drain::Plan& plan) {
@@ -261,28 +307,31 @@ int plan_exit_code(const drain::Plan& plan) {
     return plan.verdict == rehearsal::Verdict::blocks ? exit_code::cannot : exit_code::can;
 }
 
-Changes changes_of(const DrainTask& task, const drain::Plan& plan) {
-    Changes changes{.nodes = task.nodes};
+Changes changes_of(const DrainInput& input, const drain::Plan& plan,
+                   const cluster::Objects& objects) {
+    Changes changes{.nodes = input.task.nodes};
     for (const auto& step : plan.steps) {
         for (const auto& vm : step.vms) {
             if (vm.action == drain::Action::stop) {
                 changes.stopped.insert(vm.vmi);
             } else if (vm.action != drain::Action::skip) {
-                changes.migrated.insert(vm.vmi);
+                (vm.action == drain::Action::evict ? changes.evicted : changes.migrated)
+                    .insert(vm.vmi);
             }
         }
     }
     changes.started = changes.stopped;
-    return changes;
-}
-
-/// All that could fail for lack of rights or of a way back is tried before the first change.
-Status check_changes(DrainRun& run, const Changes& changes) {
-    auto checked = check_rights(run.cluster(), changes);
-    for (const auto& vm : changes.stopped) {
-        checked = checked ? check_stoppable(run.cluster(), vm) : checked;
+    for (const auto& [node, record] : input.progress.records) {
+        for (const auto& each : record.stopped) {
+            changes.started.insert(each.vm);
+        }
+        if (plan.evicts_pods) {
+            for (const auto* pod : drain::ordinary_pods(objects, node)) {
+                changes.evicted.insert(cluster::full_name(pod->meta));
+            }
+        }
     }
-    return checked;
+    return changes;
 }
 
 bool is_confirmed(const Session& session) {
@@ -291,101 +340,61 @@ bool is_confirmed(const Session& session) {
     return std::getline(std::cin, answer) && (trimmed(answer) == "yes" || trimmed(answer) == "y");
 }
 
-Result<bool> carry_out(DrainRun& run, DrainTask task, const Changes& changes,
-                       bool stops_unmovable) {
-    // From here on only the VMs that the plan has named are stopped.
-    task.request.stop.insert(changes.stopped.begin(), changes.stopped.end());
-    task.request.stop_unmovable = false;
-    task.request.missing.clear();
-    const auto claimed = task.upgrade ? std::vector{task.nodes.front()} : task.nodes;
-    for (const auto& node : claimed) {
-        if (const auto record = run.claim(node); !record) {
-            return fail(record.error());
-        }
+/// No VM is stopped, and no drain refused, for capacity that is about to return.
+drain::Plan settled_plan(LiveCluster& live, const DrainInput& input, drain::Plan plan,
+                         const migration::CpuMap* map) {
+    const auto end = live.now() + drain::settling_time;
+    while (plan.is_settling && std::ranges::any_of(plan.steps, &drain::Step::has_unmovable) &&
+           live.now() < end) {
+        live.pause(std::chrono::seconds{2});
+        plan = drain::plan_task(*live.snapshot(), input.task, input.progress, map).value_or(plan);
     }
-    const auto note_choices = [&task, stops_unmovable](drain::Record& record,
-                                                       bool& /*unschedulable*/) {
-        if (const auto id = task.upgrade ? task.upgrade->id : ""; record.upgrade != id) {
-            record.upgrade = id;
-            record.phase = drain::Phase::waiting;
-            record.may_stop.reset();
-        }
-        if (stops_unmovable) {
-            std::ranges::set_difference(task.request.stop, task.named_stops,
-                                        std::back_inserter(record.may_stop.emplace()));
-        }
-    };
-    for (const auto& node : claimed) {
-        if (const auto record = run.update(node, note_choices); !record) {
-            return fail(record.error());
-        }
-    }
-    return task.upgrade ? roll(run, *task.upgrade, task.request) : run.drain(task.request);
+    plan.notes = input.notes;
+    return plan;
 }
 
-std::string next_step_text(const DrainTask& task) {
-    if (task.upgrade) {
-        return "all nodes are upgraded";
-    }
-    std::string nodes;
-    for (const auto& node : task.nodes) {
-        nodes += " " + shell_word(node);
-    }
-    // An eviction would migrate a skipped VM, or shut it down.
-    const auto* pods =
-        task.request.skip.empty() ? "" : " --pod-selector 'kubevirt.io!=virt-launcher'";
-    const auto& commands = task.request.commands;
-    return fmt::format(
-        "to evict the other pods, run: {}",
-        commands.kubectl("drain" + nodes + " --ignore-daemonsets --delete-emptydir-data" + pods));
-}
-
-int run_drain_task(Session& session, const DrainOptions& options, DrainRun& run, DrainTask task,
-                   drain::Plan plan) {
-    if (plan.is_settling && std::ranges::any_of(plan.steps, &drain::Step::has_unmovable)) {
-        plan = run.plan(task.request).value_or(plan);
-        plan.notes = task.notes;
-    }
-    const auto changes = changes_of(task, plan);
+int confirm_and_drain(Session& session, const DrainOptions& options, LiveCluster& live,
+                      DrainInput input, const drain::Plan& plan) {
+    survive_closed_pipes();
+    DrainOutput output(session);
     if (session.for_people()) {
         static_cast<void>(session.show_text(drain_plan_text(plan, session.style())));
     } else {
-        run.output().emit({.event = "plan", .more = {{"plan", drain_plan_json(plan)}}});
+        output.emit({.event = "plan", .more = {{"plan", drain_plan_json(plan)}}});
     }
-    const auto decline = [&run](const char* text) {
-        run.output().emit(
-            {.event = "finished", .text = text, .more = {{"exitCode", exit_code::cannot}}});
+    const auto allowed =
+        plan.is_refused ? Status{}
+                        : check_rights(live, changes_of(input, plan, live.snapshot()->objects));
+    if (!allowed) {
+        return session.fail_with(Error{allowed.error()}.within("drain"));
+    }
+    if (plan.is_refused || (!options.yes && !is_confirmed(session))) {
+        output.emit({.event = "finished",
+                     .text = "nothing was changed",
+                     .more = {{"exitCode", exit_code::cannot}}});
         return exit_code::cannot;
-    };
-    // The upgrade itself stops before a node that blocks.
-    if (plan.verdict == rehearsal::Verdict::blocks && !task.has_open_nodes) {
-        return decline("nothing was changed");
     }
-    if (const auto checked = check_changes(run, changes); !checked) {
-        return session.fail_with(Error{checked.error()}.within("drain"));
-    }
-    if (!options.yes && !is_confirmed(session)) {
-        return decline("nothing was changed");
-    }
-    catch_interrupts();
-    run.restart_timeout();
-    const auto next_step = next_step_text(task);
-    return run.finish(carry_out(run, std::move(task), changes, options.stop_unmovable), next_step);
+    drain::accept(input.task, plan);
+    return run_drain(live, output, std::move(input.task),
+                     {.text = options.exec, .writes_to_stderr = !session.for_people()},
+                     session.map().value_or(nullptr));
 }
 
 int drain_command(Session& session, const DrainOptions& options) {
     const auto checked = check_drain_arguments(session, options);
-    const auto limits = checked ? run_limits(options.run) : fail(checked.error());
+    const auto settings = checked ? drain_settings(options) : fail(checked.error());
     session.expect(needs::question(needs::placement_kinds(needs::all_nodes)));
-    const auto map = limits ? session.map() : fail(limits.error());
-    auto dump = map ? session.objects_of_places({cluster::Part::idle_vms, cluster::Part::drains})
-                    : fail(map.error());
-    auto task = dump ? drain_task(session, options, dump->objects) : fail(dump.error());
-    auto plan = task ? drain::plan_drain(dump->objects, task->request, *map) : fail(task.error());
+    const auto map = settings ? session.map() : fail(settings.error());
+    LiveCluster live(session);
+    auto dump = map ? session.objects_of_places(drain::drain_parts()) : fail(map.error());
+    auto input =
+        dump ? drain_input(session, options, *settings, dump->objects) : fail(dump.error());
+    auto plan =
+        input ? drain::plan_task(*dump, input->task, input->progress, *map) : fail(input.error());
     if (!plan) {
         return session.fail_with(std::move(plan.error()).within("drain"));
     }
-    plan->notes = task->notes;
+    plan->notes = input->notes;
     if (options.dry_run) {
         return session.show(*plan, &drain_plan_json, &drain_plan_text, plan_exit_code(*plan));
     }
@@ -393,13 +402,32 @@ int drain_command(Session& session, const DrainOptions& options) {
         return session.fail_with(
             {Errc::refused, fmt::format("drain: {}; nothing was changed", gaps.front().text)});
     }
-    auto access = access_to_change(session.input().access);
-    if (!access) {
-        return session.fail_with(std::move(access.error()).within("drain"));
+    if (auto connected = live.connect(std::move(*dump)); !connected) {
+        return session.fail_with(std::move(connected.error()).within("drain"));
     }
-    DrainRun run(session, std::move(*access), dump->objects, *map, *limits);
-    *dump = {};
-    return run_drain_task(session, options, run, std::move(*task), std::move(*plan));
+    const auto settled = settled_plan(live, *input, std::move(*plan), *map);
+    return confirm_and_drain(session, options, live, std::move(*input), settled);
+}
+
+void add_gate_flags(CLI::App& command, DrainOptions& options) {
+    command.add_flag("--reboot", options.reboot,
+                     "with --all, wait for a new boot ID after each command");
+    command.add_flag("--no-reboot", options.no_reboot,
+                     "with --all, the command never reboots the node");
+    command
+        .add_option(
+            "--settle", options.settle,
+            "with --all, go on if a node stays ready for this long without a reboot (default: 2m)")
+        ->type_name("DURATION");
+    command
+        .add_option("--upgraded", options.upgraded,
+                    "with --all, do not repeat the failed command of these nodes")
+        ->type_name("NODE")
+        ->delimiter(',');
+    command.add_option("--waive", options.waive, "only warn at these gates; the plan lists them")
+        ->type_name("GATE")
+        ->delimiter(',')
+        ->allow_extra_args(false);
 }
 
 }  // namespace
@@ -424,6 +452,7 @@ void add_drain_command(Commands& commands) {
     command.add_option("--skip", options.skip, "leave these VMs on their nodes")
         ->type_name("VM")
         ->delimiter(',');
+    command.add_flag("--evict-pods", options.evict_pods, "also evict the other pods");
     command.add_flag("--all", options.all, "drain, upgrade and undrain all nodes in turn");
     commands.add_node_filter_option(command);
     command
@@ -434,6 +463,7 @@ void add_drain_command(Commands& commands) {
         .add_option("--exec", options.exec,
                     "with --all, the shell command that upgrades the node $SCOUT_NODE")
         ->type_name("COMMAND");
+    add_gate_flags(command, options);
     commands.add_namespace_option(command);
     commands.add_source_options(command);
 }

@@ -43,10 +43,15 @@ std::string to_table(const DrainLine& line, const TableStyle& /*style*/) {
 }
 
 Tone event_tone(std::string_view event) {
-    if (event == "failed" || event == "left") {
+    if (event == "failed" || event == "left" || event == "lost") {
         return Tone::bad;
     }
     return event == "drained" ? Tone::good : Tone::plain;
+}
+
+/// Only the summary has several lines. It holds nothing but names that the API server has accepted.
+std::string event_text(const drain::Event& event) {
+    return event.event == "summary" ? event.text : shown(event.text);
 }
 
 std::string progress_bar(std::optional<double> fraction) {
@@ -84,7 +89,14 @@ DrainOutput::DrainOutput(Session& session)
     : session_(&session),
       has_bars_(session.for_people() && session.progress() && !session.progress_beside_output()) {}
 
-void DrainOutput::emit(const DrainEvent& event) {
+/// A reader that has gone is no reason to stop a drain half-way.
+void DrainOutput::write(boost::json::value json, std::string text) {
+    is_closed_ =
+        is_closed_ || session_->show_event(DrainLine{.json = std::move(json),
+                                                     .text = std::move(text)}) != exit_code::can;
+}
+
+void DrainOutput::emit(const drain::Event& event) {
     auto object = json_answer();
     const auto time = rfc3339(session_->clock().wall());
     object["time"] = time;
@@ -95,10 +107,9 @@ void DrainOutput::emit(const DrainEvent& event) {
     object["text"] = json_text(event.text);
     object.insert(event.more.begin(), event.more.end());
     const auto text = erase_lines(std::exchange(drawn_lines_, 0)) +
-                      paint(shown(event.text), event_tone(event.event), session_->style().colour);
+                      paint(event_text(event), event_tone(event.event), session_->style().colour);
     drawn_.clear();
-    // A reader that has gone is no reason to stop a drain half-way.
-    static_cast<void>(session_->show_event(DrainLine{.json = std::move(object), .text = text}));
+    write(std::move(object), text);
 }
 
 void DrainOutput::show(const NodeProgress& progress) {
@@ -118,7 +129,7 @@ void DrainOutput::clear() {
         // The line that this writes is taken back too.
         const auto text = erase_lines(std::exchange(drawn_lines_, 0)) + "\x1b[1A";
         drawn_.clear();
-        static_cast<void>(session_->show_event(DrainLine{.json = {}, .text = text}));
+        write({}, text);
     }
 }
 
@@ -139,7 +150,7 @@ void DrainOutput::draw(const NodeProgress& progress) {
     if (text != drawn_) {
         // Without wrapping, each bar takes one line.
         const auto frame = erase_lines(drawn_lines_) + "\x1b[?7l" + text + "\x1b[?7h";
-        static_cast<void>(session_->show_event(DrainLine{.json = {}, .text = frame}));
+        write({}, frame);
         drawn_lines_ = lines.size();
         drawn_ = std::move(text);
     }

@@ -5,25 +5,15 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
 
 #include "base/clock.h"
 #include "cli/session/session.h"
+#include "drain/run/operations.h"
 
 namespace scout::cli {
-
-/// Something that has happened in a drain. docs/reference/json.md lists the events.
-struct DrainEvent {
-    std::string_view event;
-    std::string node = {};
-    std::string vmi = {};
-    std::string target = {};
-    std::string text = {};
-    boost::json::object more = {};  ///< further JSON keys
-};
 
 struct MigrationProgress {
     std::string vmi;
@@ -48,18 +38,20 @@ class DrainOutput {
 public:
     explicit DrainOutput(Session& session);
 
-    void emit(const DrainEvent& event);
+    void emit(const drain::Event& event);
     /// Call it often. It writes only what is due.
     void show(const NodeProgress& progress);
     /// Removes the bars, before anybody else writes.
     void clear();
 
 private:
+    void write(boost::json::value json, std::string text);
     void draw(const NodeProgress& progress);
     void report(const NodeProgress& progress);
 
     Session* session_;
     bool has_bars_;
+    bool is_closed_ = false;
     std::size_t drawn_lines_ = 0;
     std::string drawn_;
     std::optional<SteadyTime> reported_at_;

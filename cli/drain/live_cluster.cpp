@@ -2,139 +2,326 @@
 #include "cli/drain/live_cluster.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
-#include <exception>
-#include <random>
+#include <map>
+#include <memory>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
+#include <vector>
 
-#include <boost/asio/co_spawn.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
 
-#include "base/clock.h"
-#include "base/result.h"
-#include "cli/drain/drain_output.h"
-#include "cli/drain/processes.h"
-#include "cluster/source/dump.h"
-#include "cluster/source/parts.h"
-#include "cluster/source/read.h"
-#include "kube/client/api_error.h"
-#include "kube/client/resource.h"
-#include "kube/config/access.h"
-#include "kube/kubevirt/migration.h"
-#include "kube/kubevirt/vmi.h"
-#include "kube/watch/reflector.h"
+#include "cli/backend/run_task.h"
+#include "cluster/migrate/move_calls.h"
+#include "cluster/source/kinds.h"
+#include "drain/lookup.h"
+#include "drain/plan_review.h"
+#include "kube/client/decode_text.h"
+#include "kube/client/query.h"
+#include "kube/kubevirt/launcher_pod.h"
 
 namespace scout::cli {
 namespace {
 
-kube::ReflectorSettings watch_settings() {
-    kube::ReflectorSettings settings;
-    settings.seed = std::random_device{}();
-    return settings;
+using OutcomeCode = drain::Outcome::Code;
+
+/// Short, because the holds are not renewed meanwhile.
+constexpr kube::CallOptions drain_call{.limit = std::chrono::seconds{5}};
+
+const kube::Resource& resource_of_kind(std::string_view kind) {
+    return std::ranges::find(cluster::known_kinds(), kind,
+                             [](const auto& each) { return std::string_view{each.resource.kind}; })
+        ->resource;
+}
+
+OutcomeCode outcome_code(const kube::ApiError& error) {
+    static const std::map<unsigned, OutcomeCode> codes{{401, OutcomeCode::unauthorized},
+                                                       {403, OutcomeCode::unauthorized},
+                                                       {404, OutcomeCode::not_found},
+                                                       {409, OutcomeCode::conflict}};
+    if (kube::may_pass(error)) {
+        return OutcomeCode::unavailable;
+    }
+    // Admission answers with 403 too.
+    const bool is_admission = std::ranges::any_of(
+        std::array{"denied the request", "denied request", "exceeded quota"},
+        [&error](const char* words) { return error.text.find(words) != std::string::npos; });
+    return is_admission || !codes.contains(error.status) ? OutcomeCode::rejected
+                                                         : codes.at(error.status);
+}
+
+/// The kind of each path to read.
+std::map<std::string, std::string> sync_paths(const drain::op::Sync& sync) {
+    std::map<std::string, std::string> out;
+    const auto add = [&out](const char* kind, const std::vector<std::string>& names) {
+        for (const auto& name : names) {
+            out.emplace(kube::object_path(resource_of_kind(kind), drain::object_name(name)), kind);
+        }
+    };
+    add("Node", sync.nodes);
+    add("VirtualMachineInstance", sync.vmis);
+    add("VirtualMachine", sync.vms);
+    add("VirtualMachineInstanceMigration", sync.migrations);
+    add("PersistentVolumeClaim", sync.claims);
+    for (const auto& node : sync.launchers_on) {
+        kube::Query query;
+        query.add("labelSelector", kube::launcher_selector)
+            .add("fieldSelector", "spec.nodeName=" + node);
+        out.emplace(kube::collection_path(kube::resources::pods(), {}) + query.text(), "Pod");
+    }
+    return out;
+}
+
+std::string migration_body(const drain::op::CreateMigration& create) {
+    boost::json::object metadata{{"name", create.name}};
+    metadata["annotations"].emplace_object()[drain::migration_annotation] = create.drained;
+    boost::json::object spec{{"vmiName", create.vmi.name}};
+    spec["addedNodeSelector"].emplace_object()["kubernetes.io/hostname"] = create.hostname;
+    return boost::json::serialize(boost::json::object{{"apiVersion", "kubevirt.io/v1"},
+                                                      {"kind", "VirtualMachineInstanceMigration"},
+                                                      {"metadata", std::move(metadata)},
+                                                      {"spec", std::move(spec)}});
+}
+
+std::string node_patch_body(const drain::op::PatchNode& patch) {
+    boost::json::object body;
+    auto& metadata = body["metadata"].emplace_object();
+    auto& value = metadata["annotations"].emplace_object()[patch.annotation];
+    if (!patch.value.empty()) {
+        value = patch.value;
+    }
+    if (!patch.version.empty()) {
+        metadata["resourceVersion"] = patch.version;
+    }
+    if (const auto& unschedulable = patch.unschedulable) {
+        body["spec"].emplace_object()["unschedulable"] = *unschedulable;
+    }
+    return boost::json::serialize(body);
+}
+
+/// The kinds on which the gates, the guard and the watch for losses depend.
+cluster::KindVersions deciding_kinds() {
+    cluster::KindVersions out;
+    for (const auto* kind :
+         {"Node", "Pod", "VirtualMachine", "VirtualMachineInstance",
+          "VirtualMachineInstanceMigration", "PodDisruptionBudget", "Volume", "Replica"}) {
+        out.try_emplace(kind);
+    }
+    return out;
 }
 
 }  // namespace
 
-kube::ObjectName object_name(const std::string& full_name) {
-    const auto slash = full_name.find('/');
-    return {.space = full_name.substr(0, slash), .name = full_name.substr(slash + 1)};
+kube::Resource vm_resource() {
+    return resource_of_kind("VirtualMachine");
 }
 
-LiveCluster::LiveCluster(const kube::ClusterAccess& access, const Clock& clock, DrainOutput& output)
-    : access_(&access),
-      clock_(&clock),
-      output_(&output),
-      server_(access, clock),
-      vmis_(server_.transport, clock,
-            {.resource = kube::resources::virtual_machine_instances(), .selection = {}},
-            &kube::decode_vmi, watch_settings()),
-      migrations_(server_.transport, clock,
-                  {.resource = kube::resources::migrations(), .selection = {}},
-                  &kube::decode_migration, watch_settings()),
-      scope_(server_.loop.get_executor()) {
-    scope_.spawn("VMIs", [this] { return vmis_.run(); });
-    scope_.spawn("migrations", [this] { return migrations_.run(); });
+kube::Resource vm_actions_resource() {
+    auto resource = vm_resource();
+    resource.group = "subresources.kubevirt.io";
+    return resource;
 }
 
-// NOLINTNEXTLINE(bugprone-exception-escape): the watches must end before their caches do
-LiveCluster::~LiveCluster() {
-    server_.loop.restart();
-    asio::co_spawn(server_.loop, scope_.close(),
-                   [this](const std::exception_ptr& /*none*/) { server_.loop.stop(); });
-    server_.loop.run();
+LiveCluster::LiveCluster(Session& session) : session_(&session) {
+    session.follow(*watches_);
 }
 
-void LiveCluster::pause(std::chrono::milliseconds time) {
-    server_.loop.restart();
-    server_.loop.run_for(time);
-}
-
-Status LiveCluster::wait(std::chrono::milliseconds time) {
-    pause(time);
-    if (is_interrupted()) {
-        return fail(Errc::cancelled, "the run was interrupted");
+Status LiveCluster::connect(cluster::Dump first) {
+    auto access = access_to_change(session_->input().access);
+    if (!access) {
+        return fail(std::move(access.error()));
     }
-    if (now() > deadline_) {
-        return fail(Errc::timed_out, "the time of --timeout is over");
-    }
+    access_ = std::move(*access);
+    server_ = std::make_unique<ApiServer>(access_, session_->clock());
+    dump_ = std::make_shared<const cluster::Dump>(std::move(first));
+    observe_vmis();
     return {};
 }
 
-Status LiveCluster::wait_out(const std::string& trouble) {
-    if (!std::exchange(in_outage_, true)) {
-        output_->emit({.event = "waiting", .text = "waiting for the API server: " + trouble});
-    }
-    return wait(std::chrono::seconds{1});
-}
-
-Status LiveCluster::catch_up() {
-    constexpr auto moment = std::chrono::milliseconds{100};
-    for (;;) {
-        if (auto waited = wait(moment); !waited) {
-            return waited;
-        }
-        const auto& trouble = vmis_.reflector().trouble().empty()
-                                  ? migrations_.reflector().trouble()
-                                  : vmis_.reflector().trouble();
-        if (!vmis_.synced() || !migrations_.synced()) {
-            if (!vmis_.reflector().grows_stale() && !migrations_.reflector().grows_stale()) {
-                continue;
+void LiveCluster::observe_vmis() {
+    watches_->observe("VirtualMachineInstance", [this](kube::JsonObject& object, bool is_deleted) {
+        if (auto vmi = kube::decode_aside(object, &kube::decode_vmi)) {
+            if (is_deleted && !vmi->deletion) {
+                vmi->deletion = WallTime::max();
             }
+            vmi_changes_.push_back(std::move(*vmi));
         }
-        if (trouble.empty()) {
-            in_outage_ = false;
-            return {};
-        }
-        if (auto waited = wait_out(trouble); !waited) {
-            return waited;
-        }
-    }
-}
-
-Result<cluster::Dump> LiveCluster::read() {
-    return retry([this]() -> Result<cluster::Dump> {
-        auto dump = cluster::read_source(
-            cluster::ApiSource{
-                .access = *access_, .clock = *clock_, .limit = std::chrono::minutes{5}},
-            cluster::placement_parts.with({cluster::Part::drains}));
-        if (!dump) {
-            return dump;
-        }
-        // An empty node must not be the effect of a list that failed.
-        const auto lost = std::ranges::find_if(dump->left_out, [](const cluster::LeftOut& each) {
-            return each.loss != cluster::Loss::none &&
-                   (each.kind == "VirtualMachineInstance" || each.kind == "Pod" ||
-                    each.kind == "VirtualMachineInstanceMigration");
-        });
-        if (lost != dump->left_out.end()) {
-            return fail(Errc::unavailable, lost->place + ": " + lost->reason);
-        }
-        return dump;
     });
 }
 
-Result<std::string> LiveCluster::get(const std::string& path) {
-    return retry([this, &path] { return kube::plain(run(server_.client.get_path(path))); });
+/// An empty node or a healthy volume must not be the effect of a list that failed.
+drain::Outcome LiveCluster::take(cluster::Dump dump) {
+    for (const auto& [kind, version] : deciding_kinds()) {
+        is_incomplete_ = dump_->kinds.contains(kind) && !dump.kinds.contains(kind);
+        if (is_incomplete_) {
+            const auto lost = std::ranges::find(dump.left_out, kind, &cluster::LeftOut::kind);
+            const bool is_reported = lost != dump.left_out.end();
+            return {.code = is_reported && lost->forbidden ? OutcomeCode::unauthorized
+                                                           : OutcomeCode::unavailable,
+                    .message = fmt::format("the kind {} cannot be read{}", kind,
+                                           is_reported ? ": " + lost->reason : "")};
+        }
+    }
+    dump.objects.running_cpus = dump_->objects.running_cpus;
+    dump_ = std::make_shared<const cluster::Dump>(std::move(dump));
+    return {};
+}
+
+std::shared_ptr<const cluster::Dump> LiveCluster::snapshot() {
+    // Copying a large cluster may take a fifth of the time.
+    constexpr int pause_factor = 4;
+    if (watches_->poll() && now() >= next_snapshot_) {
+        const auto start = now();
+        static_cast<void>(take(watches_->snapshot(session_->clock().wall())));
+        next_snapshot_ = now() + (now() - start) * pause_factor;
+    }
+    return dump_;
+}
+
+drain::Observation LiveCluster::observe() {
+    auto cluster = snapshot();
+    return {.now = now(),
+            .cluster = std::move(cluster),
+            .vmi_changes = std::exchange(vmi_changes_, {}),
+            .is_stale = (is_incomplete_ || watches_->is_broken()) && now() >= next_list_};
+}
+
+/// The kubeconfig's current context may be another one by now.
+void LiveCluster::read_credentials() {
+    auto request = session_->input().access;
+    request.context = access_.context;
+    auto access = access_to_change(request);
+    const auto credentials = [](const kube::ClusterAccess& each) {
+        return std::tie(each.token, each.token_file, each.client_certificate.text,
+                        each.client_key.text, each.authority.text);
+    };
+    if (access && access->server.url == access_.server.url &&
+        credentials(*access) != credentials(access_)) {
+        access_ = std::move(*access);
+        server_ = std::make_unique<ApiServer>(access_, session_->clock());
+    }
+}
+
+drain::Outcome LiveCluster::failure(const kube::ApiError& error) {
+    const auto code = outcome_code(error);
+    if (code == OutcomeCode::unauthorized || error.status == 0) {
+        read_credentials();
+    }
+    return {.code = code, .message = error.error.message};
+}
+
+drain::Outcome LiveCluster::list_again() {
+    read_credentials();
+    auto watches = std::make_unique<cluster::ClusterWatches>();
+    auto dump = watches->read(
+        {.access = access_, .clock = session_->clock(), .limit = std::chrono::minutes{5}},
+        drain::drain_parts());
+    next_list_ = now() + std::chrono::seconds{5};
+    if (!dump) {
+        return {.code = dump.error().code == Errc::refused ? OutcomeCode::unauthorized
+                                                           : OutcomeCode::unavailable,
+                .message = dump.error().message};
+    }
+    // The old watch of VMIs may still show how one has ended.
+    static_cast<void>(watches_->poll());
+    auto outcome = take(std::move(*dump));
+    if (outcome.is_ok()) {
+        watches_ = std::move(watches);
+        observe_vmis();
+    }
+    return outcome;
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::Sync& sync) {
+    auto versions = deciding_kinds();
+    for (const auto& [path, kind] : sync_paths(sync)) {
+        const auto response = run_task(server_->loop, server_->client.get_path(path, drain_call));
+        cluster::raise_version(versions[kind], response.value_or(""));
+        if (!response && outcome_code(response.error()) != OutcomeCode::not_found &&
+            dump_->kinds.contains(kind)) {
+            return failure(response.error());
+        }
+    }
+    if (!is_incomplete_ && watches_->catch_up(versions)) {
+        return take(watches_->snapshot(session_->clock().wall()));
+    }
+    pause(std::chrono::ceil<std::chrono::milliseconds>(std::max(next_list_, now()) - now()));
+    return list_again();
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::PatchNode& patch) {
+    const kube::Target node{.resource = kube::resources::nodes(),
+                            .object = {.space = {}, .name = patch.node}};
+    auto response = run_task(server_->loop,
+                             server_->client.merge_patch(node, node_patch_body(patch), drain_call));
+    auto outcome = response ? drain::Outcome{} : failure(response.error());
+    if (outcome.code == OutcomeCode::conflict) {
+        response = run_task(server_->loop, server_->client.get(node, drain_call));
+    }
+    if (auto decoded = kube::decode_answer(std::move(response), &kube::decode_node)) {
+        outcome.node = std::move(*decoded);
+    }
+    return outcome;
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::CreateMigration& create) {
+    const auto ns = create.vmi.space.str();
+    cluster::MoveCalls calls(server_->client);
+    const auto others = run_task(server_->loop, calls.unfinished(ns, create.vmi.name));
+    const auto vmi = others ? run_task(server_->loop, calls.vmi(ns, create.vmi.name))
+                            : tl::unexpected(others.error());
+    if (!vmi) {
+        return failure(vmi.error());
+    }
+    if (!others->empty() || vmi->meta.version != create.vmi.version) {
+        return {.code = OutcomeCode::conflict};
+    }
+    const auto made = run_task(server_->loop, calls.make(ns, migration_body(create)));
+    return made ? drain::Outcome{} : failure(made.error());
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::DeleteMigration& remove) {
+    const auto& meta = remove.migration;
+    const auto done = run_task(
+        server_->loop,
+        server_->client.remove({.resource = kube::resources::migrations(),
+                                .object = {.space = meta.space.str(), .name = meta.name}},
+                               {.uid = meta.uid, .resource_version = meta.version}, drain_call));
+    return done ? drain::Outcome{} : failure(done.error());
+}
+
+drain::Outcome LiveCluster::ask_vm_to(const std::string& vm, const char* action) {
+    const auto done =
+        run_task(server_->loop, server_->client.command({.resource = vm_actions_resource(),
+                                                         .object = drain::object_name(vm),
+                                                         .subresource = action},
+                                                        "{}"));
+    return done ? drain::Outcome{} : failure(done.error());
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::StopVm& stop) {
+    return ask_vm_to(stop.vm, "stop");
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::StartVm& start) {
+    return ask_vm_to(start.vm, "start");
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::EvictPod& evict) {
+    constexpr unsigned too_many_requests = 429;
+    const auto& pod = evict.pod;
+    const auto done = run_task(
+        server_->loop,
+        server_->client.evict({.space = pod.space.str(), .name = pod.name}, {.uid = pod.uid}));
+    if (!done && done.error().status == too_many_requests) {
+        return {.code = OutcomeCode::rejected, .message = done.error().text};
+    }
+    return done ? drain::Outcome{} : failure(done.error());
 }
 
 }  // namespace scout::cli

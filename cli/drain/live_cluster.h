@@ -2,93 +2,74 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <string>
-#include <type_traits>
-#include <utility>
+#include <vector>
 
-#include "base/async/task_scope.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "cli/backend/api_server.h"
-#include "cli/backend/run_task.h"
-#include "cli/drain/drain_output.h"
+#include "cli/session/session.h"
+#include "cluster/source/api_reader.h"
 #include "cluster/source/dump.h"
+#include "drain/run/operations.h"
+#include "kube/client/api_error.h"
 #include "kube/client/resource.h"
 #include "kube/config/access.h"
-#include "kube/kubevirt/migration.h"
-#include "kube/kubevirt/vmi.h"
-#include "kube/watch/informer.h"
 
 namespace scout::cli {
 
-/// Splits NAMESPACE/NAME.
-[[nodiscard]] kube::ObjectName object_name(const std::string& full_name);
+[[nodiscard]] kube::Resource vm_resource();
+/// The one that has the subresources `stop` and `start`.
+[[nodiscard]] kube::Resource vm_actions_resource();
 
-/// The API server as a drain uses it: watches of VMIs and migrations, single calls, whole reads,
-/// and a deadline for all waiting. Refers to its arguments.
+/// The API server as a drain uses it: one list and watch of each kind, and the controller's
+/// operations. Refers to the session.
 class LiveCluster {
 public:
-    LiveCluster(const kube::ClusterAccess& access, const Clock& clock, DrainOutput& output);
+    /// It keeps the watches of the session's next read, which must be the session's last.
+    explicit LiveCluster(Session& session);
     LiveCluster(const LiveCluster&) = delete;
     LiveCluster& operator=(const LiveCluster&) = delete;
     LiveCluster(LiveCluster&&) = delete;
     LiveCluster& operator=(LiveCluster&&) = delete;
-    ~LiveCluster();
+    ~LiveCluster() = default;
 
-    void set_timeout(std::chrono::milliseconds timeout) { deadline_ = now() + timeout; }
-    [[nodiscard]] SteadyTime now() const { return clock_->steady(); }
+    /// Call it with that read, before anything else. Errors: as find_access().
+    [[nodiscard]] Status connect(cluster::Dump first);
 
+    [[nodiscard]] SteadyTime now() const { return session_->clock().steady(); }
+    [[nodiscard]] ApiServer& server() { return *server_; }
     /// Lets the watches run for that long.
-    void pause(std::chrono::milliseconds time);
-    /// The same. Errors: cancelled after a signal; timed_out after the deadline.
-    [[nodiscard]] Status wait(std::chrono::milliseconds time);
-    /// Waits until the watches are up to date. Errors: as wait().
-    [[nodiscard]] Status catch_up();
+    void pause(std::chrono::milliseconds time) { watches_->run_for(time); }
+    [[nodiscard]] std::shared_ptr<const cluster::Dump> snapshot();
+    [[nodiscard]] drain::Observation observe();
 
-    /// Repeats the call while the API server does not answer. Errors: the call's, and as wait().
-    template <class Call>
-    [[nodiscard]] std::invoke_result_t<Call> retry(const Call& call) {
-        for (;;) {
-            auto result = call();
-            if (result || !is_outage(result.error())) {
-                in_outage_ = false;
-                return result;
-            }
-            if (auto waited = wait_out(result.error().message); !waited) {
-                return fail(std::move(waited.error()));
-            }
-        }
-    }
-
-    /// All that a plan needs. Errors: as retry().
-    [[nodiscard]] Result<cluster::Dump> read();
-    /// Errors: as retry().
-    [[nodiscard]] Result<std::string> get(const std::string& path);
-
-    template <class T>
-    [[nodiscard]] T run(Task<T> task) {
-        return run_task(server_.loop, std::move(task));
-    }
-    [[nodiscard]] ApiServer& server() { return server_; }
-    [[nodiscard]] const kube::Informer<kube::Vmi>& vmis() const { return vmis_; }
-    [[nodiscard]] const kube::Informer<kube::Migration>& migrations() const { return migrations_; }
-
-    [[nodiscard]] static bool is_outage(const Error& error) {
-        return error.code == Errc::unavailable || error.code == Errc::timed_out;
-    }
+    [[nodiscard]] drain::Outcome perform(const drain::op::Sync& sync);
+    [[nodiscard]] drain::Outcome perform(const drain::op::PatchNode& patch);
+    [[nodiscard]] drain::Outcome perform(const drain::op::CreateMigration& create);
+    [[nodiscard]] drain::Outcome perform(const drain::op::DeleteMigration& remove);
+    [[nodiscard]] drain::Outcome perform(const drain::op::StopVm& stop);
+    [[nodiscard]] drain::Outcome perform(const drain::op::StartVm& start);
+    [[nodiscard]] drain::Outcome perform(const drain::op::EvictPod& evict);
 
 private:
-    [[nodiscard]] Status wait_out(const std::string& trouble);
+    void observe_vmis();
+    [[nodiscard]] drain::Outcome take(cluster::Dump dump);
+    [[nodiscard]] drain::Outcome list_again();
+    void read_credentials();
+    [[nodiscard]] drain::Outcome failure(const kube::ApiError& error);
+    [[nodiscard]] drain::Outcome ask_vm_to(const std::string& vm, const char* action);
 
-    const kube::ClusterAccess* access_;
-    const Clock* clock_;
-    DrainOutput* output_;
-    ApiServer server_;
-    kube::Informer<kube::Vmi> vmis_;
-    kube::Informer<kube::Migration> migrations_;
-    TaskScope scope_;
-    SteadyTime deadline_ = SteadyTime::max();
-    bool in_outage_ = false;
+    Session* session_;
+    kube::ClusterAccess access_;
+    std::unique_ptr<ApiServer> server_;
+    std::vector<kube::Vmi> vmi_changes_;
+    std::unique_ptr<cluster::ClusterWatches> watches_ = std::make_unique<cluster::ClusterWatches>();
+    std::shared_ptr<const cluster::Dump> dump_;
+    bool is_incomplete_ = false;  ///< the watches have lost a kind, so `dump_` is old
+    SteadyTime next_snapshot_ = {};
+    SteadyTime next_list_ = {};
 };
 
 }  // namespace scout::cli

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/drain/plan_output.h"
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,7 +24,10 @@
 #include "cli/output/style.h"
 #include "cli/output/text.h"
 #include "cli/placement/drain_tables.h"
+#include "cluster/guard/guard.h"
 #include "drain/plan.h"
+#include "drain/stop_review.h"
+#include "migration/remedy/advice.h"
 #include "rehearsal/rehearsal.h"
 
 namespace scout::cli {
@@ -55,6 +61,13 @@ std::string plan_headline(const drain::Plan& plan, const TableStyle& style) {
         return prose(fmt::format("The drain of {} is blocked: {} cannot move", subject,
                                  count_of(stuck.size(), "VM")),
                      style, 0, Tone::bad);
+    }
+    const auto blocker =
+        std::ranges::find(plan.warnings, drain::Effect::blocks, &drain::Warning::effect);
+    if (blocker != plan.warnings.end()) {
+        return prose(
+            fmt::format("The drain of {} is blocked by the check {}", subject, blocker->code),
+            style, 0, Tone::bad);
     }
     const bool is_certain = plan.verdict == rehearsal::Verdict::completes && !style.uncertain;
     const auto stopped = vms_that(plan, drain::Action::stop).size();
@@ -99,25 +112,106 @@ std::string step_rows(const drain::Plan& plan, const TableStyle& style) {
     return "\n" + table.text(style) + prose("-o wide shows each VM's target.", style);
 }
 
-std::string unmovable_entries(const drain::Plan& plan, const TableStyle& style) {
-    std::vector<rehearsal::Blocker> blockers;
+/// A heading, and each chosen VM once with the risks of its stop.
+std::string stop_list(const drain::Plan& plan, const TableStyle& style, const std::string& heading,
+                      bool (*is_chosen)(const drain::PlannedVm&)) {
+    std::map<std::string, std::string> risks;
     for (const auto& step : plan.steps) {
         for (const auto& vm : step.vms) {
-            if (vm.action == drain::Action::unmovable) {
-                blockers.push_back({.vmi = vm.vmi,
-                                    .node = vm.node,
-                                    .reasons = vm.reasons,
-                                    .fix = vm.fix,
-                                    .cause = vm.cause,
-                                    .commands = vm.commands});
+            if (is_chosen(vm)) {
+                risks.try_emplace(vm.vmi, drain::risks_text(vm.stop_risks));
             }
         }
     }
-    if (blockers.empty()) {
-        return {};
+    auto text = risks.empty() ? "" : "\n" + prose(heading, style, 0, Tone::doubtful);
+    for (const auto& [vm, sentences] : risks) {
+        text += prose(vm, style, 2);
+        text += sentences.empty() ? "" : prose(sentences, style, 4);
     }
-    return fit_entries(drain_entries(blockers, {}, false), screen_height, style).text + "\n" +
-           prose("To drain anyway, use --stop VM, --stop-unmovable or --skip VM.", style);
+    return text;
+}
+
+bool has_refused_stop(const drain::PlannedVm& vm) {
+    return vm.action == drain::Action::unmovable && vm.stop_cost &&
+           !drain::allows_stop(*vm.stop_cost);
+}
+
+std::string unmovable_entries(const drain::Plan& plan, const TableStyle& style) {
+    std::vector<rehearsal::Blocker> blockers;
+    bool may_stop = false;
+    bool may_evict = false;
+    for (const auto& step : plan.steps) {
+        for (const auto& vm : step.vms) {
+            if (vm.action == drain::Action::unmovable && !vm.reasons.empty()) {
+                blockers.push_back(
+                    {.vmi = vm.vmi, .node = vm.node, .reasons = vm.reasons, .cause = vm.cause});
+                migration::remedy::set_advice(blockers.back(), migration::remedy::advice_of(vm));
+                may_stop = may_stop || !has_refused_stop(vm);
+                may_evict =
+                    may_evict || std::ranges::count(vm.stop_risks, cluster::guest_cluster_node_rule,
+                                                    &migration::remedy::Risk::code) > 0;
+            }
+        }
+    }
+    auto refused = stop_list(plan, style, "These VMs must not be stopped:", has_refused_stop);
+    if (blockers.empty()) {
+        return refused;
+    }
+    return fit_entries(drain_entries(blockers, {}, false), screen_height, style).text + refused +
+           "\n" +
+           prose(
+               fmt::format(
+                   "To drain anyway, use {}--skip VM.{}",
+                   may_stop ? "--stop VM, --stop-unmovable or " : "",
+                   may_evict ? " --evict-pods leaves a guest cluster's node to its provider." : ""),
+               style);
+}
+
+std::string gate_lines(const drain::Plan& plan, const TableStyle& style) {
+    std::vector<std::string> names;
+    std::string summaries;
+    for (const auto& gate : plan.gates) {
+        names.push_back(gate.name + (gate.waived ? " (waived)" : ""));
+        summaries += prose(names.back() + ": " + gate.summary, style, 2);
+    }
+    auto text =
+        "\n" + (style.wide ? "Gates:\n" + summaries
+                           : prose(fmt::format("Gates: {}", fmt::join(names, ", ")), style));
+    if (plan.pods > 0) {
+        text += prose(fmt::format("The drain {} {}{}", plan.evicts_pods ? "evicts" : "leaves",
+                                  count_of(plan.pods, "other pod"),
+                                  plan.evicts_pods ? "." : " in place. --evict-pods evicts them."),
+                      style);
+    }
+    return text;
+}
+
+std::string plan_warning_lines(const drain::Plan& plan, const TableStyle& style) {
+    constexpr std::array titles{"Warning", "Not checked", "Waits", "Blocked"};
+    constexpr int max_lines = 10;
+    std::map<std::string, int> counts;
+    drain::Names closed;
+    std::string text;
+    for (const auto& each : plan.warnings) {
+        const auto title =
+            fmt::format("{} ({}): ", titles.at(static_cast<std::size_t>(each.effect)), each.code);
+        if (const int count = ++counts[title]; count <= max_lines || style.wide) {
+            text +=
+                prose(title + each.text +
+                          (each.lists_subjects ? ": " + some_names(each.subjects, style) : ""),
+                      style, 0, each.effect == drain::Effect::blocks ? Tone::bad : Tone::doubtful);
+        } else if (count == max_lines + 1) {
+            text += prose(title + "-o wide shows more", style);
+        }
+        if (each.holds() &&
+            std::ranges::count(plan.gates, each.code, &drain::PlannedGate::name) > 0) {
+            closed.insert(each.code);
+        }
+    }
+    return closed.empty() ? text
+                          : text + prose(fmt::format("To accept the risk, add --waive {}.",
+                                                     fmt::join(closed, ",")),
+                                         style);
 }
 
 }  // namespace
@@ -143,15 +237,14 @@ std::string drain_plan_text(const drain::Plan& plan, const TableStyle& style) {
         }
         text += prose(fmt::format("Order: {}", fmt::join(order, ", ")), style);
     }
-    if (const auto stopped = vms_that(plan, drain::Action::stop); !stopped.empty()) {
-        text +=
-            "\n" +
-            prose("These VMs are stopped, and started again when their node is undrained:", style,
-                  0, Tone::doubtful);
-        for (const auto& vm : stopped) {
-            text += prose(vm, style, 2);
-        }
-    }
+    text += stop_list(plan, style,
+                      "These VMs are stopped, and started again when their node is undrained:",
+                      [](const drain::PlannedVm& vm) { return vm.action == drain::Action::stop; });
+    text += stop_list(plan, style,
+                      "These nodes of guest clusters are evicted. Their provider drains each for "
+                      "up to 10 min, and shuts it down:",
+                      [](const drain::PlannedVm& vm) { return vm.action == drain::Action::evict; });
+    text += gate_lines(plan, style) + plan_warning_lines(plan, style);
     for (const auto& sentence : plan.unknowns) {
         text += prose("Not checked: " + sentence, style, 0, Tone::doubtful);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/drain/processes.h"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -12,9 +13,13 @@
 #include <random>
 #include <string>
 #include <system_error>
+#include <utility>
+#include <vector>
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <spawn.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -40,7 +45,63 @@ std::string machine_digest() {
     return error || !boot ? std::string{} : sha256_hex(*boot + pids.string()).substr(0, digits);
 }
 
+/// Runs the words with these descriptors as its standard input, output and error.
+Result<std::int64_t> spawn_process(std::vector<std::string> words,
+                                   const std::array<int, 3>& streams) {
+    posix_spawn_file_actions_t files;
+    ::posix_spawn_file_actions_init(&files);
+    for (int target = 0; const int stream : streams) {
+        if (stream != target) {
+            ::posix_spawn_file_actions_adddup2(&files, stream, target);
+        }
+        ++target;
+    }
+    ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    posix_spawnattr_t attributes;
+    ::posix_spawnattr_init(&attributes);
+    sigset_t defaults;
+    sigemptyset(&defaults);
+    sigaddset(&defaults, SIGPIPE);
+    ::posix_spawnattr_setsigdefault(&attributes, &defaults);
+    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
+    std::vector<char*> argv(words.size() + 1);
+    std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
+    pid_t pid = 0;
+    const int error = ::posix_spawn(&pid, argv.front(), &files, &attributes, argv.data(), environ);
+    ::posix_spawnattr_destroy(&attributes);
+    ::posix_spawn_file_actions_destroy(&files);
+    if (error != 0) {
+        return fail(Errc::unavailable,
+                    "failed to start the command: " + std::generic_category().message(error));
+    }
+    return pid;
+}
+
+/// For a pipe, a descriptor whose data goes there while it has a reader, and is discarded later.
+/// A process of its own relays the data, because the command can outlive this one.
+int relayed(int stream) {
+    struct stat status{};
+    std::array<int, 2> ends{};
+    if (::fstat(stream, &status) != 0 || !(S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode)) ||
+        ::pipe2(ends.data(), O_CLOEXEC) != 0) {
+        return stream;
+    }
+    const auto relay = spawn_process(
+        {"/bin/sh", "-c",
+         "trap '' INT TERM HUP; exec 2>/dev/null; command -p cat; while read -r _; do :; done"},
+        {ends[0], stream, STDERR_FILENO});
+    ::close(ends[0]);
+    if (!relay) {
+        ::close(ends[1]);
+    }
+    return relay ? ends[1] : stream;
+}
+
 }  // namespace
+
+void survive_closed_pipes() {
+    static_cast<void>(std::signal(SIGPIPE, SIG_IGN));
+}
 
 drain::Holder this_holder() {
     std::array<char, 256> host{};
@@ -83,32 +144,10 @@ bool is_interrupted() {
 
 Result<std::int64_t> start_command(const std::string& command, const std::string& node,
                                    bool writes_to_stderr) {
-    posix_spawn_file_actions_t files;
-    ::posix_spawn_file_actions_init(&files);
-    if (writes_to_stderr) {
-        ::posix_spawn_file_actions_adddup2(&files, STDERR_FILENO, STDOUT_FILENO);
-    }
-    ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    posix_spawnattr_t attributes;
-    ::posix_spawnattr_init(&attributes);
-    sigset_t defaults;
-    sigemptyset(&defaults);
-    sigaddset(&defaults, SIGPIPE);
-    ::posix_spawnattr_setsigdefault(&attributes, &defaults);
-    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
-    std::array<std::string, 5> words{"env", "SCOUT_NODE=" + node, "/bin/sh", "-c", command};
-    std::array<char*, 6> argv{words[0].data(), words[1].data(), words[2].data(),
-                              words[3].data(), words[4].data(), nullptr};
-    pid_t pid = 0;
-    const int error =
-        ::posix_spawn(&pid, "/usr/bin/env", &files, &attributes, argv.data(), environ);
-    ::posix_spawnattr_destroy(&attributes);
-    ::posix_spawn_file_actions_destroy(&files);
-    if (error != 0) {
-        return fail(Errc::unavailable,
-                    "failed to start the command: " + std::generic_category().message(error));
-    }
-    return pid;
+    static const int errors = relayed(STDERR_FILENO);
+    static const int output = writes_to_stderr ? errors : relayed(STDOUT_FILENO);
+    return spawn_process({"/usr/bin/env", "SCOUT_NODE=" + node, "/bin/sh", "-c", command},
+                         {STDIN_FILENO, output, errors});
 }
 
 std::optional<int> command_exit_code(std::int64_t pid) {

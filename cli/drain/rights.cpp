@@ -10,8 +10,9 @@
 #include <fmt/ranges.h>
 
 #include "base/result.h"
+#include "cli/backend/run_task.h"
 #include "cli/drain/live_cluster.h"
-#include "cli/drain/vm_power.h"
+#include "drain/lookup.h"
 #include "drain/plan.h"
 #include "kube/auth/reviews.h"
 #include "kube/client/api_error.h"
@@ -29,7 +30,7 @@ struct Right {
 std::vector<kube::ObjectName> vm_objects(const drain::Names& vms) {
     std::vector<kube::ObjectName> out;
     for (const auto& vm : vms) {
-        out.push_back(object_name(vm));
+        out.push_back(drain::object_name(vm));
     }
     return out;
 }
@@ -62,6 +63,8 @@ std::vector<Right> rights_for(const Changes& changes) {
             right("create", api::migrations(), spaces),
             right("delete", api::migrations(), spaces),
             right("get", vm_resource(), started),
+            right("list", vm_resource(), std::vector<kube::ObjectName>(started.empty() ? 0 : 1)),
+            right("create", api::pods(), vm_objects(changes.evicted), "eviction"),
             right("get", api::virtual_machine_instances(), started),
             right("update", vm_actions_resource(), vm_objects(changes.stopped), "stop"),
             right("update", vm_actions_resource(), started, "start")};
@@ -71,10 +74,7 @@ Result<bool> is_allowed(LiveCluster& cluster, kube::AccessQuestion question,
                         kube::ObjectName object) {
     question.object = std::move(object);
     kube::Reviews reviews(cluster.server().client);
-    return cluster
-        .retry([&cluster, &reviews, &question] {
-            return kube::plain(cluster.run(reviews.may_we(question)));
-        })
+    return kube::plain(run_task(cluster.server().loop, reviews.may_we(question)))
         .map([](const kube::AccessDecision& decision) { return decision.allowed; });
 }
 

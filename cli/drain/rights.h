@@ -16,9 +16,10 @@ struct Changes {
     drain::Names migrated = {};
     drain::Names stopped = {};
     drain::Names started = {};
+    drain::Names evicted = {};  ///< pods
 };
 
-/// Errors: refused, with every right that the user lacks; as LiveCluster::retry().
+/// Errors: refused, with every right that the user lacks; those of the API server.
 [[nodiscard]] Status check_rights(LiveCluster& cluster, const Changes& changes);
 
 }  // namespace scout::cli

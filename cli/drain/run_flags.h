@@ -9,8 +9,8 @@
 
 #include "base/result.h"
 #include "base/text/go_duration.h"
-#include "cli/drain/drain_run.h"
 #include "cli/session/selection.h"
+#include "drain/settings.h"
 
 /// The arguments that `drain` and `undrain` share.
 namespace scout::cli {
@@ -34,7 +34,7 @@ inline void add_run_flags(CLI::App& command, RunFlags& flags) {
 }
 
 /// Errors: invalid.
-[[nodiscard]] inline Result<RunLimits> run_limits(const RunFlags& flags) {
+[[nodiscard]] inline Result<drain::Settings> run_settings(const RunFlags& flags) {
     const auto timeout = parse_go_duration(flags.timeout);
     if (!timeout || timeout->count() <= 0) {
         return fail(Errc::invalid,
@@ -45,7 +45,7 @@ inline void add_run_flags(CLI::App& command, RunFlags& flags) {
         return fail(Errc::invalid,
                     fmt::format("--attempts must be at least 1, found {}", flags.attempts));
     }
-    return RunLimits{
+    return drain::Settings{
         .timeout = *timeout, .attempts = flags.attempts, .command_ended = flags.command_ended};
 }
 

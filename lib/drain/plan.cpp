@@ -11,18 +11,23 @@
 #include <string>
 #include <string_view>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include <boost/describe/enum_to_string.hpp>
+
 #include "base/result.h"
 #include "cluster/evacuation/in_drain.h"
+#include "cluster/guard/guard.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/objects.h"
 #include "cluster/placement/target_conditions.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "drain/lookup.h"
+#include "drain/node_status.h"
 #include "drain/placement.h"
+#include "drain/stop_review.h"
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/meta.h"
 #include "migration/cpu/cpu_map.h"
@@ -50,8 +55,13 @@ using Nodes = std::vector<std::size_t>;
 /// Plans one step after the other, each from the result of the one before.
 class Planner {
 public:
-    Planner(const Model& model, const Request& request, Reasons reasons)
-        : model_(&model), request_(&request), explains_(reasons == Reasons::find), state_(model) {
+    Planner(const Model& model, const cluster::Guard& guard, const Request& request,
+            Reasons reasons)
+        : model_(&model),
+          guard_(&guard),
+          request_(&request),
+          explains_(reasons == Reasons::find),
+          state_(model) {
         std::map<std::string_view, int> hostnames;
         for (std::size_t node = 0; node < model.node_count(); ++node) {
             ++hostnames[hostname_of(node)];
@@ -120,12 +130,11 @@ public:
             auto& vm = plan_.steps[blockers_[i].step].vms[blocked_entries_[i]];
             vm.cause = std::move(blockers_[i].cause);
             vm.reasons = std::move(blockers_[i].reasons);
-            vm.fix = std::move(blockers_[i].fix);
-            vm.commands = std::move(blockers_[i].commands);
+            migration::remedy::set_advice(vm, migration::remedy::advice_of(blockers_[i]));
         }
         unknowns_.append_to(plan_.unknowns);
         plan_.verdict = plan_.unknowns.empty() ? Verdict::completes : Verdict::unknown;
-        if (std::ranges::any_of(plan_.steps, &Step::blocks)) {
+        if (blocks_) {
             plan_.verdict = Verdict::blocks;
         }
         return std::move(plan_);
@@ -169,12 +178,44 @@ private:
             add(index, source, Action::skip);
         } else if (vm.is_migrating && source == vm.home && plan_.steps.size() == 1) {
             add_running_migration(index);
-        } else if (request_->stop.contains(vm.name)) {
-            add(index, source, Action::stop);
+        } else if (request_->stop.contains(vm.name) ||
+                   (request_->accepted_stops.contains(vm.name) &&
+                    allows_stop(review(vm.name).cost))) {
+            auto& entry = add(index, source, Action::unmovable);
+            decide_stop(entry, true);
+            entry.cause = entry.action == Action::stop ? "" : "stop-refused";
         } else {
             return false;
         }
         return true;
+    }
+
+    /// Together with the step's earlier stops.
+    [[nodiscard]] migration::remedy::Review review(const std::string& vm) const {
+        std::vector<std::string> others;
+        for (const auto& each : plan_.steps.back().vms) {
+            if (each.action == Action::stop) {
+                others.push_back(each.vmi);
+            }
+        }
+        return review_stop(*guard_, *request_, vm, others);
+    }
+
+    /// Gives the entry the cost of a stop, and that action if it is wanted and allowed.
+    void decide_stop(PlannedVm& entry, bool is_wanted) {
+        if (!is_wanted && !explains_) {
+            return;
+        }
+        auto reviewed = review(entry.vmi);
+        entry.stop_cost = reviewed.cost;
+        entry.stop_risks = std::move(reviewed.risks);
+        if (is_wanted && allows_stop(reviewed.cost)) {
+            entry.action = Action::stop;
+        } else if (is_wanted && reviewed.cost == migration::remedy::Cost::unknown) {
+            unknowns_.add(entry.vmi, "the cost of its stop is unknown");
+        } else {
+            blocks_ = blocks_ || entry.action == Action::unmovable;
+        }
     }
 
     /// Until its target pod has a node, only the migration's selector shows where it goes.
@@ -196,8 +237,10 @@ private:
     /// A VM of --stop is stopped if that migration does not take it away.
     void add_running_migration(std::size_t index) {
         const auto& vm = workload(index);
-        auto& entry =
-            add(index, vm.home, request_->stop.contains(vm.name) ? Action::stop : Action::wait);
+        auto& entry = add(index, vm.home, Action::wait);
+        if (request_->stop.contains(vm.name)) {
+            decide_stop(entry, true);
+        }
         entry.seconds = vm.seconds;
         if (const auto target = target_of_migration(vm); target != no_node) {
             entry.target = model_->node_name(target);
@@ -263,8 +306,12 @@ private:
         blocker.step = plan_.steps.size() - 1;
         blockers_.push_back(std::move(blocker));
         blocked_entries_.push_back(plan_.steps.back().vms.size());
-        const bool stops = request_->stop_unmovable && can_stop(model_->objects(), *vm.vmi);
-        add(index, source, stops ? Action::stop : Action::unmovable);
+        if (request_->evicts_pods && cluster::is_guest_cluster_node(*vm.vmi)) {
+            add(index, source, Action::evict);
+        } else {
+            decide_stop(add(index, source, Action::unmovable),
+                        request_->stop_unmovable || request_->accepted_stops.contains(vm.name));
+        }
     }
 
     void set_time(Step& step) {
@@ -282,8 +329,10 @@ private:
     }
 
     const Model* model_;
+    const cluster::Guard* guard_;
     const Request* request_;
     bool explains_;
+    bool blocks_ = false;
     rehearsal::State state_;
     std::vector<int> penalties_;  ///< by node
     std::size_t only_target_ = no_node;
@@ -300,14 +349,33 @@ Nodes indexes_of(const Model& model, const std::vector<std::string>& names) {
     return out;
 }
 
-Plan plan_in_order(const Model& model, const Request& request, const Nodes& later, Reasons reasons,
-                   const migration::CpuMap* map) {
-    Planner planner(model, request, reasons);
+/// A step has at most one control-plane node.
+rehearsal::Steps steps_in_order(const Model& model, Nodes left, std::size_t at_once) {
+    rehearsal::Steps out;
+    while (!left.empty()) {
+        auto& step = out.emplace_back();
+        bool has_control_plane = false;
+        for (auto node = left.begin(); node != left.end() && step.size() < at_once;) {
+            if (rehearsal::is_control_plane(model.objects().nodes[*node]) &&
+                std::exchange(has_control_plane, true)) {
+                ++node;
+            } else {
+                step.push_back(*node);
+                node = left.erase(node);
+            }
+        }
+    }
+    return out;
+}
+
+Plan plan_in_order(const Model& model, const cluster::Guard& guard, const Request& request,
+                   const Nodes& later, Reasons reasons, const migration::CpuMap* map) {
+    Planner planner(model, guard, request, reasons);
     if (!request.nodes.empty()) {
         planner.drain(indexes_of(model, request.nodes));
     }
     if (request.later_at_once > 0) {
-        for (const auto& step : rehearsal::steps_of(later, request.later_at_once)) {
+        for (const auto& step : steps_in_order(model, later, request.later_at_once)) {
             planner.drain(step);
         }
     }
@@ -352,7 +420,7 @@ auto cost_of(const Plan& plan) {
     return std::tuple{unmovable, plan.steps.end() - blocked, stops, plan.migrations};
 }
 
-Nodes best_order(const Model& model, const Request& request) {
+Nodes best_order(const Model& model, const cluster::Guard& guard, const Request& request) {
     auto given = indexes_of(model, request.later);
     if (request.later_at_once == 0 || given.size() < 2) {
         return given;
@@ -361,48 +429,44 @@ Nodes best_order(const Model& model, const Request& request) {
     std::vector<decltype(cost_of({}))> costs;
     costs.reserve(orders.size());
     for (const auto& order : orders) {
-        costs.push_back(cost_of(plan_in_order(model, request, order, Reasons::skip, nullptr)));
+        costs.push_back(
+            cost_of(plan_in_order(model, guard, request, order, Reasons::skip, nullptr)));
     }
     return std::move(
         orders[static_cast<std::size_t>(std::ranges::min_element(costs) - costs.begin())]);
 }
 
-/// Adds the VMs that have a launcher on the step's nodes without running there: they start, stop
-/// or arrive.
+/// Adds the VMs that are on a step's nodes without running there: they start, stop or arrive.
 void add_passing_vms(const cluster::Objects& objects, const Request& request, Plan& plan) {
-    std::unordered_map<std::string_view, const kube::Vmi*> vmis;
-    for (const auto& vmi : objects.vmis) {
-        vmis.emplace(vmi.meta.uid, &vmi);
-    }
-    Names unfinished;
-    for (const auto& migration : objects.migrations) {
-        if (!migration.is_final()) {
-            unfinished.insert(migration.meta.uid);
+    auto vms = vms_by_node(objects);
+    for (auto& step : plan.steps) {
+        for (const auto& node : step.nodes) {
+            for (const auto& name : vms[node]) {
+                if (!request.skip.contains(name) &&
+                    std::ranges::count(step.vms, name, &PlannedVm::vmi) == 0) {
+                    const auto& vmi = *find_named(objects.vmis, name);
+                    step.vms.push_back({.vmi = name,
+                                        .node = vmi.node.empty() ? node : vmi.node.str(),
+                                        .action = Action::wait});
+                }
+            }
         }
     }
-    auto& step = plan.steps.front();
-    const auto wait_for = [&step, &request](const kube::Vmi& vmi, std::string_view node) {
-        const auto name = cluster::full_name(vmi.meta);
-        if (std::ranges::count(step.nodes, node) > 0 && !kube::is_final_phase(vmi.phase.view()) &&
-            !request.skip.contains(name) &&
-            std::ranges::count(step.vms, name, &PlannedVm::vmi) == 0) {
-            step.vms.push_back({.vmi = name, .node = vmi.node.str(), .action = Action::wait});
-        }
+}
+
+bool is_settling(const cluster::Objects& objects) {
+    const auto is_passing = [&objects](const kube::LauncherPod& pod) {
+        const auto* vmi = find_named(objects.vmis, pod.meta.space.str() + "/" + pod.vmi_name);
+        return !pod.is_final() && (vmi == nullptr || !cluster::runs(pod, *vmi));
     };
-    for (const auto& vmi : objects.vmis) {
-        wait_for(vmi, vmi.node.view());
-    }
-    for (const auto& pod : objects.launchers) {
-        const auto found = vmis.find(std::string_view{pod.vmi_uid});
-        if (pod.is_final() || (found != vmis.end() && cluster::runs(pod, *found->second))) {
-            continue;
-        }
-        plan.is_settling = true;
-        if (found != vmis.end() &&
-            (found->second->phase != "Running" || unfinished.contains(pod.migration_uid))) {
-            wait_for(*found->second, pod.node.view());
-        }
-    }
+    // A kubelet offers none of its devices for about 10 s after its restart.
+    const auto has_restarted = [](const cluster::NodeRoom& node) {
+        constexpr const char* device = "devices.kubevirt.io/tun";
+        const auto& offered = node.allocatable;
+        return offered && offered->contains(device) && offered->at(device) == 0;
+    };
+    return std::ranges::any_of(objects.launchers, is_passing) ||
+           std::ranges::any_of(objects.scheduling->rooms, has_restarted);
 }
 
 Status check_input(const cluster::Objects& objects, const std::vector<std::string>& nodes) {
@@ -420,7 +484,7 @@ Status check_input(const cluster::Objects& objects, const std::vector<std::strin
 }  // namespace
 
 std::string_view to_string(Action action) noexcept {
-    constexpr std::array names{"migrate", "wait", "stop", "skip", "unmovable"};
+    constexpr std::array names{"migrate", "wait", "stop", "skip", "unmovable", "evict"};
     return names.at(static_cast<std::size_t>(action));
 }
 
@@ -432,13 +496,8 @@ bool Step::has_unmovable() const {
     return blocks() || std::ranges::any_of(vms, [](const auto& vm) { return !vm.cause.empty(); });
 }
 
-bool can_stop(const cluster::Objects& objects, const kube::Vmi& vmi) {
-    const auto runs_once = [&vmi](const cluster::VmStrategy& vm) {
-        return vm.run_strategy == "Once" && vm.meta.name == vmi.meta.name &&
-               vm.meta.space == vmi.meta.space;
-    };
-    return vmi.has_vm && (objects.scheduling == nullptr ||
-                          std::ranges::none_of(objects.scheduling->manual_vms, runs_once));
+std::string_view to_string(Effect effect) noexcept {
+    return boost::describe::enum_to_string(effect, "");
 }
 
 Result<Plan> plan_drain(const cluster::Objects& objects, const Request& request,
@@ -449,10 +508,11 @@ Result<Plan> plan_drain(const cluster::Objects& objects, const Request& request,
         }
     }
     const Model model(objects, rehearsal::Arrival::migration, std::nullopt, map);
-    auto plan = plan_in_order(model, request, best_order(model, request), Reasons::find, map);
-    if (!plan.steps.empty()) {
-        add_passing_vms(objects, request, plan);
-    }
+    const cluster::Guard guard(objects, map);
+    auto plan =
+        plan_in_order(model, guard, request, best_order(model, guard, request), Reasons::find, map);
+    add_passing_vms(objects, request, plan);
+    plan.is_settling = is_settling(objects);
     auto missing = request.missing;
     std::ranges::move(model.missing_input(), std::back_inserter(missing));
     if (!missing.empty()) {
@@ -469,7 +529,8 @@ Result<Plan> plan_return(const cluster::Objects& objects, const std::string& nod
     }
     const Model model(objects, rehearsal::Arrival::migration, std::nullopt, map);
     const Request request;
-    Planner planner(model, request, Reasons::find);
+    const cluster::Guard guard(objects, map);
+    Planner planner(model, guard, request, Reasons::find);
     planner.bring_back(vms, model.node_index(node));
     auto plan = planner.take(map);
     plan.is_settling = std::ranges::any_of(

@@ -1,29 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <boost/describe/class.hpp>
+#include <boost/describe/enum.hpp>
 
 #include "base/result.h"
 #include "cluster/model/objects.h"
-#include "kube/kubevirt/vmi.h"
+#include "drain/settings.h"
 #include "migration/cpu/cpu_map.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/remedy/advice.h"
+#include "migration/remedy/review.h"
 #include "rehearsal/rehearsal.h"
 
 /// Plans drains with targeted migrations. Pure. Member names, in camelCase, are the JSON keys. VMs
 /// are named NAMESPACE/NAME.
 namespace scout::drain {
 
-using Names = std::set<std::string, std::less<>>;
+/// How long a run waits for a plan that is settling.
+inline constexpr std::chrono::seconds settling_time{45};
 
 enum class Action : std::uint8_t {
     migrate,
@@ -31,6 +35,7 @@ enum class Action : std::uint8_t {
     stop,
     skip,
     unmovable,
+    evict,  ///< a node of a guest cluster, which its provider shuts down after an eviction
 };
 [[nodiscard]] std::string_view to_string(Action action) noexcept;
 
@@ -44,11 +49,18 @@ struct PlannedVm {
     std::vector<std::string> reasons = {};  ///< for that cause, or why its migration is uncertain
     std::string fix = {};
     std::vector<std::string> commands = {};
+    std::vector<migration::remedy::PrintedAction> actions = {};
+    migration::remedy::Cost cost = migration::remedy::Cost::none;  ///< of the fix
+    std::vector<migration::remedy::Risk> risks = {};
+    /// Of a VM that is stopped or cannot move.
+    std::optional<migration::remedy::Cost> stop_cost = std::nullopt;
+    std::vector<migration::remedy::Risk> stop_risks = {};
     std::string hostname = {};  ///< the target's label; not in JSON
     bool evacuates = false;     ///< KubeVirt migrates it after an eviction; not in JSON
 };
 BOOST_DESCRIBE_STRUCT(PlannedVm, (),
-                      (vmi, node, action, target, seconds, cause, reasons, fix, commands))
+                      (vmi, node, action, target, seconds, cause, reasons, fix, commands, actions,
+                       cost, risks, stop_cost, stop_risks))
 
 /// Nodes that are drained together.
 struct Step {
@@ -62,6 +74,34 @@ struct Step {
 };
 BOOST_DESCRIBE_STRUCT(Step, (), (nodes, seconds, vms))
 
+enum class Effect : std::uint8_t {
+    warns,
+    unknown,  ///< something could not be checked, and the run goes on
+    waits,
+    blocks,
+};
+BOOST_DESCRIBE_ENUM(Effect, warns, unknown, waits, blocks)
+[[nodiscard]] std::string_view to_string(Effect effect) noexcept;
+
+/// A gate's objection, or something else that the run would meet.
+struct Warning {
+    std::string code = {};
+    Effect effect = Effect::warns;
+    std::vector<std::string> subjects = {};
+    std::string text = {};
+    bool lists_subjects = false;  ///< the text does not name them; not in JSON
+
+    [[nodiscard]] bool holds() const { return effect >= Effect::waits; }
+};
+BOOST_DESCRIBE_STRUCT(Warning, (), (code, effect, subjects, text))
+
+struct PlannedGate {
+    std::string name;
+    std::string summary;
+    bool waived = false;
+};
+BOOST_DESCRIBE_STRUCT(PlannedGate, (), (name, summary, waived))
+
 struct Plan {
     int schema = 1;
     rehearsal::Verdict verdict = rehearsal::Verdict::completes;
@@ -70,28 +110,34 @@ struct Plan {
     std::vector<Step> steps = {};
     std::vector<std::string> unknowns = {};
     std::vector<std::string> notes = {};
-    /// Launchers of ended migrations or VMs still hold capacity; not in JSON.
+    std::vector<PlannedGate> gates = {};
+    std::vector<Warning> warnings = {};
+    std::size_t pods = 0;  ///< ordinary ones on the nodes
+    bool evicts_pods = false;
+    /// Capacity is about to return, from ended launchers or a restarted kubelet; not in JSON.
     bool is_settling = false;
+    bool is_refused = false;  ///< a run must not begin; not in JSON
 };
-BOOST_DESCRIBE_STRUCT(Plan, (), (schema, verdict, seconds, migrations, steps, unknowns, notes))
+BOOST_DESCRIBE_STRUCT(Plan, (),
+                      (schema, verdict, seconds, migrations, steps, unknowns, notes, gates,
+                       warnings, pods, evicts_pods))
 
 struct Request {
     std::vector<std::string> nodes = {};  ///< the first step; may be empty
     std::vector<std::string> later = {};  ///< drained afterwards, so they are poor targets
     /// If not 0, the plan also has the steps of `later`, of this size and in the best order found.
     std::size_t later_at_once = 0;
-    Names stop = {};
+    Names stop = {};            ///< named by --stop
+    Names accepted_stops = {};  ///< what --stop-unmovable stood for in an accepted plan
     Names skip = {};
     Names given_up = {};  ///< they get no target, but they must leave
     bool stop_unmovable = false;
+    bool evicts_pods = false;
     Names our_cordons = {};  ///< nodes that are uncordoned after their step
     std::map<std::string, Names> failed_targets = {};  ///< by VM; they are the last resort
     std::vector<std::string> missing = {};             ///< as in rehearsal::Options
     migration::PrintedCommands commands = {};
 };
-
-/// Whether the VMI has a VM that can be started again as it was, as far as the objects show.
-[[nodiscard]] bool can_stop(const cluster::Objects& objects, const kube::Vmi& vmi);
 
 /// `map` may be null. Errors: not_found for an unknown node; invalid for objects without their
 /// `scheduling`.

@@ -2,6 +2,7 @@
 #include "drain/record.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,6 +51,20 @@ Result<Record> parse_record(std::string_view text) {
 
 std::string record_text(const Record& record) {
     return boost::json::serialize(described::write(record));
+}
+
+Result<std::optional<Record>> record_of(const kube::Node& node) {
+    const auto text = node.annotations.find(record_annotation);
+    if (!text) {
+        return std::nullopt;
+    }
+    auto record = parse_record(*text);
+    if (!record) {
+        return fail(std::move(record.error())
+                        .within(fmt::format("the annotation {} of node {}",
+                                            record_annotation, node.meta.name)));
+    }
+    return std::move(*record);
 }
 
 }  // namespace scout::drain

@@ -11,6 +11,7 @@
 #include <boost/describe/enum.hpp>
 
 #include "base/result.h"
+#include "kube/objects/node.h"
 
 /// The record of a drain, which is stored in an annotation of its Node. Released versions must be
 /// able to read it: docs/reference/drain.md has the format.
@@ -39,6 +40,8 @@ struct Holder {
     std::string machine;  ///< a digest; process IDs are comparable if it is equal
     std::int64_t pid = 0;
     std::int64_t renewals = 0;  ///< it counts up while the process lives
+
+    bool operator==(const Holder&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(Holder, (), (id, host, machine, pid, renewals))
 
@@ -46,14 +49,58 @@ BOOST_DESCRIBE_STRUCT(Holder, (), (id, host, machine, pid, renewals))
 struct Command {
     std::string machine;
     std::int64_t pid = 0;
+
+    bool operator==(const Command&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(Command, (), (machine, pid))
 
 struct StoppedVm {
     std::string vm;  ///< NAMESPACE/NAME
     std::string uid;
+
+    bool operator==(const StoppedVm&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(StoppedVm, (), (vm, uid))
+
+/// A VMI whose loss stops the run.
+struct WatchedVm {
+    std::string vm;
+    std::string uid;         ///< of the VMI
+    bool restarted = false;  ///< the run started it
+    bool paused = false;     ///< it was paused on an error before the run touched it
+
+    bool operator==(const WatchedVm&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(WatchedVm, (), (vm, uid, restarted, paused))
+
+struct Device {
+    std::string name;
+    std::int64_t count = 0;
+
+    bool operator==(const Device&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(Device, (), (name, count))
+
+/// What a node had before its upgrade, and must have again.
+struct Baseline {
+    bool control_plane = false;
+    bool handler = false;      ///< a virt-handler pod
+    bool schedulable = false;  ///< the label kubevirt.io/schedulable
+    std::vector<Device> devices = {};
+
+    bool operator==(const Baseline&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(Baseline, (), (control_plane, handler, schedulable, devices))
+
+/// The latest start of the user's command, with the Node's identity at that time.
+struct Attempt {
+    std::string uid;
+    std::string boot_id;
+    std::optional<std::int64_t> exit_code = std::nullopt;
+
+    bool operator==(const Attempt&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(Attempt, (), (uid, boot_id, exit_code))
 
 /// Each change to the cluster is recorded before it is made.
 struct Record {
@@ -67,18 +114,32 @@ struct Record {
     std::optional<std::vector<std::string>> may_stop = std::nullopt;
     std::optional<Holder> holder = std::nullopt;
     std::optional<Command> command = std::nullopt;
+    // 0.8.0 neither writes nor reads the rest.
+    std::optional<Baseline> baseline = std::nullopt;
+    std::optional<Attempt> attempt = std::nullopt;
+    bool disrupted = false;  ///< its pods may have been evicted
+    bool returned = false;   ///< it has passed the gates after its command
+    std::vector<WatchedVm> watched = {};
+    std::vector<std::string> ended = {};  ///< UIDs of watched VMIs that ended without a failure
+    std::vector<std::string> lost = {};   ///< UIDs of those whose loss has ended a run
+
+    bool operator==(const Record&) const = default;
+
+    /// Whether the node is between its cordon and the start of its stopped VMs.
+    [[nodiscard]] bool is_open() const { return phase > Phase::waiting && phase < Phase::done; }
 
     /// Whether removing it would lose nothing.
     [[nodiscard]] bool is_blank() const {
-        return phase == Phase::waiting && !cordoned && stopped.empty() && !may_stop;
+        return phase == Phase::waiting && !cordoned && stopped.empty() && !may_stop && !command && ended.empty() && lost.empty();
     }
 };
 BOOST_DESCRIBE_STRUCT(Record, (),
-                      (version, phase, upgrade, cordoned, stopped, moved, may_stop, holder,
-                       command))
+                      (version, phase, upgrade, cordoned, stopped, moved, may_stop, holder, command, baseline, attempt, disrupted, returned, watched, ended, lost))
 
 /// Errors: invalid, also for another version.
 [[nodiscard]] Result<Record> parse_record(std::string_view text);
 [[nodiscard]] std::string record_text(const Record& record);
+/// None if the node has no record. Errors: invalid.
+[[nodiscard]] Result<std::optional<Record>> record_of(const kube::Node& node);
 
 }  // namespace scout::drain

@@ -30,12 +30,6 @@ namespace {
 
 using Nodes = std::vector<std::size_t>;
 
-bool is_control_plane(const kube::Node& node) {
-    return node.labels.contains("node-role.kubernetes.io/control-plane") ||
-           node.labels.contains("node-role.kubernetes.io/master") ||
-           node.labels.contains("node-role.kubernetes.io/etcd");
-}
-
 Steps control_plane_first(const cluster::Objects& objects, const Nodes& nodes,
                           std::size_t at_once) {
     Nodes control_plane;
@@ -110,6 +104,12 @@ UpgradeSteps pools_at_once(const cluster::Objects& objects, const Nodes& nodes,
 }
 
 }  // namespace
+
+bool is_control_plane(const kube::Node& node) {
+    return node.labels.contains("node-role.kubernetes.io/control-plane") ||
+           node.labels.contains("node-role.kubernetes.io/master") ||
+           node.labels.contains("node-role.kubernetes.io/etcd");
+}
 
 Result<Procedure> procedure_of(const cluster::Objects& objects, const Choices& choices,
                                bool is_upgrade) {

@@ -37,6 +37,8 @@ struct Procedure {
 [[nodiscard]] Result<Procedure> procedure_of(const cluster::Objects& objects,
                                              const Choices& choices, bool is_upgrade);
 
+[[nodiscard]] bool is_control_plane(const kube::Node& node);
+
 /// Splits the nodes into steps of this size, in their order.
 [[nodiscard]] Steps steps_of(const std::vector<std::size_t>& nodes, std::size_t at_once);
 

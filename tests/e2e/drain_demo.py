@@ -61,7 +61,7 @@ class Demo(DrainTest):
         print("\n\nAll nodes are upgraded in turn.")
         with self.playing(SmallCluster({"a": {"web": 2, "db": 8}, "b": {"mail": 2}, "c": {"dns": 1}})) as kubevirt:
             kubevirt.seconds = 1
-            self.show("drain", "--all", "--yes", "--exec", "echo upgrading $SCOUT_NODE")
+            self.show("drain", "--all", "--yes", "--no-reboot", "--exec", "echo upgrading $SCOUT_NODE")
             self.expect_back_in_service()
 
 

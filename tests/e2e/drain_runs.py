@@ -8,6 +8,7 @@ import socketserver
 import subprocess
 import sys
 import threading
+import uuid
 
 from cluster import Lines, vmis
 from played_kubevirt import PlayedKubeVirt, VirtApi
@@ -15,6 +16,7 @@ from random_cluster import SKYLAKE, DrainedCluster
 from real_drains import NODES, SPACE, VMS, SchedulerTest
 
 RECORD = "virt-scout.io/drain"
+CHECKPOINT = "virt-scout.io/upgrade-"
 CLIENT = ("import os, socket, sys; s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); "
           "s.sendall(os.environ['SCOUT_NODE'].encode() + b'\\n'); sys.exit(int(s.recv(9)))")
 
@@ -62,8 +64,8 @@ class Run:
     def events(self, kind):
         return [each for each in map(json.loads, list(self.lines.all)) if each["event"] == kind]
 
-    def wait_for(self, kind):
-        self.lines.wait(lambda line: json.loads(line)["event"] == kind)
+    def wait_for(self, kind, **keys):
+        self.lines.wait(lambda line: (keys | {"event": kind}).items() <= json.loads(line).items())
 
     def wait_for_lines(self, count):
         """Also returns when the output ends."""
@@ -112,6 +114,7 @@ class DrainTest(SchedulerTest):
         self.kubevirt = kubevirt = PlayedKubeVirt(self.api, cluster)
         self.runs, self.upgraded = [], []
         self.during_upgrade = lambda _node: 0  # returns the command's exit code
+        self.command_reboots = True
         self.upgrades.upgrade = self.upgrade
         try:
             kubevirt.create()
@@ -132,7 +135,13 @@ class DrainTest(SchedulerTest):
         left = [vm for vm, place in self.places().items() if place == node]
         if left or node not in self.cordoned():
             self.kubevirt.errors.append(f"the command ran on {node}, with {left} on it and {self.cordoned()} cordoned")
-        return self.during_upgrade(node)
+        code = self.during_upgrade(node)
+        if code == 0 and self.command_reboots:
+            self.reboot(node)
+        return code
+
+    def reboot(self, node):
+        self.api.merge(f"{NODES}/{node}/status", {"status": {"nodeInfo": {"bootID": str(uuid.uuid4())}}})
 
     def begin(self, *words, kubeconfig=None):
         words = [self.bin / "scoutctl", *words, "--kubeconfig", kubeconfig or self.kubeconfig, "-o", "json"]
@@ -165,7 +174,8 @@ class DrainTest(SchedulerTest):
         return {name for name, node in self.items(NODES).items() if node["spec"].get("unschedulable")}
 
     def recorded(self):
-        return {name for name, node in self.items(NODES).items() if RECORD in node["metadata"].get("annotations", {})}
+        return {name for name, node in self.items(NODES).items()
+                if any(key.startswith((RECORD, CHECKPOINT)) for key in node["metadata"].get("annotations", {}))}
 
     def versions(self):
         """Changes with every write to a node, a VM or a VMI, and with every migration."""

@@ -135,8 +135,9 @@ class Kills(DrainTest):
                 kubevirt.seconds = dice.choice((0.05, 0.3))
                 drain = ("--yes", "--stop", f"{SPACE}/gpu", "--stop", f"{SPACE}/fpga")
                 if seed % 2:
-                    kills += self.finish_despite_kills(dice, "drain", "--all", "--exec", self.command, *drain)
-                    self.assertEqual(set(self.upgraded), set("abc"))
+                    upgrade = ("--all", "--exec", self.command, "--settle", "5s")
+                    kills += self.finish_despite_kills(dice, "drain", *upgrade, *drain)
+                    self.assertCountEqual(self.upgraded, "abc")
                 else:
                     kills += self.finish_despite_kills(dice, "drain", "a", *drain)
                     self.assertEqual(self.places().keys(), {"web", "db", "cache", "mail"})

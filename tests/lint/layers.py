@@ -20,7 +20,7 @@ LIBRARIES = {
     "fleet": COMMON | {"cluster"},
     "doctor": COMMON | {"cluster", "fleet", "kube"},
     "rehearsal": COMMON | {"cluster", "kube"},
-    "drain": COMMON | {"cluster", "kube", "rehearsal"},
+    "drain": COMMON | {"assess", "cluster", "kube", "rehearsal"},
     "preflight": COMMON | {"cluster", "kube", "probe"},
     "collect": COMMON | {"cluster", "fleet", "kube", "preflight"},
     "assess": COMMON | {"cluster", "kube"},

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drain/run/loss_watch.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/text/shell_word.h"
+#include "cluster/model/find_vmi.h"
+#include "drain/gates.h"
+#include "drain/lookup.h"
+#include "drain/node_status.h"
+#include "migration/remedy/commands.h"
+
+namespace scout::drain {
+namespace {
+
+constexpr std::chrono::seconds arrival_watch{5};
+
+// The two ends that are no loss.
+constexpr std::string_view by_owner = "owner";
+constexpr std::string_view by_poweroff = "poweroff";
+
+std::string_view loss_text(std::string_view cause) {
+    static const std::map<std::string_view, std::string_view> texts{
+        {"failed", "has failed"},
+        {"paused", "is paused on an error"},
+        {"rebooted", "was hit by the reboot"},
+        {"unknown", "has ended for an unknown reason"},
+        {"not-recovered", "has not recovered since an earlier run lost it"}};
+    return texts.at(cause);
+}
+
+bool is_paused_on_error(const kube::Vmi& vmi) {
+    const auto* paused = kube::find_condition(vmi.conditions, "Paused");
+    return kube::is_true(paused) && paused->reason != "PausedByUser" &&
+           paused->reason != "PausedByMigrationMonitor";
+}
+
+/// Empty while the VMI lives. A guest that outlasts the grace period of a stop ends as Failed too.
+std::string_view end_of(const kube::Vmi& vmi) {
+    if (vmi.deletion && (!kube::is_final_phase(vmi.phase.view()) || vmi.ended > vmi.deletion)) {
+        return by_owner;
+    }
+    if (vmi.phase == "Failed") {
+        return "failed";
+    }
+    return vmi.phase == "Succeeded" ? by_poweroff : "";
+}
+
+/// Whether the VM runs, or its owner has stopped or deleted it.
+bool has_recovered(const cluster::Dump& dump, const std::string& name) {
+    if (const auto* vmi = find_named(dump.objects.vmis, name)) {
+        return cluster::is_running(*vmi) && !is_paused_on_error(*vmi);
+    }
+    const auto* vm = find_named(dump.records.vms, name);
+    return vm == nullptr ||
+           (vm->run_strategy != "Always" && !has_request(*vm, "Start") && vm->start_failures == 0);
+}
+
+}  // namespace
+
+void LossWatch::observe(const std::vector<kube::Vmi>& changes) {
+    for (const auto& vmi : changes) {
+        const auto entry = entries_.find(vmi.meta.uid);
+        if (entry != entries_.end() && !ends_.contains(vmi.meta.uid) && !vmi.node.empty() &&
+            vmi.node != entry->second.node) {
+            entry->second.target = vmi.node.str();
+        }
+        if (const auto cause = end_of(vmi); !cause.empty()) {
+            ends_.try_emplace(vmi.meta.uid, cause);
+        }
+    }
+}
+
+void LossWatch::add(const std::string& node, const WatchedVm& vm) {
+    const auto* vmi = find_named(run_->objects().vmis, vm.vm);
+    const auto place = vmi != nullptr && vmi->meta.uid == vm.uid ? vmi->node.str() : "";
+    const Entry entry{.vm = vm, .source = node, .node = place};
+    if (ended_.contains(vm.uid)) {
+        run_->fates.try_emplace(vm.vm, Fate::ended);
+    } else if (!lost_.contains(vm.uid)) {
+        entries_.try_emplace(vm.uid, entry);
+        const bool has_left = place != node || run_->record(node).phase > Phase::drained;
+        auto& fate = run_->fates.try_emplace(vm.vm, Fate::left).first->second;
+        if (fate != Fate::lost && fate != Fate::restarted) {
+            fate = vm.restarted ? Fate::restarted : has_left ? Fate::moved : Fate::left;
+        }
+    } else if (!has_recovered(*run_->cluster, vm.vm)) {
+        report(entry, "not-recovered");
+    } else {
+        run_->note(
+            {},
+            fmt::format("an earlier run lost {}, which has recovered or was stopped since", vm.vm));
+        // A guest that was only paused is watched again.
+        if (!place.empty()) {
+            lost_.erase(vm.uid);
+            entries_.try_emplace(vm.uid, entry);
+        }
+    }
+}
+
+void LossWatch::load() {
+    for (const auto& [node, record] : run_->progress.records) {
+        ended_.insert(record.ended.begin(), record.ended.end());
+        lost_.insert(record.lost.begin(), record.lost.end());
+    }
+    for (const auto& [node, record] : run_->progress.records) {
+        for (const auto& vm : record.watched) {
+            add(node, vm);
+        }
+        // A record of 0.8.0 has only the names.
+        for (const auto& name : record.moved) {
+            const auto* vmi = find_named(run_->objects().vmis, name);
+            if (record.watched.empty() && vmi != nullptr && cluster::is_running(*vmi)) {
+                add(node, {.vm = name, .uid = vmi->meta.uid, .paused = is_paused_on_error(*vmi)});
+            }
+        }
+        if (record.phase == Phase::draining && !record.moved.empty()) {
+            arrived_at_ = run_->now;
+        }
+    }
+}
+
+void LossWatch::watch(const std::string& node, const kube::Vmi& vmi, bool restarted) {
+    auto& watched = run_->record(node).watched;
+    const auto& uid = vmi.meta.uid;
+    const bool is_recorded = std::ranges::count(watched, uid, &WatchedVm::uid) > 0;
+    if (lost_.contains(uid) || ended_.contains(uid) || (is_recorded && !restarted)) {
+        return;
+    }
+    std::erase_if(watched, [&uid](const WatchedVm& each) { return each.uid == uid; });
+    const bool was_paused = !restarted && is_paused_on_error(vmi) &&
+                            (!entries_.contains(uid) || entries_[uid].vm.paused);
+    watched.push_back({.vm = cluster::full_name(vmi.meta),
+                       .uid = uid,
+                       .restarted = restarted,
+                       .paused = was_paused});
+    add(node, watched.back());
+    entries_[uid].source = vmi.node.str();
+}
+
+void LossWatch::expect_end(const std::string& uid) {
+    entries_.erase(uid);
+    ended_.insert(uid);
+}
+
+void LossWatch::follow(Entry& entry, const kube::Vmi& vmi) {
+    const auto& name = entry.vm.vm;
+    const auto& state = vmi.migration;
+    entry.vm.paused = entry.vm.paused && is_paused_on_error(vmi);
+    entry.target = state && state->is_under_way() ? state->target_node.str() : "";
+    if (vmi.node.empty() || vmi.node == entry.node) {
+        return;
+    }
+    const auto from = std::exchange(entry.node, vmi.node.str());
+    entry.is_before_reboot = false;
+    if (auto& fate = run_->fates[name]; fate == Fate::left) {
+        fate = Fate::moved;
+    }
+    if (from == entry.source) {
+        arrived_at_ = run_->now;
+        run_->emit({.event = "migrated",
+                    .node = from,
+                    .vmi = name,
+                    .target = entry.node,
+                    .text = fmt::format("{} has migrated to {}", name, entry.node)});
+    }
+}
+
+/// A dead guest's VMI stays Running until its node's virt-handler is back.
+bool LossWatch::is_hit_by_reboot(Entry& entry) const {
+    const auto found = run_->progress.records.find(entry.node);
+    if (found == run_->progress.records.end() || found->second.returned) {
+        entry.is_before_reboot = false;
+        return false;
+    }
+    const auto& attempt = found->second.attempt;
+    const auto* node = find_named(run_->objects().nodes, entry.node);
+    if (attempt && (node == nullptr || has_rebooted(*node, *attempt))) {
+        return entry.is_before_reboot;
+    }
+    entry.is_before_reboot = attempt.has_value();
+    return false;
+}
+
+/// For a VMI that went while no watch ran. virt-handler posts "Stopped" as a warning after a crash.
+std::string_view LossWatch::unseen_end(const Entry& entry) const {
+    std::string_view cause;
+    for (const auto& event : run_->cluster->records.events) {
+        if (event.uid == entry.vm.uid && event.reason == "ShuttingDown") {
+            return by_poweroff;
+        }
+        if (event.uid == entry.vm.uid && event.reason == "Stopped") {
+            cause = event.warning ? "failed" : by_poweroff;
+        }
+    }
+    if (!cause.empty()) {
+        return cause;
+    }
+    const bool is_gone = find_named(run_->objects().vmis, entry.vm.vm) == nullptr;
+    return is_gone && has_recovered(*run_->cluster, entry.vm.vm) ? by_owner : "unknown";
+}
+
+void LossWatch::report(const Entry& entry, std::string_view cause) {
+    const auto& name = entry.vm.vm;
+    auto& fate = run_->fates[name];
+    // A node that shuts down powers its guests off.
+    cause = cause == by_poweroff && entry.is_before_reboot ? "rebooted" : cause;
+    if (cause == by_owner || cause == by_poweroff) {
+        ended_.insert(entry.vm.uid);
+        fate = fate == Fate::lost ? fate : Fate::ended;
+        run_->emit({.event = "ended",
+                    .node = entry.node,
+                    .vmi = name,
+                    .text = name + " was stopped, but not by this run"});
+        return;
+    }
+    lost_.insert(entry.vm.uid);
+    fate = Fate::lost;
+    const auto target =
+        entry.target.empty() && entry.node != entry.source ? entry.node : entry.target;
+    const auto place = !target.empty()      ? fmt::format("in or after its migration from {} to {}",
+                                                          entry.source, target)
+                       : entry.node.empty() ? "since the drain of node " + entry.source
+                                            : "on node " + entry.node;
+    const auto why = migration::remedy::command_of(
+        migration::remedy::Inspect{.arguments = "why " + shell_word(name)},
+        run_->task.request.commands);
+    run_->emit({.event = "lost",
+                .node = entry.source,
+                .vmi = name,
+                .target = target,
+                .text = fmt::format("{} {} {}. For the cause, run: {}", name, loss_text(cause),
+                                    place, why),
+                .more = {{"cause", cause}}});
+    if (!run_->task.settings.waived.contains(loss_gate)) {
+        run_->end(Ending::stopped, fmt::format("the run has stopped, because {} was lost; find the "
+                                               "cause before you run the same command again",
+                                               name));
+    }
+}
+
+Next LossWatch::check() {
+    for (auto each = entries_.begin(); each != entries_.end();) {
+        auto& [uid, entry] = *each;
+        const auto* vmi = find_named(run_->objects().vmis, entry.vm.vm);
+        std::string_view cause;
+        if (const auto seen = ends_.find(uid); seen != ends_.end()) {
+            cause = seen->second;
+        } else if (vmi != nullptr && vmi->meta.uid == uid) {
+            follow(entry, *vmi);
+            cause = is_paused_on_error(*vmi) && !entry.vm.paused ? "paused" : end_of(*vmi);
+            cause = is_hit_by_reboot(entry) ? "rebooted" : cause;
+        } else if (auto sync = run_->ending ? Next{} : run_->sync()) {
+            return sync;
+        } else {
+            cause = unseen_end(entry);
+        }
+        if (!cause.empty()) {
+            report(entry, cause);
+        }
+        each = cause.empty() ? std::next(each) : entries_.erase(each);
+    }
+    return std::nullopt;
+}
+
+void LossWatch::store(Record& record, bool with_losses) const {
+    record.ended.assign(ended_.begin(), ended_.end());
+    std::erase_if(record.lost, [this](const std::string& uid) { return !lost_.contains(uid); });
+    if (with_losses) {
+        record.lost.assign(lost_.begin(), lost_.end());
+    }
+}
+
+std::string LossWatch::doubt() const {
+    if (arrived_at_ && run_->now - *arrived_at_ < arrival_watch) {
+        return "the last VM arrived less than 5 s ago";
+    }
+    for (const auto& [uid, entry] : entries_) {
+        if (const auto* node = find_named(run_->objects().nodes, entry.node);
+            node == nullptr || !is_ready(*node)) {
+            if (entry.node != entry.source || entry.vm.restarted) {
+                return fmt::format("{} is on node {}, which is not ready", entry.vm.vm, entry.node);
+            }
+        }
+    }
+    return {};
+}
+
+}  // namespace scout::drain

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drain/run/summary.h"
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/json/array.hpp>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/shell_word.h"
+#include "cluster/model/find_vmi.h"
+#include "drain/lookup.h"
+
+namespace scout::drain {
+namespace {
+
+struct FateRow {
+    Fate fate;
+    std::string_view key;
+    std::string_view title;
+};
+
+constexpr auto fate_rows = std::to_array<FateRow>({
+    {Fate::moved, "moved", "moved"},
+    {Fate::restarted, "restarted", "stopped and started again"},
+    {Fate::ended, "ended", "stopped by others"},
+    {Fate::skipped, "skipped", "skipped"},
+    {Fate::left, "left", "not moved"},
+    {Fate::stopped, "stopped", "stopped until the node is undrained"},
+    {Fate::lost, "lost", "lost"},
+});
+
+std::map<std::string, Fate> final_fates(const RunState& run) {
+    auto fates = run.fates;
+    for (const auto& [node, record] : run.progress.records) {
+        for (const auto& each : record.stopped) {
+            fates[each.vm] = fates[each.vm] == Fate::lost ? Fate::lost : Fate::stopped;
+        }
+    }
+    for (const auto& vmi : run.objects().vmis) {
+        const auto node = run.progress.records.find(vmi.node.view());
+        if (run.task.mode == Mode::undrain || node == run.progress.records.end()) {
+            continue;
+        }
+        if (const auto name = cluster::full_name(vmi.meta); run.task.request.skip.contains(name)) {
+            fates.try_emplace(name, Fate::skipped);
+        } else if (cluster::is_running(vmi) && node->second.phase < Phase::upgraded) {
+            fates.try_emplace(name, Fate::left);
+        }
+    }
+    return fates;
+}
+
+}  // namespace
+
+Event summary_of(const RunState& run) {
+    constexpr std::size_t max_names = 20;
+    const auto fates = final_fates(run);
+    Event out{.event = "summary"};
+    std::vector<std::string> lines;
+    for (const auto& row : fate_rows) {
+        std::vector<std::string> names;
+        for (const auto& [vm, fate] : fates) {
+            if (fate == row.fate) {
+                names.push_back(vm);
+            }
+        }
+        out.more[row.key] = boost::json::array(names.begin(), names.end());
+        const bool is_counted =
+            names.size() > max_names && (row.fate == Fate::moved || row.fate == Fate::left);
+        if (!names.empty()) {
+            lines.push_back(
+                fmt::format("{} VM{} {}", names.size(), names.size() == 1 ? "" : "s", row.title) +
+                (is_counted ? "" : fmt::format(": {}", fmt::join(names, ", "))));
+        }
+    }
+    out.text = lines.empty() ? "no VM was affected" : fmt::format("{}", fmt::join(lines, "\n"));
+    return out;
+}
+
+std::string success_text(const RunState& run) {
+    const auto& task = run.task;
+    if (task.mode != Mode::drain) {
+        return task.mode == Mode::upgrade ? "all nodes are upgraded"
+               : task.nodes.empty()       ? "nothing was changed"
+                                          : "the drain is undone";
+    }
+    if (task.request.evicts_pods) {
+        return "the drain is complete";
+    }
+    std::string nodes;
+    for (const auto& node : task.nodes) {
+        nodes += " " + shell_word(node);
+    }
+    // An eviction would migrate a skipped VM or shut it down, and take its hotplugged disks.
+    const auto* pods = task.request.skip.empty()
+                           ? ""
+                           : " --pod-selector 'kubevirt.io notin (virt-launcher,hotplug-disk)'";
+    return fmt::format(
+        "to evict the other pods, which lose their emptyDir volumes, add --evict-pods or run: {}",
+        task.request.commands.kubectl("drain" + nodes +
+                                      " --ignore-daemonsets --delete-emptydir-data" + pods));
+}
+
+}  // namespace scout::drain
