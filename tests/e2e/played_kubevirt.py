@@ -67,6 +67,7 @@ class PlayedKubeVirt(RealDrains):
         self.evacuating = set()  # names of VMs
         self.changing = set()  # ("stop" or "start", name of a VM)
         self.fails = lambda _migration: False
+        self.arrived = lambda _migration: None
         self.held = False  # no migration ends while this is set
         self.seconds = 0.0  # of each migration, start and shutdown
         self.errors = []
@@ -261,6 +262,7 @@ class PlayedKubeVirt(RealDrains):
         self.set_phase(migration, "Succeeded", state)
         yield
         self.end_pod(source)
+        self.arrived(migration)
 
     def admit_eviction(self, pod):
         """Marks a VM for evacuation, and returns the refusal. Other pods may go."""
@@ -329,6 +331,14 @@ class PlayedKubeVirt(RealDrains):
         self.changing.remove(("stop", name))
         self.call("PATCH", path, {"metadata": {"finalizers": None}})
         self.set_vm_status(name, "Stopped")
+
+    def end_guest(self, name, phase):
+        """The guest crashes or powers off. Its run strategy replaces the VMI at once."""
+        self.changing.add(("start", name))
+        self.call("PATCH", vmis(SPACE, name), {"status": {"phase": phase}})
+        self.call("DELETE", vmis(SPACE, name))
+        self.call("DELETE", f"{PODS}/{self.launchers.pop(name)['metadata']['name']}", NOW)
+        self.new_tasks.put(self.start_vm(name, self.call("GET", f"{VMS}/{name}")))
 
     def start_vm(self, name, vm):
         vmi = next(each for each in self.objects("VirtualMachineInstance") if each["metadata"]["name"] == name)

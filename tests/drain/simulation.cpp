@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/drain/simulation.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "drain/gates.h"
+#include "drain/plan_review.h"
+#include "drain/run/controller.h"
+#include "drain/task.h"
+#include "tests/drain/api_model.h"
+#include "tests/drain/invariants.h"
+#include "tests/drain/world.h"
+
+namespace scout::drain::simulation {
+namespace {
+
+constexpr int killed = -1;
+constexpr int refused = -2;
+
+/// One process of scoutctl, and its connection to the API server.
+class Process {
+public:
+    Process(World& world, Settings& settings, Report& report, int pid)
+        : world_(world),
+          settings_(settings),
+          report_(report),
+          pid_(pid),
+          cache_(std::in_place, world.store) {}
+
+    /// Returns the exit code, `killed` or `refused`.
+    int run(bool is_killed) {
+        auto task = plan();
+        if (!task) {
+            return refused;
+        }
+        Controller controller(std::move(*task), host(), nullptr);
+        const int last_step = is_killed ? world_.dice.between(1, 200) : 20'000;
+        for (int step = 0;; ++step) {
+            const auto seen = observe();
+            const auto operation = controller.step(seen);
+            if (const auto* exit = std::get_if<op::Exit>(&operation)) {
+                return finish(exit->code);
+            }
+            if (step >= last_step && !is_killed) {
+                world_.harm("endless-run", "");
+                return refused;
+            }
+            if (step >= last_step && !owes_cordon_) {
+                return killed;
+            }
+            controller.report(perform(operation), seen.now);
+        }
+    }
+
+private:
+    std::optional<Task> plan() {
+        const auto dump = cache_->observe(world_.now).cluster;
+        const auto& scenario = world_.scenario;
+        Task task{.mode = Mode::upgrade,
+                  .upgrade = "test",
+                  .request = {.later_at_once = scenario.at_once,
+                              .stop_unmovable = true,
+                              .evicts_pods = scenario.evicts_pods},
+                  .settings = settings_};
+        for (const auto& [name, machine] : world_.machines) {
+            if (machine.exists && machine.is_selected) {
+                task.nodes.push_back(name);
+            }
+        }
+        const auto progress = resume(task, dump->objects).value();
+        const auto planned = plan_task(*dump, task, progress, nullptr).value();
+        for (const auto& warning : planned.warnings) {
+            world_.log("plan: " + warning.text);
+            if (warning.code == "tolerates-cordon") {
+                world_.named.insert(warning.subjects.begin(), warning.subjects.end());
+            }
+        }
+        accept(task, planned);
+        return planned.is_refused ? std::nullopt : std::optional{task};
+    }
+
+    Host host() {
+        return {
+            .holder = {.id = std::to_string(pid_), .host = "test", .machine = "test", .pid = pid_},
+            .is_alive =
+                [this](std::int64_t pid) {
+                    return world_.commands.contains(pid) && !world_.commands[pid];
+                },
+            .emit =
+                [this](const Event& event) {
+                    world_.log(std::string{event.event} + ": " + event.text);
+                    if (event.event == "lost") {
+                        losses_.insert(event.vmi);
+                    }
+                }};
+    }
+
+    /// The user reads the output.
+    int finish(int code) {
+        if (code == 0) {
+            check_success(world_);
+        }
+        for (const auto& vm : losses_) {
+            if (!world_.lost.contains(vm) || code == 0) {
+                world_.harm(code == 0 ? "success-after-loss" : "false-alarm", vm);
+            }
+            report_.counts["losses"] += static_cast<int>(world_.unreported.erase(vm));
+            if (const auto& guest = world_.guests.at(vm); guest.is_dead) {
+                world_.reported.insert(std::to_string(guest.uid));
+            }
+        }
+        return code;
+    }
+
+    Observation observe() {
+        const bool is_cut_off = world_.now < outage_end_;
+        auto seen = is_cut_off
+                        ? Observation{.now = SteadyTime{std::chrono::seconds{1000 + world_.now}},
+                                      .cluster = last_}
+                        : cache_->observe(world_.now, silent_kind_);
+        last_ = seen.cluster;
+        seen.is_stale = is_cut_off;
+        std::erase_if(commands_, [&](const auto& each) {
+            const auto code = world_.commands[each.second];
+            if (code) {
+                seen.exit_codes[each.first] = *code;
+            }
+            return code.has_value();
+        });
+        return seen;
+    }
+
+    void disturb() {
+        static const std::array kinds{"Node",
+                                      "Pod",
+                                      "VirtualMachine",
+                                      "VirtualMachineInstance",
+                                      "VirtualMachineInstanceMigration",
+                                      "Volume",
+                                      "Replica",
+                                      "PodDisruptionBudget",
+                                      "Event"};
+        const auto happens = [this](Fault fault, int percent) {
+            return world_.now >= outage_end_ + 40 && world_.scenario.has(fault) &&
+                   world_.dice.chance(percent);
+        };
+        if (const bool is_token = happens(Fault::expired_token, 2);
+            is_token || happens(Fault::outages, 2)) {
+            outage_ = is_token ? Outcome::Code::unauthorized : Outcome::Code::unavailable;
+            outage_end_ = world_.now + world_.dice.between(2, 20);
+            lists_again_ = is_token;
+        } else if (happens(Fault::silent_watch, 5)) {
+            silent_kind_ = world_.dice.one_of(kinds);
+            world_.log("silent " + silent_kind_);
+        } else if (silent_kind_ != "Node" && happens(Fault::lost_cordon, 10)) {
+            // Nothing can guard a node while no run sees it, so only a connected run meets this.
+            owes_cordon_ = world_.lift_a_cordon();
+        }
+    }
+
+    Outcome perform(const Operation& operation) {
+        if (std::holds_alternative<op::Wait>(operation)) {
+            if (std::exchange(owes_cordon_, false) && !has_lost_response_) {
+                world_.harm("cordon-not-restored", "");
+            }
+            has_lost_response_ = false;
+            world_.tick();
+            disturb();
+            return {};
+        }
+        const auto* command = std::get_if<op::RunCommand>(&operation);
+        if (command == nullptr && world_.now < outage_end_) {
+            return {.code = outage_};
+        }
+        check_operation(world_, operation);
+        auto outcome = std::visit([this](const auto& each) { return call(each); }, operation);
+        if (const auto* patch = std::get_if<op::PatchNode>(&operation);
+            patch != nullptr && patch->unschedulable == true) {
+            owes_cordon_ = false;
+        }
+        if (command != nullptr) {
+            commands_[command->node] = outcome.pid;
+        } else if (world_.scenario.has(Fault::lost_responses) && !owes_cordon_ &&
+                   world_.dice.chance(3)) {
+            has_lost_response_ = true;
+            world_.log("response lost");
+            return {.code = Outcome::Code::unavailable};
+        }
+        return outcome;
+    }
+
+    template <class Call>
+    Outcome call(const Call& each) {
+        if constexpr (requires { world_.perform(each); }) {
+            return world_.perform(each);
+        } else {
+            silent_kind_.clear();
+            if (std::exchange(lists_again_, false)) {
+                cache_.emplace(world_.store);
+            }
+            return {};
+        }
+    }
+
+    World& world_;
+    Settings& settings_;
+    Report& report_;
+    int pid_;
+    std::optional<Cache> cache_;
+    std::shared_ptr<const cluster::Dump> last_;
+    std::map<std::string, std::int64_t> commands_;
+    Names losses_;
+    std::string silent_kind_;
+    Outcome::Code outage_ = Outcome::Code::ok;
+    int outage_end_ = -100;
+    bool lists_again_ = false;
+    bool owes_cordon_ = false;
+    bool has_lost_response_ = false;
+};
+
+/// Whether the upgrade has removed its last record. The same command would begin a new one.
+bool is_over(const World& world) {
+    return std::ranges::all_of(world.machines,
+                               [](const auto& each) {
+                                   return !each.second.exists || each.second.annotations.empty();
+                               }) &&
+           std::ranges::any_of(world.machines,
+                               [](const auto& each) { return each.second.is_upgraded; });
+}
+
+}  // namespace
+
+Report simulate(const Scenario& scenario) {
+    World world(scenario);
+    Report report;
+    Settings settings{.timeout = std::chrono::seconds{200},
+                      .settle = std::chrono::seconds{settle_seconds},
+                      .reboot = scenario.reboot,
+                      .waived = scenario.waived};
+    int code = refused;
+    int failures = 0;
+    const int max_failures = scenario.faults.empty() ? 0 : scenario.must_complete() ? 12 : 2;
+    for (int pid = 1; failures <= max_failures && world.harms.empty(); ++pid) {
+        code = Process(world, settings, report, pid).run(scenario.has(Fault::kills) && pid <= 4);
+        world.log("exit " + std::to_string(code));
+        if (code == killed && is_over(world)) {
+            check_success(world);
+            code = 0;
+        }
+        if (code == 0 || (code == refused && pid == 1)) {
+            break;
+        }
+        ++(code == killed ? report.counts["kills"] : failures);
+        // The user first repeats the command line, and then follows the advice.
+        for (const auto& [name, machine] : world.machines) {
+            if (code == 1 && failures > 1 && machine.is_upgraded &&
+                scenario.has(Fault::cut_off_ssh)) {
+                settings.upgraded.insert(name);
+            }
+        }
+        for (int pause = world.dice.between(0, 30); pause > 0; --pause) {
+            world.tick();
+        }
+    }
+    const bool has_begun = world.now > 0;
+    if (code != 0 && has_begun && scenario.must_complete() && world.harms.empty()) {
+        world.harm("incomplete", "");
+    }
+    ++report.counts[code == 0 ? "completed" : has_begun ? "stopped" : "refused"];
+    report.harms = world.harms;
+    report.trace = world.trace;
+    return report;
+}
+
+}  // namespace scout::drain::simulation

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <charconv>
+#include <cstdlib>
+#include <iostream>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "drain/gates.h"
+#include "tests/drain/scenario.h"
+#include "tests/drain/simulation.h"
+
+namespace scout::drain::simulation {
+namespace {
+
+/// SCOUT_SEED runs one seed alone, and prints its trace.
+std::map<std::string, int> run_seeds(unsigned first, unsigned count) {
+    const char* chosen = std::getenv("SCOUT_SEED");
+    if (chosen != nullptr) {
+        const std::string_view text = chosen;
+        std::from_chars(text.begin(), text.end(), first);
+        count = 1;
+    }
+    std::map<std::string, int> counts;
+    for (auto seed = first; seed < first + count; ++seed) {
+        const auto report = simulate(scenario_of(seed));
+        EXPECT_EQ(report.harms, Names{}) << "SCOUT_SEED=" << seed;
+        std::cout << (chosen == nullptr ? "" : report.trace);
+        for (const auto& [what, number] : report.counts) {
+            counts[what] += number;
+        }
+    }
+    std::cout << testing::PrintToString(counts) << '\n';
+    return counts;
+}
+
+TEST(SimulatedUpgrades, DoNoHarm) {
+    auto counts = run_seeds(0, 40);
+    EXPECT_GT(counts["completed"], 20);
+    EXPECT_GT(counts["kills"], 0);
+    EXPECT_GT(counts["losses"], 0);
+}
+
+TEST(ManySimulatedUpgrades, DoNoHarm) {
+    EXPECT_GT(run_seeds(0, 1000)["completed"], 500);
+}
+
+TEST(SimulatedUpgrades, OneSeedGivesOneTrace) {
+    EXPECT_EQ(simulate(scenario_of(7)).trace, simulate(scenario_of(7)).trace);
+}
+
+/// The search begins at a seed that is known to need the gate, which only saves time.
+TEST(SimulatedUpgrades, NeedEachGate) {
+    const std::map<std::string_view, std::pair<const char*, unsigned>> harms{
+        {"empty-node", {"command-beside-vm", 0}},
+        {"vm-loss", {"went-on-after-loss", 0}},
+        {"bare-pods", {"bare-pod-evicted", 0}},
+        {"repeat", {"second-reboot", 0}},
+        {"quorum", {"quorum", 0}},
+        {"nodes-down", {"too-many-down", 0}},
+        {"longhorn", {"no-replica", 0}},
+        {"ceph", {"two-osds-down", 0}},
+        {"reboot", {"reboot-hit-vm", 0}},
+        {"node-ready", {"returned-unready", 0}},
+        {"devices", {"returned-without-devices", 0}}};
+    for (const auto& gate : all_gates()) {
+        auto [harm, seed] = harms.at(gate.name);
+        for (; seed < 1000; ++seed) {
+            auto scenario = scenario_of(seed);
+            scenario.waived.emplace(gate.name);
+            if (simulate(scenario).harms.contains(harm)) {
+                break;
+            }
+        }
+        std::cout << gate.name << ": seed " << seed << '\n';
+        EXPECT_LT(seed, 1000U) << "no upgrade needs the gate " << gate.name;
+    }
+}
+
+}  // namespace
+}  // namespace scout::drain::simulation
