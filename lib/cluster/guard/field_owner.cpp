@@ -200,7 +200,7 @@ bool is_of_instance_type(const Objects& objects, const Subject& vm, const Edit& 
 
 OwnedPatch for_vm(const Objects& objects, const Patch& wanted, const Edits& edits) {
     const auto vm = find_subject(objects, wanted.object.ns, wanted.object.name);
-    if (vm.vm == nullptr && vm.vmi != nullptr && !vm.vmi->has_vm) {
+    if (vm.vmi != nullptr && !vm.vmi->has_vm) {
         if (!vm.vmi->controlled) {
             return {.note = "This VMI has no VM, so change its manifest and create it again."};
         }

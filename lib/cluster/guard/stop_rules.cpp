@@ -13,7 +13,7 @@ namespace scout::cluster::guarding {
 namespace {
 
 bool is_without_vm(const Subject& vm) {
-    return vm.vmi != nullptr && !vm.vmi->has_vm && (vm.vm == nullptr || vm.vmi->controlled);
+    return vm.vmi != nullptr && !vm.vmi->has_vm;
 }
 
 /// KubeVirt's own budget for a VMI only holds evictions back, so it does not count.

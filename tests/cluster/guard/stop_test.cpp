@@ -28,8 +28,10 @@ TEST_F(GuardTest, AVmThatCannotBeStartedIsRefused) {
               "downtime");
     mark_deleted("vm");
     EXPECT_EQ(stop(), "refused vm-deleted run-strategy");
-    erase("vm");
+    add_vm("db", "");
     erase("vmi/metadata/ownerReferences");
+    EXPECT_EQ(stop(), "refused no-vm");
+    erase("vm");
     EXPECT_EQ(stop(), "refused no-vm");
 }
 
