@@ -33,15 +33,30 @@ void add_default_model_patch(const kube::KubeVirt& kubevirt, const std::string& 
     plan.caveat = advice.fix;
 }
 
-void add_restarts(const std::vector<std::string>& vms, const cluster::Adviser& adviser,
-                  DefaultModel& plan) {
+remedy::Patch vm_model_patch(const std::string& vm, const std::string& model) {
+    const auto slash = vm.find('/');
+    return {.object = {.kind = "VirtualMachine",
+                       .ns = vm.substr(0, slash),
+                       .name = vm.substr(slash + 1)},
+            .body = R"({"spec":{"template":{"spec":{"domain":{"cpu":{"model":")" + model +
+                    R"("}}}}}})"};
+}
+
+void add_restarts(const std::vector<std::string>& vms, const std::string& model,
+                  const cluster::Adviser& adviser, DefaultModel& plan) {
     auto& allowed = plan.vms.emplace();
     for (const auto& vm : vms) {
         auto advice = adviser.advise({.text = {}, .actions = {remedy::Restart{.vm = vm}}});
+        if (advice.cost == remedy::Cost::refused) {
+            // The old model may be what keeps it from starting.
+            advice =
+                adviser.advise({.text = "set the model in the VM first",
+                                .actions = {vm_model_patch(vm, model), remedy::Restart{.vm = vm}}});
+        }
         if (advice.cost != remedy::Cost::refused) {
             allowed.push_back(vm);
         }
-        if (!advice.risks.empty()) {
+        if (!advice.fix.empty()) {
             plan.restarts.emplace(vm, std::move(advice));
         }
     }
@@ -103,7 +118,7 @@ std::optional<DefaultModel> plan_default_model(const migration::Baseline& baseli
         add_default_model_patch(*kubevirt, model, adviser, plan);
     }
     if (!objects.vmis.empty() && (plan.is_set || !ruled_out)) {
-        add_restarts(vms_on_default_model(objects, *kubevirt, model), adviser, plan);
+        add_restarts(vms_on_default_model(objects, *kubevirt, model), model, adviser, plan);
     }
     return plan;
 }

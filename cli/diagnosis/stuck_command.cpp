@@ -288,7 +288,7 @@ int run_stuck(Session& session, const StuckOptions& options) {
     if (!filter) {
         return session.fail_with(Error{filter.error()}.within("stuck"));
     }
-    const auto at = asked->value_or(dump->moment);
+    const auto at = asked->value_or(dump->latest);
     const auto& selector = session.input().selection.selector;
     StuckList list{.rows = find_stuck_rows(*dump, at, printed_commands(session.input())),
                    .at = at,

@@ -207,7 +207,7 @@ void use_assessed_fix(VmWhy& answer) {
 int why_from_objects(Session& session, const WhySubject& subject, std::optional<WallTime> asked) {
     History history(session);
     const auto dump = session.records(cluster::health_parts.with(cluster::guard_parts));
-    const auto at = dump ? asked.value_or(dump->moment) : WallTime{};
+    const auto at = dump ? asked.value_or(dump->latest) : WallTime{};
     auto error = dump ? Error{Errc::not_found, {}} : Error{dump.error()}.within("why");
     for (const auto& name : subject.vms) {
         if (dump) {

@@ -108,9 +108,12 @@ std::string fix_lines(std::string_view title, const std::vector<remedy::SubjectA
                       const TableStyle& style) {
     const auto plain =
         std::ranges::find_if(all, [](const auto& each) { return each.advice.risks.empty(); });
-    const auto common = remedy::common_advice(all, plain == all.end() ? "" : plain->advice.fix);
+    auto common = remedy::common_advice(all, plain == all.end() ? "" : plain->advice.fix);
     if (common.fix.empty()) {
         return {};
+    }
+    if (plain != all.end()) {
+        common.commands = plain->advice.commands;
     }
     VmsByText details;
     for (const auto& [vm, advice] : all) {

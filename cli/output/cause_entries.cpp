@@ -63,6 +63,17 @@ std::string one_line_entry(const CauseEntry& entry, const TableStyle& style) {
     return paint(lines.front() + (lines.size() > 1 ? " …" : ""), entry.tone, style.colour) + "\n";
 }
 
+/// A command never appears without its risks.
+std::string example_heading(const CauseEntry& entry, const CauseCase& example) {
+    auto text = fmt::format("For {}:", example.subject);
+    if (entry.fix.find(example.advice.fix) == std::string::npos) {
+        for (const auto& risk : example.advice.risks) {
+            text += " " + risk.text;
+        }
+    }
+    return text;
+}
+
 std::string short_entry(const CauseEntry& entry, EntryForm form, const TableStyle& style) {
     if (form == EntryForm::fix) {
         return "\n" + one_line_entry(entry, style) +
@@ -84,7 +95,7 @@ std::string short_entry(const CauseEntry& entry, EntryForm form, const TableStyl
     }
     out += labelled_line(fix_label(entry.cost), entry.fix, style, entry_indent);
     if (form >= EntryForm::commands && !first.advice.commands.empty()) {
-        out += has_several ? prose(fmt::format("For {}:", first.subject), style, entry_indent) : "";
+        out += has_several ? prose(example_heading(entry, first), style, entry_indent) : "";
         out += command_lines(first.advice.commands, case_indent);
     }
     return out;

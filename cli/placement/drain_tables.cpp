@@ -92,7 +92,7 @@ std::string shutdown_course(const rehearsal::Shutdown& shutdown) {
         return " Its migration fails, so the upgrade stops it.";
     }
     if (shutdown.stays_off) {
-        return " It stays off until you start it, unlike with 'scoutctl drain --stop'.";
+        return " It stays off until you start it.";
     }
     if (shutdown.times > 1) {
         return fmt::format(" If it restarts each time, it is shut down {} times.", shutdown.times);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A VM that names another claim than the one that has its data.
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -9,23 +10,34 @@
 #include "cluster/guard/by_name.h"
 #include "cluster/guard/disk_state.h"
 #include "cluster/guard/guard.h"
-#include "cluster/model/guard_objects.h"
+#include "cluster/scheduler/scheduling_objects.h"
 #include "migration/remedy/remedy.h"
 
 namespace scout::assess {
 namespace {
 
+bool launcher_lacks_claim(const VmFacts& vm) {
+    const auto& read = vm.all->dump().objects.scheduling;
+    const auto* launcher = vm.launcher();
+    const auto* pod =
+        read == nullptr || launcher == nullptr
+            ? nullptr
+            : cluster::guarding::named(read->pods, vm.meta().space.view(), launcher->meta.name);
+    return pod != nullptr && std::ranges::any_of(vm.vmi->volumes, [pod](const auto& volume) {
+               return std::ranges::count(pod->pod.claims, volume.claim.view()) == 0;
+           });
+}
+
 /// Comparing the disks of every VM would slow the check down.
 bool may_have_changed_disks(const VmFacts& vm) {
-    const auto& read = vm.all->dump().objects.guard;
-    const auto* excerpt =
-        read == nullptr || vm.vm == nullptr
-            ? nullptr
-            : cluster::guarding::named(read->vms, vm.meta().space.view(), vm.meta().name);
-    return excerpt != nullptr && (excerpt->fields.contains("/spec/updateVolumesStrategy") ||
-                                  vm.condition("VolumesChange") != nullptr ||
-                                  vm.condition("ManualRecoveryRequired") != nullptr ||
-                                  (vm.vmi != nullptr && vm.vm->volumes != vm.vmi->volumes));
+    if (vm.vm == nullptr) {
+        return false;
+    }
+    if (vm.condition("VolumesChange") != nullptr ||
+        vm.condition("ManualRecoveryRequired") != nullptr) {
+        return true;
+    }
+    return vm.vmi != nullptr && (vm.vm->volumes != vm.vmi->volumes || launcher_lacks_claim(vm));
 }
 
 }  // namespace

@@ -64,14 +64,14 @@ void find_drain_blockers(const Input& input, Findings& out) {
         out.add(std::move(problem), blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
     }
     for (const auto& shutdown : input.drain.shutdowns) {
-        auto problem = shutdown.forced
-                           ? with_cause(Code::platform_stops_vm, shutdown.cause, "VM",
-                                        "its migration would fail and the upgrade would stop it")
-                           : with_cause(Code::drain_shuts_down, shutdown.cause, "VM",
-                                        shutdown.stays_off
-                                            ? "a drain would shut it down. It stays off until you "
-                                              "start it, unlike with 'scoutctl drain --stop'"
-                                            : "a drain would shut it down");
+        auto problem =
+            shutdown.forced
+                ? with_cause(Code::platform_stops_vm, shutdown.cause, "VM",
+                             "its migration would fail and the upgrade would stop it")
+                : with_cause(Code::drain_shuts_down, shutdown.cause, "VM",
+                             shutdown.stays_off
+                                 ? "a drain would shut it down. It stays off until you start it"
+                                 : "a drain would shut it down");
         problem.evidence = shutdown.evidence;
         problem.advice = remedy::advice_of(shutdown);
         problem.root = out.roots().lost_node_of(shutdown.vmi);

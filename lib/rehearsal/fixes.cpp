@@ -123,12 +123,17 @@ public:
     void complete(Shutdown& shutdown) {
         const auto& vm = *vms_.at(shutdown.vmi);
         auto fix = shutdown_fix(vm, shutdown);
+        shutdown.stays_off = !shutdown.forced && vm.stop_cause.empty() && stays_off(vm);
+        if (shutdown.stays_off) {
+            fix.alternatives.push_back(
+                {.text = "; or use 'scoutctl drain --stop', so that it starts again",
+                 .actions = {remedy::Stop{.vm = vm.name}}});
+        }
         // Without the fix the drain ends the VMI, so the advice names what that destroys.
         if (!vm.is_guest_node) {
             fix.alternatives.push_back({.text = {}, .actions = {delete_vmi(vm)}});
         }
         remedy::set_advice(shutdown, adviser_.advise(std::move(fix)));
-        shutdown.stays_off = !shutdown.forced && vm.stop_cause.empty() && stays_off(vm);
     }
 
 private:

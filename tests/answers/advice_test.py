@@ -24,7 +24,7 @@ COMMANDS = (
     f"protection {VM}",
     "stuck -A",
 )
-ADVISES_A_STOP = r"virtctl (restart|stop) db|(?<!not )(?<!you )\b(restart (it|the VM)|(or|otherwise) stop the VM)"
+ADVISES_A_STOP = r"--stop|virtctl (restart|stop) db|(?<!not )(?<!you )\b(restart (it|the VM)|(or|otherwise) stop the VM)"
 
 
 class RiskyCluster(FaultyCluster):
@@ -103,6 +103,11 @@ class CostTest(AdviceCase):
                     self.assertEqual((advice["cost"], [each["type"] for each in advice["actions"]]), (cost, types))
                 for command in ("check", "check -o html", "drain-plan n2"):
                     self.assertIn(words, self.text(cluster, command))
+
+    def test_the_example_of_a_group_has_its_loss(self):
+        cluster = cluster_with("no_strategy", "scratch_disk")
+        cluster.no_strategy("shop", "n2")
+        self.assertRegex(self.text(cluster, "check"), r"(?s)scratch.*virtctl restart db")
 
     def test_an_unknown_cost_names_what_is_missing(self):
         cluster = cluster_with("pending_restart")

@@ -57,7 +57,7 @@ class BaselineTest(AnswerTest):
         self.assertEqual(answer["vmsToRestart"], ["prod/a", "prod/b"])
         self.assertIn(answer["patch"], self.scoutctl(*self.words()).stdout)
         *words, patch = shlex.split(answer["patch"])
-        self.assertEqual(" ".join(words), "kubectl patch -n kubevirt kubevirt kubevirt --type merge -p")
+        self.assertEqual(" ".join(words), "kubectl patch kubevirt kubevirt -n kubevirt --type merge -p")
         self.cluster.kubevirt |= json.loads(patch)
         self.assertEqual((self.ask()["patch"], self.ask()["vmsToRestart"]), (None, ["prod/a"]))
 

@@ -122,7 +122,9 @@ class DescribeTest(DumpTest):
     def test_the_keys_are_documented(self):
         self.cluster.pending("big")
         written = keys_of([self.ask("describe", "big", exit_code=1), self.ask("describe", "web")])
-        section = (ROOT / "docs/reference/json.md").read_text().split("## describe\n")[1].split("```")[1]
+        manual = (ROOT / "docs/reference/json.md").read_text()
+        section = manual.split("## describe\n")[1].split("```")[1]
+        section += manual.split("### Fixes\n")[1].split("```")[1].split('"risks"')[0]
         self.assertEqual(written, set(re.findall(r'[{,\n] *"(\w+)"', section)))
 
 
@@ -188,7 +190,7 @@ class ProtectionTest(DumpTest):
         self.cluster.not_migratable("gpu", "n2", "HostDeviceNotLiveMigratable")
         text = self.run_on_dump("protection").stdout
         self.assertEqual(re.findall(r"^Not protected.*\((\d+) VMs?\)", text, re.MULTILINE), ["12", "12", "12", "1"])
-        self.assertEqual(len(set(re.findall("Fix: .*", text))), 4)
+        self.assertEqual(len(set(re.findall("Fix.*: .*", text))), 4)
         self.assertLessEqual(len(text.splitlines()), 30)
         self.assertIn("scoutctl where prod/pinned0 --from", text)
         longest = max(vm["neededSeconds"] or 0 for vm in self.ask("protection")["vms"])

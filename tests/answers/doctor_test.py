@@ -144,7 +144,8 @@ class ApiServer(BaseHTTPRequestHandler):
             follower = {"hearsAgents": False, "agents": []} if server.status_queries == 1 else {}
             self.respond(200, server.cluster.status["status"] | follower)
         else:
-            kind = next(each for each in KINDS if plural in (f"{each.lower()}s", f"{each.lower()[:-1]}ies"))
+            served = (*KINDS, "VirtualMachine", "PersistentVolumeClaim", "PersistentVolume")
+            kind = next(each for each in served if plural in (f"{each.lower()}s", f"{each.lower()[:-1]}ies"))
             items, at = server.cluster.all(kind), int(query.get("continue", ["0"])[0])
             more = {"continue": str(at + 1)} if at + 1 < len(items) else {}
             self.respond(200, {"kind": f"{kind}List", "metadata": more, "items": items[at : at + 1]})
@@ -513,6 +514,7 @@ class DoctorTest(DoctorCase):
         target = "-n openshift-cnv hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged"
         hook = self.expect(0, "vm-needs-hook", "cluster-strategy-none")
         self.assertIn(f"kubectl annotate {target} kubevirt.kubevirt.io/jsonpatch=", hook["fix"]["commands"][1])
+        target = "hyperconvergeds.v1beta1.hco.kubevirt.io kubevirt-hyperconverged -n openshift-cnv"
         self.assertEqual(self.found[1]["fix"]["commands"], [
             f"""kubectl patch {target} --type merge -p '{{"spec":{{"evictionStrategy":"LiveMigrateIfPossible"}}}}'"""])
 

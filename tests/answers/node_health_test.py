@@ -139,8 +139,10 @@ class NodeTest(HealthTest):
     def test_a_label_with_another_value_is_not_overwritten(self):
         self.cluster.vm("db", "n2", selector={"tier": "silver"})
         self.cluster.get("Node", "n2")["metadata"]["labels"]["tier"] = "gold"
-        (finding,) = self.answer("check", "--code", "kubelet-restart-stops-vm", *self.source())["findings"]
-        self.assertEqual(finding["commands"], ["scoutctl migrate prod/db"])
+        for other_tier, commands in (("gold", []), ("silver", ["scoutctl migrate prod/db"])):
+            self.cluster.get("Node", "n1")["metadata"]["labels"]["tier"] = other_tier
+            (finding,) = self.answer("check", "--code", "kubelet-restart-stops-vm", *self.source())["findings"]
+            self.assertEqual(finding["commands"], commands)
 
     def test_a_launcher_whose_node_has_lost_a_label(self):
         self.cluster.vm("db", "n2", selector={"disktype": "ssd"})

@@ -84,10 +84,10 @@ TEST_F(RunTwiceTest, NamesInCommandsAreQuoted) {
     EXPECT_THAT(advice(), HasSubstr("kubectl patch vm -n shop 'db;id' --type"));
     vm.moves[0] = {.name = "m$(id)", .phase = "Pending", .crosses = true, .receives = true};
     vm.phase = "Running";
-    EXPECT_THAT(advice(), testing::EndsWith("kubectl delete vmim -n shop 'm$(id)'"));
+    EXPECT_THAT(advice(), testing::EndsWith("kubectl delete vmim 'm$(id)' -n shop"));
     for (const auto* name : {"--all", "a'b", "a\\", "a\nb", ""}) {
         vm.moves[0].name = name;
-        EXPECT_THAT(advice(), testing::EndsWith("kubectl delete vmim -n shop INVALID_NAME"))
+        EXPECT_THAT(advice(), testing::EndsWith("kubectl delete vmim INVALID_NAME -n shop"))
             << name;
     }
 }
