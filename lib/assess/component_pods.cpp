@@ -59,8 +59,8 @@ std::optional<WallTime> unready_since(const kube::PodRecord& pod) {
     return std::max(pod.creation, ready == nullptr ? std::nullopt : time_of(*ready));
 }
 
-void explain_crash(const Facts& facts, const kube::PodRecord& pod,
-                   const kube::ContainerRecord& container, Problem& problem) {
+void explain_crash(const kube::PodRecord& pod, const kube::ContainerRecord& container,
+                   Problem& problem) {
     const bool is_killed = container.last_reason == "OOMKilled";
     problem.cause += is_killed ? "-out-of-memory" : "-crashing";
     problem.summary += is_killed ? " that runs out of memory" : " that keeps crashing";
@@ -120,7 +120,7 @@ Problem pod_problem(const Facts& facts, std::string_view component, const kube::
         .since = since,
         .evidence = facts.evidence_of(pod)};
     if (const auto* crashing = crashing_container(facts, pod)) {
-        explain_crash(facts, pod, *crashing, problem);
+        explain_crash(pod, *crashing, problem);
     } else if (find_container(pod, lacks_image) != nullptr) {
         problem.cause += "-image-pull";
         problem.summary += " whose image cannot be pulled";

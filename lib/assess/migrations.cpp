@@ -65,7 +65,7 @@ Problem odd_migration(const Facts& facts, const kube::MoveRecord& move) {
         .since = since};
 }
 
-void assess_finished_migration(const Facts& facts, const kube::MoveRecord& move, Subject& out) {
+void assess_finished_migration(const kube::MoveRecord& move, Subject& out) {
     const bool is_cancelled = move.deletion || (move.state && move.state->abort_requested);
     out.state = State::healthy;
     if (move.phase == "Succeeded" || is_cancelled) {
@@ -151,7 +151,7 @@ void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subje
                         .state = State::changing,
                         .status = move.phase == "Running" ? "running" : "pending"};
         if (move.is_final()) {
-            assess_finished_migration(facts, move, subject);
+            assess_finished_migration(move, subject);
         } else if (const auto found = stuck.find(vm_of_migration(move)); found != stuck.end()) {
             subject.add(stuck_migration(found->second));
         } else {

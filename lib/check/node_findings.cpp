@@ -13,6 +13,7 @@
 #include "base/text/byte_text.h"
 #include "base/text/shell_word.h"
 #include "check/findings.h"
+#include "cluster/advice/remedies.h"
 #include "fleet/pressure_status.h"
 #include "migration/core/quantity.h"
 #include "migration/remedy/remedy.h"
@@ -135,15 +136,26 @@ void find_full_launchers(const Input& input, Findings& out) {
     }
 }
 
-std::string label_advice(migration::FindingCode code) {
+remedy::Remedy label_remedy(migration::FindingCode code, const std::string& node,
+                            const cluster::Objects& objects) {
+    remedy::Remedy out{
+        .text = "remove labels that were set by hand",
+        .actions = {remedy::kubectl(fmt::format("get node {} --show-labels", shell_word(node)))}};
     if (code == migration::FindingCode::unschedulable) {
-        return "make virt-handler work on the node, which then sets the label again";
+        out.text = "make virt-handler work on the node, which then sets the label again";
+    } else if (code == migration::FindingCode::level) {
+        out.text = "make sure that virt-scout's aggregator runs, which writes this label";
+    } else {
+        auto& restart = out.alternatives.emplace_back();
+        restart.text = ", and restart virt-handler on the node so that it labels the node again";
+        for (const auto& pod : objects.components) {
+            if (pod.component == kube::Component::handler && pod.node == node) {
+                restart.actions.emplace_back(
+                    remedy::Delete{.object = cluster::object_ref("Pod", pod.meta)});
+            }
+        }
     }
-    if (code == migration::FindingCode::level) {
-        return "make sure that virt-scout's aggregator runs, which writes this label";
-    }
-    return "remove labels that were set by hand, and restart virt-handler on the node so that it "
-           "labels the node again";
+    return out;
 }
 
 void find_label_problems(const Input& input, Findings& out) {
@@ -157,9 +169,7 @@ void find_label_problems(const Input& input, Findings& out) {
                      .cause = std::string{to_string(finding.code)},
                      .summary = "faulty labels",
                      .text = fmt::format("The node's labels have a problem: {}.", finding.text),
-                     .remedy = {.text = label_advice(finding.code),
-                                .actions = {remedy::kubectl(fmt::format("get node {} --show-labels",
-                                                                        shell_word(node.node)))}},
+                     .remedy = label_remedy(finding.code, node.node, input.dump.objects),
                      .root = of_handler ? out.roots().of_node(node.node) : std::string{}},
                     "node/" + node.node);
         }

@@ -13,6 +13,8 @@
 
 #include "base/text/shell_word.h"
 #include "doctor/fixes.h"
+#include "migration/remedy/remedy.h"
+#include "migration/remedy/review.h"
 
 namespace scout::doctor {
 namespace {
@@ -23,9 +25,6 @@ using migration::StopCause;
 
 constexpr std::string_view tolerations_path = "/spec/workloads/nodePlacement/tolerations";
 constexpr std::string_view patches_path = "/spec/customizeComponents/patches";
-constexpr const char* rollout_remark =
-    " KubeVirt then replaces the virt-handler pods. That can fail a VM that has just migrated, so "
-    "choose a time without migrations.";
 
 /// Entries for one list of the KubeVirt object.
 struct Addition {
@@ -130,7 +129,7 @@ std::string patch_command(const std::string& start, std::string_view type, const
 
 Fix patch_kubevirt(const Installation& installation, Object kubevirt,
                    const std::vector<Addition>& additions) {
-    Fix fix{.text = std::string{"Patch the KubeVirt object."} + rollout_remark};
+    Fix fix{.text = "Patch the KubeVirt object."};
     const auto start = change_kubevirt(installation, "patch");
     array operations;
     // Dumps of scoutctl collect before 0.8 omit this field, so the patch must fail if it is in use.
@@ -152,9 +151,9 @@ Fix patch_kubevirt(const Installation& installation, Object kubevirt,
 
 Fix annotate_hyperconverged(const Installation& installation, Object kubevirt,
                             const Addition& patches) {
-    Fix fix{.text = std::string{"Annotate the HyperConverged object, whose operator overwrites the "
-                                "KubeVirt object. It then reports an unsupported modification."} +
-                    rollout_remark};
+    Fix fix{.text =
+                "Annotate the HyperConverged object, whose operator overwrites the "
+                "KubeVirt object. It then reports an unsupported modification."};
     const auto* const owner = installation.input.find("HyperConverged", "kubevirt-hyperconverged",
                                                       namespace_of(kubevirt));
     boost::system::error_code error;
@@ -198,14 +197,32 @@ Fix patch_harvester_chart(const Installation& installation, const Object& kubevi
         const auto& members = setting.at("spec").as_object();
         spec.insert(members.begin(), members.end());
     }
-    return {.text = std::string{"Patch Harvester's chart, which manages the KubeVirt object. The "
-                                "patch repeats Harvester's own patches, so compare them after each "
-                                "upgrade."} +
-                    rollout_remark,
+    return {.text =
+                "Patch Harvester's chart, which manages the KubeVirt object. The "
+                "patch repeats Harvester's own patches, so compare them after each "
+                "upgrade.",
             .commands = {patch_command(
                 installation.commands.kubectl(
                     "patch -n fleet-local managedcharts.management.cattle.io harvester"),
                 "merge", nested_at("/spec/values/kubevirt/spec", spec))}};
+}
+
+/// Whichever object the fix changes, KubeVirt then patches virt-handler's DaemonSet.
+Fix with_rollout_risks(const Installation& installation, Fix fix) {
+    const remedy::Patch rollout{.object = {.kind = "DaemonSet",
+                                           .ns = installation.kubevirt->meta.space.str(),
+                                           .name = "virt-handler"},
+                                .body = "{}"};
+    auto advice = installation.adviser.advise({.text = fix.text.substr(0, fix.text.size() - 1),
+                                               .actions = {rollout},
+                                               .if_refused = "Run this check again later"});
+    fix.text = advice.fix + ".";
+    fix.cost = advice.cost;
+    fix.risks = std::move(advice.risks);
+    if (advice.cost == remedy::Cost::refused) {
+        fix.commands.clear();
+    }
+    return fix;
 }
 
 }  // namespace
@@ -225,11 +242,13 @@ Fix keep_handler_running(const Installation& installation, const migration::Stop
                 "-n {} rollout status daemonset/virt-handler", shell_word(meta.space.view())))}};
     }
     if (hyperconverged) {
-        return annotate_hyperconverged(installation, kubevirt, additions.back());
+        return with_rollout_risks(
+            installation, annotate_hyperconverged(installation, kubevirt, additions.back()));
     }
-    return installation.input.distribution == Distribution::harvester
-               ? patch_harvester_chart(installation, kubevirt, additions)
-               : patch_kubevirt(installation, kubevirt, additions);
+    return with_rollout_risks(installation,
+                              installation.input.distribution == Distribution::harvester
+                                  ? patch_harvester_chart(installation, kubevirt, additions)
+                                  : patch_kubevirt(installation, kubevirt, additions));
 }
 
 }  // namespace scout::doctor

@@ -167,7 +167,10 @@ private:
         if (!fix.text.empty()) {
             return fix;
         }
-        auto general = general_remedy(blocker.cause, vm.name, blocker.fix);
+        // The fix of an obstacle may be for another cause, and advise more than this one's actions.
+        const bool is_listed =
+            !vm.obstacles.empty() && blocker.fix == vm.fix && !cause_of(blocker.cause).fix.empty();
+        auto general = general_remedy(blocker.cause, vm.name, is_listed ? "" : blocker.fix);
         if (!fix.actions.empty()) {
             general.actions = std::move(fix.actions);
         }
@@ -176,6 +179,11 @@ private:
 
     [[nodiscard]] Remedy blocker_fix(const Workload& vm, const Blocker& blocker) {
         const auto& cause = blocker.cause;
+        if (cause == guest_node_cause) {
+            return {.text =
+                        "leave it to an eviction, as with 'scoutctl drain --evict-pods'; Cluster "
+                        "API then drains the guest's node and shuts the VM down"};
+        }
         if (cause == "pinned") {
             return unpin(vm);
         }

@@ -153,7 +153,7 @@ class PageTest(AnswerTest):
         self.open(self.sample_page())
         self.assertIn("Blocks at step 3", self.text("#tiles"))
         self.click('#findings [data-key^="error/drain-blocked"]')
-        self.assertRegex(self.text("#findings .detail"), r"(?s)prod/orders-db.*Fix: \w")
+        self.assertRegex(self.text("#findings .detail"), r"(?s)prod/orders-db.*Fix \(a restart\): \w")
         self.browser.execute_script("navigator.clipboard.writeText = async (text) => { window.copied = text; }")
         self.click(".command button")
         self.wait(lambda: self.browser.execute_script("return window.copied") == self.text(".command code"))

@@ -131,7 +131,7 @@ class SentenceTest(AnswerTest):
 
     def test_the_advice_to_migrate_names_the_vm(self):
         self.turn_protection_on("PreStopHook")
-        self.assertIn("restart or migrate the VM once: scoutctl migrate prod/web", self.ask("protection"))
+        self.assertIn("scoutctl migrate prod/web", self.ask("protection"))
 
     def test_a_starting_aggregator_is_described_in_words(self):
         self.turn_protection_on("Beginning")

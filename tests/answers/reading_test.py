@@ -59,12 +59,21 @@ class ApiServerTest(ReadingCase):
 
     def test_commands_list_only_what_they_need(self):
         self.assertEqual(set(self.lists("nodes")), BASE | {"cpuprofiles", "scoutconfigs"})
-        self.assertEqual(set(self.lists("stuck")), BASE | HEALTH | {"events", "virtualmachines"})
+        # The cost of a fix depends on where the VM could start.
+        placement = set(self.lists("where", "prod/web"))
+        self.assertEqual(set(self.lists("stuck")), placement | HEALTH)
         self.server.requests.clear()
         self.assertFalse({"plugins", "poddisruptionbudgets"} & set(self.lists("where", "prod/web")))
         selectors = {query.get("fieldSelector") for resource, query in self.server.requests if resource == "events"}
         self.assertEqual(selectors, {"reason=FailedCreate"})
         self.assertEqual(self.lists("protection")["pods"], 1)
+
+    def test_stuck_and_why_need_no_right_that_only_the_cost_of_a_fix_needs(self):
+        commands = (["stuck"], ["why", "prod/web"])
+        before = [self.answer(*words, *LIVE, exit_code=0) for words in commands]
+        extra = set(self.lists("stuck")) - BASE - HEALTH - {"events", "virtualmachines"}
+        self.server.failures |= dict.fromkeys(extra, 403)
+        self.assertEqual([self.answer(*words, *LIVE, exit_code=0) for words in commands], before)
 
     def test_forbidden_attachments_matter_for_a_vm_with_a_claim(self):
         self.server.failures["volumeattachments"] = 403
