@@ -62,7 +62,8 @@ json::object json_vm(const cluster::VmProtection& vm, const remedy::Advice& advi
     object["strategyOf"] = vm.strategy_of_cluster ? "cluster" : "vmi";
     object["verdict"] = json_text(to_string(answer.verdict));
     object["why"] = json_text(shortened(answer.why));
-    object["advice"] = json_text_or_null(advice.risks.empty() ? vm.advice : advice.fix);
+    object["advice"] = json_text_or_null(
+        advice.risks.empty() && !vm.advises_hook ? vm.advice : fix_with_command(advice));
     object["budgetSeconds"] = answer.budget.ends.count();
     object["budgetLimit"] = json_text(to_string(answer.budget.limit));
     object["forecast"] = json_forecast(answer);

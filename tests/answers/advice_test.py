@@ -138,7 +138,7 @@ class CostTest(AdviceCase):
 
 class RefusalTest(AdviceCase):
     def test_no_words_advise_a_refused_stop(self):
-        for fault in ("pending_restart", "host_device", "holds_a_drain", "no_strategy", "newest_cpu", "no_hook"):
+        for fault in ("pending_restart", "host_device", "holds_a_drain", "no_strategy", "newest_cpu"):
             self.assertRegex(self.text(cluster_with(fault), COMMANDS[0]), ADVISES_A_STOP)
             for hazard, name in (("deleted_claim", "db-root"), ("once", "Once"), ("blank_disk", "db-new")):
                 with self.subTest(fault=fault, hazard=hazard):
@@ -157,9 +157,9 @@ class RefusalTest(AdviceCase):
             self.assertEqual(found["cost"], "downtime")
             self.assertIn(VM, found["fix"])
             self.assertRegex(self.text(cluster, "drain-plan n2"), f"Fix.*{VM}")
-            cluster = cluster_with("no_hook", "once")
+            cluster = cluster_with("no_hook", "deleted_claim")
             cluster.no_hook(other, "n2")
-            self.assertRegex(self.text(cluster, "protection -A"), f"Fix.*{VM}.*\\n.*Once")
+            self.assertRegex(self.text(cluster, "protection -A"), f"Fix.*{VM}.*\\n.*db-root")
 
     def test_another_claim_is_reported_at_once(self):
         found = self.finding(cluster_with("vm", "blank_disk"), "vm-unhealthy")

@@ -102,6 +102,14 @@ class ComponentsTest(AnswerTest):
         self.assertRegex(headline, "disk.*taint")
         self.assertEqual(self.findings()["virt-handler-evictable"]["nodes"], ["n1", "n2", "n3"])
 
+    def test_virt_handler_is_not_replaced_during_post_copy(self):
+        self.stock()
+        fix = self.findings()["virt-handler-evictable"]["fix"]
+        self.assertEqual((fix["cost"], [each["code"] for each in fix["risks"]]), ("none", ["handler-restart"]))
+        state = {"mode": "PostCopy", "startTimestamp": "2026-12-01T09:59:00Z", "sourceNode": "n1", "targetNode": "n2"}
+        self.cluster.vmi["status"]["migrationState"] = state
+        self.assertEqual(self.commands(), [])
+
     def test_nothing_is_reported_with_the_fix(self):
         self.replicas("virt-api", "n1", "n2")
         self.replicas("virt-controller", "n2", "n2")

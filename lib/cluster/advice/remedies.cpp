@@ -34,8 +34,7 @@ remedy::Remedy migratable_remedy(const VmProtection& vm) {
 
 remedy::Remedy hook_remedy(const std::string& vm) {
     return {.text = "to add the preStop hook, migrate the VM once",
-            .actions = {remedy::Migrate{.vm = vm}},
-            .alternatives = {remedy::or_restart(vm)}};
+            .actions = {remedy::Migrate{.vm = vm}}};
 }
 
 remedy::Remedy protection_remedy(const VmProtection& vm) {

@@ -15,7 +15,8 @@ namespace scout::cluster {
     return {.kind = kind, .ns = meta.space.str(), .name = meta.name};
 }
 
-/// Gives the VM a new launcher, which has the preStop hook.
+/// Gives the VM a new launcher, which has the preStop hook. A restart would too, but the hook helps
+/// only a VM that can migrate.
 [[nodiscard]] remedy::Remedy hook_remedy(const std::string& vm);
 
 /// What would protect the VM. Its text may be empty.
