@@ -239,6 +239,9 @@ drain::Outcome LiveCluster::list_again() {
 
 drain::Outcome LiveCluster::perform(const drain::op::Sync& sync) {
     auto versions = deciding_kinds();
+    if (sync.events) {
+        versions.try_emplace("Event");
+    }
     for (const auto& [path, kind] : sync_paths(sync)) {
         const auto response = run_task(server_->loop, server_->client.get_path(path, drain_call));
         cluster::raise_version(versions[kind], response.value_or(""));

@@ -140,12 +140,14 @@ std::string unmovable_entries(const drain::Plan& plan, const TableStyle& style) 
     std::vector<rehearsal::Blocker> blockers;
     bool may_stop = false;
     bool may_evict = false;
+    bool is_fragile = false;
     for (const auto& step : plan.steps) {
         for (const auto& vm : step.vms) {
             if (vm.action == drain::Action::unmovable && !vm.reasons.empty()) {
                 blockers.push_back(
                     {.vmi = vm.vmi, .node = vm.node, .reasons = vm.reasons, .cause = vm.cause});
                 migration::remedy::set_advice(blockers.back(), migration::remedy::advice_of(vm));
+                is_fragile = is_fragile || drain::destroys_data(vm.stop_risks);
                 may_stop = may_stop || !has_refused_stop(vm);
                 may_evict =
                     may_evict || std::ranges::count(vm.stop_risks, cluster::guest_cluster_node_rule,
@@ -157,14 +159,14 @@ std::string unmovable_entries(const drain::Plan& plan, const TableStyle& style) 
     if (blockers.empty()) {
         return refused;
     }
+    auto way_out = fmt::format("To drain anyway, use {}--skip VM.",
+                               may_stop ? "--stop VM, --stop-unmovable or " : "");
+    way_out += may_evict ? " --evict-pods leaves a guest cluster's node to its provider." : "";
     return fit_entries(drain_entries(blockers, {}, false), screen_height, style).text + refused +
            "\n" +
-           prose(
-               fmt::format(
-                   "To drain anyway, use {}--skip VM.{}",
-                   may_stop ? "--stop VM, --stop-unmovable or " : "",
-                   may_evict ? " --evict-pods leaves a guest cluster's node to its provider." : ""),
-               style);
+           prose(is_fragile ? "Do not restart their nodes either, until their data is safe."
+                            : way_out,
+                 style);
 }
 
 std::string gate_lines(const drain::Plan& plan, const TableStyle& style) {

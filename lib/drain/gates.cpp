@@ -18,6 +18,7 @@
 #include "cluster/platform/operators.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/stop_review.h"
 #include "drain/storage_gates.h"
 #include "rehearsal/procedure.h"
 
@@ -44,6 +45,40 @@ Warnings check_empty_node(const GateQuery& query) {
         }
     }
     return {};
+}
+
+Warnings check_vm_data(const GateQuery& query) {
+    const auto& guard = query.model.guard();
+    const bool may_reboot =
+        query.task.mode == Mode::upgrade && query.task.settings.reboot != Reboot::never;
+    Warnings out;
+    for (const auto& vmi : query.objects.vmis) {
+        if (vmi.node != query.node || !cluster::is_running(vmi)) {
+            continue;
+        }
+        const auto name = cluster::full_name(vmi.meta);
+        const bool is_skipped = query.task.request.skip.contains(name);
+        if (is_skipped && may_reboot) {
+            if (const auto review = review_stop(guard, query.task.request, name);
+                !review.risks.empty()) {
+                out.push_back(
+                    {.effect = destroys_data(review.risks) ? Effect::blocks : Effect::warns,
+                     .subjects = {name},
+                     .text = fmt::format("a reboot kills the skipped VM {}. {}", name,
+                                         risks_text(review.risks))});
+            }
+        } else if (!is_skipped && guard.disks_of(name).state == cluster::DiskState::copying) {
+            // Any migration of the VMI carries the disks.
+            out.push_back(
+                {.effect = guard.run_strategy_of(name) == "Manual" ? Effect::warns : Effect::waits,
+                 .subjects = {name},
+                 .text = fmt::format("a migration of {} also copies its disks to new claims. If "
+                                     "the guest ends meanwhile, KubeVirt starts it on a "
+                                     "half-copied disk, unless its run strategy is Manual",
+                                     name)});
+        }
+    }
+    return out;
 }
 
 Warnings check_bare_pods(const GateQuery& query) {
@@ -127,6 +162,11 @@ Warnings check_quorum(const GateQuery& query) {
     const auto* node = query.object();
     if (node == nullptr || !rehearsal::is_control_plane(*node)) {
         return {};
+    }
+    for (const auto& name : deleted_control_plane(query.objects)) {
+        if (!query.progress.records.contains(name)) {
+            return wait_for(fmt::format("control-plane node {} is being replaced", name), {name});
+        }
     }
     std::size_t size = 1;
     for (const auto& other : query.objects.nodes) {
@@ -264,6 +304,11 @@ const std::vector<Gate>& all_gates() {
          {cordon, report_drained, command, succeed},
          in_any_run,
          check_loss},
+        {"vm-data",
+         "neither a migration nor the reboot puts a VM's disk at risk",
+         {cordon, command},
+         in_any_run,
+         check_vm_data},
         {"bare-pods",
          "each pod to evict has a controller",
          {cordon, command},
@@ -328,6 +373,12 @@ Warnings ask_gates(const GateQuery& query) {
         }
     }
     return out;
+}
+
+Warning repeat_objection(const GateQuery& query) {
+    const auto all = query.record().attempt ? ask_gates(query) : Warnings{};
+    const auto found = std::ranges::find(all, repeat_gate, &Warning::code);
+    return found == all.end() ? Warning{} : *found;
 }
 
 std::string lack_of(const cluster::Objects& objects, const Task& task, const kube::Node& node,

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/guard/guard.h"
 #include "cluster/model/objects.h"
 #include "drain/plan.h"
 #include "drain/progress.h"
@@ -20,14 +21,16 @@ namespace scout::drain {
 /// What the run is about to do.
 enum class Point : std::uint8_t { cordon, report_drained, command, uncordon, succeed };
 
-/// The rehearsal's model of the objects, built on first use. Refers to the objects.
+/// The rehearsal's model and the guard, built on first use. Refers to the objects.
 class LazyModel {
 public:
-    explicit LazyModel(const cluster::Objects& objects) : objects_(&objects) {}
+    explicit LazyModel(const cluster::Objects& objects) : objects_(&objects), guard_(objects) {}
+    [[nodiscard]] const cluster::Guard& guard() const { return guard_; }
     [[nodiscard]] const rehearsal::State& state();
 
 private:
     const cluster::Objects* objects_;
+    cluster::Guard guard_;
     std::unique_ptr<rehearsal::Model> model_;
     std::unique_ptr<rehearsal::State> state_;
 };
@@ -70,6 +73,9 @@ inline constexpr std::string_view repeat_gate = "repeat";
 
 /// The objections of all gates, each with its gate's name as the code. A waived gate only warns.
 [[nodiscard]] Warnings ask_gates(const GateQuery& query);
+
+/// The objection of the gate `repeat`. It does not hold if there is none.
+[[nodiscard]] Warning repeat_objection(const GateQuery& query);
 
 /// What keeps one of the run's nodes from taking VMs; empty if nothing does.
 [[nodiscard]] std::string lack_of(const cluster::Objects& objects, const Task& task,

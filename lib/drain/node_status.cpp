@@ -82,6 +82,19 @@ std::string missing_device(const cluster::Objects& objects, const kube::Node& no
     return {};
 }
 
+std::vector<std::string> restarted_kubelets(const cluster::Objects& objects) {
+    std::vector<std::string> out;
+    for (const auto& node : objects.nodes) {
+        const auto& offered = allocatable_of(objects, node);
+        const auto device = offered.find("devices.kubevirt.io/tun");
+        if (device != offered.end() && device->second == 0 && is_ready(node) &&
+            node.labels.find(schedulable_label) == "true") {
+            out.push_back(node.meta.name);
+        }
+    }
+    return out;
+}
+
 bool has_rebooted(const kube::Node& node, const Attempt& attempt) {
     return node.meta.uid != attempt.uid ||
            (!node.boot_id.empty() && node.boot_id != attempt.boot_id);

@@ -26,6 +26,9 @@ namespace scout::drain {
 [[nodiscard]] std::string missing_device(const cluster::Objects& objects, const kube::Node& node,
                                          const Baseline& baseline);
 
+/// The nodes that look ready and offer no devices, as for about 10 s after a kubelet's restart.
+[[nodiscard]] std::vector<std::string> restarted_kubelets(const cluster::Objects& objects);
+
 /// A Node with a new UID has rebooted too.
 [[nodiscard]] bool has_rebooted(const kube::Node& node, const Attempt& attempt);
 

@@ -184,6 +184,14 @@ private:
             auto& entry = add(index, source, Action::unmovable);
             decide_stop(entry, true);
             entry.cause = entry.action == Action::stop ? "" : "stop-refused";
+        } else if (explains_ && vm.obstacle_names.empty() &&
+                   guard_->disks_of(vm.name).state == cluster::DiskState::split) {
+            auto& entry = add(index, source, Action::unmovable);
+            decide_stop(entry, false);
+            entry.cause = "disk-change";
+            entry.reasons = {
+                "the guest writes to another claim than its VMI names, so the target would get a "
+                "stale disk"};
         } else {
             return false;
         }
@@ -459,14 +467,9 @@ bool is_settling(const cluster::Objects& objects) {
         const auto* vmi = find_named(objects.vmis, pod.meta.space.str() + "/" + pod.vmi_name);
         return !pod.is_final() && (vmi == nullptr || !cluster::runs(pod, *vmi));
     };
-    // A kubelet offers none of its devices for about 10 s after its restart.
-    const auto has_restarted = [](const cluster::NodeRoom& node) {
-        constexpr const char* device = "devices.kubevirt.io/tun";
-        const auto& offered = node.allocatable;
-        return offered && offered->contains(device) && offered->at(device) == 0;
-    };
+
     return std::ranges::any_of(objects.launchers, is_passing) ||
-           std::ranges::any_of(objects.scheduling->rooms, has_restarted);
+           !restarted_kubelets(objects).empty();
 }
 
 Status check_input(const cluster::Objects& objects, const std::vector<std::string>& nodes) {

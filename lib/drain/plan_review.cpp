@@ -16,6 +16,7 @@
 #include "drain/gates.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/vm_status.h"
 #include "migration/scheduler/node_filters.h"
 #include "rehearsal/blockers.h"
 #include "rehearsal/rolling_drain.h"
@@ -68,7 +69,9 @@ bool blocks_for_good(const Plan& plan) {
     });
 }
 
-void add_pod_budgets(const rehearsal::Model& model, bool evicts, Plan& plan) {
+void add_pod_budgets(const GateQuery& query, Plan& plan) {
+    const auto& model = query.model.state().model();
+    const bool evicts = plan.evicts_pods;
     rehearsal::Steps steps;
     bool stops_vms = false;
     for (const auto& step : plan.steps) {
@@ -85,8 +88,9 @@ void add_pod_budgets(const rehearsal::Model& model, bool evicts, Plan& plan) {
                       .text = fmt::format("pod {} cannot be evicted from node {}: {}", *pod,
                                           blocker.node, fmt::join(blocker.reasons, "; "))},
                      plan);
-            // The run waits for a budget as kubectl does, but not while VMs are stopped.
-            plan.is_refused = plan.is_refused || (evicts && stops_vms);
+            // The run waits for a budget as kubectl does, but does not stop VMs for that. A
+            // budget of a continued upgrade may still be recovering from the last node.
+            plan.is_refused = plan.is_refused || (evicts && stops_vms && !query.task.is_continued);
         }
     }
 }
@@ -110,7 +114,7 @@ void add_pods(const GateQuery& query, Plan& plan) {
         plan.warnings.push_back(std::move(data));
     }
     if (plan.pods > 0 && !query.objects.scheduling->budgets.empty()) {
-        add_pod_budgets(query.model.state().model(), plan.evicts_pods, plan);
+        add_pod_budgets(query, plan);
     }
 }
 
@@ -155,23 +159,46 @@ void add_stuck_vms(const cluster::Dump& dump, Plan& plan) {
     }
 }
 
-/// Any migration of a VM with an unfinished volume migration also copies its disks.
-void add_disk_copies(const cluster::Objects& objects, Plan& plan) {
-    const cluster::Guard guard(objects);
-    for (const auto& step : plan.steps) {
-        for (const auto& vm : step.vms) {
-            if (vm.target && guard.disks_of(vm.vmi).state == cluster::DiskState::copying) {
-                add_once(
-                    {.code = "disk-copy",
-                     .effect = Effect::waits,
-                     .subjects = {vm.vmi},
-                     .text = fmt::format("the migration of {} also copies its disks to new claims. "
-                                         "If the guest ends meanwhile, KubeVirt can start it on a "
-                                         "half-copied disk, unless its run strategy is Manual",
-                                         vm.vmi)},
-                    plan);
+/// What earlier runs have left, and what the gates before a cordon do not show.
+void add_history(const cluster::Dump& dump, GateQuery query, Plan& plan) {
+    Warning again{.code = "upgraded-again",
+                  .text =
+                      "an unfinished upgrade with another --exec or -l has upgraded these nodes, "
+                      "and this one upgrades them again",
+                  .lists_subjects = true};
+    Names lost;
+    for (const auto& [name, record] : query.progress.records) {
+        lost.insert(record.lost.begin(), record.lost.end());
+    }
+    query.point = Point::command;
+    for (const auto& [name, record] : query.progress.records) {
+        query.node = name;
+        const auto stored =
+            query.object() == nullptr
+                ? Record{}
+                : record_of(*query.object()).value_or(std::nullopt).value_or(Record{});
+        if (record.phase == Phase::waiting && stored.phase >= Phase::upgraded) {
+            again.subjects.push_back(name);
+        }
+        const bool has_failed =
+            record.phase < Phase::upgraded && record.attempt.value_or(Attempt{}).exit_code;
+        if (const auto repeat = has_failed ? repeat_objection(query) : Warning{};
+            repeat.holds() && !query.task.settings.upgraded.contains(name)) {
+            add_once(repeat, plan);
+        }
+        for (const auto& each : record.watched) {
+            if (lost.contains(each.uid) && !has_recovered(dump, each.vm) &&
+                !query.task.settings.waived.contains(loss_gate)) {
+                add_once({.code = std::string{loss_gate},
+                          .effect = Effect::blocks,
+                          .subjects = {each.vm},
+                          .text = each.vm + " has not recovered since an earlier run lost it"},
+                         plan);
             }
         }
+    }
+    if (!again.subjects.empty()) {
+        plan.warnings.push_back(std::move(again));
     }
 }
 
@@ -211,7 +238,16 @@ Result<Plan> plan_task(const cluster::Dump& dump, const Task& task, const Progre
     plan->is_refused = blocks_for_good(*plan) || std::ranges::any_of(plan->steps, &Step::blocks);
     add_pods(query, *plan);
     add_stuck_vms(dump, *plan);
-    add_disk_copies(dump.objects, *plan);
+    add_history(dump, query, *plan);
+    if (auto nodes = restarted_kubelets(dump.objects);
+        !nodes.empty() && std::ranges::any_of(plan->steps, &Step::has_unmovable)) {
+        plan->warnings.push_back(
+            {.code = "no-devices",
+             .effect = Effect::waits,
+             .subjects = std::move(nodes),
+             .text = "more VMs may migrate once these nodes offer their devices again",
+             .lists_subjects = true});
+    }
     if (task.mode == Mode::upgrade) {
         add_upgrade_warnings(dump.objects, task.settings, *plan);
     }

@@ -116,13 +116,17 @@ Record adopt(Record record, const std::string& upgrade) {
     if (record.upgrade == upgrade) {
         return record;
     }
+    const bool is_out = record.is_open() && !record.returned;
+    const bool has_failed = is_out && record.attempt.value_or(Attempt{}).exit_code.value_or(0) != 0;
     return {.upgrade = upgrade,
             .cordoned = record.cordoned,
             .stopped = std::move(record.stopped),
             .moved = std::move(record.moved),
             .holder = std::move(record.holder),
             .command = std::move(record.command),
-            .disrupted = record.is_open()};
+            .baseline = is_out ? record.baseline : std::nullopt,
+            .attempt = has_failed ? record.attempt : std::nullopt,
+            .disrupted = is_out};
 }
 
 Result<Progress> read_progress(const cluster::Objects& objects, const std::string& upgrade,
@@ -150,6 +154,20 @@ Result<Progress> read_progress(const cluster::Objects& objects, const std::strin
     }
     progress.may_stop = accepted_stops(progress, upgrade);
     return progress;
+}
+
+Names deleted_control_plane(const cluster::Objects& objects) {
+    Names out;
+    for (const auto& [id, checkpoint] : read_checkpoints(objects, {}).value_or(Checkpoints{})) {
+        for (const auto& [node, record] : checkpoint.records) {
+            if (record.is_open() && !record.returned &&
+                record.baseline.value_or(Baseline{}).control_plane &&
+                find_named(objects.nodes, node) == nullptr) {
+                out.insert(node);
+            }
+        }
+    }
+    return out;
 }
 
 Checkpoint checkpoint_of(const Progress& progress, const cluster::Objects& objects) {

@@ -60,8 +60,12 @@ struct Progress {
                                              const std::string& upgrade,
                                              const std::vector<std::string>& nodes);
 
-/// The record as this upgrade continues it. Of another drain it keeps only what must be undone.
+/// The record as this upgrade continues it. Of another drain it keeps what must be undone, and a
+/// failed command.
 [[nodiscard]] Record adopt(Record record, const std::string& upgrade);
+
+/// The control-plane Nodes that any upgrade has deleted, and that have no replacement yet.
+[[nodiscard]] Names deleted_control_plane(const cluster::Objects& objects);
 
 [[nodiscard]] Checkpoint checkpoint_of(const Progress& progress, const cluster::Objects& objects);
 [[nodiscard]] std::string checkpoint_text(const Checkpoint& checkpoint);

@@ -55,6 +55,12 @@ bool is_transient(const PlannedVm& vm, const Request& request) {
     return may_stop ? std::ranges::all_of(vm.stop_risks, passes) : vm.cause == kubevirt_down;
 }
 
+bool destroys_data(const std::vector<remedy::Risk>& risks) {
+    return std::ranges::any_of(risks, [](const remedy::Risk& risk) {
+        return forbids_stop(risk) && (risk.code == "claim-deleted" || risk.code == "disk-change");
+    });
+}
+
 std::string why_left(const PlannedVm& vm) {
     auto reasons = vm.reasons;
     if (std::ranges::any_of(vm.stop_risks, forbids_stop)) {

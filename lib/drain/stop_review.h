@@ -24,6 +24,9 @@ namespace scout::drain {
 /// Whether the VM can leave once KubeVirt's pods, or the other members of its budget, are ready.
 [[nodiscard]] bool is_transient(const PlannedVm& vm, const Request& request);
 
+/// Whether any end of the guest destroys lasting data, also a reboot of its node.
+[[nodiscard]] bool destroys_data(const std::vector<migration::remedy::Risk>& risks);
+
 /// Why an unmovable VM stays on its node.
 [[nodiscard]] std::string why_left(const PlannedVm& vm);
 

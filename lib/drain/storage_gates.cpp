@@ -21,11 +21,13 @@ namespace {
 
 using rehearsal::VolumeNeed;
 
-/// Storage that this step has disrupted cannot recover before the step's nodes are back.
-bool is_disrupted(const GateQuery& query) {
-    return query.record().disrupted || std::ranges::any_of(query.step, [&query](const auto& name) {
-               return query.progress.records.at(name).disrupted;
-           });
+/// Storage that this step has disrupted cannot recover before the step's nodes are back. A pod
+/// without a node may be from any of them.
+bool is_disrupted(const GateQuery& query, std::string_view node) {
+    const auto has_lost_pods = [&query, node](const std::string& name) {
+        return (node.empty() || node == name) && query.progress.records.at(name).disrupted;
+    };
+    return has_lost_pods(query.node) || std::ranges::any_of(query.step, has_lost_pods);
 }
 
 Warnings unless_no_reboot(const GateQuery& query, Warnings warnings) {
@@ -47,16 +49,21 @@ std::vector<std::size_t> existing_indexes(const rehearsal::Model& model, const N
     return out;
 }
 
-void add_rebuilds(const cluster::SchedulingObjects& objects, Warnings& out) {
+void add_rebuilds(const GateQuery& query, Warnings& out) {
+    const auto& objects = *query.objects.scheduling;
+    std::set<std::string_view> disrupted;
     std::set<std::string_view> rebuilding;
     for (const auto& replica : objects.longhorn_replicas) {
         if (replica.is_unused && !replica.is_stopped && !replica.node.empty()) {
             rebuilding.insert(replica.volume);
+        } else if (!replica.is_healthy && !replica.node.empty() &&
+                   is_disrupted(query, replica.node.view())) {
+            disrupted.insert(replica.volume);
         }
     }
     for (const auto& volume : objects.longhorn_volumes) {
         const auto& name = volume.meta.name;
-        if (!volume.node.empty() &&
+        if (!volume.node.empty() && !disrupted.contains(name) &&
             (volume.is_degraded || volume.is_faulted || rebuilding.contains(name))) {
             out.push_back(
                 {.effect = Effect::waits,
@@ -107,6 +114,11 @@ bool is_osd_budget(const cluster::DisruptionBudget& budget) {
 
 /// Rook's rule for the node's OSDs, once those of the step's other nodes are down.
 void add_osd_holds(const GateQuery& query, Warnings& out) {
+    if (!query.objects.scheduling->knows_budgets) {
+        out.push_back(
+            {.effect = Effect::unknown,
+             .text = "the PodDisruptionBudgets were not read, so Ceph's recovery is not awaited"});
+    }
     const auto& state = query.model.state();
     const auto& model = state.model();
     rehearsal::CephDrain ceph(model);
@@ -155,9 +167,7 @@ Warnings check_longhorn(const GateQuery& query) {
              .text =
                  "Longhorn's volumes and replicas were not read, so their rebuild is not awaited"});
     }
-    if (!is_disrupted(query)) {
-        add_rebuilds(objects, out);
-    }
+    add_rebuilds(query, out);
     if (!objects.longhorn_replicas.empty() && query.object() != nullptr) {
         add_volume_needs(query, out);
     }
@@ -166,7 +176,7 @@ Warnings check_longhorn(const GateQuery& query) {
 
 Warnings check_ceph(const GateQuery& query) {
     const auto& objects = *query.objects.scheduling;
-    const bool disrupted = is_disrupted(query);
+    bool disrupted = false;
     bool has_osd = false;
     Warnings out;
     for (const auto& each : objects.pods) {
@@ -176,8 +186,9 @@ Warnings check_ceph(const GateQuery& query) {
         }
         const auto& node = each.pod.node;
         has_osd = has_osd || (is_osd && node == query.node);
-        if (!each.ready &&
-            !(disrupted && (node.empty() || node == query.node || query.step.contains(node)))) {
+        if (!each.ready && is_disrupted(query, node)) {
+            disrupted = disrupted || is_osd;
+        } else if (!each.ready) {
             const auto name = cluster::full_name(each.meta);
             out.push_back({.effect = Effect::waits,
                            .subjects = {name},
@@ -192,12 +203,8 @@ Warnings check_ceph(const GateQuery& query) {
                            .text = fmt::format("Rook's budget {} allows no disruption", name)});
         }
     }
-    if (has_osd && !objects.knows_budgets) {
-        out.push_back(
-            {.effect = Effect::unknown,
-             .text = "the PodDisruptionBudgets were not read, so Ceph's recovery is not awaited"});
-    }
-    if (has_osd && query.object() != nullptr && !(query.record().disrupted && query.step.empty())) {
+
+    if (has_osd && query.object() != nullptr && !(disrupted && query.step.empty())) {
         add_osd_holds(query, out);
     }
     return unless_no_reboot(query, std::move(out));

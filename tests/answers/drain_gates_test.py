@@ -6,11 +6,12 @@ import os
 import unittest
 from pathlib import Path
 
-from cluster_builder import Cluster, set_condition
+from cluster_builder import Cluster, ago, set_condition
 from harness import AnswerTest
 from platform_clusters import CLUSTERS, Kubeadm, KubeadmWithLonghorn, KubeadmWithRook
 from platform_workloads import HOSTNAME, make_unready
 
+RECORD = "virt-scout.io/drain"
 DATA = os.environ.get("SCOUT_TEST_DATA")
 
 
@@ -40,8 +41,11 @@ class GatesTest(PlanTest):
         self.assertEqual([len(step["nodes"]) for step in plan["steps"]], [1, 1, 1])
 
     def test_a_control_plane_node_that_is_not_selected_counts(self):
-        record = {"virt-scout.io/drain": json.dumps({"version": 1, "phase": "drained", "upgrade": "another"})}
+        record = {RECORD: json.dumps({"version": 1, "phase": "drained", "upgrade": "another"})}
+        gone = {"node": "cp-4", "record": {"phase": "upgraded", "baseline": {"controlPlane": True}}}
+        checkpoint = {"virt-scout.io/upgrade-another": json.dumps({"version": 1, "records": [gone]})}
         for change in (
+            lambda cluster: cluster.get("Node", "worker-1")["metadata"]["annotations"].update(checkpoint),
             lambda cluster: set_condition(cluster.get("Node", "cp-2"), "Ready", False, 60),
             lambda cluster: cluster.get("Node", "cp-2")["metadata"]["annotations"].update(record),
             lambda cluster: make_unready(cluster.get("Pod", "etcd-cp-2")),
@@ -64,6 +68,9 @@ class GatesTest(PlanTest):
         volume = next(each for each in objects if each["kind"] == "Volume" and each["status"]["currentNodeID"])
         volume["status"]["robustness"] = "degraded"
         self.assertEqual(effects(self.plan(objects, "--all", 3), "longhorn"), {"waits"})
+        node = next(each for each in objects if each["metadata"]["name"] == "worker-1" and each["kind"] == "Node")
+        node["metadata"]["annotations"][RECORD] = json.dumps({"version": 1, "phase": "drained", "cordoned": True})
+        self.assertEqual(effects(self.plan(objects, f"--all -l {HOSTNAME}=worker-1", 3), "longhorn"), {"waits"})
 
     def test_ceph(self):
         for change, exit_code in (("lose_an_osd", 1), ("lose_a_monitor", 3)):
@@ -114,6 +121,33 @@ class VmsTest(PlanTest):
         self.cluster.vm("eager", "n2")["spec"]["tolerations"] = [{"operator": "Exists"}]
         plan = self.plan(self.cluster.objects, "--all --stop-unmovable", 0)
         self.assertEqual([(each["code"], each["subjects"]) for each in plan["warnings"]], [("tolerates-cordon", ["prod/eager"])])
+
+    def test_no_reboot_destroys_the_claim_of_a_skipped_vm(self):
+        self.cluster.get("PersistentVolumeClaim", "app-root")["metadata"]["deletionTimestamp"] = ago(60)
+        self.assertEqual(effects(self.plan(self.cluster.objects, "--all --skip app", 1), "vm-data"), {"blocks"})
+        self.plan(self.cluster.objects, "--all --no-reboot --skip app", 0)
+
+    def test_a_guest_that_writes_to_another_claim_does_not_migrate(self):
+        volumes = self.cluster.launcher(self.cluster.vm("split", "n2"))["spec"]["volumes"]
+        self.cluster.disk("new", "ReadWriteMany", "Block")
+        volumes[-1] = {"name": "root", "persistentVolumeClaim": {"claimName": "new"}}
+        vm = vms(self.plan(self.cluster.objects, "n2 --stop-unmovable", 1))["split"]
+        self.assertEqual((vm["action"], vm["stopCost"]), ("unmovable", "refused"))
+
+    def test_an_edited_command_repeats_no_reboot_unannounced(self):
+        failed = {"phase": "drained", "cordoned": True, "attempt": {"uid": "old", "exitCode": 255}}
+        for node, record in (("n1", {"phase": "done"}), ("n2", failed)):
+            annotations = self.cluster.get("Node", node)["metadata"]["annotations"]
+            annotations[RECORD] = json.dumps({"version": 1, "upgrade": "another"} | record)
+        plan = self.plan(self.cluster.objects, "--all --stop-unmovable", 1)
+        self.assertEqual({each["code"]: each["subjects"] for each in plan["warnings"]},
+                         {"repeat": ["n2"], "upgraded-again": ["n1"]})
+        self.plan(self.cluster.objects, "--all --stop-unmovable --upgraded n2", 0)
+
+    def test_stops_are_uncertain_while_a_kubelet_offers_no_devices(self):
+        self.cluster.vm("web", "n1")
+        self.cluster.get("Node", "n2")["status"]["allocatable"]["devices.kubevirt.io/tun"] = "0"
+        self.assertEqual(effects(self.plan(self.cluster.objects, "n1 --stop-unmovable", 3), "no-devices"), {"waits"})
 
     def test_bad_arguments(self):
         dump = self.dump(self.cluster.objects)

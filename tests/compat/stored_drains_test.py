@@ -99,7 +99,8 @@ class StoredDrainsTest(DrainCluster):
 
     def finish_upgrade(self, state, *flags):
         # A record of 0.8.0 has no boot ID, so nothing shows that its node has rebooted.
-        if self.can_settle and any(each["phase"] == "upgraded" for each in state["records"].values()):
+        if self.can_settle and any(each["phase"] == "upgraded" or "command" in each
+                                   for each in state["records"].values()):
             flags += ("--settle", "1s")
         self.resume(*state["commands"][0], *flags)
         self.assertCountEqual(state["upgraded"] + self.upgraded, NODE_NAMES, str(self.runs[-1]))

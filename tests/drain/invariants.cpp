@@ -46,7 +46,7 @@ void check_command(World& world, const Machine& machine) {
         world.harm("not-drained", machine.name);
     }
     for (const auto& [name, guest] : world.guests) {
-        if (guest.node == machine.name && !guest.has_ended()) {
+        if (guest.node == machine.name && !guest.has_ended() && !guest.is_skipped) {
             world.harm("command-beside-vm", name);
         }
     }
@@ -91,7 +91,7 @@ void check_success(World& world) {
         const bool is_restarting =
             guest.strategy == "Always" && (guest.deleted_at || guest.phase == "Scheduling");
         const bool is_by_owner = is_restarting && (guest.is_movable || guest.tolerates_cordon);
-        if (guest.should_run != guest.runs() && !is_by_owner) {
+        if (guest.should_run != guest.runs() && !is_by_owner && !guest.is_skipped) {
             world.harm("success-with-vm-down", name);
         }
     }

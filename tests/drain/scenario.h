@@ -31,6 +31,7 @@ enum class Fault : std::uint8_t {
     lost_device,
     tolerant_vm,
     bare_pod,
+    skipped_vm,  ///< its claim may be being deleted
     count,
 };
 
@@ -77,6 +78,10 @@ struct Scenario {
     Names waived = {};
 
     [[nodiscard]] bool has(Fault fault) const { return faults.contains(fault); }
+    [[nodiscard]] bool may_be_refused() const {
+        return has(Fault::bare_pod) || has(Fault::skipped_vm) ||
+               (at_once > 1 && (longhorn || ceph));
+    }
     [[nodiscard]] bool must_complete() const {
         return faults.empty() || *faults.rbegin() < Fault::node_deleted;
     }

@@ -76,6 +76,9 @@ private:
                 task.nodes.push_back(name);
             }
         }
+        if (scenario.has(Fault::skipped_vm)) {
+            task.request.skip = {world_.guests.begin()->first};
+        }
         const auto progress = resume(task, dump->objects).value();
         const auto planned = plan_task(*dump, task, progress, nullptr).value();
         for (const auto& warning : planned.warnings) {
@@ -98,14 +101,51 @@ private:
             .emit =
                 [this](const Event& event) {
                     world_.log(std::string{event.event} + ": " + event.text);
-                    if (event.event == "lost") {
-                        losses_.insert(event.vmi);
-                    }
+                    read(event);
                 }};
+    }
+
+    void read(const Event& event) {
+        if (event.event == "lost") {
+            losses_.insert(event.vmi);
+        } else if (event.event == "summary") {
+            for (const auto& [fate, vms] : event.more) {
+                for (const auto& vm : vms.as_array()) {
+                    fates_[std::string{vm.as_string()}] = fate;
+                }
+            }
+        }
+    }
+
+    void check_summary(int code) {
+        for (const auto& [name, guest] : world_.guests) {
+            const auto& fate = fates_[name];
+            const bool is_left_stopped =
+                touched_.contains(name) && guest.should_run && guest.strategy == "Halted";
+            if ((touched_.contains(name) && fate.empty()) ||
+                losses_.contains(name) != (fate == "lost") ||
+                (is_left_stopped && fate != "stopped" && fate != "lost") ||
+                (code == 0 && (fate == "left" || fate == "stopped"))) {
+                world_.harm("wrong-summary", name);
+            }
+        }
+    }
+
+    /// No VM is migrated or stopped once the watch has shown a loss.
+    void check_vm_change(const Operation& operation) {
+        const auto* create = std::get_if<op::CreateMigration>(&operation);
+        const auto* stop = std::get_if<op::StopVm>(&operation);
+        if (create != nullptr || stop != nullptr) {
+            touched_.insert(stop != nullptr ? stop->vm : "prod/" + create->vmi.name);
+            if (!world_.unreported.empty() && silent_kind_ != "VirtualMachineInstance") {
+                world_.harm("went-on-after-loss", *world_.unreported.begin());
+            }
+        }
     }
 
     /// The user reads the output.
     int finish(int code) {
+        check_summary(code);
         if (code == 0) {
             check_success(world_);
         }
@@ -116,6 +156,8 @@ private:
             report_.counts["losses"] += static_cast<int>(world_.unreported.erase(vm));
             if (const auto& guest = world_.guests.at(vm); guest.is_dead) {
                 world_.reported.insert(std::to_string(guest.uid));
+            } else if (guest.runs() && world_.now >= outage_end_) {
+                world_.lost.erase(vm);
             }
         }
         return code;
@@ -182,6 +224,7 @@ private:
             return {.code = outage_};
         }
         check_operation(world_, operation);
+        check_vm_change(operation);
         auto outcome = std::visit([this](const auto& each) { return call(each); }, operation);
         if (const auto* patch = std::get_if<op::PatchNode>(&operation);
             patch != nullptr && patch->unschedulable == true) {
@@ -203,7 +246,9 @@ private:
         if constexpr (requires { world_.perform(each); }) {
             return world_.perform(each);
         } else {
-            silent_kind_.clear();
+            if constexpr (requires { each.events; }) {
+                silent_kind_ = silent_kind_ == "Event" && !each.events ? silent_kind_ : "";
+            }
             if (std::exchange(lists_again_, false)) {
                 cache_.emplace(world_.store);
             }
@@ -219,6 +264,8 @@ private:
     std::shared_ptr<const cluster::Dump> last_;
     std::map<std::string, std::int64_t> commands_;
     Names losses_;
+    Names touched_;
+    std::map<std::string, std::string> fates_;
     std::string silent_kind_;
     Outcome::Code outage_ = Outcome::Code::ok;
     int outage_end_ = -100;
@@ -237,6 +284,25 @@ bool is_over(const World& world) {
                                [](const auto& each) { return each.second.is_upgraded; });
 }
 
+Names rebooted_nodes(const World& world) {
+    Names out;
+    for (const auto& [name, machine] : world.machines) {
+        if (machine.reboots > 0) {
+            out.insert(name);
+        }
+    }
+    return out;
+}
+
+/// Only a failed command may end a run of an upgrade that must complete.
+int max_failures(const Scenario& scenario) {
+    if (!scenario.must_complete()) {
+        return 2;
+    }
+    return (scenario.has(Fault::failed_command) ? 1 : 0) +
+           (scenario.has(Fault::cut_off_ssh) ? scenario.nodes + 1 : 0);
+}
+
 }  // namespace
 
 Report simulate(const Scenario& scenario) {
@@ -248,8 +314,8 @@ Report simulate(const Scenario& scenario) {
                       .waived = scenario.waived};
     int code = refused;
     int failures = 0;
-    const int max_failures = scenario.faults.empty() ? 0 : scenario.must_complete() ? 12 : 2;
-    for (int pid = 1; failures <= max_failures && world.harms.empty(); ++pid) {
+
+    for (int pid = 1; failures <= max_failures(scenario) && world.harms.empty(); ++pid) {
         code = Process(world, settings, report, pid).run(scenario.has(Fault::kills) && pid <= 4);
         world.log("exit " + std::to_string(code));
         if (code == killed && is_over(world)) {
@@ -261,18 +327,16 @@ Report simulate(const Scenario& scenario) {
         }
         ++(code == killed ? report.counts["kills"] : failures);
         // The user first repeats the command line, and then follows the advice.
-        for (const auto& [name, machine] : world.machines) {
-            if (code == 1 && failures > 1 && machine.is_upgraded &&
-                scenario.has(Fault::cut_off_ssh)) {
-                settings.upgraded.insert(name);
-            }
+        if (code == 1 && failures > 1 && scenario.has(Fault::cut_off_ssh)) {
+            settings.upgraded = rebooted_nodes(world);
         }
         for (int pause = world.dice.between(0, 30); pause > 0; --pause) {
             world.tick();
         }
     }
-    const bool has_begun = world.now > 0;
-    if (code != 0 && has_begun && scenario.must_complete() && world.harms.empty()) {
+    const bool has_begun = code != refused || world.now > 0;
+    if (code != 0 && (has_begun ? scenario.must_complete() : !scenario.may_be_refused()) &&
+        world.harms.empty()) {
         world.harm("incomplete", "");
     }
     ++report.counts[code == 0 ? "completed" : has_begun ? "stopped" : "refused"];

@@ -44,6 +44,10 @@ TEST(SimulatedUpgrades, DoNoHarm) {
     EXPECT_GT(counts["losses"], 0);
 }
 
+TEST(SimulatedUpgrades, AccountForAVmThatStartsAfterTheCommand) {
+    EXPECT_EQ(run_seeds(357, 1)["completed"], 1);
+}
+
 TEST(ManySimulatedUpgrades, DoNoHarm) {
     EXPECT_GT(run_seeds(0, 1000)["completed"], 500);
 }
@@ -55,17 +59,12 @@ TEST(SimulatedUpgrades, OneSeedGivesOneTrace) {
 /// The search begins at a seed that is known to need the gate, which only saves time.
 TEST(SimulatedUpgrades, NeedEachGate) {
     const std::map<std::string_view, std::pair<const char*, unsigned>> harms{
-        {"empty-node", {"command-beside-vm", 0}},
-        {"vm-loss", {"went-on-after-loss", 0}},
-        {"bare-pods", {"bare-pod-evicted", 0}},
-        {"repeat", {"second-reboot", 0}},
-        {"quorum", {"quorum", 0}},
-        {"nodes-down", {"too-many-down", 0}},
-        {"longhorn", {"no-replica", 0}},
-        {"ceph", {"two-osds-down", 0}},
-        {"reboot", {"reboot-hit-vm", 0}},
-        {"node-ready", {"returned-unready", 0}},
-        {"devices", {"returned-without-devices", 0}}};
+        {"empty-node", {"command-beside-vm", 9}}, {"vm-loss", {"went-on-after-loss", 4}},
+        {"vm-data", {"data-destroyed", 21}},      {"bare-pods", {"bare-pod-evicted", 31}},
+        {"repeat", {"second-reboot", 1}},         {"quorum", {"quorum", 61}},
+        {"nodes-down", {"too-many-down", 11}},    {"longhorn", {"no-replica", 0}},
+        {"ceph", {"two-osds-down", 39}},          {"reboot", {"reboot-hit-vm", 0}},
+        {"node-ready", {"returned-unready", 1}},  {"devices", {"returned-without-devices", 1}}};
     for (const auto& gate : all_gates()) {
         auto [harm, seed] = harms.at(gate.name);
         for (; seed < 1000; ++seed) {

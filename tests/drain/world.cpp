@@ -31,6 +31,11 @@ World::World(const Scenario& chosen) : scenario(chosen), dice(~chosen.seed) {
             .node = dice.one_of(machines).first,
             .pod = next_id_++};
     }
+    if (auto& guest = guests.begin()->second; scenario.has(Fault::skipped_vm)) {
+        guest.is_skipped = true;
+        guest.has_deleted_claim = dice.chance(40);
+        named.insert(guests.begin()->first);
+    }
     machines["other"] = {.name = "other", .is_selected = false, .is_control_plane = true};
     schedule_faults();
     publish();
@@ -162,6 +167,15 @@ void World::restart_kubelet(Machine& machine) {
     after(10, [&machine] { machine.devices = true; });
 }
 
+void World::hit_by_reboot(Guest& guest) {
+    const auto name = "prod/" + guest.name;
+    guest.is_dead = true;
+    lost.insert(name);
+    if (guest.has_deleted_claim || !named.contains(name)) {
+        harm(guest.has_deleted_claim ? "data-destroyed" : "reboot-hit-vm", name);
+    }
+}
+
 void World::power_off(Machine& machine, std::function<void()> booted) {
     log("off " + machine.name);
     machine.is_on = false;
@@ -170,11 +184,7 @@ void World::power_off(Machine& machine, std::function<void()> booted) {
     }
     for (auto& [name, guest] : guests) {
         if (guest.node == machine.name && guest.phase == "Running" && !guest.deleted_at) {
-            guest.is_dead = true;
-            lost.insert(name);
-            if (!named.contains(name)) {
-                harm("reboot-hit-vm", name);
-            }
+            hit_by_reboot(guest);
         }
     }
     for (const auto& [name, other] : machines) {
@@ -223,7 +233,7 @@ void World::boot(Machine& old) {
         machine.handler = true;
         for (auto& [vm, guest] : guests) {
             if (guest.node == old.name && guest.is_dead) {
-                lose(guest, false);
+                lose(guest, Death::crash);
             }
         }
     });

@@ -58,6 +58,8 @@ struct Guest {
     std::string request = {};  ///< in stateChangeRequests
     bool is_movable = true;
     bool tolerates_cordon = false;
+    bool is_skipped = false;
+    bool has_deleted_claim = false;
     // Its VMI, if the phase is not empty.
     std::string phase = "Running";
     int uid = 0;
@@ -67,9 +69,9 @@ struct Guest {
     int ended_at = 0;
     bool is_paused = false;
     // What is true.
-    bool should_run = true;   ///< by its owner's wish
-    bool is_dead = false;     ///< although its VMI is Running
-    bool is_doomed = false;   ///< it dies within 5 s of its arrival
+    bool should_run = true;  ///< by its owner's wish
+    bool is_dead = false;    ///< although its VMI is Running
+    bool is_doomed = false;  ///< it dies within 5 s of its arrival
 
     [[nodiscard]] bool runs() const {
         return phase == "Running" && !deleted_at && !is_dead && !is_paused;
@@ -78,6 +80,8 @@ struct Guest {
         return phase.empty() || phase == "Failed" || phase == "Succeeded";
     }
 };
+
+enum class Death : std::uint8_t { crash, pause, eviction };
 
 struct Move {
     std::string name;
@@ -137,6 +141,7 @@ private:
 
     // Machines
     void power_off(Machine& machine, std::function<void()> booted);
+    void hit_by_reboot(Guest& guest);
     void boot(Machine& machine);
     void recover_storage(Machine& machine);
     void restart_kubelet(Machine& machine);
@@ -150,8 +155,8 @@ private:
     void shut_down(Guest& guest);
     void end_vmi(Guest& guest, const std::string& phase);
     void remove_vmi(Guest& guest);
-    void lose(Guest& guest, bool pauses);
-    void post_event(const Guest& guest, const std::string& reason, bool is_warning);
+    void lose(Guest& guest, Death death);
+    void post_event(const Guest& guest, const std::string& reason, bool is_warning, int at);
     void advance(Move& move);
     void arrive(Move& move);
     void act_as_owner();

@@ -19,6 +19,7 @@ void World::create_vmi(Guest& guest) {
              .strategy = guest.strategy,
              .is_movable = guest.is_movable,
              .tolerates_cordon = guest.tolerates_cordon,
+             .is_skipped = guest.is_skipped,
              .phase = "Scheduling",
              .uid = next_id_++,
              .pod = next_id_++,
@@ -55,13 +56,16 @@ void World::place(Guest& guest) {
     });
 }
 
-void World::post_event(const Guest& guest, const std::string& reason, bool is_warning) {
+void World::post_event(const Guest& guest, const std::string& reason, bool is_warning, int at) {
     const auto id = std::to_string(next_id_++);
+    const bool of_vm = reason == "SuccessfulDelete";
     events.push_back(
         {"Event", "prod", id, id, "",
-         fmt::format(
-             R"("reason":"{}","type":"{}","regarding":{{"kind":"VirtualMachineInstance","namespace":"prod","name":"{}","uid":"{}"}})",
-             reason, is_warning ? "Warning" : "Normal", guest.name, guest.uid)});
+         fmt::format(R"("reason":"{0}","type":"{1}","note":"instance {2}","eventTime":"{3}",)"
+                     R"("regarding":{{"kind":"{4}","namespace":"prod","name":"{5}","uid":"{6}"}})",
+                     reason, is_warning ? "Warning" : "Normal", guest.uid, rfc3339(wall_time(at)),
+                     of_vm ? "VirtualMachine" : "VirtualMachineInstance", guest.name,
+                     of_vm ? guest.name : std::to_string(guest.uid))});
 }
 
 /// A guest that ignores its power button ends as Failed.
@@ -73,7 +77,8 @@ void World::shut_down(Guest& guest) {
     }
     guest.deleted_at = now;
     guest.is_doomed = false;
-    post_event(guest, "ShuttingDown", false);
+    post_event(guest, "SuccessfulDelete", false, now);
+    post_event(guest, "ShuttingDown", false, now);
     after(dice.between(1, 5), guest,
           [this, &guest] { end_vmi(guest, dice.chance(30) ? "Failed" : "Succeeded"); });
 }
@@ -83,10 +88,13 @@ void World::end_vmi(Guest& guest, const std::string& phase) {
     guest.phase = phase;
     guest.ended_at = now;
     guest.is_doomed = guest.is_dead = guest.is_paused = false;
-    post_event(guest, "Stopped", phase == "Failed");
+    post_event(guest, "Stopped", phase == "Failed", now);
     publish();
     if (guest.deleted_at || guest.strategy != "Manual") {
-        guest.deleted_at = guest.deleted_at.value_or(now);
+        if (!guest.deleted_at) {
+            guest.deleted_at = now;
+            post_event(guest, "SuccessfulDelete", false, now);
+        }
         publish();
         remove_vmi(guest);
     }
@@ -101,18 +109,21 @@ void World::remove_vmi(Guest& guest) {
     }
 }
 
-void World::lose(Guest& guest, bool pauses) {
+void World::lose(Guest& guest, Death death) {
     guest.is_doomed = false;
     if (guest.phase != "Running" || guest.deleted_at || guest.is_paused) {
         return;
     }
     log("lost " + guest.name);
     lost.insert("prod/" + guest.name);
-    if (!reported.contains(std::to_string(guest.uid))) {
+    if (!guest.is_skipped && !reported.contains(std::to_string(guest.uid))) {
         unreported.insert("prod/" + guest.name);
     }
-    if (pauses) {
+    if (death == Death::pause) {
         guest.is_paused = true;
+    } else if (death == Death::eviction) {
+        post_event(guest, "ShuttingDown", false, now - 1);
+        end_vmi(guest, "Succeeded");
     } else {
         end_vmi(guest, "Failed");
     }
@@ -222,7 +233,7 @@ void World::arrive(Move& move) {
                            machines.at(move.target).is_upgraded && dice.chance(60);
     if (is_lethal && dice.chance(20)) {
         move.phase = "Failed";
-        lose(guest, false);
+        lose(guest, Death::crash);
         return;
     }
     guest.node = move.target;
@@ -231,7 +242,7 @@ void World::arrive(Move& move) {
     if (is_lethal) {
         guest.is_doomed = dice.chance(60);
         after(guest.is_doomed ? dice.between(0, 4) : dice.between(5, 60), guest,
-              [this, &guest] { lose(guest, dice.chance(30)); });
+              [this, &guest] { lose(guest, static_cast<Death>(dice.between(0, 2))); });
     }
 }
 

@@ -61,11 +61,17 @@ Object launcher(const Guest& guest, int id, const std::string& node, bool is_uns
                  : ""})};
 }
 
+std::string spec_of(const Guest& guest) {
+    return fill(
+        R"("spec":{"architecture":"amd64","evictionStrategy":"LiveMigrate","tolerations":[$],)"
+        R"("volumes":[$],"domain":{"cpu":{"model":"Nehalem"},"memory":{"guest":"3Gi"}}})",
+        {guest.tolerates_cordon ? R"({"operator":"Exists"})" : "",
+         guest.has_deleted_claim ? R"({"name":"root","persistentVolumeClaim":{"claimName":"root"}})"
+                                 : ""});
+}
+
 void add_guest(const Guest& guest, Objects& out) {
-    const auto spec =
-        fill(R"("spec":{"architecture":"amd64","evictionStrategy":"LiveMigrate","tolerations":[$],)"
-             R"("domain":{"cpu":{"model":"Nehalem"},"memory":{"guest":"3Gi"}}})",
-             {guest.tolerates_cordon ? R"({"operator":"Exists"})" : ""});
+    const auto spec = spec_of(guest);
     out.push_back(
         {"VirtualMachine", "prod", guest.name, guest.name, "",
          fill(R"("spec":{"runStrategy":"$","template":{$}},"status":{"stateChangeRequests":[$]})",
@@ -146,6 +152,11 @@ void add_storage(const World& world, Objects& out) {
     for (const auto& [name, machine] : world.machines) {
         is_degraded = is_degraded || (machine.has_replica && !machine.replica_healthy);
         is_clean = is_clean && (!machine.has_osd || machine.osd_recovered);
+    }
+    if (world.guests.begin()->second.has_deleted_claim) {
+        out.push_back({"PersistentVolumeClaim", "prod", "root", "root",
+                       R"(,"deletionTimestamp":"2027-01-01T00:00:00Z")",
+                       R"("status":{"phase":"Bound"})"});
     }
     if (world.scenario.longhorn) {
         out.push_back({"Setting", "system", "node-drain-policy", "policy", "",

@@ -289,7 +289,10 @@ class BasicsTest(Comparisons, Kills):
                 self.assertRegex(run.log.read_text(), missing["resources"][0].replace("/", ".*/"))
                 self.assertEqual((self.versions(), kubevirt.stops), (before, []), missing)
             account = self.account("drainer", reader + drainer)
-            self.scoutctl(*drain, kubeconfig=account)
+            # 0.8.0 needed neither Events nor the right to watch other kinds than KubeVirt's.
+            narrow = [rule | {"verbs": ["list"]} if rule["apiGroups"] == ["storage.k8s.io"] else rule
+                      for rule in reader if rule["resources"] != ["events"]]
+            self.scoutctl(*drain, kubeconfig=self.account("narrow", narrow + drainer))
             self.assertNotIn("a", self.places().values())
             self.scoutctl("undrain", "a", "--move-back", kubeconfig=account)
             self.expect_back_in_service()

@@ -159,6 +159,7 @@ public:
     [[nodiscard]] bool poll() {
         loop_.restart();
         loop_.poll();
+        std::ranges::for_each(listers_, &KindLister::note_state);
         return changes() != changes_read_ ||
                std::ranges::any_of(listers_, &KindLister::has_lost_watch);
     }
@@ -192,8 +193,7 @@ public:
 
     [[nodiscard]] bool is_broken() const {
         return std::ranges::any_of(listers_, [](const KindLister& each) {
-            return each.has_gap() ||
-                   (each.reflector().counters().lists > 0 && !each.reflector().trouble().empty());
+            return each.has_gap() || (each.is_watched() && !each.reflector().trouble().empty());
         });
     }
 

@@ -117,8 +117,18 @@ public:
 
     /// Whether changes were missed for good, so that only a new lister can be current.
     [[nodiscard]] bool has_gap() const {
-        const auto lists = reflector_.counters().lists;
-        return is_listed_again_ || lists > 1 || (lists == 1 && reflector_.version().empty());
+        return is_watched() && (is_listed_again_ || reflector_.counters().lists > 1 ||
+                                reflector_.version().empty());
+    }
+
+    /// Whether it was listed, and the user may also watch it.
+    [[nodiscard]] bool is_watched() const {
+        return reflector_.counters().lists > 0 &&
+               (has_watched_ || reflector_.counters().forbidden == 0);
+    }
+
+    void note_state() {
+        has_watched_ = has_watched_ || reflector_.state() == kube::ReflectorState::watching;
     }
 
     /// The request for the changes that the watch has not delivered.
@@ -220,6 +230,7 @@ private:
     ChangeObserver observer_;
     std::size_t unreadable_ = 0;
     std::string first_error_;
+    bool has_watched_ = false;
     bool listing_ = false;
     bool is_listed_again_ = false;
     bool ended_ = false;  ///< a list is complete, or the kind is not served

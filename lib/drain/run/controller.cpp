@@ -222,6 +222,11 @@ void Controller::take_over(const std::string& name, Record& record) {
 
 Next Controller::drain() {
     const auto& nodes = run_.task.nodes;
+    for (const auto& node : nodes) {
+        if (auto wait = has_begun_ ? Next{} : drainer_.pass(drainer_.query(Point::cordon, node))) {
+            return wait;
+        }
+    }
     if (!std::exchange(has_begun_, true)) {
         for (auto& [name, record] : run_.progress.records) {
             record.phase = Phase::draining;

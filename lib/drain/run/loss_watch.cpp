@@ -18,6 +18,7 @@
 #include "drain/gates.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/vm_status.h"
 #include "migration/remedy/commands.h"
 
 namespace scout::drain {
@@ -25,45 +26,15 @@ namespace {
 
 constexpr std::chrono::seconds arrival_watch{5};
 
-// The two ends that are no loss.
-constexpr std::string_view by_owner = "owner";
-constexpr std::string_view by_poweroff = "poweroff";
-
 std::string_view loss_text(std::string_view cause) {
     static const std::map<std::string_view, std::string_view> texts{
         {"failed", "has failed"},
+        {by_pod_stop, "was shut down with its launcher pod"},
         {"paused", "is paused on an error"},
         {"rebooted", "was hit by the reboot"},
         {"unknown", "has ended for an unknown reason"},
         {"not-recovered", "has not recovered since an earlier run lost it"}};
     return texts.at(cause);
-}
-
-bool is_paused_on_error(const kube::Vmi& vmi) {
-    const auto* paused = kube::find_condition(vmi.conditions, "Paused");
-    return kube::is_true(paused) && paused->reason != "PausedByUser" &&
-           paused->reason != "PausedByMigrationMonitor";
-}
-
-/// Empty while the VMI lives. A guest that outlasts the grace period of a stop ends as Failed too.
-std::string_view end_of(const kube::Vmi& vmi) {
-    if (vmi.deletion && (!kube::is_final_phase(vmi.phase.view()) || vmi.ended > vmi.deletion)) {
-        return by_owner;
-    }
-    if (vmi.phase == "Failed") {
-        return "failed";
-    }
-    return vmi.phase == "Succeeded" ? by_poweroff : "";
-}
-
-/// Whether the VM runs, or its owner has stopped or deleted it.
-bool has_recovered(const cluster::Dump& dump, const std::string& name) {
-    if (const auto* vmi = find_named(dump.objects.vmis, name)) {
-        return cluster::is_running(*vmi) && !is_paused_on_error(*vmi);
-    }
-    const auto* vm = find_named(dump.records.vms, name);
-    return vm == nullptr ||
-           (vm->run_strategy != "Always" && !has_request(*vm, "Start") && vm->start_failures == 0);
 }
 
 }  // namespace
@@ -84,11 +55,18 @@ void LossWatch::observe(const std::vector<kube::Vmi>& changes) {
 void LossWatch::add(const std::string& node, const WatchedVm& vm) {
     const auto* vmi = find_named(run_->objects().vmis, vm.vm);
     const auto place = vmi != nullptr && vmi->meta.uid == vm.uid ? vmi->node.str() : "";
-    const Entry entry{.vm = vm, .source = node, .node = place};
+    const Entry entry{
+        .vm = vm, .source = node, .node = place, .is_untouched = place == node && !vm.restarted};
     if (ended_.contains(vm.uid)) {
         run_->fates.try_emplace(vm.vm, Fate::ended);
     } else if (!lost_.contains(vm.uid)) {
-        entries_.try_emplace(vm.uid, entry);
+        auto& known = entries_.try_emplace(vm.uid, entry).first->second;
+        known.is_untouched = known.is_untouched && entry.is_untouched;
+        known.source = run_->record(node).is_open() ? node : known.source;
+        // A VM that has started on the node after its command is not waiting for a migration.
+        if (entry.is_untouched && run_->record(node).attempt) {
+            return;
+        }
         const bool has_left = place != node || run_->record(node).phase > Phase::drained;
         auto& fate = run_->fates.try_emplace(vm.vm, Fate::left).first->second;
         if (fate != Fate::lost && fate != Fate::restarted) {
@@ -100,6 +78,7 @@ void LossWatch::add(const std::string& node, const WatchedVm& vm) {
         run_->note(
             {},
             fmt::format("an earlier run lost {}, which has recovered or was stopped since", vm.vm));
+        run_->fates.try_emplace(vm.vm, Fate::recovered);
         // A guest that was only paused is watched again.
         if (!place.empty()) {
             lost_.erase(vm.uid);
@@ -162,7 +141,7 @@ void LossWatch::follow(Entry& entry, const kube::Vmi& vmi) {
         return;
     }
     const auto from = std::exchange(entry.node, vmi.node.str());
-    entry.is_before_reboot = false;
+    entry.is_before_reboot = entry.is_untouched = false;
     if (auto& fate = run_->fates[name]; fate == Fate::left) {
         fate = Fate::moved;
     }
@@ -192,30 +171,16 @@ bool LossWatch::is_hit_by_reboot(Entry& entry) const {
     return false;
 }
 
-/// For a VMI that went while no watch ran. virt-handler posts "Stopped" as a warning after a crash.
-std::string_view LossWatch::unseen_end(const Entry& entry) const {
-    std::string_view cause;
-    for (const auto& event : run_->cluster->records.events) {
-        if (event.uid == entry.vm.uid && event.reason == "ShuttingDown") {
-            return by_poweroff;
-        }
-        if (event.uid == entry.vm.uid && event.reason == "Stopped") {
-            cause = event.warning ? "failed" : by_poweroff;
-        }
-    }
-    if (!cause.empty()) {
-        return cause;
-    }
-    const bool is_gone = find_named(run_->objects().vmis, entry.vm.vm) == nullptr;
-    return is_gone && has_recovered(*run_->cluster, entry.vm.vm) ? by_owner : "unknown";
-}
-
 void LossWatch::report(const Entry& entry, std::string_view cause) {
     const auto& name = entry.vm.vm;
     auto& fate = run_->fates[name];
     // A node that shuts down powers its guests off.
-    cause = cause == by_poweroff && entry.is_before_reboot ? "rebooted" : cause;
-    if (cause == by_owner || cause == by_poweroff) {
+    cause = (cause == by_poweroff || cause == by_pod_stop) && entry.is_before_reboot ? "rebooted"
+                                                                                     : cause;
+    // Somebody may run `kubectl drain` beside this run.
+    const bool is_evicted_at_home =
+        cause == by_pod_stop && entry.is_untouched && entry.target.empty();
+    if (cause == by_owner || cause == by_poweroff || is_evicted_at_home) {
         ended_.insert(entry.vm.uid);
         fate = fate == Fate::lost ? fate : Fate::ended;
         run_->emit({.event = "ended",
@@ -260,10 +225,16 @@ Next LossWatch::check() {
             follow(entry, *vmi);
             cause = is_paused_on_error(*vmi) && !entry.vm.paused ? "paused" : end_of(*vmi);
             cause = is_hit_by_reboot(entry) ? "rebooted" : cause;
-        } else if (auto sync = run_->ending ? Next{} : run_->sync()) {
-            return sync;
         } else {
-            cause = unseen_end(entry);
+            cause = "unknown";
+        }
+        if (cause == "unknown" || cause == by_poweroff) {
+            if (auto sync = run_->ending
+                                ? Next{}
+                                : run_->sync(uid, {.vmis = {entry.vm.vm}, .events = true})) {
+                return sync;
+            }
+            cause = end_by_events(*run_->cluster, entry.vm, cause == by_poweroff);
         }
         if (!cause.empty()) {
             report(entry, cause);

@@ -40,7 +40,8 @@ private:
         WatchedVm vm;
         std::string source = {};
         std::string node = {};
-        std::string target = {};  ///< of its migration, while that runs
+        bool is_untouched = false;  ///< it has neither migrated nor restarted
+        std::string target = {};    ///< of its migration, while that runs
         bool is_before_reboot =
             false;  ///< it ran on `node` after the command and before the reboot
     };
@@ -48,7 +49,7 @@ private:
     void add(const std::string& node, const WatchedVm& vm);
     void follow(Entry& entry, const kube::Vmi& vmi);
     [[nodiscard]] bool is_hit_by_reboot(Entry& entry) const;
-    [[nodiscard]] std::string_view unseen_end(const Entry& entry) const;
+
     void report(const Entry& entry, std::string_view cause);
 
     RunState* run_;

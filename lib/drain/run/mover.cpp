@@ -228,7 +228,7 @@ Next Mover::advance(Job& job, const Running& running) {
     if (job.vm.action == Action::migrate) {
         return has_slot(job, running) ? migrate(job, vmi) : Next{};
     }
-    return job.vm.action == Action::stop ? stop(job, vmi) : evict(job, vmi);
+    return job.vm.action == Action::stop ? stop(job) : evict(job, vmi);
 }
 
 void Mover::await(Job& job) {
@@ -286,20 +286,30 @@ Next Mover::withdraw(Job& job, const kube::Migration& migration) {
         return std::nullopt;
     }
     return Decision{.operation = op::DeleteMigration{.migration = migration.meta},
-                    .then = [this, &job](const Outcome& /*outcome*/) {
-                        job.retry_at = run_->ending ? SteadyTime::max() : run_->now + job_retry;
+                    .then = [this, &job](const Outcome& outcome) {
+                        job.is_withdrawn = outcome.code != Outcome::Code::conflict;
+                        job.retry_at = run_->now + job_retry;
+                        run_->synced.clear();
                     }};
 }
 
 Next Mover::withdraw_pending() {
     for (auto& job : jobs_) {
-        const auto* migration = find_named(run_->objects().migrations, migration_of(job));
-        if (migration != nullptr && (migration->phase.empty() || migration->phase == "Pending" ||
-                                     migration->phase == "Scheduling")) {
-            if (auto decision = withdraw(job, *migration)) {
-                return decision;
-            }
+        const auto name = migration_of(job);
+        if (job.migration.empty() || job.is_withdrawn) {
+            continue;
         }
+        if (auto sync = run_->sync(name, {.migrations = {name}})) {
+            return sync;
+        }
+        const auto* migration = find_named(run_->objects().migrations, name);
+        if (migration != nullptr && !migration->deletion &&
+            (migration->phase.empty() || migration->phase == "Pending" ||
+             migration->phase == "Scheduling")) {
+            job.retry_at = {};
+            return withdraw(job, *migration);
+        }
+        job.is_withdrawn = true;
     }
     return std::nullopt;
 }
@@ -417,7 +427,24 @@ Next Mover::migrate(Job& job, const kube::Vmi& vmi) {
                     .then = then};
 }
 
-Next Mover::stop(Job& job, const kube::Vmi& vmi) {
+void Mover::note_stop(Job& job, const Outcome& outcome, const std::string& risks) {
+    job.is_stopping = outcome.is_ok();
+    job.retry_at = run_->now + job_retry;
+    if (outcome.is_ok()) {
+        losses_->expect_end(job.uid);
+        run_->emit({.event = "stopping",
+                    .node = job.vm.node,
+                    .vmi = job.vm.vmi,
+                    .text = "stopping " + job.vm.vmi + (risks.empty() ? "" : ". " + risks)});
+    } else if (outcome.code == Outcome::Code::rejected) {
+        run_->record(job.vm.node).stopped.pop_back();
+        run_->end(Ending::error, outcome.message);
+    } else {
+        waiting(job.vm, fmt::format("waiting to stop {}: {}", job.vm.vmi, outcome.message));
+    }
+}
+
+Next Mover::stop(Job& job) {
     const auto& name = job.vm.vmi;
     if (auto sync = run_->sync(name, objects_of_stop(*run_->cluster, name))) {
         return sync;
@@ -437,21 +464,8 @@ Next Mover::stop(Job& job, const kube::Vmi& vmi) {
         return std::nullopt;
     }
     stopped.push_back({.vm = name, .uid = vm->meta.uid});
-    const auto then = [this, &job, uid = vmi.meta.uid,
-                       risks = risks_text(review.risks)](const Outcome& outcome) {
-        job.is_stopping = outcome.is_ok();
-        job.retry_at = run_->now + job_retry;
-        if (outcome.is_ok()) {
-            losses_->expect_end(uid);
-            run_->emit({.event = "stopping",
-                        .node = job.vm.node,
-                        .vmi = job.vm.vmi,
-                        .text = "stopping " + job.vm.vmi + (risks.empty() ? "" : ". " + risks)});
-        } else if (outcome.code == Outcome::Code::rejected) {
-            run_->end(Ending::error, outcome.message);
-        } else {
-            waiting(job.vm, fmt::format("waiting to stop {}: {}", job.vm.vmi, outcome.message));
-        }
+    const auto then = [this, &job, risks = risks_text(review.risks)](const Outcome& outcome) {
+        note_stop(job, outcome, risks);
     };
     return Decision{.operation = op::StopVm{.vm = name}, .then = then};
 }

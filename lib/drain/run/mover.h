@@ -29,6 +29,7 @@ public:
         std::string migration = {};  ///< the name of ours, once it is created
         std::string error = {};      ///< why the run has withdrawn that migration
         bool is_seen = false;        ///< the watch has shown that migration
+        bool is_withdrawn = false;   ///< or too far on for that
         bool is_stopping = false;
         SteadyTime since = {};  ///< of the last change of these
         SteadyTime retry_at = {};
@@ -68,7 +69,8 @@ private:
     void fail_attempt(Job& job, const std::string& cause);
     [[nodiscard]] bool has_slot(const Job& job, const Running& running) const;
     [[nodiscard]] Next migrate(Job& job, const kube::Vmi& vmi);
-    [[nodiscard]] Next stop(Job& job, const kube::Vmi& vmi);
+    [[nodiscard]] Next stop(Job& job);
+    void note_stop(Job& job, const Outcome& outcome, const std::string& risks);
     [[nodiscard]] Next evict(Job& job, const kube::Vmi& vmi);
     void waiting(const PlannedVm& vm, std::string text);
 

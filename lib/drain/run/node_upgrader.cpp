@@ -24,16 +24,6 @@ void restart_return_timeout(RunState& run) {
     run.deadline = std::max(run.deadline, run.now + run.task.settings.min_return_timeout);
 }
 
-/// The objection of the gate `repeat`, if that holds the run.
-std::optional<Warning> repeat_objection(const GateQuery& query) {
-    for (auto& each : query.record().attempt ? ask_gates(query) : Warnings{}) {
-        if (each.code == repeat_gate && each.holds()) {
-            return std::move(each);
-        }
-    }
-    return std::nullopt;
-}
-
 }  // namespace
 
 void NodeUpgrader::note_exit(const std::string& node, int code) {
@@ -106,8 +96,7 @@ Next NodeUpgrader::handle_failure() {
     }
     cancel_start();
     const auto& [node, code] = *failed_.begin();
-    const auto objection =
-        repeat_objection(drainer_->query(Point::command, node)).value_or(Warning{});
+    const auto objection = repeat_objection(drainer_->query(Point::command, node));
     if (objection.effect == Effect::waits && code == connection_lost) {
         run_->waiting({.node = node, .text = "waiting, because " + objection.text});
         return Decision{};
@@ -170,7 +159,7 @@ Next NodeUpgrader::next(const std::string& node) {
 Next NodeUpgrader::run_command(const std::string& node) {
     auto query = drainer_->query(Point::command, node);
     query.is_starting = starting_ == node;
-    const auto repeat = repeat_objection(query).value_or(Warning{});
+    const auto repeat = repeat_objection(query);
     const auto* object = query.object();
     if (repeat.effect == Effect::blocks || object == nullptr) {
         run_->end(Ending::stopped,

@@ -47,6 +47,7 @@ struct Sync {
     std::vector<std::string> vms = {};
     std::vector<std::string> migrations = {};
     std::vector<std::string> claims = {};
+    bool events = false;  ///< they must be up to date too
 };
 
 struct PatchNode {

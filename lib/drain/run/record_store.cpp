@@ -48,12 +48,18 @@ const kube::Node* RecordStore::node(const std::string& name) const {
 }
 
 Decision RecordStore::patch(op::PatchNode operation, std::function<void()> done) {
+    const bool is_ours = run_->progress.records.contains(operation.node);
     return {.operation = std::move(operation),
-            .then = [this, done = std::move(done)](const Outcome& outcome) {
+            .then = [this, is_ours, done = std::move(done)](const Outcome& outcome) {
                 if (const auto& latest = outcome.node) {
                     written_.insert_or_assign(latest->meta.name, *latest);
                 }
-                if (outcome.code == Outcome::Code::rejected) {
+                if (!is_ours && outcome.code == Outcome::Code::unauthorized &&
+                    std::exchange(may_patch_others_, false)) {
+                    run_->note({},
+                               "you may patch no other node, so the progress is lost if the "
+                               "selected Nodes are deleted");
+                } else if (outcome.code == Outcome::Code::rejected) {
                     run_->end(Ending::error, outcome.message);
                 } else if (outcome.is_ok() && done) {
                     done();
@@ -222,7 +228,9 @@ Names RecordStore::checkpoint_nodes() const {
     if (!add_first([&records](const auto& name) {
             return records.contains(name) && !records.at(name).is_open();
         })) {
-        add_first([&records](const auto& name) { return !records.contains(name); });
+        add_first([this, &records](const auto& name) {
+            return may_patch_others_ && !records.contains(name);
+        });
     }
     add_first([&records](const auto& name) { return records.contains(name); });
     return out;

@@ -61,6 +61,7 @@ private:
     Checkpoint checkpoint_;
     std::string checkpoint_text_;
     bool writes_checkpoint_ = true;
+    bool may_patch_others_ = true;  ///< nodes outside the upgrade
 };
 
 }  // namespace scout::drain

@@ -32,7 +32,7 @@ using Next = std::optional<Decision>;
 enum class Ending : std::uint8_t { success, stopped, error, interrupted };
 
 /// What became of a VM.
-enum class Fate : std::uint8_t { moved, restarted, stopped, skipped, ended, left, lost };
+enum class Fate : std::uint8_t { moved, restarted, stopped, skipped, ended, left, recovered, lost };
 
 /// What the parts of the controller share.
 struct RunState {

@@ -139,7 +139,9 @@ void StepChooser::open(const std::vector<std::string>& nodes) {
         auto& record = run_->record(node);
         record.phase = Phase::draining;
         record.returned = false;
-        record.baseline = baseline_of(objects, *find_named(objects.nodes, node));
+        if (!record.baseline) {
+            record.baseline = baseline_of(objects, *find_named(objects.nodes, node));
+        }
     }
     run_->progress.others.clear();
     for (const auto& node : objects.nodes) {

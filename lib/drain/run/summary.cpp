@@ -32,6 +32,7 @@ constexpr auto fate_rows = std::to_array<FateRow>({
     {Fate::skipped, "skipped", "skipped"},
     {Fate::left, "left", "not moved"},
     {Fate::stopped, "stopped", "stopped until the node is undrained"},
+    {Fate::recovered, "recovered", "lost in an earlier run, and recovered"},
     {Fate::lost, "lost", "lost"},
 });
 
