@@ -21,10 +21,12 @@
 #include "cli/session/commands.h"
 #include "cli/session/dry_run_flag.h"
 #include "cli/session/needs.h"
+#include "cluster/guard/guard.h"
 #include "cluster/migrate/move_forecast.h"
 #include "cluster/migrate/move_manifest.h"
 #include "cluster/model/find_vmi.h"
 #include "migration/placement/selector_syntax.h"
+#include "migration/remedy/remedy.h"
 #include "rehearsal/forecasts.h"
 
 namespace scout::cli {
@@ -172,6 +174,25 @@ void check_convergence(const cluster::Dump& dump, cluster::MoveForecast& forecas
     forecast.reasons.push_back({.code = "will-not-converge", .text = std::move(text)});
 }
 
+/// The target pod mounts the claims that the VMI names, even if the guest writes to others.
+void check_claims(const cluster::Objects& objects, cluster::MoveForecast& forecast) {
+    const cluster::Guard guard(objects);
+    if (guard.disks_of(forecast.vmi).state != cluster::DiskState::split) {
+        return;
+    }
+    for (const auto& risk :
+         guard.review({.text = {}, .actions = {remedy::Migrate{.vm = forecast.vmi}}}).risks) {
+        if (risk.code == "copies-disk") {
+            forecast.verdict = cluster::MoveVerdict::refused;
+            forecast.uncertain = forecast.may_be_forced = false;
+            forecast.candidates.clear();
+            forecast.give_up_seconds.reset();
+            forecast.reasons.push_back(
+                {.code = "disk-change", .text = risk.text + " " + risk.way_out});
+        }
+    }
+}
+
 /// Completes the request with its VMI, and evaluates it.
 Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOptions& options,
                                                const cluster::Objects& objects,
@@ -219,7 +240,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!request || !map) {
         return session.fail_with(request ? map.error() : request.error());
     }
-    auto dump = session.objects_of_places({cluster::Part::idle_vms});
+    auto dump = session.objects_of_places({cluster::Part::idle_vms, cluster::Part::guard});
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("migrate"));
     }
@@ -231,6 +252,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
     if (!forecast) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
+    check_claims(dump->objects, *forecast);
     if (forecast->verdict == cluster::MoveVerdict::ok) {
         std::ignore = add_dirty_rates(session, false, forecast->source, dump->objects);
         check_convergence(*dump, *forecast);

@@ -14,6 +14,7 @@
 #include "cli/placement/drain_tables.h"
 #include "cli/session/printed_commands.h"
 #include "rehearsal/rehearsal.h"
+#include "rehearsal/shutdown_harm.h"
 
 namespace scout::cli {
 namespace {
@@ -135,7 +136,8 @@ int drain_exit_code(const rehearsal::Rehearsal& answer, const DrainPlanOptions& 
     const auto deletes_pods =
         std::ranges::count(answer.warnings, "pod-lost", &rehearsal::Warning::code);
     const auto notes = std::ranges::count_if(answer.warnings, &rehearsal::Warning::is_note);
-    const bool stops_vms = std::ranges::any_of(answer.shutdowns, &rehearsal::Shutdown::forced);
+    const bool stops_vms = std::ranges::any_of(answer.shutdowns, &rehearsal::Shutdown::forced) ||
+                           std::ranges::any_of(answer.shutdowns, rehearsal::harms_disk);
     return drain_code(
         stops_vms ? rehearsal::Verdict::blocks : answer.verdict,
         !answer.shutdowns.empty() || std::ssize(answer.warnings) > deletes_pods + notes,

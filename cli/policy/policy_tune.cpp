@@ -266,7 +266,7 @@ WallTime moment(const Session& session, const cluster::Dump& dump) {
 }
 
 /// The user has asked for post-copy, so a refusal is only a warning.
-void warn_of_post_copy(const cluster::Objects& objects, cluster::TunePlan& plan) {
+void warn_of_post_copy(Session& session, const cluster::Objects& objects, cluster::TunePlan& plan) {
     const cluster::Adviser adviser(objects, {});
     for (const auto& vm : plan.vms) {
         for (const auto& risk :
@@ -274,6 +274,7 @@ void warn_of_post_copy(const cluster::Objects& objects, cluster::TunePlan& plan)
                  .risks) {
             if (risk.cost == remedy::Cost::refused) {
                 plan.notes.push_back(risk.text + " " + risk.way_out);
+                session.tell("warning: " + plan.notes.back());
             }
         }
     }
@@ -289,7 +290,7 @@ int make_planned(Session& session, const TuneOptions& tune, const std::vector<st
         return session.fail_with(std::move(planned.error()).within(tune_command));
     }
     if (tune.post_copy == true) {
-        warn_of_post_copy(dump.objects, *planned);
+        warn_of_post_copy(session, dump.objects, *planned);
     }
     TuneAnswer answer{.plan = *std::move(planned),
                       .ends = now + lasts,

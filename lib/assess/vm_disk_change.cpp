@@ -58,6 +58,9 @@ void assess_disk_change(const VmFacts& vm, const cluster::Guard& guard, Subject&
                     .text = "The VM names another claim than the one that has the guest's data.",
                     .remedy = {.text = "name the old claim in the VM again",
                                .actions = {remedy::Manual{}, remedy::Restart{.vm = vm.name()}}}};
+    if (disks.state == cluster::DiskState::split) {
+        problem.code = Code::vm_stuck;  // An error, because even a migration would lose writes.
+    }
     for (const auto* type : {"ManualRecoveryRequired", "RestartRequired"}) {
         if (const auto* condition = vm.condition(type); kube::is_true(condition)) {
             problem.evidence.push_back(quote("the VM", *condition));

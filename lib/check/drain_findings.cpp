@@ -19,6 +19,7 @@
 #include "migration/remedy/remedy.h"
 #include "rehearsal/causes.h"
 #include "rehearsal/rehearsal.h"
+#include "rehearsal/shutdown_harm.h"
 
 // The order of the functions matters: a VM's problem is reported under the first code that fits.
 namespace scout::check {
@@ -72,6 +73,7 @@ void find_drain_blockers(const Input& input, Findings& out) {
                              shutdown.stays_off
                                  ? "a drain would shut it down. It stays off until you start it"
                                  : "a drain would shut it down");
+        problem.code = rehearsal::harms_disk(shutdown) ? Code::platform_stops_vm : problem.code;
         problem.evidence = shutdown.evidence;
         problem.advice = remedy::advice_of(shutdown);
         problem.root = out.roots().lost_node_of(shutdown.vmi);

@@ -19,6 +19,7 @@
 #include "base/text/shell_word.h"
 #include "cluster/advice/adviser.h"
 #include "cluster/advice/remedies.h"
+#include "cluster/guard/disk_state.h"
 #include "cluster/model/node_state.h"
 #include "cluster/model/objects.h"
 #include "cluster/policy/migration_numbers.h"
@@ -206,14 +207,25 @@ private:
             return label_fix(vm, blocker.nearest);
         }
         if (cause == "cordoned") {
-            return {
-                .text = fmt::format("uncordon {} if its maintenance is over", blocker.nearest),
-                .actions = {remedy::Run{.arguments = "uncordon " + shell_word(blocker.nearest)}}};
+            return uncordon(blocker.nearest);
         }
         if ((cause == "stale-selector" || cause == "launcher-upgrade") && vm.vmi->has_vm) {
             return {.text = {}, .actions = {remedy::Restart{.vm = vm.name}}};
         }
         return {};
+    }
+
+    /// A node that `scoutctl drain` has cordoned may be about to reboot.
+    [[nodiscard]] Remedy uncordon(const std::string& node) const {
+        if (model_->objects()
+                .nodes.at(model_->node_index(node))
+                .annotations.contains("virt-scout.io/drain")) {
+            return {.text = fmt::format("finish the upgrade of {}, or end its drain with 'scoutctl "
+                                        "undrain' once no reboot is pending",
+                                        node)};
+        }
+        return {.text = fmt::format("uncordon {} if its maintenance is over", node),
+                .actions = {remedy::Run{.arguments = "uncordon " + shell_word(node)}}};
     }
 
     /// A VMI's own specification cannot be changed, so one without a VM gets no commands.
@@ -258,6 +270,12 @@ private:
     }
 
     [[nodiscard]] Remedy migratable_fix(const Workload& vm, std::string_view cause) const {
+        // The VMI may name a stale claim, so the guard's way out comes first.
+        if (cause == "rwo-disk" &&
+            adviser_.guard().disks_of(vm.name).state != cluster::DiskState::settled) {
+            return {.text = "finish or undo the change of the VM's claims",
+                    .actions = remedy::change_and_restart(vm.name)};
+        }
         std::vector<std::string> claims;
         claims.reserve(vm.vmi->traits.unshared_claims.size());
         for (const auto& claim : vm.vmi->traits.unshared_claims) {

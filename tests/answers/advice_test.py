@@ -167,6 +167,34 @@ class RefusalTest(AdviceCase):
         for claim in ("db-root", "db-new"):
             self.assertIn(claim, found["fix"])
 
+    def test_a_stale_claim_is_an_error_and_is_not_copied(self):
+        cluster = cluster_with("rwo_disk")
+        cluster.disk("db-new", "ReadWriteOnce", "Block")
+        volume = {"name": "root", "persistentVolumeClaim": {"claimName": "db-new"}}
+        cluster.launcher(cluster.vmi)["spec"]["volumes"] = [volume]
+        for code in ("vm-stuck", "drain-blocked"):
+            self.assert_refused(self.finding(cluster, code), "disk-change")
+
+    def test_no_migration_to_a_stale_claim(self):
+        cluster = cluster_with("vm")
+        cluster.disk("db-new", "ReadWriteMany", "Block")
+        volume = {"name": "root", "persistentVolumeClaim": {"claimName": "db-new"}}
+        cluster.launcher(cluster.vmi)["spec"]["volumes"] = [volume]
+        answer = self.answer("migrate", VM, "--dry-run", "--from", self.dump(cluster.objects), exit_code=1)
+        self.assertIn("disk-change", [each["code"] for each in answer["reasons"]])
+
+    def test_a_shutdown_that_harms_a_disk_is_an_error(self):
+        for hazard, exit_code in (("blank_disk", 1), ("deleted_claim", 1), ("scratch_disk", 0)):
+            dump = self.dump(cluster_with("no_strategy", hazard).objects)
+            for command in ("check", "drain-plan --all"):
+                self.scoutctl(*command.split(), "--from", dump, exit_code=exit_code)
+
+    def test_a_node_in_a_drain_is_not_uncordoned(self):
+        cluster = cluster_with("cordoned_targets")
+        for node in ("n2", "n3"):
+            cluster.get("Node", node)["metadata"]["annotations"]["virt-scout.io/drain"] = "{}"
+        self.assertEqual(self.finding(cluster, "drain-blocked")["commands"], [])
+
     def test_no_node_to_start_on(self):
         cluster = cluster_with("pending_restart")
         cluster.own_template()["nodeSelector"] = {"rack": "gone"}
@@ -279,6 +307,10 @@ class RealClusterTest(AdviceCase):
             for command in ("why shop/web", "check -o wide", "check -o html", "protection -A", "drain-plan --all"):
                 text = self.scoutctl(*command.split(), "--from", self.path(name)).stdout
                 self.assertNotRegex(text, "set allowPostCopy|--post-copy|(allow|or) post-copy", command)
+
+    def test_tune_warns_of_post_copy_behind_a_firewall(self):
+        words = ("policy", "tune", "shop/web", "--post-copy", "--for", "1h", "--dry-run", "--from")
+        self.assertIn("post-copy", self.scoutctl(*words, self.path("firewall-data-port")).stderr)
 
     def test_a_new_virt_handler(self):
         answer = self.answer("why", "shop/web", "--from", self.path("handler-rollout"))

@@ -107,7 +107,7 @@ class ComponentsTest(AnswerTest):
         fix = self.findings()["virt-handler-evictable"]["fix"]
         self.assertEqual((fix["cost"], [each["code"] for each in fix["risks"]]), ("none", ["handler-restart"]))
         state = {"mode": "PostCopy", "startTimestamp": "2026-12-01T09:59:00Z", "sourceNode": "n1", "targetNode": "n2"}
-        self.cluster.vmi["status"]["migrationState"] = state
+        self.cluster.vmi["status"]["migrationState"] = state | {"migrationUid": "1"}
         self.assertEqual(self.commands(), [])
 
     def test_nothing_is_reported_with_the_fix(self):
