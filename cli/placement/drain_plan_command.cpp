@@ -34,7 +34,7 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
-#include "migration/remedy/commands.h"
+#include "migration/diagnosis/action_commands.h"
 #include "rehearsal/drain_plan.h"
 
 namespace scout::cli {

@@ -25,7 +25,7 @@ scout_library(migration
         pressure/image_cleanup.cpp
         pressure/node_shutdown.cpp pressure/pressure_relief.cpp pressure/pressure_report.cpp
         pressure/pressure_trend.cpp
-        remedy/advice.cpp remedy/commands.cpp
+        remedy/advice.cpp diagnosis/action_commands.cpp
         scheduler/filters.cpp scheduler/label_selector.cpp scheduler/node_filters.cpp scheduler/node_use.cpp
         scheduler/free_resources.cpp
         scheduler/packing.cpp scheduler/pod_affinity.cpp scheduler/pod_index.cpp scheduler/requests.cpp

@@ -13,8 +13,8 @@
 
 #include "cluster/guard/field_owner.h"
 #include "cluster/guard/guard.h"
+#include "migration/diagnosis/action_commands.h"
 #include "migration/remedy/advice.h"
-#include "migration/remedy/commands.h"
 #include "migration/remedy/remedy.h"
 #include "migration/remedy/review.h"
 

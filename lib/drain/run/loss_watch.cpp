@@ -19,7 +19,7 @@
 #include "drain/lookup.h"
 #include "drain/node_status.h"
 #include "drain/vm_status.h"
-#include "migration/remedy/commands.h"
+#include "migration/diagnosis/action_commands.h"
 
 namespace scout::drain {
 namespace {

@@ -21,7 +21,7 @@
 #include "drain/lookup.h"
 #include "drain/plan_review.h"
 #include "drain/stop_review.h"
-#include "migration/remedy/commands.h"
+#include "migration/diagnosis/action_commands.h"
 
 namespace scout::drain {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/text/shell_word.h"
+#include "migration/diagnosis/action_commands.h"
 #include "migration/diagnosis/stuck.h"
-#include "migration/remedy/commands.h"
 
 /// Private to the stuck*.cpp files.
 namespace scout::migration {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "migration/remedy/commands.h"
+#include "migration/diagnosis/action_commands.h"
 
 #include <algorithm>
 #include <array>
