@@ -48,6 +48,10 @@ TEST(SimulatedUpgrades, AccountForAVmThatStartsAfterTheCommand) {
     EXPECT_EQ(run_seeds(357, 1)["completed"], 1);
 }
 
+TEST(SimulatedUpgrades, FindAVmThatStartedAndDiedBetweenTwoRuns) {
+    EXPECT_GT(run_seeds(587, 1)["losses"], 0);
+}
+
 TEST(ManySimulatedUpgrades, DoNoHarm) {
     EXPECT_GT(run_seeds(0, 1000)["completed"], 500);
 }

@@ -62,10 +62,11 @@ void World::post_event(const Guest& guest, const std::string& reason, bool is_wa
     events.push_back(
         {"Event", "prod", id, id, "",
          fmt::format(R"("reason":"{0}","type":"{1}","note":"instance {2}","eventTime":"{3}",)"
+                     R"("deprecatedSource":{{"host":"{7}"}},)"
                      R"("regarding":{{"kind":"{4}","namespace":"prod","name":"{5}","uid":"{6}"}})",
                      reason, is_warning ? "Warning" : "Normal", guest.uid, rfc3339(wall_time(at)),
                      of_vm ? "VirtualMachine" : "VirtualMachineInstance", guest.name,
-                     of_vm ? guest.name : std::to_string(guest.uid))});
+                     of_vm ? guest.name : std::to_string(guest.uid), guest.node)});
 }
 
 /// A guest that ignores its power button ends as Failed.

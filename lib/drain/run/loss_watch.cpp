@@ -189,8 +189,13 @@ void LossWatch::report(const Entry& entry, std::string_view cause) {
                     .text = name + " was stopped, but not by this run"});
         return;
     }
+    report_loss(entry, cause);
+}
+
+void LossWatch::report_loss(const Entry& entry, std::string_view cause) {
+    const auto& name = entry.vm.vm;
     lost_.insert(entry.vm.uid);
-    fate = Fate::lost;
+    run_->fates[name] = Fate::lost;
     const auto target =
         entry.target.empty() && entry.node != entry.source ? entry.node : entry.target;
     const auto place = !target.empty()      ? fmt::format("in or after its migration from {} to {}",
@@ -214,7 +219,32 @@ void LossWatch::report(const Entry& entry, std::string_view cause) {
     }
 }
 
+/// A VM can start on a node and die in its reboot while no run watches. Only an Event is left.
+void LossWatch::add_unseen_crashes() {
+    for (const auto& event : run_->cluster->records.events) {
+        if (run_->task.mode != Mode::upgrade || !event.warning || event.reason != "Stopped" ||
+            event.kind != "VirtualMachineInstance") {
+            continue;
+        }
+        const WatchedVm vm{.vm = event.space.str() + "/" + event.name.str(),
+                           .uid = event.uid.str()};
+        const auto found = run_->progress.records.find(event.host.view());
+        if (found == run_->progress.records.end() || !found->second.is_open() ||
+            found->second.returned || entries_.contains(vm.uid) || lost_.contains(vm.uid) ||
+            ended_.contains(vm.uid) || run_->task.request.skip.contains(vm.vm)) {
+            continue;
+        }
+        if (found->second.attempt) {
+            found->second.watched.push_back(vm);
+            add(found->first, vm);
+        } else {
+            ended_.insert(vm.uid);
+        }
+    }
+}
+
 Next LossWatch::check() {
+    add_unseen_crashes();
     for (auto each = entries_.begin(); each != entries_.end();) {
         auto& [uid, entry] = *each;
         const auto* vmi = find_named(run_->objects().vmis, entry.vm.vm);

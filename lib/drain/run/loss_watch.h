@@ -47,10 +47,12 @@ private:
     };
 
     void add(const std::string& node, const WatchedVm& vm);
+    void add_unseen_crashes();
     void follow(Entry& entry, const kube::Vmi& vmi);
     [[nodiscard]] bool is_hit_by_reboot(Entry& entry) const;
 
     void report(const Entry& entry, std::string_view cause);
+    void report_loss(const Entry& entry, std::string_view cause);
 
     RunState* run_;
     std::map<std::string, Entry> entries_;          ///< by the VMI's UID
