@@ -163,6 +163,12 @@ void run_rules(Step& step) {
             }
         }
     }
+    // The way out of these two would let the VM start from the wrong claim.
+    if (std::ranges::count(step.risks, "disk-change", &remedy::Risk::code) > 0) {
+        std::erase_if(step.risks, [](const auto& risk) {
+            return risk.code == "claim-missing" || risk.code == "no-node";
+        });
+    }
     std::ranges::stable_sort(step.risks, std::greater{}, &remedy::Risk::cost);
 }
 

@@ -56,6 +56,11 @@ TEST_F(GuardTest, TheTemplatesClaimsMustExist) {
     EXPECT_EQ(stop(), "refused claim-missing");
 }
 
+TEST_F(GuardTest, AMissingNewClaimIsNotToBeCreated) {
+    name_claim("vm", "absent");
+    EXPECT_EQ(stop(), "refused disk-change");
+}
+
 TEST_F(GuardTest, AStagedClaimMayBeBlank) {
     name_claim("vm", "new");
     expect_disks(read(), DiskState::staged, "old", "new");
