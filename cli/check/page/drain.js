@@ -15,6 +15,7 @@ import {
   section,
   status,
   track,
+  withCost,
 } from "./dom.js";
 import { local, matches, matchesVm, model, namespaceOf, nodeLink, selected, vmLink } from "./state.js";
 import { dataTable, nameList, paged, toggle } from "./table.js";

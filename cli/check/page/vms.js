@@ -12,6 +12,7 @@ import {
   section,
   status,
   timeText,
+  withCost,
 } from "./dom.js";
 import { hasProblem, problemSummary, searchText, subjectNotices } from "./findings.js";
 import { migrationsTable } from "./migrations.js";
