@@ -61,8 +61,8 @@ Result<std::optional<Record>> record_of(const kube::Node& node) {
     auto record = parse_record(*text);
     if (!record) {
         return fail(std::move(record.error())
-                        .within(fmt::format("the annotation {} of node {}",
-                                            record_annotation, node.meta.name)));
+                        .within(fmt::format("the annotation {} of node {}", record_annotation,
+                                            node.meta.name)));
     }
     return std::move(*record);
 }

@@ -130,11 +130,13 @@ struct Record {
 
     /// Whether removing it would lose nothing.
     [[nodiscard]] bool is_blank() const {
-        return phase == Phase::waiting && !cordoned && stopped.empty() && !may_stop && !command && ended.empty() && lost.empty();
+        return phase == Phase::waiting && !cordoned && stopped.empty() && !may_stop && !command &&
+               ended.empty() && lost.empty();
     }
 };
 BOOST_DESCRIBE_STRUCT(Record, (),
-                      (version, phase, upgrade, cordoned, stopped, moved, may_stop, holder, command, baseline, attempt, disrupted, returned, watched, ended, lost))
+                      (version, phase, upgrade, cordoned, stopped, moved, may_stop, holder, command,
+                       baseline, attempt, disrupted, returned, watched, ended, lost))
 
 /// Errors: invalid, also for another version.
 [[nodiscard]] Result<Record> parse_record(std::string_view text);
