@@ -78,6 +78,7 @@ scout_stories(rehearsal rehearsal OPTIONS RandomClustersTest.test_sample
     RandomClustersTest.test_a_restart_takes_the_last_target UpgradeTest)
 scout_stories(drain drain OPTIONS BasicsTest)
 scout_stories(drain_gates drain_gates OPTIONS GatesTest)
+set_tests_properties(e2e_drain PROPERTIES TIMEOUT 2400 COST 200)
 scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")
 scout_stories(prestop_basics prestop OPTIONS PreStopTest)
 scout_stories(clean_shutdown clean_shutdown)
