@@ -7,7 +7,7 @@
 namespace scout::cli {
 
 /// The objects that the fleet has read. Null if an aggregator answered without them.
-[[nodiscard]] inline fleet::DumpFleet* objects_behind(Fleet& source) {
+[[nodiscard]] inline fleet::DumpFleet* objects_behind(fleet::Fleet& source) {
     if (auto* both = dynamic_cast<ClusterFleet*>(&source)) {
         return both->objects() ? both->objects()->get() : nullptr;
     }

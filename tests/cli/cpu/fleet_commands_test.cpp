@@ -369,7 +369,8 @@ TEST_F(FleetCommandsTest, BaselineShowsWhoseLossesAreNotKnown) {
     EXPECT_EQ(json::parse(out), json::parse(R"({"schema":1,"model":"Alpha","vendor":"Intel",
         "reason":"usable on every host","common":["Alpha"],"losses":{"n1":["avx"],"n2":null},
         "lossesNotKnown":{"n2":"model Beta is not known"},"custom":null,"map":null,
-        "assumed":false,"patch":null,"nodesWithoutModel":null,"vmsToRestart":null})"));
+        "assumed":false,"patch":null,"nodesWithoutModel":null,"vmsToRestart":null,
+        "restartRisks":[]})"));
     ASSERT_EQ(run_with({"baseline"}), exit_code::can);
     EXPECT_NE(
         out.find("n1     1              avx\nn2     unknown        model Beta is not known\n"),
