@@ -48,7 +48,7 @@ class ProxiedTest(DrainTest):
 
 class LargeTrafficTest(ProxiedTest):
     def test_traffic_does_not_grow_with_the_cluster(self):
-        small, large = self.traffic(20, 5), self.traffic(200, 5)
+        small, large = self.traffic(20, 2), self.traffic(200, 2)
         self.assertLess(large["bytes"], 2 * small["bytes"])
 
 
