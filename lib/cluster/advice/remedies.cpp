@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/text/shell_word.h"
+#include "cluster/evacuation/stop_holders.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "migration/diagnosis/move_diagnosis.h"
 #include "migration/evacuation/vm_protection.h"
@@ -40,7 +41,12 @@ remedy::Remedy hook_remedy(const std::string& vm) {
 remedy::Remedy protection_remedy(const VmProtection& vm) {
     using migration::ProtectionVerdict;
     if (vm.advises_hook) {
-        return hook_remedy(vm.vmi);
+        // The advice may begin with an earlier step, such as repairing virt-scout.
+        auto hook = hook_remedy(vm.vmi);
+        if (vm.advice.ends_with(get_hook_advice)) {
+            hook.text.insert(0, vm.advice, 0, vm.advice.size() - get_hook_advice.size());
+        }
+        return hook;
     }
     const auto verdict = vm.answer.verdict;
     const auto where = remedy::scoutctl("where " + shell_word(vm.vmi));
