@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/guard/by_name.h"
 #include "cluster/source/records.h"
 #include "kube/client/resource.h"
 
@@ -27,13 +28,8 @@ namespace scout::drain {
 /// Searches one of a Dump's sorted lists. Null if there is no such object.
 template <class Object>
 [[nodiscard]] const Object* find_named(const std::vector<Object>& objects, std::string_view name) {
-    const auto key = [](const Object& each) {
-        return std::pair<std::string_view, std::string_view>{each.meta.space.view(),
-                                                             each.meta.name};
-    };
-    const auto wanted = split_name(name);
-    const auto found = std::ranges::lower_bound(objects, wanted, {}, key);
-    return found != objects.end() && key(*found) == wanted ? &*found : nullptr;
+    const auto [ns, own] = split_name(name);
+    return cluster::guarding::named(objects, ns, own);
 }
 
 /// `action` is "Start" or "Stop".

@@ -157,7 +157,7 @@ void Mover::add_job(PlannedVm vm) {
     if (run_->task.mode == Mode::undrain) {
         losses_->watch(nodes_.front(), *vmi);
     } else if (vmi->node == vm.node && (vm.target || vm.action == Action::wait)) {
-        // For --move-back, whoever migrates it.
+        // For --move-back, also if KubeVirt migrates it.
         auto& moved = run_->record(vm.node).moved;
         if (std::ranges::count(moved, vm.vmi) == 0) {
             moved.insert(std::ranges::lower_bound(moved, vm.vmi), vm.vmi);
