@@ -6,6 +6,7 @@ if(NOT SCOUT_COMMIT)
     set(SCOUT_COMMIT "unknown")
 endif()
 configure_file(version.h.in "${CMAKE_BINARY_DIR}/base/version.h" @ONLY)
+configure_file(commit.cpp.in commit.cpp @ONLY)
 
 scout_library(base
     SOURCES
@@ -20,5 +21,6 @@ scout_library(base
         yaml/lenient_yaml.cpp yaml/yaml_events.cpp yaml/yaml_tree.cpp
     PUBLIC Threads::Threads Boost::headers spdlog::spdlog tl::expected OpenSSL::SSL
     PRIVATE Boost::json PkgConfig::LIBYAML)
+target_sources(scout_base PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/commit.cpp")
 target_include_directories(scout_base PUBLIC "${CMAKE_BINARY_DIR}")
 target_compile_features(scout_base PUBLIC cxx_std_20)
