@@ -62,7 +62,8 @@ public:
         CauseHistory& history;
         /// Whether an agent named the VMI of that uid: its launcher was told to stop.
         std::function<bool(std::string_view vmi_uid)> told_to_stop;
-        /// Whether the VMI's migration is being cancelled, by that agent or for its missed deadline.
+        /// Whether the VMI's migration is being cancelled, by that agent or for its missed
+        /// deadline.
         std::function<bool(std::string_view vmi_uid)> given_up = {};
     };
     MigrationCauses(const asio::any_io_executor& loop, Sources sources, kube::Client& client,

@@ -67,8 +67,8 @@ private:
 }  // namespace scout::test
 
 /// Skips the test where there is no bed.
-#define SCOUT_BED_OR_SKIP()                                                                  \
-    if (scout::test::bed_program().empty()) {                                                \
+#define SCOUT_BED_OR_SKIP()                                                                 \
+    if (scout::test::bed_program().empty()) {                                               \
         GTEST_SKIP() << "no bed: build it with tools/lib/go.sh, or name it with SCOUT_BED"; \
-    }                                                                                        \
+    }                                                                                       \
     static_assert(true)
