@@ -3,7 +3,7 @@
 """Evacuation and failover latencies on a real API server, printed as rows of the table of tools/bench.
 
 usage: evacuation_numbers.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED overrides BED; SCOUT_TEST_DATA holds KubeVirt's definitions
+environment: SCOUT_BED overrides BED
 
 The scenarios reuse the harness of tests/e2e. Rows go to standard output and unittest's progress to standard error.
 A missed bound prints NOT MET. A scenario that cannot be measured fails the program.

@@ -55,7 +55,7 @@ target_compile_options(scout_test_flags INTERFACE -O0)
 target_compile_definitions(scout_test_flags INTERFACE
     $<$<CONFIG:Release,RelWithDebInfo,MinSizeRel>:SIMDJSON_DEVELOPMENT_CHECKS=0>)
 
-# The tests start thousands of sanitized programs. See docs/decisions/0017-build-time.md.
+# The tests start thousands of unoptimised programs. See docs/decisions/0017-build-time.md.
 option(SCOUT_QUICK_PROGRAMS "link programs at a fixed address, and with optimised string functions" OFF)
 if(SCOUT_QUICK_PROGRAMS)
     file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/strings.cpp" CONTENT [[
@@ -113,12 +113,11 @@ function(scout_program name)
     scout_compile(${name} ${headers} ${arg_SOURCES})
 endfunction()
 
-# scout_test(name [GRPC] SOURCES … LINK … [LABEL label] [WHOLE [SLOW suite …] [NO_DATA filter]]): one GoogleTest program,
+# scout_test(name [GRPC] SOURCES … LINK … [LABEL label] [WHOLE [SLOW suite …]]): one GoogleTest program,
 # with one ctest entry for each suite. WHOLE makes one entry for the program, for tests that share a control plane; it is
-# skipped if that is missing ("no bed: …"). SLOW suites get a second entry, which only tools/full runs. The tests that
-# NO_DATA selects run once more without SCOUT_TEST_DATA. List those whose control plane differs without the data.
+# skipped if that is missing ("no bed: …"). SLOW suites get a second entry, which only tools/full runs.
 function(scout_test name)
-    cmake_parse_arguments(arg "GRPC;WHOLE" "LABEL;NO_DATA" "SOURCES;LINK;SLOW" ${ARGN})
+    cmake_parse_arguments(arg "GRPC;WHOLE" "LABEL" "SOURCES;LINK;SLOW" ${ARGN})
     add_executable(${name}_test)
     target_link_libraries(${name}_test PRIVATE scout_test_flags scout::test_support scout::test_main ${arg_LINK})
     scout_choose_headers(headers test)
@@ -139,11 +138,6 @@ function(scout_test name)
         if(slow)
             list(APPEND entries ${name}_slow)
             add_test(NAME ${name}_slow CONFIGURATIONS full COMMAND ${name}_test "--gtest_filter=${slow}")
-        endif()
-        if(arg_NO_DATA)
-            list(APPEND entries ${name}_no_data)
-            add_test(NAME ${name}_no_data COMMAND ${name}_test "--gtest_filter=${arg_NO_DATA}")
-            set_tests_properties(${name}_no_data PROPERTIES ENVIRONMENT_MODIFICATION SCOUT_TEST_DATA=unset:)
         endif()
         set_tests_properties(${entries} PROPERTIES LABELS "${labels}" TIMEOUT 1200 COST 200
             SKIP_REGULAR_EXPRESSION "no bed: ")

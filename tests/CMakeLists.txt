@@ -7,6 +7,21 @@ add_subdirectory(support)
 find_program(Python3_EXECUTABLE python3 HINTS /usr/bin)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
+# Sanitized programs are five times slower, so tools/test gives most tests of whole programs those of build/dev.
+# A test that names $<TARGET_FILE_DIR:scoutctl> always runs the programs of this build.
+set(SCOUT_TESTED_PROGRAMS "" CACHE PATH "the folder of the programs for most tests (default: this build's)")
+set(tested_programs "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+if(SCOUT_TESTED_PROGRAMS)
+    set(tested_programs "${SCOUT_TESTED_PROGRAMS}")
+endif()
+
+# scout_needs_programs(TARGET PROGRAM…): TARGET's tests run these programs from ${tested_programs}.
+function(scout_needs_programs target)
+    if(NOT SCOUT_TESTED_PROGRAMS)
+        add_dependencies(${target} ${ARGN})
+    endif()
+endfunction()
+
 # The label tests/<folder> lets tools/test select one folder.
 function(scout_test_folder folder)
     add_subdirectory(${folder})

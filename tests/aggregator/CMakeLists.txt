@@ -71,8 +71,7 @@ scout_test(aggregator_bed GRPC
         query/bed_query_test.cpp
         runtime/bed_scout_config_test.cpp
     LINK scout::aggregator scout::test_kube_bed scout::test_certificates
-    LABEL bed WHOLE SLOW BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest
-    NO_DATA "BedFirstPlacementTest.*-*.ALevelThatNoNodeHas*")
+    LABEL bed WHOLE SLOW BedFaultsTest BedMissingRightsTest BedOddClusterTest BedStandingByTest)
 
 scout_test(aggregator_moving_bed GRPC
     SOURCES
@@ -83,8 +82,3 @@ scout_test(aggregator_moving_bed GRPC
         pressure/bed_pressure_test.cpp
     LINK scout::aggregator scout::test_kube_bed
     LABEL bed WHOLE)
-
-foreach(program aggregator_bed aggregator_moving_bed)
-    target_compile_definitions(${program}_test PRIVATE
-        SCOUT_MANIFESTS="${CMAKE_SOURCE_DIR}/daemonset/base")
-endforeach()

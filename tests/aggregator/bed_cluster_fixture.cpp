@@ -15,6 +15,7 @@
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/kube/bed_objects.h"
 #include "tests/support/run_to_end.h"
+#include "tests/support/test_data.h"
 
 namespace scout::aggregator {
 namespace {
@@ -59,7 +60,7 @@ kube::Resource served_as(const std::string& kind, const std::string& api_version
 
 /// The documents of a file below daemonset/base.
 std::vector<json::value> read_yaml(std::string_view file) {
-    const auto path = std::filesystem::path{SCOUT_MANIFESTS} / file;
+    const auto path = scout::test::source_root() / "daemonset/base" / file;
     const auto text = read_file(path, std::size_t{1} << 20U);
     if (!text) {
         throw std::runtime_error(text.error().message);
@@ -141,8 +142,8 @@ void BedClusterTest::apply_manifest(std::string_view file) {
     }
 }
 
-void BedClusterTest::serve_kubevirt(const std::filesystem::path& data) {
-    static const auto definitions = test::kubevirt_definitions(data);
+void BedClusterTest::serve_kubevirt() {
+    static const auto definitions = test::kubevirt_definitions();
     for (const auto& [name, definition] : definitions) {
         if (!is_served(definition)) {
             create(kube::resources::custom_resource_definitions(), {}, definition);

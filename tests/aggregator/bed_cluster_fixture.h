@@ -63,7 +63,7 @@ protected:
     void apply_manifest(std::string_view file);
 
     /// The definitions of stock KubeVirt, which are there from then on.
-    void serve_kubevirt(const std::filesystem::path& data);
+    void serve_kubevirt();
 
     /// A cluster-scoped kind.
     [[nodiscard]] bool is_served(const boost::json::object& definition);

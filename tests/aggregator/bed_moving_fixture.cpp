@@ -10,7 +10,6 @@
 
 #include "base/os/files.h"
 #include "daemon/server/listener.h"
-#include "tests/support/test_data.h"
 #include "wire/grpc/endpoint.h"
 
 namespace scout::aggregator {
@@ -27,9 +26,8 @@ constexpr const char* space = "virt-scout";
 
 void BedMovingTest::SetUp() {
     SCOUT_BED_OR_SKIP();
-    SCOUT_TEST_DATA_OR_SKIP(data);
     BedClusterTest::SetUp();
-    serve_kubevirt(data);
+    serve_kubevirt();
     for (const auto& file : manifest_files()) {
         apply_manifest(file);
     }

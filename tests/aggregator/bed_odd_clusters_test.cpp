@@ -17,7 +17,6 @@
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/kube/bed_objects.h"
 #include "tests/support/temporary_folder.h"
-#include "tests/support/test_data.h"
 #include "tests/wire/certificates.h"
 
 namespace scout::aggregator::bed_odd_clusters_test {
@@ -155,8 +154,7 @@ TEST_F(BedOddClusterTest, AnOlderKindCostsItsStatusAndNothingElse) {
 }
 
 TEST_F(BedOddClusterTest, OfTwoKubeVirtsTheFirstThatIsDeployedIsInForceAndNoneIsNoTrouble) {
-    SCOUT_TEST_DATA_OR_SKIP(data);
-    auto crd = scout::test::kubevirt_definitions(data).at("kubevirts.kubevirt.io");
+    auto crd = scout::test::kubevirt_definitions().at("kubevirts.kubevirt.io");
     create(kube::resources::custom_resource_definitions(), "", crd);
     ASSERT_TRUE(run_until([&] {
         const auto none = call(client->get(kubevirt("none")));

@@ -22,7 +22,6 @@
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/kube/bed_objects.h"
 #include "tests/support/profiles.h"
-#include "tests/support/test_data.h"
 #include "wire/messages/convert.h"
 
 namespace scout::aggregator::bed_rights_test {
@@ -278,9 +277,8 @@ TEST_F(BedMissingRightsTest, RightsToWriteAreNamedWhenThereIsSomethingToWrite) {
 }
 
 TEST_F(BedMissingRightsTest, EveryOtherRightIsNamedAndTheRestGoesOn) {
-    SCOUT_TEST_DATA_OR_SKIP(data);
     // Of a kind that is not served no right is missed.
-    for (auto& [name, crd] : scout::test::kubevirt_definitions(data)) {
+    for (auto& [name, crd] : scout::test::kubevirt_definitions()) {
         create(kube::resources::custom_resource_definitions(), "", std::move(crd));
     }
     make_node("events", "a", "x");
@@ -298,7 +296,7 @@ TEST_F(BedMissingRightsTest, EveryOtherRightIsNamedAndTheRestGoesOn) {
         try_without({rights.begin() + static_cast<std::ptrdiff_t>(first),
                      rights.begin() + static_cast<std::ptrdiff_t>(last)});
     }
-    for (const auto& [name, crd] : scout::test::kubevirt_definitions(data)) {
+    for (const auto& [name, crd] : scout::test::kubevirt_definitions()) {
         done(client->remove({.resource = kube::resources::custom_resource_definitions(),
                              .object = {.space = {}, .name = name}},
                             {}));

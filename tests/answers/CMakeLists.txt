@@ -6,11 +6,18 @@ endif()
 # manual_test.py reads the daemons' --help.
 add_dependencies(unit_tests_answers scoutctl virt-scout-agent virt-scout-aggregator)
 
+# These suites always run this build's scoutctl. Between them they reach every command, and many odd inputs.
+set(sanitized incomplete_input manual public_reports)
+
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.py)
 foreach(script IN LISTS scripts)
     string(REPLACE "_test.py" "" name ${script})
+    set(scoutctl "${tested_programs}/scoutctl")
+    if(name IN_LIST sanitized)
+        set(scoutctl "$<TARGET_FILE:scoutctl>")
+    endif()
     add_test(NAME answers_${name} COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}")
     # These are the longest unit suites. COST starts them first, so that no core is idle at the end.
     set_tests_properties(answers_${name} PROPERTIES LABELS unit TIMEOUT 600 COST 100
-        ENVIRONMENT "SCOUTCTL=$<TARGET_FILE:scoutctl>")
+        ENVIRONMENT "SCOUTCTL=${scoutctl}")
 endforeach()

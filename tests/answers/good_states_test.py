@@ -170,7 +170,7 @@ class GoodStatesTest(AnswerTest):
             vm["spec"]["runStrategy"] = "Halted"
             vm["status"] = {"printableStatus": "Stopped"}
 
-    @unittest.skipUnless(DATA, "needs SCOUT_TEST_DATA")
+    @unittest.skipUnless(DATA, "SCOUT_TEST_DATA is not set")
     def test_no_false_alarm_on_real_clusters(self):
         for name in ("memory-eviction-saved.collect.json", "memory-eviction-saved.kubectl.yaml"):
             with self.subTest(name):

@@ -21,11 +21,6 @@ scout_test(scoutctl
         migrate/migrate_command_test.cpp
         policy/policy_command_test.cpp policy/tune_command_test.cpp
     LINK scout::cluster Boost::json)
-foreach(program cli_test scoutctl_test)
-    target_compile_definitions(${program} PRIVATE SCOUT_JSON_CONTRACT="${CMAKE_SOURCE_DIR}/docs/reference/json.md")
-endforeach()
-add_dependencies(scoutctl_test scoutctl)
-target_compile_definitions(scoutctl_test PRIVATE
-    SCOUTCTL_PROGRAM="$<TARGET_FILE:scoutctl>"
-    SCOUT_SMALL_DOCUMENTS="${CMAKE_SOURCE_DIR}/tests/data"
-    SCOUT_GOLDEN="${CMAKE_CURRENT_SOURCE_DIR}/golden")
+scout_needs_programs(scoutctl_test scoutctl)
+file(RELATIVE_PATH scoutctl "${CMAKE_SOURCE_DIR}" "${tested_programs}/scoutctl")
+target_compile_definitions(scoutctl_test PRIVATE SCOUTCTL_PROGRAM="${scoutctl}")

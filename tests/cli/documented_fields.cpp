@@ -11,10 +11,12 @@
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 
+#include "tests/support/test_data.h"
+
 namespace scout::cli::test {
 
 std::set<std::string> documented_fields(std::string_view section) {
-    std::ifstream in(SCOUT_JSON_CONTRACT);
+    std::ifstream in(scout::test::source_root() / "docs/reference/json.md");
     const auto heading = "## " + std::string(section);
     // A name in quotes that is no value: not behind a colon.
     const std::regex field(R"re((: )?"([A-Za-z]+)")re");

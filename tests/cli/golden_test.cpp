@@ -16,6 +16,7 @@
 #include "base/yaml/yaml_tree.h"
 #include "tests/cli/documented_fields.h"
 #include "tests/cli/program.h"
+#include "tests/support/test_data.h"
 
 namespace scout::cli::golden_test {
 namespace {
@@ -27,7 +28,8 @@ struct Golden {
 };
 
 std::string golden_text(const std::string& name) {
-    std::ifstream in(std::string(SCOUT_GOLDEN) + "/" + name + ".json", std::ios::binary);
+    std::ifstream in(scout::test::source_root() / "tests/cli/golden" / (name + ".json"),
+                     std::ios::binary);
     return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 

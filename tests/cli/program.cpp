@@ -14,13 +14,14 @@
 #include <unistd.h>
 
 #include "tests/support/temporary_folder.h"
+#include "tests/support/test_data.h"
 
 namespace scout::cli::test {
 namespace {
 
 std::string program() {
     const char* named = std::getenv("SCOUTCTL");
-    return named == nullptr ? SCOUTCTL_PROGRAM : named;
+    return named == nullptr ? (scout::test::source_root() / SCOUTCTL_PROGRAM).string() : named;
 }
 
 std::string slurp(const std::filesystem::path& file) {
@@ -73,7 +74,7 @@ void wait_for(pid_t child, Outcome& outcome) {
 }  // namespace
 
 std::filesystem::path small_documents() {
-    return SCOUT_SMALL_DOCUMENTS;
+    return scout::test::source_root() / "tests/data";
 }
 
 Outcome scoutctl(const std::vector<std::string>& words, const std::filesystem::path& folder,

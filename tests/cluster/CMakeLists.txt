@@ -36,7 +36,7 @@ scout_test(cluster_bed
         scheduler/bed_placing_test.cpp
         source/bed_live_test.cpp
     LINK scout::cluster scout::test_kube_bed simdjson::simdjson
-    LABEL bed WHOLE NO_DATA "BedLiveTest.*")
+    LABEL bed WHOLE)
 
 # By an evaluator in Go: tools/lib/go.sh.
 scout_test(cluster_hook
@@ -44,8 +44,6 @@ scout_test(cluster_hook
         evacuation/hook_condition_test.cpp
     LINK scout::cluster Boost::json
     LABEL bed)
-target_compile_definitions(cluster_hook_test PRIVATE
-    SCOUT_BUILT_CEL="${CMAKE_SOURCE_DIR}/build/cel/cel")
 
 # Against the scheduler's own code: tests/bed/README.md.
 scout_test(cluster_scheduling

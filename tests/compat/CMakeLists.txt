@@ -4,7 +4,6 @@
 scout_test(compat LABEL compat
     SOURCES readers_test.cpp
     LINK scout::agent scout::drain scout::preflight Boost::json)
-target_compile_definitions(compat_test PRIVATE SCOUT_COMPAT_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}")
 
 if(NOT (TARGET scoutctl AND TARGET virt-scout-agent AND TARGET virt-scout-aggregator))
     return()
@@ -13,7 +12,7 @@ endif()
 # scout_compat_test(NAME LABEL SCRIPT ARGUMENT…): runs SCRIPT with the folder of the programs and the arguments.
 function(scout_compat_test name label script)
     add_test(NAME compat_${name}
-        COMMAND Python3::Interpreter -B ${script} "$<TARGET_FILE_DIR:scoutctl>" ${ARGN}
+        COMMAND Python3::Interpreter -B ${script} "${tested_programs}" ${ARGN}
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(compat_${name} PROPERTIES LABELS ${label} TIMEOUT 300
         ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/e2e"

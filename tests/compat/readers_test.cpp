@@ -20,6 +20,7 @@
 #include "migration/policy/escalation.h"
 #include "preflight/model/messages.h"
 #include "tests/support/temporary_folder.h"
+#include "tests/support/test_data.h"
 
 namespace scout::compat::readers_test {
 namespace {
@@ -158,7 +159,7 @@ int check_releases(const fs::path& parent) {
 }
 
 TEST(CompatReadersTest, ReadEveryValueOfTheFixtures) {
-    EXPECT_GT(check_releases(SCOUT_COMPAT_FIXTURES), 0);
+    EXPECT_GT(check_releases(scout::test::source_root() / "tests/compat"), 0);
 }
 
 TEST(CompatReadersTest, ReadEveryValueOfTheReleasedFiles) {

@@ -3,7 +3,7 @@
 """Records what a release leaves in a cluster with protected VMs: preStop hooks, a dump and an agent's handover file.
 
 usage: record_cluster.py BIN LAUNCHERS BED FOLDER
-environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: PYTHONPATH includes tests/e2e
 """
 
 import shutil

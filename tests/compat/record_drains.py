@@ -3,7 +3,7 @@
 """Records the states in which a release's scoutctl can leave a drain or an upgrade, and the roles in its manual.
 
 usage: record_drains.py BIN LAUNCHERS BED FOLDER
-environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: PYTHONPATH includes tests/e2e
 
 A webhook sees each write to a Node while scoutctl waits for it, so no phase is too short to be recorded.
 """

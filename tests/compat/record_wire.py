@@ -3,7 +3,7 @@
 """Records what a release's agent and aggregator send each other during two evacuations.
 
 usage: record_wire.py RELEASE LAUNCHERS BED FOLDER
-environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: PYTHONPATH includes tests/e2e
 
 RELEASE is a folder from build_release. FOLDER gets the recordings and the release's schema. Copy wire-accepts.json from
 the previous release, and correct it where the new release accepts more or less.

@@ -7,6 +7,7 @@ the published releases, in $SCOUT_TEST_DATA/../released.
 
 import os
 import sys
+import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -54,7 +55,7 @@ def required(folder):
 
 
 def release_folders(which):
-    """Returns the release folders of `own` or `released`. Exits if there are none."""
+    """Returns the release folders of `own` or `released`. Without the data, it skips all tests."""
     if which == "own":
         parent = HERE
     elif which != "released":
@@ -62,8 +63,8 @@ def release_folders(which):
     elif data := os.environ.get("SCOUT_TEST_DATA"):
         parent = Path(data, "../released").resolve()
     else:
-        print("no data: SCOUT_TEST_DATA is not set")
-        sys.exit(0)
+        unittest.skip("SCOUT_TEST_DATA is not set")(unittest.TestCase)
+        return []
     # `inputs` holds the inputs of interface.py.
     folders = sorted(path for path in parent.glob("*") if path.is_dir() and path.name not in ("inputs", "__pycache__"))
     if not folders:

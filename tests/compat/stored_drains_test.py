@@ -3,7 +3,7 @@
 """The current scoutctl finishes each drain that a release began, with that release's command line and rights.
 
 usage: stored_drains_test.py BIN LAUNCHERS BED [unittest options]
-environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: PYTHONPATH includes tests/e2e
 """
 
 import contextlib

@@ -32,7 +32,7 @@ def collection_of(stored):
 
 
 class BareCluster(ClusterTest):
-    """An API server with virt-scout's manifests. It has no KubeVirt, so it does not need SCOUT_TEST_DATA."""
+    """An API server with virt-scout's manifests. It has no KubeVirt."""
 
     nodes = replicas = ()
 
@@ -117,11 +117,10 @@ if __name__ == "__main__":
     ClusterTest.bin, built = Path(sys.argv.pop(1)), sys.argv.pop(1)
     ClusterTest.bed_program = Path(os.environ.get("SCOUT_BED") or built)
     StoredObjectsTest.folders = releases.release_folders(sys.argv.pop(1))
-    if not releases.files(StoredObjectsTest.folders, *OBJECTS, releases.TRUST):
-        print("nothing to check: no release folder has a custom resource or a trust file")
+    if StoredObjectsTest.folders and not releases.files(StoredObjectsTest.folders, *OBJECTS, releases.TRUST):
+        unittest.skip("nothing to check: no release folder has a custom resource or a trust file")(unittest.TestCase)
     elif not ClusterTest.bed_program.exists():
-        print(f"no cluster: {ClusterTest.bed_program} is not built (tools/lib/go.sh)")
+        unittest.skip(f"no cluster: {ClusterTest.bed_program} is not built (tools/lib/go.sh)")(unittest.TestCase)
     elif not shutil.which("kubectl"):
-        print("no cluster: kubectl is not installed")
-    else:
-        unittest.main(verbosity=2)
+        unittest.skip("no cluster: kubectl is not installed")(unittest.TestCase)
+    unittest.main(verbosity=2)

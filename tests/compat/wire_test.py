@@ -4,7 +4,7 @@
 release accepts, and skip what the next one may add.
 
 usage: wire_test.py BIN LAUNCHERS BED [unittest options]
-environment: PYTHONPATH includes tests/e2e; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: PYTHONPATH includes tests/e2e
 """
 
 import hashlib

@@ -7,6 +7,8 @@ set_tests_properties(e2e_manifests PROPERTIES LABELS "e2e" TIMEOUT 180
     SKIP_REGULAR_EXPRESSION "no kubectl: ")
 add_test(NAME e2e_chart COMMAND Python3::Interpreter -B chart_test.py WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_chart PROPERTIES LABELS "e2e" TIMEOUT 600 SKIP_REGULAR_EXPRESSION "no helm: ")
+add_test(NAME e2e_crds COMMAND Python3::Interpreter -B crds_test.py WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+set_tests_properties(e2e_crds PROPERTIES LABELS "e2e")
 add_test(NAME e2e_alerts
     COMMAND Python3::Interpreter -B alerts_test.py
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
@@ -21,7 +23,7 @@ add_test(NAME e2e_standalone
 set_tests_properties(e2e_standalone PROPERTIES LABELS "e2e" TIMEOUT 180)
 
 add_test(NAME e2e_distributions
-    COMMAND Python3::Interpreter -B distributions_test.py "$<TARGET_FILE_DIR:scoutctl>"
+    COMMAND Python3::Interpreter -B distributions_test.py "${tested_programs}"
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
 set_tests_properties(e2e_distributions PROPERTIES LABELS "e2e" TIMEOUT 600
     SKIP_REGULAR_EXPRESSION "no kubectl: ;no lab: ")
@@ -45,16 +47,20 @@ set_tests_properties(e2e_launchers PROPERTIES LABELS "e2e" TIMEOUT 180
     # The test bounds the agent's peak memory, so AddressSanitizer must not hold on to freed memory.
     ENVIRONMENT ASAN_OPTIONS=quarantine_size_mb=0:detect_stack_use_after_return=0)
 
-# scout_stories(NAME SCRIPT [FULL] [OPTIONS …]): runs SCRIPT_test.py on a real API server. OPTIONS go to unittest.
-# FULL leaves them to tools/full.
+# scout_stories(NAME SCRIPT [FULL] [SANITIZED] [OPTIONS …]): runs SCRIPT_test.py on a real API server. OPTIONS go to
+# unittest. FULL leaves the tests to tools/full. SANITIZED always runs this build's programs.
 function(scout_stories name script)
-    cmake_parse_arguments(arg "FULL" "" "OPTIONS" ${ARGN})
+    cmake_parse_arguments(arg "FULL;SANITIZED" "" "OPTIONS" ${ARGN})
     if(arg_FULL)
         set(only CONFIGURATIONS full)
     endif()
+    set(programs "${tested_programs}")
+    if(arg_SANITIZED)
+        set(programs "$<TARGET_FILE_DIR:scoutctl>")
+    endif()
     add_test(NAME e2e_${name} ${only}
         COMMAND Python3::Interpreter -B ${script}_test.py
-            "$<TARGET_FILE_DIR:scoutctl>" "${CMAKE_SOURCE_DIR}/build/launchers/launchers"
+            "${programs}" "${CMAKE_SOURCE_DIR}/build/launchers/launchers"
             "${CMAKE_SOURCE_DIR}/build/bed/bed" ${arg_OPTIONS}
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(e2e_${name} PROPERTIES LABELS "bed" TIMEOUT 1200 COST 100
@@ -65,7 +71,7 @@ foreach(script fleet kubeconfig_only named_target policies source_pod)
     scout_stories(${script} ${script})
 endforeach()
 scout_stories(collect collect)
-scout_stories(ui ui)
+scout_stories(ui ui SANITIZED)
 scout_stories(doctor doctor)
 scout_stories(dirty_rates dirty_rates FULL)
 scout_stories(release_cleanup release OPTIONS -k test_1 -k test_5)
@@ -79,9 +85,11 @@ scout_stories(rehearsal rehearsal OPTIONS RandomClustersTest.test_sample
 scout_stories(drain drain OPTIONS BasicsTest)
 scout_stories(drain_gates drain_gates OPTIONS GatesTest)
 set_tests_properties(e2e_drain PROPERTIES TIMEOUT 2400 COST 200)
-scout_stories(evacuation_basics evacuation OPTIONS -k "*.EvacuationTest.test_0*")
-scout_stories(prestop_basics prestop OPTIONS PreStopTest)
+scout_stories(evacuation_basics evacuation SANITIZED OPTIONS -k "*.EvacuationTest.test_0*")
+scout_stories(prestop_basics prestop SANITIZED OPTIONS PreStopTest)
 scout_stories(clean_shutdown clean_shutdown)
+# An evacuation and a drain always use the minimal CRDs, as a fresh clone does.
+set_tests_properties(e2e_prestop_basics e2e_drain_gates PROPERTIES ENVIRONMENT_MODIFICATION SCOUT_TEST_DATA=unset:)
 
 foreach(script escalation evacuation migrate prestop release)
     scout_stories(${script} ${script} FULL)

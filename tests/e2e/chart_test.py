@@ -5,7 +5,6 @@
 import json
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -265,6 +264,5 @@ class ChartTest(unittest.TestCase):
 
 if __name__ == "__main__":
     if not HELMS or shutil.which("kubectl") is None:
-        print("no helm: this needs kubectl, and Helm from tools/lib/helm.sh")
-        sys.exit(0)
+        unittest.skip("no helm: this needs kubectl, and Helm from tools/lib/conda.sh")(unittest.TestCase)
     unittest.main(verbosity=2)

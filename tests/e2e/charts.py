@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The packaged Helm chart, and the versions of Helm that tools/lib/helm.sh has installed."""
+"""The packaged Helm chart, and the versions of Helm that tools/lib/conda.sh has installed."""
 
 import re
 import shutil

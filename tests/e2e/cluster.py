@@ -14,6 +14,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
+from crds import CRDS
 from daemons import DaemonsTest
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -171,7 +172,7 @@ def moves(space, name=""):
 
 
 class ClusterTest(DaemonsTest):
-    bed_program = launchers_program = data = Path()
+    bed_program = launchers_program = Path()
     nodes = ("n1", "n2", "n3")
     hosts = {}  # of nodes that have room for VMs: the document of samples/ that KubeVirt's labeller goes by there
     agents = None  # nodes that have an agent from the beginning; None: all
@@ -299,7 +300,7 @@ class ClusterTest(DaemonsTest):
     @classmethod
     def apply_definitions(cls):
         made = []
-        for file in sorted((cls.data / "kubevirt/crds").glob("*.json")):
+        for file in sorted(CRDS.glob("*.json")):
             if file.stem not in cls.without:
                 made.append(json.loads(file.read_text()))
                 cls.api.make("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", made[-1])

@@ -5,7 +5,7 @@
 bench/evacuation_numbers.py measures the latencies of the same scenarios.
 
 usage: crowd_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import re

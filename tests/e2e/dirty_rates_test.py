@@ -3,7 +3,7 @@
 """Dirty rates travel from a launcher through the agent and the aggregator to scoutctl.
 
 usage: dirty_rates_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 from forecast_stories import ForecastStoryTest

@@ -318,8 +318,7 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     DistributionsTest.bin = Path(sys.argv.pop(1)).resolve()
     if shutil.which("kubectl") is None:
-        print("no kubectl: the overlays cannot be built")
+        unittest.skip("no kubectl: the overlays cannot be built")(unittest.TestCase)
     elif subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode != 0:
-        print("no lab: running the agent as in its container needs root and mount namespaces")
-    else:
-        unittest.main(verbosity=2)
+        unittest.skip("no lab: running the agent as in its container needs root and mount namespaces")(unittest.TestCase)
+    unittest.main(verbosity=2)

@@ -4,7 +4,7 @@
 stand-in plays it, which chooses policies as KubeVirt does.
 
 usage: escalation_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 from stories import LONGER_THAN_ANY, RESERVE, TAKES, WRITES, StoryTest, TwoReplicasTest, run_stories

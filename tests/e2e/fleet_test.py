@@ -5,7 +5,7 @@ what users are answered, and what of it outlives its processes. Real control pla
 KubeVirt's labeller would leave them, KubeVirt is played. Each test goes on from where the one before left the cluster.
 
 usage: fleet_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import http.client

@@ -111,4 +111,4 @@ class ClientSideTest(ServerSideTest):
 
 
 if __name__ == "__main__":
-    run_stories(__doc__, missing="" if HELMS else "Helm is not there (tools/lib/helm.sh)")
+    run_stories(__doc__, missing="" if HELMS else "Helm is not there (tools/lib/conda.sh)")

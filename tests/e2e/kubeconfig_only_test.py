@@ -2,7 +2,7 @@
 """scoutctl with nothing but a kubeconfig, on a real API server: first without the query API, then with it.
 
 usage: kubeconfig_only_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import json

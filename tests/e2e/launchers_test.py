@@ -126,6 +126,5 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     DaemonsTest.bin, LAUNCHERS = Path(sys.argv.pop(1)), Path(sys.argv.pop(1))
     if not LAUNCHERS.is_file():
-        print(f"no launchers: {LAUNCHERS} is not built (tools/lib/go.sh)")
-        sys.exit(0)
+        unittest.skip(f"no launchers: {LAUNCHERS} is not built (tools/lib/go.sh)")(unittest.TestCase)
     unittest.main(verbosity=2)

@@ -164,6 +164,5 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     DAEMONSET = Path(sys.argv.pop(1))
     if shutil.which("kubectl") is None:
-        print("no kubectl: what kustomize makes of the manifests is not looked at")
-        sys.exit(0)
+        unittest.skip("no kubectl: what kustomize makes of the manifests is not looked at")(unittest.TestCase)
     unittest.main(verbosity=2)

@@ -4,7 +4,7 @@
 it.
 
 usage: migrate_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import json

@@ -3,7 +3,7 @@
 """Agents and aggregators of this tree and of the previous release protect VMs together.
 
 usage: mixed_versions_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_OLD_RELEASE is a folder from tests/compat/build_release; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_OLD_RELEASE is a folder from tests/compat/build_release
 """
 
 import json

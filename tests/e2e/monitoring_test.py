@@ -5,7 +5,7 @@
 The tests run in order on one cluster. The rules lose their `for`, which alerts_test.py covers.
 
 usage: monitoring_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import json

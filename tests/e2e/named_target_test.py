@@ -5,7 +5,7 @@
 with its own scheduler; KubeVirt is played.
 
 usage: named_target_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import json

@@ -4,7 +4,7 @@
 expiry ends by itself. Real control plane; KubeVirt is played.
 
 usage: policies_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import json

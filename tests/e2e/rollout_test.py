@@ -176,6 +176,5 @@ if __name__ == "__main__":
     RolloutTest.bed_program = Path(os.environ.get("SCOUT_BED") or sys.argv[1])
     del sys.argv[1]
     if shutil.which("kubectl") is None or not RolloutTest.bed_program.is_file():
-        print("no cluster: this needs kubectl and the test bed")
-        sys.exit(0)
+        unittest.skip("no cluster: this needs kubectl and the test bed")(unittest.TestCase)
     unittest.main(verbosity=2)

@@ -170,16 +170,13 @@ def run_stories(usage, what="cluster", missing=""):
         sys.exit(usage)
     ClusterTest.bin, ClusterTest.launchers_program, built = (Path(sys.argv.pop(1)) for _ in range(3))
     ClusterTest.bed_program = Path(os.environ.get("SCOUT_BED") or built)
-    ClusterTest.data = Path(os.environ.get("SCOUT_TEST_DATA") or "absent")
     for file, how in ((ClusterTest.launchers_program, "tools/lib/go.sh"),
                       (ClusterTest.bed_program, "tools/lib/go.sh"),
-                      (ClusterTest.data / "kubevirt/crds", "SCOUT_TEST_DATA"),
                       (Path(shutil.which("kubectl") or "kubectl"), "install it")):
         if not missing and not file.exists():
             missing = f"{file} is not there ({how})"
     if missing:
-        print(f"no {what}: {missing}")
-        sys.exit(0)
+        unittest.skip(f"no {what}: {missing}")(unittest.TestCase)
     try:
         unittest.main(verbosity=2)
     except KeyboardInterrupt:

@@ -152,11 +152,8 @@ def parse_options() -> argparse.Namespace:
         parser.add_argument(f"--{name}", type=lambda text: Path(text).resolve(), default=ROOT / default,
                             help=f"default: {default}")
     options = parser.parse_args()
-    options.data = Path(os.environ.get("SCOUT_TEST_DATA", ""))
     if options.seconds < MIN_SECONDS:
         parser.error(f"--seconds must be at least {MIN_SECONDS}, found {options.seconds}")
-    if not (options.data / "kubevirt/crds").is_dir():
-        parser.error("SCOUT_TEST_DATA must name a folder that contains kubevirt/crds")
     for program in (options.bin / "virt-scout-agent", options.standin, options.bed, "kubectl", "openssl"):
         if not shutil.which(program):
             parser.error(f"failed to find the program {program}")
@@ -165,7 +162,7 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_options()
-    Deployment.bin, Deployment.data = options.bin, options.data
+    Deployment.bin = options.bin
     Deployment.launchers_program, Deployment.bed_program = options.standin, options.bed
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     print(f"fault run: --seed {options.seed} --seconds {options.seconds}", flush=True)

@@ -11,6 +11,7 @@
 
 #include "base/os/files.h"
 #include "cluster/manifest/yaml_json.h"
+#include "tests/support/test_data.h"
 
 namespace scout::test {
 
@@ -87,9 +88,11 @@ std::map<std::string, json::object> captured_nodes(const std::filesystem::path& 
     return nodes;
 }
 
-std::map<std::string, json::object> kubevirt_definitions(const std::filesystem::path& data) {
+std::map<std::string, json::object> kubevirt_definitions() {
+    const auto data = test_data();
     std::map<std::string, json::object> definitions;
-    for (const auto& file : files_in(data / "kubevirt" / "crds")) {
+    for (const auto& file :
+         files_in(data ? *data / "kubevirt/crds" : source_root() / "tests/bed/crds")) {
         auto definition = read_object(file);
         const std::string name{definition.at("metadata").at("name").as_string()};
         definitions.emplace(name, std::move(definition));

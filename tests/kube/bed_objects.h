@@ -16,9 +16,8 @@ namespace scout::test {
 [[nodiscard]] std::map<std::string, boost::json::object> captured_nodes(
     const std::filesystem::path& data);
 
-/// The definitions of stock KubeVirt, by name.
-[[nodiscard]] std::map<std::string, boost::json::object> kubevirt_definitions(
-    const std::filesystem::path& data);
+/// KubeVirt's CRDs by name: the real ones with SCOUT_TEST_DATA, and otherwise tests/bed/crds.
+[[nodiscard]] std::map<std::string, boost::json::object> kubevirt_definitions();
 
 /// Makes of a definition of stock KubeVirt that of one with the fields that proposals ask for:
 /// host-model-migratability in KubeVirt, added-node-selector-term in

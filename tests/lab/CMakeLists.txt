@@ -27,7 +27,7 @@ if(TARGET scoutctl AND TARGET virt-scout-agent AND TARGET virt-scout-aggregator)
         COMMAND Python3::Interpreter -B convergence_test.py "$<TARGET_FILE_DIR:scoutctl>" "${launchers}"
             "${CMAKE_SOURCE_DIR}/build/bed/bed"
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-    set(preflight -B preflight_test.py "$<TARGET_FILE_DIR:scoutctl>" "${launchers}" "${CMAKE_SOURCE_DIR}/build/bed/bed")
+    set(preflight -B preflight_test.py "${tested_programs}" "${launchers}" "${CMAKE_SOURCE_DIR}/build/bed/bed")
     add_test(NAME lab_preflight COMMAND Python3::Interpreter ${preflight} Story
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     add_test(NAME lab_preflight_faults CONFIGURATIONS full COMMAND Python3::Interpreter ${preflight} Faults

@@ -10,7 +10,6 @@ usage: container_disks_test.py [unittest options]
 import re
 import struct
 import subprocess
-import sys
 import unittest
 import uuid
 
@@ -127,8 +126,7 @@ class ContainerDisksTest(unittest.TestCase):
 
 def main():
     if missing := missing_part():
-        print(f"no lab: {missing}")
-        sys.exit(0)
+        unittest.skip(f"no lab: {missing}")(unittest.TestCase)
     unittest.main(verbosity=2)
 
 

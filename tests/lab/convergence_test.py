@@ -4,7 +4,7 @@
 each guest through its launcher. The guest then migrates with the settings of the cluster's policy.
 
 usage: convergence_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import sys

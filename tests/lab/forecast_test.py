@@ -119,6 +119,5 @@ if __name__ == "__main__":
     FORECAST = Path(sys.argv.pop(1))
     missing = missing_part()
     if missing:
-        print(f"no lab: {missing}")
-        sys.exit(0)
+        unittest.skip(f"no lab: {missing}")(unittest.TestCase)
     unittest.main(verbosity=2)

@@ -113,6 +113,5 @@ class CleaningUpTest(unittest.TestCase):
 if __name__ == "__main__":
     missing = missing_part()
     if missing:
-        print(f"no lab: {missing}")
-        sys.exit(0)
+        unittest.skip(f"no lab: {missing}")(unittest.TestCase)
     unittest.main(verbosity=2)

@@ -118,6 +118,5 @@ if __name__ == "__main__":
     if not missing and not PROGRAM.is_file():
         missing = f"{PROGRAM} is not built (tools/lib/go.sh)"
     if missing:
-        print(f"no lab: {missing}")
-        sys.exit(0)
+        unittest.skip(f"no lab: {missing}")(unittest.TestCase)
     unittest.main(verbosity=2)

@@ -4,7 +4,7 @@
 Faults: strangers, peers and paths that fail, and what carries a result.
 
 usage: preflight_test.py BIN LAUNCHERS BED [Story | Faults] [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions;
+environment: SCOUT_BED, if given, is the bed;
              SCOUT_BUSY: the machine may be busy, so that the forecast is shown and not judged
 """
 

@@ -5,7 +5,7 @@ on each and an aggregator; KubeVirt is played, its migrations are real. One VM i
 it; another one writes faster than its migration copies, and is shut down in time instead.
 
 usage: real_evacuation_test.py BIN LAUNCHERS BED [unittest options]
-environment: SCOUT_BED, if given, is the bed; SCOUT_TEST_DATA has KubeVirt's definitions
+environment: SCOUT_BED, if given, is the bed
 """
 
 import re

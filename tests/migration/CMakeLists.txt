@@ -27,7 +27,6 @@ scout_test(migration
         pressure/image_cleanup_test.cpp
         scheduler/packing_test.cpp scheduler/scheduling_filters_test.cpp
     LINK scout::migration scout::documents)
-target_compile_definitions(migration_test PRIVATE SCOUT_DOCS="${CMAKE_SOURCE_DIR}/docs")
 
 # Against the scheduler's own code: tests/bed/README.md.
 scout_test(migration_bed

@@ -57,14 +57,9 @@ def cached(name, make):
 
 
 def kubernetes():
-    with locked("programs"):
-        if all((PROGRAMS / name).exists() for name in ("kubelet", "kube-apiserver", "kubectl", "etcd", "coredns")):
-            return
-        if not shutil.which("micromamba"):
-            sys.exit("micromamba is not installed: it gets Kubernetes, etcd and CoreDNS from conda-forge. Unpack "
-                     "bin/micromamba of conda-forge's package 'micromamba' into a folder of your PATH.")
-        say("getting Kubernetes, etcd and CoreDNS from conda-forge")
-        run("micromamba", "create", "-y", "-q", "-p", PROGRAMS.parent, "-c", "conda-forge", *CONDA_PACKAGES)
+    script = 'for each in common packages conda; do . "$0/tools/lib/$each.sh"; done; need_conda nodes/programs "$@" >&2'
+    if subprocess.run(["bash", "-ec", script, ROOT, *CONDA_PACKAGES], check=False).returncode != 0:
+        sys.exit(1)
 
 
 def root_file_system(name, packages=""):

@@ -23,9 +23,8 @@ def show(cluster, *words):
 
 def main():
     given = options.parser(__doc__).parse_args()
-    data = options.data_folder()
     cluster = RealCluster(sandbox.enter(given.state))
-    cluster.play_kubevirt(given.standin, data, given.gate, given.standin_option)
+    cluster.play_kubevirt(given.standin, given.gate, given.standin_option)
     cluster.load_product(given.bin, given.manifests)
     cluster.install()
     cluster.await_product()

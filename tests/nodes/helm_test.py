@@ -215,16 +215,15 @@ def main():
     parser.add_argument("--state", type=options.path, help="an empty folder with a short path; it keeps the logs")
     given = parser.parse_args()
     if not shutil.which("helm"):
-        sys.exit("helm is not installed: need_helm in tools/lib/helm.sh installs it")
+        sys.exit("helm is not installed: need_helm in tools/lib/conda.sh installs it")
     HelmTest.chart = only(given.packages, "virt-scout-*.tgz")
     version = HelmTest.version = HelmTest.chart.stem.removeprefix("virt-scout-")
     image = only(given.packages, f"virt-scout-{version}.oci.tar")
     cli = only(given.packages, f"scoutctl-{version}-linux-*.tar.gz")
-    data = options.data_folder()
 
     configure_kubelets()
     cluster = HelmTest.cluster = RealCluster(sandbox.enter(given.state))
-    cluster.play_kubevirt(given.standin, data, options=("--source-exit-time=2s", "--guest-stop-time=1s"))
+    cluster.play_kubevirt(given.standin, options=("--source-exit-time=2s", "--guest-stop-time=1s"))
     cluster.api.merge(f"{KUBEVIRT}/kubevirt", {"spec": {"configuration": {"evictionStrategy": "LiveMigrateIfPossible"}}})
     cluster.import_image(image)
     run("tar", "-xzf", cli, "-C", cluster.state)

@@ -311,9 +311,8 @@ class WhyTest(NodesTest):
 
 def main(description=__doc__):
     given, rest = options.parser(description).parse_known_args()
-    data = options.data_folder()
     cluster = RealCluster(sandbox.enter(given.state))
-    cluster.play_kubevirt(given.standin, data, given.gate, (*QUICK, *given.standin_option))
+    cluster.play_kubevirt(given.standin, given.gate, (*QUICK, *given.standin_option))
     cluster.load_product(given.bin, given.manifests)
     NodesTest.cluster = cluster
     NodesTest.mechanism = "" if "Plugins" in given.gate else "prestop"

@@ -2,7 +2,6 @@
 """The command line that the programs of this folder share."""
 
 import argparse
-import os
 from pathlib import Path
 
 from cache import ROOT
@@ -21,10 +20,3 @@ def parser(description, required=True):
     options.add_argument("--gate", action="append", default=[], help="a feature gate of KubeVirt, such as Plugins")
     options.add_argument("--state", type=path, help="an empty folder with a short path; it keeps the logs")
     return options
-
-
-def data_folder():
-    folder = Path(os.environ.get("SCOUT_TEST_DATA", ""))
-    if not (folder / "kubevirt/crds").is_dir():
-        raise SystemExit(f"expected KubeVirt's definitions in kubevirt/crds of the folder SCOUT_TEST_DATA, found '{folder}'")
-    return folder

@@ -10,6 +10,7 @@ from pathlib import Path
 import images
 from cache import ROOT, run, say
 from control_plane import ControlPlane
+from crds import CRDS
 from node import Node
 from sandbox import spawn, until, write_script
 
@@ -71,12 +72,11 @@ class RealCluster:
     def pods(self, space, selector=""):
         return self.api.get(f"/api/v1/namespaces/{space}/pods?labelSelector={selector}")["items"]
 
-    def play_kubevirt(self, standin, data, gates=(), options=()):
+    def play_kubevirt(self, standin, gates=(), options=()):
         say("starting the stand-in for KubeVirt")
         self.import_image(images.write_launcher(self.state / "launcher.tar", self.full_name(images.LAUNCHER), standin))
-        definitions = Path(data) / "kubevirt/crds"
-        run("kubectl", "create", "-f", definitions)
-        run("kubectl", "wait", "--for=condition=Established", "--timeout=120s", "-f", definitions)
+        run("kubectl", "create", "-f", CRDS)
+        run("kubectl", "wait", "--for=condition=Established", "--timeout=120s", "-f", CRDS)
         self.make_namespace("kubevirt")
         self.api.make(KUBEVIRT, {"apiVersion": "kubevirt.io/v1", "kind": "KubeVirt", "metadata": {"name": "kubevirt"}, "spec": {
             "configuration": {"developerConfiguration": {"featureGates": list(gates)}}}})

@@ -14,10 +14,9 @@ def main():
     parser = options.parser(__doc__, required=False)
     parser.add_argument("--no-install", action="store_true", help="import the image of --bin, but apply no manifests")
     given = parser.parse_args()
-    data = options.data_folder() if given.standin else None
     cluster = RealCluster(sandbox.enter(given.state))
     if given.standin:
-        cluster.play_kubevirt(given.standin, data, given.gate, given.standin_option)
+        cluster.play_kubevirt(given.standin, given.gate, given.standin_option)
     if given.bin:
         cluster.load_product(given.bin, given.manifests)
         if not given.no_install:

@@ -10,6 +10,7 @@
 #include "base/os/files.h"
 #include "cluster/manifest/yaml_json.h"
 #include "documents/cpu_map_files.h"
+#include "tests/support/test_data.h"
 
 namespace scout::preflight {
 namespace {
@@ -34,7 +35,8 @@ void merge(json::value& into, const json::value& patch) {
 }  // namespace
 
 Dump::Dump(const char* file) {
-    const auto list = Document::parse(read_file(std::filesystem::path{SCOUT_DUMPS} / file).value());
+    const auto list = Document::parse(
+        read_file(scout::test::source_root() / "tests/preflight/dumps" / file).value());
     for (const auto each : list.root()["items"].items()) {
         objects_[each["kind"].text() + "/" + each.name()] = each.copy();
     }

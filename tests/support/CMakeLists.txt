@@ -5,7 +5,6 @@ scout_library(test_support
         wait_until.cpp
     PUBLIC scout::base scout::migration GTest::gmock
     PRIVATE Boost::json)
-# Where tools/lib/go.sh puts the test bed, for every preset.
-target_compile_definitions(scout_test_support PRIVATE SCOUT_BUILT_BED="${CMAKE_SOURCE_DIR}/build/bed/bed")
+target_compile_definitions(scout_test_support PRIVATE SCOUT_SOURCE_ROOT="${CMAKE_SOURCE_DIR}")
 # One that has a main() of its own keeps it.
 scout_library(test_main SOURCES main.cpp PUBLIC GTest::gmock)

@@ -21,6 +21,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/support/test_data.h"
+
 namespace scout::test {
 namespace {
 
@@ -67,7 +69,7 @@ std::filesystem::path bed_program() {
     if (named != nullptr && *named != '\0') {
         return named;
     }
-    const std::filesystem::path built{SCOUT_BUILT_BED};
+    const auto built = source_root() / "build/bed/bed";
     std::error_code error;
     return std::filesystem::exists(built, error) ? built : std::filesystem::path{};
 }

@@ -6,6 +6,10 @@
 
 namespace scout::test {
 
+std::filesystem::path source_root() {
+    return SCOUT_SOURCE_ROOT;
+}
+
 std::optional<std::filesystem::path> test_data() {
     const char* folder = std::getenv("SCOUT_TEST_DATA");  // NOLINT(concurrency-mt-unsafe)
     std::error_code ignored;

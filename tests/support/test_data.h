@@ -6,6 +6,10 @@
 
 namespace scout::test {
 
+/// The root of the source tree. Only this library is compiled with the path, so that clones share
+/// the compiler cache for all other tests.
+[[nodiscard]] std::filesystem::path source_root();
+
 /// The folder of real documents that the environment variable SCOUT_TEST_DATA names.
 [[nodiscard]] std::optional<std::filesystem::path> test_data();
 

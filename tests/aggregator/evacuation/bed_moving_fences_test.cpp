@@ -15,7 +15,6 @@
 #include "cluster/policy/move_policy.h"
 #include "cluster/pressure/relief_facts.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
-#include "tests/support/test_data.h"
 
 namespace scout::aggregator::bed_moving_fences_test {
 namespace {
@@ -29,9 +28,8 @@ class BedMovingFencesTest : public BedClusterTest {
 protected:
     void SetUp() override {
         SCOUT_BED_OR_SKIP();
-        SCOUT_TEST_DATA_OR_SKIP(data);
         BedClusterTest::SetUp();
-        serve_kubevirt(data);
+        serve_kubevirt();
         for (const auto* file : {"namespace.yaml", "accounts.yaml", "roles.yaml", "fences.yaml"}) {
             apply_manifest(file);
         }

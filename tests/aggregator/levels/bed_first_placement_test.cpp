@@ -23,7 +23,6 @@
 #include "tests/aggregator/bed_cluster_fixture.h"
 #include "tests/aggregator/host_model_objects.h"
 #include "tests/kube/bed_objects.h"
-#include "tests/support/test_data.h"
 #include "tests/support/wait_until.h"
 #include "tests/wire/certificates.h"
 
@@ -115,9 +114,7 @@ protected:
         use(*own_bed);
         space = new_space();
         apply_manifest("crds/scoutconfigs.yaml");
-        if (const auto data = scout::test::test_data()) {
-            serve_kubevirt(*data);
-        }
+        serve_kubevirt();
         make_node_with_room("a", "x", "2");
         make_node_with_room("b", "x", "2");
         make_node_with_room("roomy", "y", "64");
@@ -291,9 +288,6 @@ TEST_F(BedFirstPlacementTest, NamedModelsAndMigrationTargetsDoNotAskUs) {
 }
 
 TEST_F(BedFirstPlacementTest, ALevelThatNoNodeHasIsToldOnTheVmiButNotByADryRun) {
-    if (!scout::test::test_data()) {
-        GTEST_SKIP() << "SCOUT_TEST_DATA names no folder of real documents";
-    }
     create(kube::resources::virtual_machine_instances(), space,
            {{"metadata", {{"name", "vm"}, {"namespace", space}}},
             {"spec", {{"domain", {{"devices", json::object{}}}}}}});
@@ -329,10 +323,6 @@ class BedProposedFieldsTest : public BedFirstPlacementTest {
 protected:
     void SetUp() override {
         BedFirstPlacementTest::SetUp();
-        const auto data = scout::test::test_data();
-        if (!data) {
-            GTEST_SKIP() << "SCOUT_TEST_DATA names no folder of real documents";
-        }
         create(kube::resources::kubevirts(), space,
                {{"metadata", {{"name", "kubevirt"}}},
                 {"spec", {{"configuration", {{"migrations", json::object{}}}}}}});

@@ -10,7 +10,6 @@
 
 #include "aggregator/cluster_side.h"
 #include "tests/aggregator/bed_cluster_fixture.h"
-#include "tests/support/test_data.h"
 
 namespace scout::aggregator::bed_tuned_policies_test {
 namespace {
@@ -24,9 +23,8 @@ class BedTunedPoliciesTest : public BedClusterTest {
 protected:
     void SetUp() override {
         SCOUT_BED_OR_SKIP();
-        SCOUT_TEST_DATA_OR_SKIP(data);
         BedClusterTest::SetUp();
-        serve_kubevirt(data);
+        serve_kubevirt();
         for (const auto& file : manifest_files()) {
             apply_manifest(file);
         }

@@ -13,7 +13,6 @@
 #include "cluster/evacuation/evacuation_acts.h"
 #include "tests/kube/bed_fixture.h"
 #include "tests/kube/bed_objects.h"
-#include "tests/support/test_data.h"
 
 namespace scout::cluster::bed_evacuation_acts_test {
 namespace {
@@ -28,22 +27,21 @@ class BedEvacuationActsTest : public test::BedTest {
 protected:
     void SetUp() override {
         SCOUT_BED_OR_SKIP();
-        SCOUT_TEST_DATA_OR_SKIP(data);
         BedTest::SetUp();
-        serve(data, "virtualmachineinstances.kubevirt.io");
-        serve(data, "virtualmachineinstancemigrations.kubevirt.io");
+        serve("virtualmachineinstances.kubevirt.io");
+        serve("virtualmachineinstancemigrations.kubevirt.io");
         space = new_space();
         make_vmi();
         make_pod();
     }
 
     /// Once in the program.
-    void serve(const std::filesystem::path& data, const std::string& name) {
+    void serve(const std::string& name) {
         kube::Target target{.resource = kube::resources::custom_resource_definitions(),
                             .object = {.name = name}};
         if (!call(client->get(target))) {
             // They are megabytes of YAML.
-            static const auto definitions = test::kubevirt_definitions(data);
+            static const auto definitions = test::kubevirt_definitions();
             create(target.resource, {}, definitions.at(name));
         }
         ASSERT_TRUE(run_until([this, &target] {

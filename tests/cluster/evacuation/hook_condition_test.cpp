@@ -13,6 +13,7 @@
 
 #include "cluster/evacuation/hook_plugin.h"
 #include "tests/support/ask_program.h"
+#include "tests/support/test_data.h"
 
 namespace scout::cluster::hook_condition_test {
 namespace {
@@ -24,7 +25,7 @@ class HookConditionTest : public testing::Test {
 protected:
     void SetUp() override {
         const char* named = std::getenv("SCOUT_CEL");
-        program = named != nullptr ? named : SCOUT_BUILT_CEL;
+        program = named != nullptr ? named : scout::test::source_root() / "build/cel/cel";
         if (!std::filesystem::exists(program)) {
             GTEST_SKIP()
                 << "no evaluator: build it with tools/lib/go.sh, or name it with SCOUT_CEL";

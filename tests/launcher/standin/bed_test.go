@@ -74,16 +74,19 @@ func (r *record) of(vmi string, events ...string) []happening {
 }
 
 func TestMain(m *testing.M) {
-	bed, data := os.Getenv("SCOUT_BED"), os.Getenv("SCOUT_TEST_DATA")
+	bed, crds := os.Getenv("SCOUT_BED"), "../../bed/crds"
+	if data := os.Getenv("SCOUT_TEST_DATA"); data != "" {
+		crds = filepath.Join(data, "kubevirt/crds")
+	}
 	const built = "../../../build/bed/bed" // by tools/lib/go.sh
 	if _, err := os.Stat(built); bed == "" && err == nil {
 		bed, _ = filepath.Abs(built)
 	}
-	if bed == "" || data == "" {
-		fmt.Println("no bed: name the program with SCOUT_BED, and the folder with KubeVirt's definitions with SCOUT_TEST_DATA")
+	if bed == "" {
+		fmt.Println("no bed: name the program with SCOUT_BED")
 		os.Exit(0)
 	}
-	code, err := withCluster(bed, data, m.Run)
+	code, err := withCluster(bed, crds, m.Run)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
@@ -91,7 +94,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-func withCluster(bed, data string, run func() int) (int, error) {
+func withCluster(bed, crds string, run func() int) (int, error) {
 	folder, err := os.MkdirTemp("", "virt-scout-standin.")
 	if err != nil {
 		return 1, err
@@ -128,7 +131,7 @@ func withCluster(bed, data string, run func() int) (int, error) {
 		return 1, err
 	}
 	shared.kubeconfig = textOf(ready, "kubeconfig")
-	if err := applyDefinitions(filepath.Join(data, "kubevirt/crds")); err != nil {
+	if err := applyDefinitions(crds); err != nil {
 		return 1, err
 	}
 	ctx, end := context.WithCancel(context.Background())

@@ -14,6 +14,7 @@
 #include "migration/diagnosis/causes.h"
 #include "tests/migration/diagnosis/cause_fixture.h"
 #include "tests/migration/diagnosis/signature_examples.h"
+#include "tests/support/test_data.h"
 
 namespace scout::migration::signatures_test {
 namespace {
@@ -134,7 +135,7 @@ TEST(SignaturesTest, EveryRowAboutAMigrationDecidesAnExample) {
 
 /// Whether the first column of a table under that heading has that name.
 bool is_in_manual(std::string_view heading, std::string_view name) {
-    std::ifstream file{SCOUT_DOCS "/reference/causes.md"};
+    std::ifstream file{scout::test::source_root() / "docs/reference/causes.md"};
     bool in_section = false;
     for (std::string line; std::getline(file, line);) {
         in_section = line.starts_with('#') ? line == heading : in_section;
