@@ -65,6 +65,17 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(summarise(*entries, data="data")[0], 0)
         self.assertEqual(summarise(*entries, ci="true")[0], 1)
 
+    def test_ci_needs_the_programs_but_not_the_data(self):
+        self.assertEqual(summarise(entry("a"), entry("b", "no cluster: why"), ci="true")[0], 1)
+        self.assertEqual(summarise(entry("a"), entry("b", NO_DATA), ci="true")[0], 0)
+
+    def test_a_skipped_suite_counts_each_of_its_tests(self):
+        script = Path(__file__).resolve().parents[1] / "e2e/drain_gates_test.py"
+        tests = ["GatesTest.test_it_lists_once", "LargeTrafficTest"]
+        done = subprocess.run([sys.executable, "-B", script, "absent", "absent", "absent", *tests],
+                              capture_output=True, text=True, check=True)
+        self.assertEqual(summarise(entry("a", done.stderr))[1][-1], "0 passed, 0 failed, 2 skipped")
+
     def test_no_test_is_a_failure(self):
         self.assertEqual(summarise()[0], 1)
 

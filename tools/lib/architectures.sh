@@ -7,7 +7,7 @@
 readonly arm64_sysroot=$root/build/sysroot-arm64
 # gRPC's CMake files fail without its plugins, although only this machine's plugin runs.
 readonly sysroot_packages=(
-    "${library_packages[@]}" "${runtime_packages[@]}" libstdc++-12-dev protobuf-compiler-grpc
+    "${library_packages[@]%%|*}" "${runtime_packages[@]}" libstdc++-12-dev protobuf-compiler-grpc
     base-files ca-certificates libc-bin
 )
 

@@ -47,13 +47,14 @@ build_programs() {
 
 # The JUnit reports of this run, for summarise_tests.
 test_reports=()
+report_prefix=""
 
 # run_ctest PRESET [OPTION…]: prints progress and the output of failed tests. It succeeds even if tests fail:
 # summarise_tests decides. The full output is in build/PRESET/reports.
 run_ctest() {
     local preset=$1 report
     shift
-    report=$root/build/$preset/reports/${#test_reports[@]}
+    report=$root/build/$preset/reports/$report_prefix${#test_reports[@]}
     mkdir -p "$(dirname "$report")"
     rm -f -- "$report.xml"
     (cd "$root" && ctest --preset "$preset" --no-label-summary --output-junit "$report.xml" \

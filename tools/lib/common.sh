@@ -4,6 +4,9 @@
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 readonly root
+# Downloads and results that all clones share. The folder may be deleted.
+# shellcheck disable=SC2034
+readonly cache=${XDG_CACHE_HOME:-${HOME:-$root/build}/.cache}/virt-scout
 
 step_name=""
 step_started=0
@@ -16,6 +19,12 @@ die() {
     said_why=1
     printf 'error: %s\n' "$*" >&2
     exit 1
+}
+
+# Prints the comment at the top of the running script, and exits.
+show_help() {
+    sed -n '1,2d; /^#/!q; s/^# \{0,1\}//p' "$0"
+    exit 0
 }
 
 elapsed() { printf '%d min %02d s' $(($1 / 60)) $(($1 % 60)); }

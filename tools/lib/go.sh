@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # Builds the Go programs that tests use: the control plane (tests/bed), the KubeVirt stand-in
-# (tests/launcher/standin) and the evaluator of hook conditions (tests/cel). Needs common.sh.
+# (tests/launcher/standin) and the evaluator of hook conditions (tests/cel). Needs common.sh and packages.sh.
 : "${root:?}"
+# shellcheck source=tools/lib/conda.sh
+. "$root/tools/lib/conda.sh"
 
 # The tests look for the programs at these paths.
 readonly bed_program=$root/build/bed/bed
@@ -14,23 +16,6 @@ readonly cel_program=$root/build/cel/cel
 use_quick_go_builds() {
     printf -v GOFLAGS "%s -trimpath '-gcflags=all=-l -dwarf=false' -gcflags=std=-dwarf=false" "$(go env GOFLAGS)"
     export GOFLAGS
-}
-
-# Prints why Go cannot build the programs, or nothing if it can.
-go_problem() {
-    local needed
-    needed=$(sed -n 's/^go //p' "$root/tests/bed/go.mod")
-    if ! command -v go >/dev/null; then
-        echo "Go is not installed: install Go $needed or later"
-    elif ! (cd "$root/tests/bed" && go list -m) >/dev/null 2>&1; then
-        echo "$(GOTOOLCHAIN=local go env GOVERSION) is too old: install Go $needed or later"
-    fi
-}
-
-# Prints what the tests against a real API server lack on this machine, or nothing.
-bed_problem() {
-    go_problem
-    command -v kubectl >/dev/null || echo "kubectl is not installed: install any recent version"
 }
 
 # build_go FOLDER PROGRAM [LINKER-FLAGS]
@@ -60,6 +45,10 @@ build_cel() { build_go tests/cel "$cel_program"; }
 # start a service. Sets SCOUT_OLD_ETCD, or says why not.
 old_etcd() {
     local folder=$root/build/bed/etcd
+    if [[ $(LC_ALL=C apt-cache policy etcd-server 2>/dev/null) != *"Candidate: 3.4."* ]]; then
+        note "apt offers no etcd 3.4: the test on an older etcd will be skipped"
+        return
+    fi
     if [[ ! -x $folder/usr/bin/etcd ]]; then
         mkdir -p "$folder"
         if ! (cd "$folder" && apt-get -q download etcd-server &&

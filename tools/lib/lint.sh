@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Runs each language's linter on the files added since 0.6.0. Needs common.sh, packages.sh and build.sh.
-: "${root:?}" "${tidy_packages:?}"
+# The static checks: format, linters, GCC and clang-tidy. Needs common.sh, packages.sh, build.sh and conda.sh.
+: "${root:?}" "${cache:?}" "${tidy_packages:?}"
 
 readonly lint_base=96bd070
-readonly lint_tools=$root/build/lint-tools
+readonly lint_tools=$cache/lint-tools
 readonly biome_version=2.2.4
-readonly web_lint_tools=$root/build/biome-$biome_version
+readonly web_lint_tools=$cache/biome-$biome_version
 readonly biome=$web_lint_tools/node_modules/.bin/biome
 
-# Installs ruff and mypy into build/, unless the pinned versions are there.
+# Installs ruff and mypy, unless the pinned versions are there.
 need_python_linters() {
     local pins=$root/tools/lib/lint-requirements.txt log=$root/build/lint-tools.log
     cmp -s "$pins" "$lint_tools/installed.txt" && return
@@ -20,7 +20,7 @@ need_python_linters() {
     cp "$pins" "$lint_tools/installed.txt"
 }
 
-# Installs Biome into build/, unless the pinned version is there.
+# Installs Biome, unless the pinned version is there.
 need_web_linter() {
     local log=$root/build/web-lint-tools.log
     [[ -x $biome ]] && return
@@ -38,49 +38,49 @@ need_tidy_plugin() {
     local source=$root/tests/lint/tidy/own_code.cpp plugin=$root/build/tidy/own_code.so
     sha256sum --check --status "$plugin.sums" 2>/dev/null && return
     need_packages "${tidy_packages[@]}"
-    clang++-19 -std=c++20 -fPIC -shared -fno-rtti -isystem /usr/lib/llvm-19/include "$source" -o "$plugin" &&
+    ccache clang++-19 -std=c++20 -fPIC -fno-rtti -isystem /usr/lib/llvm-19/include -c "$source" -o "$plugin.o" &&
+        clang++-19 -shared "$plugin.o" -o "$plugin" &&
         sha256sum "$source" "$plugin" "$(command -v clang-tidy-19)" >"$plugin.sums"
 }
 
 # tidy_files FILE…: runs clang-tidy on the files as one translation unit, with the flags of the first. It does nothing
-# if they passed before and nothing that the check reads has changed.
+# if they passed before, in any clone, and nothing that the check reads has changed.
 tidy_files() {
-    local sums file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
-    sums=build/tidy/passed/$(sha256sum <<<"$*" | cut -c 1-16)
-    sha256sum --check --status "$sums" 2>/dev/null && return
-    mkdir -p "$(dirname "$sums")"
-    rm -f -- "$sums.read"
+    local key work file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
+    key=$(sha256sum "$@" | sha256sum | cut -c 1-16)
+    sha256sum --check --status "$cache/tidy/$key" 2>/dev/null && return
+    work=$PWD/build/tidy/runs/$key
+    mkdir -p "$cache/tidy" build/tidy/runs
+    : >"$work.read"
     for file in "${@:2}"; do
         echo "#include \"$PWD/$file\""
-    done >"$sums.h"
-    for option in -include "$PWD/$sums.h" -Xclang -sys-header-deps -Xclang -header-include-file -Xclang "$PWD/$sums.read"; do
+    done >"$work.h"
+    for option in -include "$work.h" -Xclang -sys-header-deps -Xclang -header-include-file -Xclang "$work.read"; do
         options+=("--extra-arg=$option")
     done
     filter=$(IFS='|' && echo "/($*)\$")
     clang-tidy-19 --quiet -p build/tidy --header-filter="$filter" --extra-arg=-fno-caret-diagnostics "${options[@]}" "$1" ||
         return 1
-    sort -u "$sums.read" | xargs -d '\n' sha256sum "$@" {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
-        tests/lint/tidy/own_code.cpp "$(command -v clang-tidy-19)" >"$sums.new" && mv "$sums.new" "$sums"
+    sort -u "$work.read" | grep -vxF "$work.h" | xargs -r -d '\n' realpath --relative-base=. |
+        xargs -d '\n' sha256sum {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
+            tests/lint/tidy/own_code.cpp "$(command -v clang-tidy-19)" >"$work.sums" && mv "$work.sums" "$cache/tidy/$key"
 }
 
 # Prints one line of files for each run of clang-tidy. Most of its time goes into library headers, so the files of a
-# product folder share a run, as they share a unit in the build.
+# folder share a run, as they share a unit in the build. Fuzz targets and benchmarks are programs of their own.
 tidy_groups() {
     local file folder
-    local -A groups=()
-    for file in "$@"; do
-        [[ $file != *.cpp || $file == tests/* || $file == bench/* ]] || groups[${file%/*}]+="$file "
-    done
+    local -A sources=() headers=()
     for file in "$@"; do
         folder=${file%/*}
-        if [[ -z ${groups[$folder]:-} ]]; then
-            echo "$file"
-        elif [[ $file == *.h ]]; then
-            groups[$folder]+="$file "
-        fi
+        case $file in
+            tests/fuzz/* | bench/*) echo "$file" ;;
+            *.cpp) sources[$folder]+="$file " ;;
+            *) sources[$folder]+="" headers[$folder]+="$file " ;;
+        esac
     done
-    for folder in "${!groups[@]}"; do
-        echo "${groups[$folder]% }"
+    for folder in "${!sources[@]}"; do
+        xargs <<<"${sources[$folder]}${headers[$folder]:-}"
     done
 }
 
@@ -97,6 +97,7 @@ lint_cpp() {
     local groups
     build tidy scout_proto_sources || return
     need_tidy_plugin || return
+    export cache
     export -f tidy_files
     mapfile -t groups < <(tidy_groups "$@")
     printf '%s\n' "${groups[@]}" |
@@ -131,7 +132,7 @@ new_cpp_files=()
 
 # Runs every linter except clang-tidy, which takes minutes.
 lint_new_files() {
-    local files file python=() typed=() shell=() go=() web=() failed=()
+    local files file python=() typed=() shell=() go=() web=() workflows=() failed=()
     if ! git -C "$root" cat-file -e "$lint_base^{commit}" 2>/dev/null; then
         [[ -z ${CI:-} ]] || die "the linters need commit $lint_base to find new files: run 'git fetch --unshallow'"
         note "skipped: new files are unknown, because this copy lacks commit $lint_base"
@@ -145,6 +146,7 @@ lint_new_files() {
             tests/*.py) python+=("$file") ;;
             *.py) python+=("$file") typed+=("$file") ;;
             *.js | *.css) web+=("$file") ;;
+            .github/workflows/*) workflows+=("$file") ;;
             *.go) go+=("$file") ;;
             *.sh) shell+=("$file") ;;
             *) if head -n 1 "$root/$file" | grep -qE '^#!.*[/ ](ba)?sh$'; then shell+=("$file"); fi ;;
@@ -152,12 +154,13 @@ lint_new_files() {
     done <<<"$files"
     need_python_linters
     ((${#web[@]} == 0)) || need_web_linter
+    ((${#workflows[@]} == 0)) || need_conda actionlint actionlint
+    run_linter actionlint "$cache/actionlint/bin/actionlint" -- "${workflows[@]}"
     run_linter ruff "$lint_tools/bin/ruff" check --quiet -- "${python[@]}"
     run_linter mypy "$lint_tools/bin/mypy" --no-error-summary -- "${typed[@]}"
     run_linter shellcheck shellcheck --external-sources -- "${shell[@]}"
     run_linter biome "$biome" check --error-on-warnings -- "${web[@]}"
     run_linter "go vet" lint_go -- "${go[@]}"
-    run_linter clang-format clang-format-19 --dry-run --Werror -- "${new_cpp_files[@]}"
     ((${#failed[@]} == 0)) || die "these linters have findings, printed above: ${failed[*]}"
 }
 
@@ -165,4 +168,45 @@ tidy_new_files() {
     local failed=()
     run_linter clang-tidy lint_cpp -- "${new_cpp_files[@]}"
     ((${#failed[@]} == 0)) || die "clang-tidy has findings, printed above"
+}
+
+check_format() {
+    (cd "$root" && find . -path ./build -prune -o \( -name '*.cpp' -o -name '*.h' \) -print0 |
+        xargs -0 -n 100 -P "$(nproc)" clang-format-19 --dry-run --Werror) ||
+        die "the files above are not formatted: run 'clang-format-19 -i' on them"
+}
+
+# Prints the commit that the current change starts from, or nothing if there is no history.
+change_base() {
+    local base
+    if [[ -n ${SCOUT_BASE:-} ]]; then
+        git -C "$root" merge-base HEAD "$SCOUT_BASE"
+    elif base=$(git -C "$root" merge-base HEAD '@{upstream}' 2>/dev/null) && ! git -C "$root" diff --quiet "$base"; then
+        echo "$base"
+    else
+        git -C "$root" rev-parse --quiet --verify HEAD^ 2>/dev/null || true
+    fi
+}
+
+check_changes_with_gcc() {
+    local base files=()
+    base=$(change_base) || die "SCOUT_BASE must name a commit, found '$SCOUT_BASE'"
+    [[ -z $base ]] || mapfile -t files < <(git -C "$root" diff --name-only --diff-filter=d "$base" -- '*.cpp' '*.h' &&
+        git -C "$root" ls-files --others --exclude-standard -- '*.cpp' '*.h')
+    note "changed C++ files: ${#files[@]}"
+    ((${#files[@]})) || return 0
+    build gcc scout_proto_sources
+    python3 -B "$root/tools/lib/check_syntax.py" "$root/build/gcc" "$(jobs_for_build)" "${files[@]}"
+}
+
+# All static checks of the gate, the cheapest first.
+check_sources() {
+    begin "format"
+    check_format
+    begin "linters, on files added since 0.6.0"
+    lint_new_files
+    begin "GCC, on changed files"
+    check_changes_with_gcc
+    begin "clang-tidy, on files added since 0.6.0"
+    tidy_new_files
 }

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Which packages of Debian 12 are needed for what, and how they get here. Needs common.sh.
+# Which Debian packages are needed for what, and how they get here. Needs common.sh.
+# "A|B" means the first that apt offers. Debian 12's name comes first.
 
 readonly library_packages=(
-    libboost1.81-dev libboost-json1.81-dev libgrpc++-dev libprotobuf-dev
+    "libboost-json1.81-dev|libboost-json1.83-dev|libboost-json1.88-dev|libboost-json1.90-dev"
+    libgrpc++-dev libprotobuf-dev
     libspdlog-dev libfmt-dev libexpected-dev libpugixml-dev libsimdjson-dev libxxhash-dev libcli11-dev
     prometheus-cpp-dev libsystemd-dev libvirt-dev libssl-dev zlib1g-dev libyaml-dev libarchive-dev
 )
@@ -26,9 +28,9 @@ readonly runtime_packages=(
 # The embedded driver of libvirt and the QEMU that it asks.
 run_packages() {
     echo libvirt-daemon-driver-qemu
-    case $(dpkg --print-architecture) in
-        amd64) echo qemu-system-x86 ;;
-        arm64) echo qemu-system-arm ;;
+    case $(uname -m) in
+        x86_64) echo qemu-system-x86 ;;
+        aarch64) echo qemu-system-arm ;;
         s390x) echo qemu-system-misc ;;
     esac
 }
@@ -42,23 +44,21 @@ readonly nodes_packages=(mmdebstrap buildah e2fsprogs iproute2 util-linux procps
 readonly test_packages=(
     libgtest-dev libgmock-dev openssl dbus-daemon iperf3 iputils-ping "${lab_packages[@]}"
     libclang-rt-19-dev llvm-19 clang-tidy-19 clang-format-19 shellcheck python3-venv python3-yaml
-    chromium chromium-driver python3-selenium python3-grpcio python3-protobuf
+    "chromium|chromium-browser" "chromium-driver|chromium-chromedriver"
+    python3-selenium python3-grpcio python3-protobuf
 )
 # The headers for the plugin of clang-tidy.
 readonly tidy_packages=(libclang-19-dev llvm-19-dev)
 
 readonly free_kib_needed=$((6 * 1024 * 1024))
 
-check_distribution() {
-    local found
-    # shellcheck source=/dev/null
-    found=$(. /etc/os-release 2>/dev/null && echo "${ID:-unknown} ${VERSION_CODENAME:-unknown}") ||
-        found="unknown"
-    [[ $found == "debian bookworm" ]] ||
-        die "this sets up Debian 12 (debian bookworm), but this machine is '$found':" \
-            "use Debian 12, or install the like of the packages in tools/lib/packages.sh yourself" \
-            "and build with 'cmake --preset release && cmake --build --preset release'"
+# The released packages link to the libraries of Debian 12.
+need_debian_12() {
+    grep -qsx VERSION_CODENAME=bookworm /etc/os-release ||
+        die "the packages are built on Debian 12: use the development container (see CONTRIBUTING.md)"
 }
+
+has_apt() { command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; }
 
 # What a first build takes, less what an earlier one has taken already.
 check_disk() {
@@ -71,11 +71,17 @@ check_disk() {
 }
 
 missing_packages() {
-    local name
-    for name in "$@"; do
-        [[ $(HOME=/ dpkg-query -W -f '${db:Status-Status}' "$name" 2>/dev/null) == installed ]] ||
-            echo "$name"
+    local package
+    for package in "$@"; do
+        # shellcheck disable=SC2086  # one word for each alternative
+        [[ $(HOME=/ dpkg-query -W -f '<${db:Status-Status}>' ${package//|/ } 2>/dev/null) == *"<installed>"* ]] ||
+            echo "$package"
     done
+}
+
+# offered_packages NAME…: prints those that apt can install.
+offered_packages() {
+    LC_ALL=C apt-cache policy "$@" | awk '/^[^ ]/ {name = substr($1, 1, length($1) - 1)} /Candidate: [0-9]/ {print name}'
 }
 
 as_root() {
@@ -104,7 +110,7 @@ explain_apt() {
     elif grep -Eqi 'could not get lock' "$log"; then
         die "another package manager is at work: wait until it has ended and try again"
     elif grep -Eqi 'resolv|failed to fetch|unable to fetch|could not connect|unable to locate|no installation candidate' "$log"; then
-        die "no network, or no Debian 12 mirror in the package sources: apt-get cannot get the" \
+        die "no network, or no mirror in the package sources: apt-get cannot get the" \
             "missing packages; check 'apt-get update' and try again"
     fi
     tail -n 15 "$log" | sed 's/^/    /' >&2
@@ -114,7 +120,7 @@ explain_apt() {
 # For root, libvirt's driver refuses to start without the user that it runs guests as. The package
 # libvirt-daemon-system makes it, but starts a daemon too, which nothing here needs.
 need_driver_user() {
-    ((EUID == 0)) || return 0
+    ((EUID == 0)) && has_apt || return 0
     getent group kvm >/dev/null || groupadd --system kvm
     getent group libvirt-qemu >/dev/null || groupadd --system libvirt-qemu
     getent passwd libvirt-qemu >/dev/null && return 0
@@ -125,20 +131,37 @@ need_driver_user() {
 
 # need_packages NAME…: installs what is missing; does nothing, and needs no rights, if nothing is.
 need_packages() {
-    local log missing
-    check_distribution
+    local log missing known package name offered=() absent=()
+    if ! has_apt; then
+        note "this system has no apt, so nothing is installed. If a step fails, install the equivalents of these Debian packages:"
+        note "${*%%|*}"
+        return
+    fi
     missing=$(missing_packages "$@" | xargs)
     if [[ -z $missing ]]; then
         note "all $# packages are there"
         return
     fi
-    note "installing: $missing"
     ((EUID == 0)) || command -v sudo >/dev/null ||
-        die "packages are missing, you are not root and there is no sudo: run this as root once"
+        die "you are not root and there is no sudo: run this as root once, or install $missing"
     mkdir -p "$root/build"
     log=$root/build/packages.log
     # An update that fails is told by the installation: a stale list may still be enough.
-    apt update >"$log" 2>&1 || true
-    # shellcheck disable=SC2086  # one word a package
-    apt install --no-install-recommends $missing >>"$log" 2>&1 || explain_apt "$log"
+    local updated=1
+    apt update -o APT::Update::Error-Mode=any >"$log" 2>&1 || updated=0
+    # shellcheck disable=SC2086  # one word for each alternative
+    known=" $(offered_packages ${missing//|/ } | xargs) "
+    for package in $missing; do
+        for name in ${package//|/ }; do
+            [[ $known == *" $name "* ]] && offered+=("$name") && continue 2
+        done
+        absent+=("${package%%|*}")
+    done
+    if ((${#absent[@]})); then
+        ((updated)) || explain_apt "$log"
+        note "apt does not offer these packages. If a step fails, install their equivalents: ${absent[*]}"
+    fi
+    ((${#offered[@]})) || return 0
+    note "installing: ${offered[*]}"
+    apt install --no-install-recommends "${offered[@]}" >>"$log" 2>&1 || explain_apt "$log"
 }

@@ -7,6 +7,7 @@
 need_prometheus() {
     local folder=$root/build/prometheus
     [[ -x $folder/usr/bin/promtool ]] && return
+    has_apt || return 0
     note "unpacking: prometheus"
     rm -rf "$folder" "$folder.new"
     mkdir -p "$folder.new"

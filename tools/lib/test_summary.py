@@ -4,8 +4,8 @@
 usage: test_summary.py [--slowest] REPORT…
 
 Exits with 1 if a test failed or no test was selected. If SCOUT_TEST_DATA is set, a test that was
-skipped for lack of data or of the control plane counts as failed. If CI is set, so does a skipped test
-on two hosts.
+skipped for lack of data or of the control plane counts as failed. If CI is set, so does one that
+was skipped for lack of a program or of two hosts.
 
 With --slowest, it prints only the 20 slowest suites that took a second or more, and exits with 0.
 """
@@ -19,12 +19,13 @@ from xml.etree import ElementTree
 
 # How GoogleTest, Python's unittest and our scripts report a skip.
 SKIP = re.compile(
-    r": Skipped\n(.+)|\.\.\. skipped ['\"](.+)['\"]$|^(no (?:bed|cluster|data|kubectl|lab|launchers): .+|nothing to check: .+)",
+    r": Skipped\n(.+)|\.\.\. skipped ['\"](.+)['\"]$|^(no (?:bed|cluster|data|kubectl|lab|launchers|prometheus): .+|nothing to check: .+)",
     re.MULTILINE,
 )
 TESTS_RUN = re.compile(r"^(?:\[=+\] (?=\d+ tests? from \d+ test suites? ran)|Ran )(\d+) tests? ", re.MULTILINE)
 GO_TEST_PASSED = re.compile(r"^--- PASS: ", re.MULTILINE)
-MISSING_INPUT = re.compile(r"SCOUT_TEST_DATA|^no (bed|cluster|data|evaluator|kubectl|launchers): ")
+MISSING_DATA = re.compile(r"SCOUT_TEST_DATA|^no data: ")
+MISSING_PROGRAM = re.compile(r"^no (bed|cluster|evaluator|helm|kubectl|launchers|prometheus): ")
 
 
 @dataclass
@@ -63,7 +64,9 @@ class Summary:
 def may_skip(reason: str) -> bool:
     if reason.startswith("no lab: "):
         return not os.environ.get("CI")
-    return not (os.environ.get("SCOUT_TEST_DATA") and MISSING_INPUT.search(reason))
+    if MISSING_PROGRAM.search(reason):
+        return not (os.environ.get("CI") or os.environ.get("SCOUT_TEST_DATA"))
+    return not (os.environ.get("SCOUT_TEST_DATA") and MISSING_DATA.search(reason))
 
 
 def tests_run(output: str) -> int:
