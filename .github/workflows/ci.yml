@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: Apache-2.0
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      # The tests on two hosts create network and mount namespaces.
+      options: --privileged --init
+    env:
+      LANG: C.UTF-8
+      XDG_CACHE_HOME: /cache
+      GOMODCACHE: /cache/go-modules
+      CCACHE_MAXSIZE: 2G
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git zstd
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          # The linters find new files in the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - id: cache
+        uses: actions/cache/restore@v4
+        with:
+          path: /cache
+          key: gate-${{ github.sha }}
+          restore-keys: gate-
+      - run: .ci/run
+      - if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
+        uses: actions/cache/save@v4
+        with:
+          path: /cache
+          key: gate-${{ github.sha }}
+      - if: ${{ failure() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports
+          path: |
+            build/*.log
+            build/asan/reports
+            build/asan/found
