@@ -5,6 +5,7 @@ usage: conda_create.py FOLDER PACKAGE…
 """
 
 import asyncio
+import os
 import sys
 
 from rattler import VirtualPackage, install, solve  # type: ignore[import-not-found]
@@ -17,3 +18,5 @@ async def create(prefix: str, packages: list[str]) -> None:
 
 if __name__ == "__main__":
     asyncio.run(create(sys.argv[1], sys.argv[2:]))
+    # The library's threads can crash Python's shutdown.
+    os._exit(0)
