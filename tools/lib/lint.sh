@@ -109,7 +109,7 @@ lint_cpp() {
 lint_go() {
     local folder
     dirname "$@" | sort -u | while IFS= read -r folder; do
-        (cd "$folder" && go vet .) || return
+        (cd "$folder" && go vet . 2>&1) | sed '/^go: downloading /d' || return
     done
 }
 
