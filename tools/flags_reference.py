@@ -66,6 +66,7 @@ def parse_entry(text: str) -> Entry:
     name, meaning = parts if len(parts) == 2 else (text[:30], text[30:])
     name = re.sub(r" (Excludes|Needs):.*| REQUIRED", "", name.strip())
     name = re.sub(r"^(\w+) \1(?= |$)", r"\1", name)  # an argument that is named after its type
+    name = re.sub(r" \[(.+)\]$", r"=\1", name)  # a default, as CLI11 2.2 and later print it
     # This default is the host's name.
     name = re.sub(r"^(--node-name \w+)=.*", r"\1=HOSTNAME", name)
     return Entry(name.replace(",-", ", -"), " ".join(meaning.split()))

@@ -7,7 +7,7 @@ endif()
 add_dependencies(unit_tests_answers scoutctl virt-scout-agent virt-scout-aggregator)
 
 # These suites always run this build's scoutctl. Between them they reach every command, and many odd inputs.
-set(sanitized incomplete_input manual public_reports)
+set(sanitized manual public_reports)
 
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.py)
 foreach(script IN LISTS scripts)

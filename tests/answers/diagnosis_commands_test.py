@@ -88,7 +88,8 @@ class ClusterTest(AnswerTest):
                 pass
 
         server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+        server.socket.listen(64)  # scoutctl lists all kinds at once.
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.shutdown)
         (self.folder / "config").write_text(json.dumps({
             "current-context": "c",
@@ -129,7 +130,10 @@ class ClusterTest(AnswerTest):
     def test_why_lists_each_kind_once(self):
         flags = self.serve(load("complete/dump.yaml"))
         self.assertEqual(self.answer("why", "app", "--live", *flags, exit_code=0)["problems"], [])
-        lists = [path for path in self.requests if "watch=" not in path and path.partition("?")[0].rpartition("/")[2] in PLURALS]
+        # After a refused watch, a request for one object only checks the server's resource version.
+        paths = [path.partition("?")[0] for path in self.requests if "watch=" not in path and not path.endswith("?limit=1")]
+        lists = [path for path in paths if path.rpartition("/")[2] in PLURALS]
+        self.assertIn("/api/v1/pods", lists)
         self.assertEqual(len(lists), len(set(lists)), lists)
 
     def test_why_finds_a_deleted_vm(self):

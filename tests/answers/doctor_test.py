@@ -585,7 +585,8 @@ class DoctorTest(DoctorCase):
     def test_a_cluster_is_read_page_by_page_and_its_leader_is_asked(self):
         server = self.enterContext(HTTPServer(("127.0.0.1", 0), ApiServer))
         server.cluster, server.failing, server.status_queries = self.cluster, {"plugins": 404}, 0
-        threading.Thread(target=server.serve_forever).start()
+        server.socket.listen(64)  # scoutctl lists all kinds at once.
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         self.addCleanup(server.shutdown)
         (self.folder / "config").write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "c",

@@ -31,7 +31,8 @@ class KubeconfigTest(AnswerTest):
         self.server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), EmptyCluster))
         self.server.credentials = set()
         self.server.handle_error = lambda *_: None
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.server.socket.listen(64)  # scoutctl lists all kinds at once.
+        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(self.server.shutdown)
         return f"http://127.0.0.1:{self.server.server_port}"
 

@@ -134,7 +134,8 @@ class LiveListTest(AnswerTest):
             item["metadata"].setdefault("resourceVersion", "1")
         self.server.scout_code = 404
         self.server.handle_error = lambda *_: None
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.server.socket.listen(64)  # scoutctl lists all kinds at once.
+        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(self.server.shutdown)
         config = {
             "current-context": "c",

@@ -123,7 +123,7 @@ TEST_F(CommandLineTest, TellsAKeyThatCouldNotBeReadOnlyOnce) {
 TEST_F(CommandLineTest, ShowsHelpWithExamplesAndDefaultsAndTheVersionWithItsCommit) {
     EXPECT_EQ(run({"--help"}), 0);
     EXPECT_THAT(out.str(), HasSubstr("scout-example --node-name a"));
-    EXPECT_THAT(out.str(), HasSubstr("TEXT=unset"));
+    EXPECT_THAT(out.str(), testing::AnyOf(HasSubstr("TEXT=unset"), HasSubstr("TEXT [unset]")));
     EXPECT_THAT(out.str(), HasSubstr("--check-config"));
 
     EXPECT_EQ(run({"--version"}), 0);

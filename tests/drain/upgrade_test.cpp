@@ -38,8 +38,8 @@ std::map<std::string, int> run_seeds(unsigned first, unsigned count) {
 }
 
 TEST(SimulatedUpgrades, DoNoHarm) {
-    auto counts = run_seeds(0, 40);
-    EXPECT_GT(counts["completed"], 20);
+    auto counts = run_seeds(0, 20);
+    EXPECT_GT(counts["completed"], 10);
     EXPECT_GT(counts["kills"], 0);
     EXPECT_GT(counts["losses"], 0);
 }

@@ -10,6 +10,7 @@
 
 #include "tests/cluster/json_patch.h"
 #include "tests/cluster/migrate/node_affinity.h"
+#include "tests/support/test_size.h"
 
 namespace scout::cluster::affinity_patch_test {
 namespace {
@@ -303,10 +304,12 @@ std::string affinity_text(const json::value& pod) {
     return affinity == nullptr ? std::string{} : json::serialize(*affinity);
 }
 
+constexpr unsigned rounds = scout::test::size_for_build(20'000U, 4'000U);
+
 TEST(AffinityPatchPropertyTest, NewPodsGoWhereOldOnesMayAndTheLevelIsHighEnough) {
     Pods pods{7};
     unsigned allowed = 0;
-    for (unsigned round = 0; round < 20'000; ++round) {
+    for (unsigned round = 0; round < rounds; ++round) {
         const auto before = pods.pod();
         const auto least = 1 + pods.below(100);
         NodeDemands demands{.required = requiring(least - 1), .preferred = {}};
@@ -331,13 +334,13 @@ TEST(AffinityPatchPropertyTest, NewPodsGoWhereOldOnesMayAndTheLevelIsHighEnough)
             allowed += expected ? 1 : 0;
         }
     }
-    EXPECT_GT(allowed, 1000U);
+    EXPECT_GT(allowed, rounds / 20);
 }
 
 TEST(AffinityPatchPropertyTest, AWholeTermIsAskedForBesideWhatThePodAsksFor) {
     Pods pods{11};
     unsigned allowed = 0;
-    for (unsigned round = 0; round < 20'000; ++round) {
+    for (unsigned round = 0; round < rounds; ++round) {
         const auto before = pods.pod();
         const NodeDemands demands{.required = pods.wish(), .preferred = {}};
 
@@ -357,7 +360,7 @@ TEST(AffinityPatchPropertyTest, AWholeTermIsAskedForBesideWhatThePodAsksFor) {
             allowed += expected ? 1 : 0;
         }
     }
-    EXPECT_GT(allowed, 1000U);
+    EXPECT_GT(allowed, rounds / 20);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "tests/kube/watch/thing.h"
 #include "tests/support/fake_cluster.h"
 #include "tests/support/run_to_end.h"
+#include "tests/support/test_size.h"
 
 namespace scout::test::informer_property_test {
 namespace {
@@ -82,7 +83,8 @@ TEST_P(InformerPropertyTest, EqualsTheServerAfterAnyFaults) {
     RecordProperty("restores", static_cast<int>(cluster.restores()));
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, InformerPropertyTest, ::testing::Range<std::uint64_t>(1, 31));
+INSTANTIATE_TEST_SUITE_P(Seeds, InformerPropertyTest,
+                         ::testing::Range<std::uint64_t>(1, size_for_build<std::uint64_t>(31, 7)));
 
 }  // namespace
 }  // namespace scout::test::informer_property_test

@@ -5,6 +5,7 @@
 #include <string>
 
 #include <gmock/gmock.h>
+#include <libvirt/libvirt.h>
 
 #include "base/os/files.h"
 #include "libvirt_glue/adapter/probe_answer.h"
@@ -96,6 +97,9 @@ TEST(LibvirtHypervisorTest, KeepsNoGuestsBehindTheEmbeddedDriver) {
 }
 
 TEST(LibvirtHypervisorTest, SaysWhenADriverCannotTellWhatItRuns) {
+    if (LIBVIR_CHECK_VERSION(9, 8, 0)) {
+        GTEST_SKIP() << "libvirt's test driver has domain capabilities since 9.8";
+    }
     LibvirtConfig config;
     config.uri = "test:///default";
     LiveHypervisor live(config);
