@@ -25,7 +25,7 @@ scout_compat_test(wire bed wire_test.py
 set_tests_properties(compat_wire PROPERTIES TIMEOUT 900)
 scout_compat_test(prestop_hook bed prestop_hook_test.py
     "${CMAKE_SOURCE_DIR}/build/launchers/launchers" "${CMAKE_SOURCE_DIR}/build/bed/bed")
-set_tests_properties(compat_prestop_hook PROPERTIES TIMEOUT 900)
+set_tests_properties(compat_prestop_hook PROPERTIES TIMEOUT 900 COST 200)
 scout_compat_test(drains bed stored_drains_test.py
     "${CMAKE_SOURCE_DIR}/build/launchers/launchers" "${CMAKE_SOURCE_DIR}/build/bed/bed")
 set_tests_properties(compat_drains PROPERTIES TIMEOUT 2400 COST 200)

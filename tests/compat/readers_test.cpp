@@ -166,7 +166,7 @@ TEST(CompatReadersTest, ReadEveryValueOfTheReleasedFiles) {
     // Unlike test::test_data(), this does not skip when the variable names a missing folder.
     const char* data = std::getenv("SCOUT_TEST_DATA");  // NOLINT(concurrency-mt-unsafe)
     if (data == nullptr || *data == '\0') {
-        GTEST_SKIP() << "no data: SCOUT_TEST_DATA is not set";
+        GTEST_SKIP() << "SCOUT_TEST_DATA is not set";
     }
     EXPECT_GT(check_releases(fs::path{data} / "../released"), 0);
 }

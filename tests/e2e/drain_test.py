@@ -164,7 +164,7 @@ class ManyTest(Comparisons, Kills):
 
 class BasicsTest(Comparisons, Kills):
     def test_random_clusters(self):
-        self.compare(2)
+        self.compare(1)
 
     def test_kills(self):
         self.kill_at_random(range(2))

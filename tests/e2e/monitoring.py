@@ -4,7 +4,7 @@
 import json
 import re
 import shutil
-import sys
+import unittest
 from pathlib import Path
 
 import yaml
@@ -17,8 +17,7 @@ def program(name):
     """prometheus or promtool. Without it the test is skipped."""
     found = shutil.which(name, path=ROOT / "build/prometheus/usr/bin") or shutil.which(name)
     if not found:
-        print(f"no prometheus: {name} is not installed (tools/lib/prometheus.sh)")
-        sys.exit(0)
+        unittest.skip(f"no prometheus: {name} is not installed (tools/lib/prometheus.sh)")(unittest.TestCase)
     return found
 
 

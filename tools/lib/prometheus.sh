@@ -13,9 +13,10 @@ need_prometheus() {
     mkdir -p "$folder.new"
     (
         cd "$folder.new" || exit
-        apt-get -q download prometheus || { apt update && apt-get -q download prometheus; }
+        # Since Debian 13, promtool has a package of its own.
+        download() { offered_packages promtool | xargs apt-get -q download prometheus; }
+        download || { apt update && download; }
     ) >"$root/build/packages.log" 2>&1 || explain_apt "$root/build/packages.log"
-    dpkg-deb -x "$folder.new"/prometheus_*.deb "$folder.new"
-    rm "$folder.new"/prometheus_*.deb
+    find "$folder.new" -maxdepth 1 -name '*.deb' -exec dpkg-deb -x {} "$folder.new" ';' -delete
     mv "$folder.new" "$folder"
 }

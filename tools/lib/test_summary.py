@@ -24,6 +24,7 @@ SKIP = re.compile(
 )
 TESTS_RUN = re.compile(r"^(?:\[=+\] (?=\d+ tests? from \d+ test suites? ran)|Ran )(\d+) tests? ", re.MULTILINE)
 GO_TEST_PASSED = re.compile(r"^--- PASS: ", re.MULTILINE)
+NO_DATA = "SCOUT_TEST_DATA names no folder of real documents"
 MISSING_DATA = re.compile(r"SCOUT_TEST_DATA|^no data: ")
 MISSING_PROGRAM = re.compile(r"^no (bed|cluster|evaluator|helm|kubectl|launchers|prometheus): ")
 
@@ -39,6 +40,7 @@ class Summary:
         name = case.get("name", "")
         output = case.findtext("system-out") or ""
         reasons = ["".join(groups) for groups in SKIP.findall(output)]
+        reasons = [NO_DATA if MISSING_DATA.search(reason) else reason for reason in reasons]
         missing = [reason for reason in reasons if not may_skip(reason)]
         skip = case.find("skipped")
         if missing:

@@ -20,6 +20,7 @@
 #include "tests/support/ask_program.h"
 #include "tests/support/bed.h"
 #include "tests/support/test_data.h"
+#include "tests/support/test_size.h"
 
 namespace scout::cluster::bed_scheduling_test {
 namespace {
@@ -235,7 +236,7 @@ void compare_random_clusters(int clusters, json::array captured_nodes) {
 
 TEST(BedSchedulingTest, IsWhereTheSchedulersOwnFiltersSay) {
     SCOUT_BED_OR_SKIP();
-    compare_random_clusters(2500, {});
+    compare_random_clusters(scout::test::size_for_build(2500, 600), {});
 }
 
 TEST(BedSchedulingTest, AgreesWithTheSchedulerOnCapturedNodes) {

@@ -42,9 +42,9 @@ var stateLine = regexp.MustCompile(`^(.+) \((.+)\)$`)
 // A domain that is not there is no error. Without waiting for what else goes on, as it is on the target of a
 // migration until that has ended.
 func look(uri, name string) (snapshot, error) {
-	out, err := virsh(uri, strings.ReplaceAll("domstate NAME --reason; echo ---; dumpxml NAME; echo ---; "+
-		"domjobinfo NAME --rawstats --anystats; echo ---; domstats NAME --nowait", "NAME", name))
-	parts := strings.Split(out, "---")
+	out, err := virsh(uri, strings.ReplaceAll("domstate NAME --reason; echo @@@; dumpxml NAME; echo @@@; "+
+		"domjobinfo NAME --rawstats --anystats; echo @@@; domstats NAME --nowait", "NAME", name))
+	parts := strings.Split(out, "@@@")
 	if len(parts) != 4 {
 		return snapshot{}, err
 	}
