@@ -16,7 +16,7 @@ concurrency:
 jobs:
   gate:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 135
     container:
       image: debian:12
       # The tests on two hosts create network and mount namespaces.
@@ -43,7 +43,14 @@ jobs:
           path: /cache
           key: gate-${{ github.sha }}
           restore-keys: gate-
-      - run: .ci/run
+      - name: Run the gate
+        # A limit on this step leaves time to save the cache.
+        timeout-minutes: 120
+        env:
+          BEFORE: ${{ github.event.before }}
+        run: |
+          if git cat-file -e "$BEFORE" 2>/dev/null; then export SCOUT_BASE="$BEFORE"; fi
+          .ci/run
       - if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
         uses: actions/cache/save@v4
         with:

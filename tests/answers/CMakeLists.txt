@@ -16,7 +16,7 @@ foreach(script IN LISTS scripts)
     if(name IN_LIST sanitized)
         set(scoutctl "$<TARGET_FILE:scoutctl>")
     endif()
-    add_test(NAME answers_${name} COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}")
+    add_test(NAME answers_${name} COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/${script}" -v)
     # These are the longest unit suites. COST starts them first, so that no core is idle at the end.
     set_tests_properties(answers_${name} PROPERTIES LABELS unit TIMEOUT 600 COST 100
         ENVIRONMENT "SCOUTCTL=${scoutctl}")

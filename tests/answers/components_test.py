@@ -44,7 +44,7 @@ def run_patch(target, command):
     return patched(target, *words[words.index("--type") :])
 
 
-@unittest.skipUnless(shutil.which("kubectl"), "needs kubectl")
+@unittest.skipUnless(shutil.which("kubectl"), "no kubectl: it is not installed")
 class ComponentsTest(AnswerTest):
     def setUp(self):
         super().setUp()

@@ -160,7 +160,7 @@ class ApiServer(BaseHTTPRequestHandler):
         pass
 
 
-@unittest.skipUnless(shutil.which("kubectl"), "needs kubectl")
+@unittest.skipUnless(shutil.which("kubectl"), "no kubectl: it is not installed")
 class DoctorCase(AnswerTest):
     def setUp(self):
         super().setUp()

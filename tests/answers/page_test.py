@@ -37,6 +37,8 @@ def start_browser():
     return webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
 
 
+# Ubuntu's package is a script that fails without snapd.
+@unittest.skipIf(subprocess.getstatusoutput("/usr/bin/chromedriver --version")[0], "no browser: chromedriver does not run")
 class PageTest(AnswerTest):
     sample = None
 

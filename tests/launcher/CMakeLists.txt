@@ -5,10 +5,10 @@ scout_test(launcher GRPC
     LINK scout::launcher)
 
 # The stand-ins' own tests: KubeVirt's, on a real API server (tests/bed/README.md).
-find_program(SCOUT_GO go)
-if(SCOUT_GO)
+find_program(go_program go NO_CACHE)
+if(go_program)
     add_test(NAME standin_go
-        COMMAND "${SCOUT_GO}" test -v -vet=off -count=1 -parallel=4
+        COMMAND "${go_program}" test -v -vet=off -count=1 -parallel=4
         WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/standin")
     set_tests_properties(standin_go PROPERTIES LABELS "bed;tests/launcher" TIMEOUT 600
         SKIP_REGULAR_EXPRESSION "no bed: ")

@@ -44,6 +44,10 @@ class SummaryTest(unittest.TestCase):
         code, lines = summarise(entry("a", google, skip="never"), entry("b", python), entry("c", go))
         self.assertEqual((code, lines[-1]), (0, "8 passed, 0 failed, 2 skipped"))
 
+    def test_a_skip_without_a_printed_reason_is_no_pass(self):
+        self.assertEqual(summarise(entry("a", "Ran 3 tests in 0.1s\n\nOK (skipped=2)"))[1][-1],
+                         "1 passed, 0 failed, 2 skipped")
+
     def test_a_failed_test_fails_the_run(self):
         self.assertEqual(summarise(entry("a"), entry("b", code=1)),
                          (1, ["failed: b", "1 passed, 1 failed, 0 skipped"]))

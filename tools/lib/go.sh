@@ -45,11 +45,11 @@ build_cel() { build_go tests/cel "$cel_program"; }
 # start a service. Sets SCOUT_OLD_ETCD, or says why not.
 old_etcd() {
     local folder=$root/build/bed/etcd
-    if [[ $(LC_ALL=C apt-cache policy etcd-server 2>/dev/null) != *"Candidate: 3.4."* ]]; then
-        note "apt offers no etcd 3.4: the test on an older etcd will be skipped"
-        return
-    fi
     if [[ ! -x $folder/usr/bin/etcd ]]; then
+        if [[ $(LC_ALL=C apt-cache policy etcd-server 2>/dev/null) != *"Candidate: 3.4."* ]]; then
+            note "apt offers no etcd 3.4: the test on an older etcd will be skipped"
+            return
+        fi
         mkdir -p "$folder"
         if ! (cd "$folder" && apt-get -q download etcd-server &&
             dpkg-deb --extract etcd-server_*.deb . && rm -- etcd-server_*.deb) \

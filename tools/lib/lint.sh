@@ -3,6 +3,7 @@
 # The static checks: format, linters, GCC and clang-tidy. Needs common.sh, packages.sh, build.sh and conda.sh.
 : "${root:?}" "${cache:?}" "${tidy_packages:?}"
 
+readonly source_folders=(agent aggregator bench cli lib libvirt_glue tests)
 readonly lint_base=96bd070
 readonly lint_tools=$cache/lint-tools
 readonly biome_version=2.2.4
@@ -46,11 +47,14 @@ need_tidy_plugin() {
 # tidy_files FILE…: runs clang-tidy on the files as one translation unit, with the flags of the first. It does nothing
 # if they passed before, in any clone, and nothing that the check reads has changed.
 tidy_files() {
-    local key work file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
+    local key work settings file option options=("--load=$PWD/build/tidy/own_code.so" --checks=scout-own-code) filter
     key=$(sha256sum "$@" | sha256sum | cut -c 1-16)
-    sha256sum --check --status "$cache/tidy/$key" 2>/dev/null && return
     work=$PWD/build/tidy/runs/$key
     mkdir -p "$cache/tidy" build/tidy/runs
+    settings=$(declare -f tidy_files; grep -F -- "-c $PWD/$1" build/tidy/compile_commands.json;
+        find "${1%%/*}" -name .clang-tidy -exec cat {} +)
+    echo "${settings//"$PWD/"/}" | sed 's/ -I[^ ]*//g; s/ -DSCOUT_SOURCE_ROOT[^ ]*//' >"$work.settings"
+    sha256sum --check --status "$cache/tidy/$key" 2>/dev/null && return
     : >"$work.read"
     for file in "${@:2}"; do
         echo "#include \"$PWD/$file\""
@@ -62,7 +66,7 @@ tidy_files() {
     clang-tidy-19 --quiet -p build/tidy --header-filter="$filter" --extra-arg=-fno-caret-diagnostics "${options[@]}" "$1" ||
         return 1
     sort -u "$work.read" | grep -vxF "$work.h" | xargs -r -d '\n' realpath --relative-base=. |
-        xargs -d '\n' sha256sum {.,tests}/.clang-tidy CMakePresets.json cmake/*.cmake \
+        xargs -d '\n' sha256sum "build/tidy/runs/$key.settings" .clang-tidy \
             tests/lint/tidy/own_code.cpp "$(command -v clang-tidy-19)" >"$work.sums" && mv "$work.sums" "$cache/tidy/$key"
 }
 
@@ -171,7 +175,8 @@ tidy_new_files() {
 }
 
 check_format() {
-    (cd "$root" && find . -path ./build -prune -o \( -name '*.cpp' -o -name '*.h' \) -print0 |
+    command -v clang-format-19 >/dev/null || die "clang-format-19 is not installed"
+    (cd "$root" && find "${source_folders[@]}" \( -name '*.cpp' -o -name '*.h' \) -print0 |
         xargs -0 -n 100 -P "$(nproc)" clang-format-19 --dry-run --Werror) ||
         die "the files above are not formatted: run 'clang-format-19 -i' on them"
 }
@@ -181,7 +186,8 @@ change_base() {
     local base
     if [[ -n ${SCOUT_BASE:-} ]]; then
         git -C "$root" merge-base HEAD "$SCOUT_BASE"
-    elif base=$(git -C "$root" merge-base HEAD '@{upstream}' 2>/dev/null) && ! git -C "$root" diff --quiet "$base"; then
+    elif base=$(git -C "$root" merge-base HEAD '@{upstream}' 2>/dev/null ||
+        git -C "$root" merge-base HEAD origin/HEAD 2>/dev/null) && ! git -C "$root" diff --quiet "$base"; then
         echo "$base"
     else
         git -C "$root" rev-parse --quiet --verify HEAD^ 2>/dev/null || true

@@ -23,10 +23,11 @@ SKIP = re.compile(
     re.MULTILINE,
 )
 TESTS_RUN = re.compile(r"^(?:\[=+\] (?=\d+ tests? from \d+ test suites? ran)|Ran )(\d+) tests? ", re.MULTILINE)
+PYTHON_SKIPS = re.compile(r"^OK \(skipped=(\d+)", re.MULTILINE)
 GO_TEST_PASSED = re.compile(r"^--- PASS: ", re.MULTILINE)
 NO_DATA = "SCOUT_TEST_DATA names no folder of real documents"
 MISSING_DATA = re.compile(r"SCOUT_TEST_DATA|^no data: ")
-MISSING_PROGRAM = re.compile(r"^no (bed|cluster|evaluator|helm|kubectl|launchers|prometheus): ")
+MISSING_PROGRAM = re.compile(r"^no (bed|browser|cluster|evaluator|helm|kubectl|launchers|prometheus): ")
 
 
 @dataclass
@@ -41,6 +42,7 @@ class Summary:
         output = case.findtext("system-out") or ""
         reasons = ["".join(groups) for groups in SKIP.findall(output)]
         reasons = [NO_DATA if MISSING_DATA.search(reason) else reason for reason in reasons]
+        reasons += ["no reason given"] * (sum(map(int, PYTHON_SKIPS.findall(output))) - len(reasons))
         missing = [reason for reason in reasons if not may_skip(reason)]
         skip = case.find("skipped")
         if missing:
