@@ -5,7 +5,7 @@
 
 # Unpacks Debian's package into build/prometheus, because installing it would start a server.
 need_prometheus() {
-    local folder=$root/build/prometheus
+    local folder=$root/build/prometheus package
     [[ -x $folder/usr/bin/promtool ]] && return
     has_apt || return 0
     note "unpacking: prometheus"
@@ -17,6 +17,9 @@ need_prometheus() {
         download() { offered_packages promtool | xargs apt-get -q download prometheus; }
         download || { apt update && download; }
     ) >"$root/build/packages.log" 2>&1 || explain_apt "$root/build/packages.log"
-    find "$folder.new" -maxdepth 1 -name '*.deb' -exec dpkg-deb -x {} "$folder.new" ';' -delete
+    for package in "$folder.new"/*.deb; do
+        dpkg-deb -x "$package" "$folder.new"
+        rm "$package"
+    done
     mv "$folder.new" "$folder"
 }

@@ -322,6 +322,7 @@ TEST_F(BedFirstPlacementTest, ALevelThatNoNodeHasIsToldOnTheVmiButNotByADryRun) 
 class BedProposedFieldsTest : public BedFirstPlacementTest {
 protected:
     void SetUp() override {
+        SCOUT_BED_OR_SKIP();
         BedFirstPlacementTest::SetUp();
         create(kube::resources::kubevirts(), space,
                {{"metadata", {{"name", "kubevirt"}}},
