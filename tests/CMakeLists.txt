@@ -15,13 +15,6 @@ if(SCOUT_TESTED_PROGRAMS)
     set(tested_programs "${SCOUT_TESTED_PROGRAMS}")
 endif()
 
-# scout_needs_programs(TARGET PROGRAM…): TARGET's tests run these programs from ${tested_programs}.
-function(scout_needs_programs target)
-    if(NOT SCOUT_TESTED_PROGRAMS)
-        add_dependencies(${target} ${ARGN})
-    endif()
-endfunction()
-
 # The label tests/<folder> lets tools/test select one folder.
 function(scout_test_folder folder)
     add_subdirectory(${folder})

@@ -6,7 +6,7 @@ endif()
 # manual_test.py reads the daemons' --help.
 add_dependencies(unit_tests_answers scoutctl virt-scout-agent virt-scout-aggregator)
 
-# These suites always run this build's scoutctl. Between them they reach every command, and many odd inputs.
+# These suites always run this build's scoutctl.
 set(sanitized manual public_reports)
 
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *_test.py)

@@ -21,6 +21,8 @@ scout_test(scoutctl
         migrate/migrate_command_test.cpp
         policy/policy_command_test.cpp policy/tune_command_test.cpp
     LINK scout::cluster Boost::json)
-scout_needs_programs(scoutctl_test scoutctl)
+if(NOT SCOUT_TESTED_PROGRAMS)
+    add_dependencies(scoutctl_test scoutctl)
+endif()
 file(RELATIVE_PATH scoutctl "${CMAKE_SOURCE_DIR}" "${tested_programs}/scoutctl")
 target_compile_definitions(scoutctl_test PRIVATE SCOUTCTL_PROGRAM="${scoutctl}")

@@ -19,7 +19,7 @@ from xml.etree import ElementTree
 
 # How GoogleTest, Python's unittest and our scripts report a skip.
 SKIP = re.compile(
-    r": Skipped\n(.+)|\.\.\. skipped ['\"](.+)['\"]$|^(no (?:bed|cluster|data|kubectl|lab|launchers|prometheus): .+|nothing to check: .+)",
+    r": Skipped\n(.+)|\.\.\. skipped ['\"](.+)['\"]$|^(no (?:bed|cluster|data|kubectl|lab|launchers): .+|nothing to check: .+)",
     re.MULTILINE,
 )
 TESTS_RUN = re.compile(r"^(?:\[=+\] (?=\d+ tests? from \d+ test suites? ran)|Ran )(\d+) tests? ", re.MULTILINE)
