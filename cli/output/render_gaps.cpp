@@ -9,7 +9,7 @@
 #include "cli/output/json_parts.h"
 #include "cli/output/render_json.h"
 #include "cli/output/text.h"
-#include "rehearsal/drain_plan.h"
+#include "rehearsal/plan/drain_plan.h"
 
 namespace scout::cli {
 namespace {

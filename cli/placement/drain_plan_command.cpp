@@ -35,7 +35,7 @@
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
 #include "migration/diagnosis/action_commands.h"
-#include "rehearsal/drain_plan.h"
+#include "rehearsal/plan/drain_plan.h"
 
 namespace scout::cli {
 namespace {

@@ -12,8 +12,8 @@
 #include "drain/plan.h"
 #include "drain/progress.h"
 #include "drain/task.h"
-#include "rehearsal/model.h"
-#include "rehearsal/state.h"
+#include "rehearsal/model/model.h"
+#include "rehearsal/model/state.h"
 
 /// The checks that a plan shows, and that a run must pass before each change to a node.
 namespace scout::drain {

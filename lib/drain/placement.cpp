@@ -11,10 +11,10 @@
 
 #include "migration/scheduler/node_use.h"
 #include "migration/scheduler/packing.h"
-#include "rehearsal/node_ranks.h"
-#include "rehearsal/pod_checks.h"
-#include "rehearsal/state.h"
-#include "rehearsal/workload.h"
+#include "rehearsal/model/node_ranks.h"
+#include "rehearsal/model/pod_checks.h"
+#include "rehearsal/model/state.h"
+#include "rehearsal/model/workload.h"
 
 namespace scout::drain {
 namespace {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "rehearsal/state.h"
+#include "rehearsal/model/state.h"
 
 namespace scout::drain {
 

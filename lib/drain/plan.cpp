@@ -31,15 +31,15 @@
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/meta.h"
 #include "migration/cpu/cpu_map.h"
-#include "rehearsal/blockers.h"
 #include "rehearsal/causes.h"
-#include "rehearsal/fixes.h"
-#include "rehearsal/model.h"
+#include "rehearsal/model/blockers.h"
+#include "rehearsal/model/model.h"
+#include "rehearsal/model/state.h"
+#include "rehearsal/model/workload.h"
+#include "rehearsal/plan/fixes.h"
 #include "rehearsal/procedure.h"
 #include "rehearsal/rehearsal.h"
-#include "rehearsal/rolling_drain.h"
-#include "rehearsal/state.h"
-#include "rehearsal/workload.h"
+#include "rehearsal/rolling/rolling_drain.h"
 
 namespace scout::drain {
 namespace {

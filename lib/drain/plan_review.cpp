@@ -18,8 +18,8 @@
 #include "drain/node_status.h"
 #include "drain/vm_status.h"
 #include "migration/scheduler/node_filters.h"
-#include "rehearsal/blockers.h"
-#include "rehearsal/rolling_drain.h"
+#include "rehearsal/model/blockers.h"
+#include "rehearsal/rolling/rolling_drain.h"
 
 namespace scout::drain {
 namespace {

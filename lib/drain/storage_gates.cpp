@@ -13,8 +13,8 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/operators.h"
 #include "cluster/scheduler/scheduling_objects.h"
-#include "rehearsal/ceph_drain.h"
-#include "rehearsal/longhorn_drain.h"
+#include "rehearsal/limits/ceph_drain.h"
+#include "rehearsal/limits/longhorn_drain.h"
 
 namespace scout::drain {
 namespace {

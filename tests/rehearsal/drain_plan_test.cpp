@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rehearsal/drain_plan.h"
+#include "rehearsal/plan/drain_plan.h"
 
 #include <memory>
 #include <string>

@@ -28,15 +28,15 @@
 #include "cluster/policy/tune_advice.h"
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/objects/meta.h"
-#include "rehearsal/blockers.h"
-#include "rehearsal/budgets.h"
 #include "rehearsal/causes.h"
 #include "rehearsal/forecasts.h"
-#include "rehearsal/model.h"
+#include "rehearsal/limits/budgets.h"
+#include "rehearsal/model/blockers.h"
+#include "rehearsal/model/model.h"
+#include "rehearsal/model/state.h"
+#include "rehearsal/model/workload.h"
 #include "rehearsal/rehearsal.h"
-#include "rehearsal/rolling_drain.h"
-#include "rehearsal/state.h"
-#include "rehearsal/workload.h"
+#include "rehearsal/rolling/rolling_drain.h"
 
 namespace scout::check {
 namespace {

@@ -1,0 +1,402 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rehearsal/model/model.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "cluster/model/find_vmi.h"
+#include "cluster/placement/pending_vmi.h"
+#include "cluster/placement/vm_placement.h"
+#include "cluster/placement/vm_search.h"
+#include "cluster/platform/operators.h"
+#include "cluster/policy/migration_numbers.h"
+#include "migration/scheduler/node_marks.h"
+#include "rehearsal/forecasts.h"
+#include "rehearsal/ignored_budgets.h"
+#include "rehearsal/model/blockers.h"
+#include "rehearsal/model/vm_stops.h"
+
+namespace scout::rehearsal {
+namespace {
+
+Role role_of(const cluster::ScheduledPod& object) {
+    const bool handler = object.pod.labels.find("kubevirt.io") == "virt-handler";
+    if (handler || object.controller == "DaemonSet" || object.controller == "Node") {
+        return Role::stays;
+    }
+    const auto comeback = cluster::comeback_of(object);
+    if (comeback == cluster::Comeback::same_node) {
+        return Role::vanishes;
+    }
+    const bool replaced = !object.launcher && !object.pod.deleting &&
+                          (!object.controller.empty() || comeback == cluster::Comeback::any_node);
+    // A pending pod may get a node at any time.
+    return replaced || (object.pod.node.empty() && !object.pod.deleting) ? Role::rescheduled
+                                                                         : Role::vanishes;
+}
+
+/// The budget with which older KubeVirt versions protect one VM.
+bool protects_one_vm(const cluster::DisruptionBudget& budget) {
+    return budget.meta.name.starts_with("kubevirt-") && budget.pods &&
+           budget.pods->labels.contains("kubevirt.io/created-by");
+}
+
+void take_protection(const cluster::VmProtection& protection, bool kubevirt_known, Workload& vm) {
+    vm.in_drain = cluster::in_drain(*vm.vmi, protection, kubevirt_known);
+    vm.strategy = to_string(protection.strategy);
+    if (vm.in_drain == cluster::InDrain::unknown) {
+        vm.doubts.emplace_back("its eviction strategy is not known without the KubeVirt object");
+    }
+}
+
+void take_forecast(const Forecast& forecast, Workload& vm) {
+    vm.seconds = forecast.converges ? forecast.seconds : forecast.range.min_seconds;
+    vm.converges = forecast.converges;
+    vm.times_out = !forecast.converges && forecast.certain;
+    if (!forecast.converges) {
+        vm.doubts.emplace_back("its migration is not expected to finish before it times out");
+    }
+}
+
+/// The VMI's status shows a migration only after the target pod is ready.
+bool is_migrating(const cluster::ObjectIndex& index, const kube::Vmi& vmi) {
+    return (vmi.migration && !vmi.migration->completed) ||
+           !std::ranges::all_of(index.migrations_of(vmi), &kube::Migration::is_final);
+}
+
+/// Whether its migration has no target pod yet, as during KubeVirt's back-off.
+bool is_migration_pending(const cluster::ObjectIndex& index, const kube::Vmi& vmi) {
+    return !(vmi.migration && !vmi.migration->completed) &&
+           std::ranges::none_of(index.migrations_of(vmi), [](const auto* move) {
+               return cluster::takes_place(move->phase.view());
+           });
+}
+
+auto manual_vms(const cluster::SchedulingObjects& objects) {
+    std::set<std::pair<std::string_view, std::string_view>> out;
+    for (const auto& vm : objects.manual_vms) {
+        out.emplace(vm.meta.space.view(), vm.meta.name);
+    }
+    return out;
+}
+
+void doubt_volumes(const cluster::SchedulingView& view, Workload& vm) {
+    const auto& all = view.cluster();
+    if (!vm.next->claims.empty() && (!all.claims || !all.volumes)) {
+        vm.doubts.emplace_back("its claims or their volumes are missing from the input");
+    }
+}
+
+std::map<std::pair<std::string, std::size_t>, std::size_t> launchers_by_name_and_node(
+    const std::vector<Workload>& workloads) {
+    std::map<std::pair<std::string, std::size_t>, std::size_t> pods;
+    for (std::size_t i = 0; i < workloads.size(); ++i) {
+        if (workloads[i].object == nullptr || workloads[i].object->launcher) {
+            pods.try_emplace({workloads[i].name, workloads[i].home}, i);
+        }
+    }
+    return pods;
+}
+
+}  // namespace
+
+Model::Model(const cluster::Objects& objects, Arrival arrival,
+             const std::optional<migration::Profile>& after, const migration::CpuMap* map,
+             Procedure procedure)
+    : view_(objects),
+      arrival_(arrival),
+      procedure_(std::move(procedure)),
+      map_(map),
+      fits_(view_, after, map, procedure_),
+      failures_(objects),
+      obstacles_(objects, &view_.index()) {
+    for (std::size_t i = 0; i < node_count(); ++i) {
+        nodes_.emplace(node_name(i), i);
+    }
+    add_pods();
+    add_vms();
+    add_targets();
+    add_restarts();
+    add_budgets();
+}
+
+std::size_t Model::node_index(std::string_view name) const {
+    const auto found = nodes_.find(name);
+    return found == nodes_.end() ? no_node : found->second;
+}
+
+void Model::add_pods() {
+    std::map<std::pair<std::string_view, std::string_view>, const cluster::ScheduledPod*> read;
+    for (const auto& object : objects().scheduling->pods) {
+        if (!object.final) {
+            read.try_emplace({object.pod.space, object.pod.name}, &object);
+        }
+    }
+    workloads_.reserve(cluster().pods.size());
+    for (const auto& each : cluster().pods) {
+        const auto& pod = *each;
+        Workload one{.name = fmt::format("{}/{}", pod.space, pod.name),
+                     .home = node_index(pod.node),
+                     .pod = &pod,
+                     .next = &pod};
+        const auto found = read.find({pod.space, pod.name});
+        if (found != read.end() && found->second->pod.labels == pod.labels) {
+            one.object = found->second;
+            one.preferences = &one.object->preferences;
+            one.role = procedure_.skips_drain ? Role::stays : role_of(*one.object);
+            one.returns = cluster::comeback_of(*one.object) == cluster::Comeback::same_node;
+        }
+        if (one.role == Role::rescheduled) {
+            one.fits = &fits_.fits({.pod = &pod});
+        }
+        if (one.home != no_node || pod.node.empty()) {
+            workloads_.push_back(std::move(one));
+        }
+    }
+}
+
+void Model::add_vms() {
+    const auto pods = launchers_by_name_and_node(workloads_);
+    cluster::VmNeighbours neighbours;
+    for (const auto& pod : objects().launchers) {
+        neighbours.add(pod);
+    }
+    const auto manual = manual_vms(*objects().scheduling);
+    const Forecasts forecasts(objects());
+    const auto protections = cluster::vm_protections(objects());
+    auto protection = protections.begin();  // They are in the order of the running VMIs.
+    for (const auto& vmi : objects().vmis) {
+        if (!cluster::is_running(vmi)) {
+            continue;
+        }
+        const auto& own = *protection++;
+        const auto* launcher = neighbours.of(vmi).launcher;
+        const auto home = node_index(vmi.node.view());
+        const auto found =
+            pods.find({launcher == nullptr ? own.vmi : cluster::full_name(launcher->meta), home});
+        auto& vm = found == pods.end() ? workloads_.emplace_back() : workloads_[found->second];
+        vm.name = own.vmi;
+        vm.role = Role::vm;
+        vm.home = home;
+        vm.vmi = &vmi;
+        vm.launcher = launcher;
+        if (arrival_ == Arrival::migration) {
+            take_protection(own, view_.index().kubevirt() != nullptr, vm);
+            take_forecast(forecasts.of(vmi), vm);
+        }
+        vm.restarts = vmi.controlled && !manual.contains({vmi.meta.space.view(), vmi.meta.name});
+        add_obstacles(vm);
+        if (arrival_ == Arrival::migration) {
+            apply_platform(procedure_, procedure_.stops_vms() && has_pinning_affinity(*this, vm),
+                           vm);
+        }
+        render(vm);
+    }
+}
+
+/// A new start has other selectors and requests than a migration, so it is a workload of its own.
+void Model::add_restarts() {
+    for (std::size_t i = 0, count = workloads_.size(); i < count; ++i) {
+        auto& vm = workloads_[i];
+        if (!vm.restarts || vm.migrates() || vm.home == no_node) {
+            continue;
+        }
+        Workload again{.name = vm.name,
+                       .role = Role::vm,
+                       .vmi = vm.vmi,
+                       .launcher = vm.launcher,
+                       .in_drain = vm.in_drain,
+                       .stop_cause = vm.stop_cause,
+                       .origin = vm.home};
+        render(again);
+        vm.restart = workloads_.size();
+        workloads_.push_back(std::move(again));
+    }
+}
+
+/// Finds where the VMs that are migrating go.
+void Model::add_targets() {
+    std::unordered_map<std::string_view, Workload*> moving;  // by the VMI's UID
+    for (auto& vm : workloads_) {
+        if (vm.vmi != nullptr && is_migrating(view_.index(), *vm.vmi)) {
+            const auto& state = vm.vmi->migration;
+            vm.moving_to =
+                state && !state->completed ? node_index(state->target_node.view()) : no_node;
+            moving.emplace(vm.vmi->meta.uid, &vm);
+        }
+    }
+    for (std::size_t i = 0; i < workloads_.size(); ++i) {
+        const auto& pod = *workloads_[i].pod;
+        const auto owner = pod.labels.find("kubevirt.io/created-by");
+        const auto vm = owner ? moving.find(*owner) : moving.end();
+        if (vm != moving.end() && workloads_[i].role != Role::vm &&
+            cluster::is_target_of(pod, *vm->second->vmi, view_.index())) {
+            vm->second->moving_to = workloads_[i].home;
+            vm->second->target_pod = i;
+        }
+    }
+}
+
+void Model::add_budgets() {
+    const auto& all = objects().scheduling->budgets;
+    std::unordered_multimap<std::string_view, std::size_t> by_namespace;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        if (!protects_one_vm(all[i]) && !is_ignored(procedure().ignored_budgets, all[i])) {
+            by_namespace.emplace(all[i].meta.space.view(), i);
+        }
+    }
+    for (auto& one : workloads_) {
+        // A launcher whose VM has migrated or was stopped ends without an eviction.
+        if (one.role == Role::stays || one.migrates() || one.pod->deleting ||
+            !one.stop_cause.empty()) {
+            continue;
+        }
+        for (auto [each, end] = by_namespace.equal_range(one.pod->space); each != end; ++each) {
+            const auto& selector = all[each->second].pods;
+            if (selector && scheduling::matches(*selector, one.pod->labels)) {
+                one.budgets.push_back(each->second);
+            }
+        }
+        std::ranges::sort(one.budgets);
+    }
+}
+
+Guest Model::guest_of(const Workload& vm) const {
+    const auto* node = vm.home == no_node ? nullptr : &objects().nodes[vm.home];
+    Guest guest;
+    guest.home = vm.home;
+    guest.vm = cluster::moving_vm(objects(), *vm.vmi, vm.launcher, node);
+    guest.selectors = migration::target_pod(guest.vm);
+    guest.cpu = migration::assumed_guest(guest.vm, guest.selectors, map_);
+    guest.running = cluster::running_cpu_of(objects(), *vm.vmi);
+    guest.failures =
+        failures_.against(*vm.vmi, guest.running == nullptr ? guest.cpu : *guest.running);
+    return guest;
+}
+
+void Model::render(Workload& vm) {
+    const bool migrates = is_migration(vm);
+    auto guest = migrates ? guest_of(vm) : Guest{};
+    // These hold for every node, so the scheduler's choice of a node does not matter.
+    for (auto* doubt : {&guest.failures.repeated, &guest.failures.refused}) {
+        if (!doubt->empty()) {
+            vm.doubts.push_back(std::exchange(*doubt, {}));
+        }
+    }
+    auto target = migrates ? cluster::render_target(view_.index(), *vm.vmi, vm.launcher,
+                                                    guest.selectors, cluster())
+                           : cluster::render_restart(view_, *vm.vmi);
+    vm.may_need_less = target.least != target.pod.requests || !target.perhaps_tolerated.empty() ||
+                       !target.perhaps_asked.empty();
+    cluster::require_labels(target.pod, std::move(target.also_asked));
+    cluster::require_labels(target.pod, std::move(target.perhaps_asked));
+    std::string selector;
+    scheduling::add_to_shape(selector, target.pod.node_selector);
+    target.pod.node_selector =
+        selectors_.try_emplace(std::move(selector), target.pod.node_selector).first->second;
+    std::ranges::move(target.open, std::back_inserter(vm.doubts));
+    // render_target() has this doubt itself. missing_input() reports absent pods or capacities.
+    if (!migrates && target.pod.requests.empty() && !objects().scheduling->pods.empty() &&
+        view_.index().knows_room()) {
+        vm.doubts.emplace_back("its resource requests are not known");
+    }
+    vm.next = &rendered_.emplace_back(std::move(target.pod));
+    vm.pod = vm.pod == nullptr ? vm.next : vm.pod;
+    vm.fits = &fits_.fits({.pod = vm.next,
+                           .vmi = vm.vmi,
+                           .launcher = vm.launcher,
+                           .guest = migrates ? &guest : nullptr});
+    if (const auto* wishes = view_.index().wishes_of(*vm.vmi)) {
+        vm.preferences = &wishes->preferences;
+    }
+    doubt_volumes(view_, vm);
+}
+
+void Model::add_obstacles(Workload& vm) const {
+    const auto block = [&vm](std::string text, std::string_view fix) {
+        vm.obstacles.push_back(std::move(text));
+        vm.fix = vm.fix.empty() ? std::string{fix} : vm.fix;
+    };
+    using Effect = cluster::Obstacle::Effect;
+    const bool migrates = arrival_ == Arrival::migration;
+    for (auto& each :
+         migrates ? obstacles_.of(*vm.vmi, vm.launcher, true) : obstacles_.of_start(*vm.vmi)) {
+        if (each.effect == Effect::blocks && migrates) {
+            vm.obstacle_names.emplace_back(each.key.empty() ? each.code : each.key);
+            block(std::move(each.text), each.fix.empty() ? "resolve this condition" : each.fix);
+        } else if (each.effect != Effect::note) {
+            vm.doubts.push_back(std::move(each.text));
+        } else if (each.code == "quota-raised") {
+            vm.needs_raised_quota = true;
+        }
+    }
+    const bool under_way = migrates && is_migrating(view_.index(), *vm.vmi);
+    if (vm.in_drain == cluster::InDrain::awaited && under_way) {
+        vm.in_drain = cluster::InDrain::moved;  // The other controller has started its migration.
+    } else if (vm.in_drain == cluster::InDrain::awaited && !leave_to_cluster_api(procedure_, vm)) {
+        block(
+            "its eviction strategy is External: the drain waits for another controller",
+            "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");
+    }
+    if (under_way) {
+        vm.is_migrating = true;
+        vm.is_pending = is_migration_pending(view_.index(), *vm.vmi);
+        vm.may_need_less = true;
+    }
+}
+
+std::vector<migration::Comparison> Model::answers(const Workload& workload, bool drained) const {
+    const bool migrates = is_migration(workload);
+    const auto guest = migrates ? guest_of(workload) : Guest{};
+    return fits_.answers({.pod = workload.next,
+                          .vmi = workload.vmi,
+                          .launcher = workload.launcher,
+                          .guest = migrates ? &guest : nullptr},
+                         drained);
+}
+
+std::vector<std::string> Model::missing_input() const {
+    std::vector<std::string> out;
+    const auto& read = *objects().scheduling;
+    if (read.pods.empty() || !read.all_pods) {
+        out.emplace_back("the input does not have the cluster's pods");
+    }
+    if (!view_.index().knows_room()) {
+        out.emplace_back("no node reports its allocatable resources");
+    }
+    for (const auto& node : read.with_unread_pods) {
+        out.push_back(fmt::format("a pod on {} cannot be read", node));
+    }
+    if (objects().vmis.empty() && !objects().launchers.empty()) {
+        out.emplace_back("the input has launcher pods but no VMIs");
+    }
+    for (const auto& vmi : objects().vmis) {
+        if (vmi.phase == "Running" && vmi.node.empty()) {
+            out.push_back(
+                fmt::format("the running VMI {} names no node", cluster::full_name(vmi.meta)));
+        }
+    }
+    return out;
+}
+
+bool Model::selects(const scheduling::PodTerm& term, const scheduling::Pod& owner,
+                    const scheduling::Pod& other) const {
+    if (!term.pods || !scheduling::matches(*term.pods, other.labels)) {
+        return false;
+    }
+    if (!term.space_labels) {
+        return term.spaces.empty() ? owner.space == other.space
+                                   : std::ranges::count(term.spaces, other.space) > 0;
+    }
+    const auto& spaces = cluster().spaces;
+    return std::ranges::count(term.spaces, other.space) > 0 || !spaces ||
+           !spaces->contains(other.space) ||
+           scheduling::matches(*term.space_labels, spaces->at(other.space));
+}
+
+}  // namespace scout::rehearsal

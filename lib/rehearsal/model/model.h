@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "cluster/evacuation/vm_protection.h"
+#include "cluster/placement/vm_obstacles.h"
+#include "rehearsal/model/node_fits.h"
+#include "rehearsal/model/workload.h"
+#include "rehearsal/procedure.h"
+
+namespace scout::rehearsal {
+
+/// How VMs get to another node.
+enum class Arrival : std::uint8_t { migration, restart };
+
+/// All that stays the same during a simulation. Refers to the objects, which must have their
+/// `scheduling`, and to the map.
+class Model {
+public:
+    Model(const cluster::Objects& objects, Arrival arrival,
+          const std::optional<migration::Profile>& after, const migration::CpuMap* map,
+          Procedure procedure = {});
+
+    [[nodiscard]] const cluster::Objects& objects() const { return view_.objects(); }
+    [[nodiscard]] const cluster::SchedulingView& view() const { return view_; }
+    [[nodiscard]] const scheduling::Cluster& cluster() const { return view_.cluster(); }
+    [[nodiscard]] const std::vector<Workload>& workloads() const { return workloads_; }
+    [[nodiscard]] const Procedure& procedure() const { return procedure_; }
+    [[nodiscard]] const NodeFits& node_fits() const { return fits_; }
+    [[nodiscard]] std::size_t node_count() const { return cluster().nodes.size(); }
+    [[nodiscard]] const std::string& node_name(std::size_t node) const {
+        return cluster().nodes[node].name;
+    }
+    /// no_node if there is no such node.
+    [[nodiscard]] std::size_t node_index(std::string_view name) const;
+    /// Workload::fits with the reasons.
+    [[nodiscard]] std::vector<migration::Comparison> answers(const Workload& workload,
+                                                             bool drained) const;
+    /// Input that every answer needs and that is absent, one sentence each.
+    [[nodiscard]] std::vector<std::string> missing_input() const;
+    /// Whether the term of `owner` selects the other pod.
+    [[nodiscard]] bool selects(const scheduling::PodTerm& term, const scheduling::Pod& owner,
+                               const scheduling::Pod& other) const;
+
+private:
+    void add_pods();
+    void add_vms();
+    void add_targets();
+    void add_restarts();
+    void add_budgets();
+    [[nodiscard]] bool is_migration(const Workload& one) const {
+        return one.role == Role::vm && arrival_ == Arrival::migration && !one.origin;
+    }
+    [[nodiscard]] Guest guest_of(const Workload& vm) const;
+    void render(Workload& vm);
+    void add_obstacles(Workload& vm) const;
+
+    cluster::SchedulingView view_;
+    Arrival arrival_;
+    Procedure procedure_;
+    const migration::CpuMap* map_;
+    NodeFits fits_;
+    cluster::FailedMigrations failures_;
+    cluster::Obstacles obstacles_;
+    std::unordered_map<std::string_view, std::size_t> nodes_;
+    std::deque<scheduling::Pod> rendered_;
+    std::unordered_map<std::string, SharedMap> selectors_;  ///< rendered pods share equal ones
+    std::vector<Workload> workloads_;
+};
+
+}  // namespace scout::rehearsal

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Most nodes differ for a pod only in their free resources. Such nodes form a group, and the
+// filters and the other scores are evaluated only for the best node of each group.
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "rehearsal/model/pod_checks.h"
+#include "rehearsal/model/scores.h"
+#include "rehearsal/model/state.h"
+
+namespace scout::rehearsal {
+namespace {
+
+struct NodeGroups {
+    std::vector<std::uint32_t> group_of;  ///< by node
+    std::uint32_t count = 0;
+
+    /// Moves the nodes into new groups, one for each group that they came from.
+    void split_off(const std::vector<std::size_t>& nodes) {
+        if (nodes.size() == 1) {
+            group_of[nodes.front()] = count++;
+            return;
+        }
+        std::vector<std::uint32_t> successor(nodes.empty() ? 0 : count);
+        for (const auto node : nodes) {
+            auto& group = group_of[node];
+            if (group != Ranking::unique) {
+                auto& next = successor[group];
+                group = next = next == 0 ? count++ : next;
+            }
+        }
+    }
+
+    /// The first node with the highest score in each group, or no_node.
+    [[nodiscard]] std::vector<std::size_t> best_nodes(const std::vector<std::int16_t>& scores) {
+        std::vector<std::size_t> nodes(count, no_node);
+        std::vector<std::int16_t> highest(count, Ranking::refused);
+        for (std::size_t node = 0; node < scores.size(); ++node) {
+            auto& group = group_of[node];
+            if (scores[node] <= highest[group]) {
+                continue;
+            }
+            if (group == Ranking::unique) {
+                group = count++;
+                nodes.push_back(node);
+                highest.push_back(scores[node]);
+            } else {
+                nodes[group] = node;
+                highest[group] = scores[node];
+            }
+        }
+        return nodes;
+    }
+};
+
+NodeGroups groups_by(const Ranking& ranking, std::vector<scheduling::Domain> domains,
+                     const scheduling::Topologies& topologies) {
+    std::ranges::sort(domains);
+    domains.erase(std::unique(domains.begin(), domains.end()), domains.end());
+    NodeGroups groups{.group_of = ranking.classes,
+                      .count = static_cast<std::uint32_t>(ranking.class_keys.size()) + 1};
+    for (const auto& domain : domains) {
+        groups.split_off(topologies.nodes_in(domain));
+    }
+    return groups;
+}
+
+}  // namespace
+
+Candidate schedule(const State& state, std::size_t workload, Fit worst) {
+    const auto& ranking = state.ranking(workload);
+    PodChecks checks(state, workload);
+    const Scorer scorer(state, workload);
+    std::vector<scheduling::Domain> domains;
+    checks.add_domains(domains);
+    scorer.add_domains(domains);
+    auto groups = groups_by(ranking, std::move(domains), state.topologies());
+
+    std::vector<Candidate> candidates;
+    const auto best = groups.best_nodes(ranking.scores);
+    std::vector<Fit> fits(best.size(), Fit::no);
+    for (std::size_t group = 0; group < best.size(); ++group) {
+        fits[group] = best[group] == no_node ? Fit::no : checks.fit(best[group]);
+        if (fits[group] <= worst) {
+            candidates.push_back({.node = best[group], .fit = fits[group]});
+        }
+    }
+    std::ranges::sort(candidates, {}, &Candidate::node);
+
+    const auto passes = [&ranking, &groups, &fits, worst](std::size_t node) {
+        return ranking.scores[node] != Ranking::refused && fits[groups.group_of[node]] <= worst;
+    };
+    return scorer.best(candidates, ranking.scores, [&state, &passes](std::string_view key) {
+        return static_cast<std::size_t>(std::ranges::count_if(
+            state.topologies().of(key).nodes,
+            [&passes](const auto& nodes) { return std::ranges::any_of(nodes, passes); }));
+    });
+}
+
+}  // namespace scout::rehearsal
