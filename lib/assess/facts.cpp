@@ -57,8 +57,8 @@ void add_ended_containers(const kube::PodRecord& pod, std::vector<std::string>& 
     for (const auto* containers : {&pod.containers, &pod.init_containers}) {
         for (const auto& each : *containers) {
             const bool has_failed = each.exit_code.value_or(0) != 0;
-            const bool failed_before =
-                !each.exit_code && !each.message.empty() && each.last_reason != "Completed";
+            const bool failed_before = !each.exit_code && each.last_reason != "Completed" &&
+                                       (!each.message.empty() || each.last_reason == "OOMKilled");
             if (has_failed || failed_before) {
                 const auto end =
                     has_failed ? fmt::format("ended with exit code {}", each.exit_code.value_or(0))

@@ -12,6 +12,7 @@
 
 #include "assess/assessment.h"
 #include "base/clock.h"
+#include "cluster/history/migration_history.h"
 #include "cluster/source/dump.h"
 #include "cluster/source/records.h"
 #include "kube/kubevirt/records.h"
@@ -30,6 +31,7 @@ public:
     [[nodiscard]] const cluster::Dump& dump() const { return *dump_; }
     [[nodiscard]] const cluster::Records& records() const { return dump_->records; }
     [[nodiscard]] const migration::PrintedCommands& commands() const { return *commands_; }
+    [[nodiscard]] const cluster::MigrationHistory& history() const { return history_; }
     [[nodiscard]] WallTime now() const { return now_; }
 
     /// Whether the input shows that an object of this kind that it lacks does not exist.
@@ -52,6 +54,7 @@ private:
     WallTime now_;
     const migration::PrintedCommands* commands_;
     std::unordered_multimap<std::string_view, const kube::SeenEvent*> events_;  ///< by object name
+    cluster::MigrationHistory history_{dump_->objects};
 };
 
 /// Problems that explain those of VMs. The values are ids of subjects.
@@ -82,7 +85,7 @@ struct Roots {
 void assess_nodes(const Facts& facts, Roots& roots, std::vector<Subject>& out);
 void assess_components(const Facts& facts, Roots& roots, std::vector<Subject>& out);
 void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
-void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
+void assess_migrations(const Facts& facts, const Roots& roots, Assessment& out);
 /// Gives each listed VM its problem. assess_migrations() calls it.
 void add_stuck_problems(const std::vector<migration::StuckAnswer>& listed,
                         std::vector<Subject>& subjects);

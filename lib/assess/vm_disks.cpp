@@ -13,6 +13,7 @@
 
 #include "assess/assessment.h"
 #include "assess/facts.h"
+#include "assess/start_steps.h"
 #include "assess/vm_facts.h"
 #include "cluster/source/collection.h"
 #include "kube/kubevirt/records.h"
@@ -24,34 +25,91 @@ namespace {
 
 constexpr std::int64_t repeated_imports = 3;
 
-Problem disk_problem(const VmFacts& vm, std::string_view kind, const kube::StatusRecord& disk) {
-    Problem problem{.code = Code::vm_down,
-                    .cause = "disk-not-ready",
-                    .summary = "a disk that does not become ready",
-                    .text = fmt::format("The VM waits for the {} {}, which is in the phase '{}'.",
-                                        kind, disk.meta.name, disk.phase.view()),
-                    .remedy = {.text = "repair what the disk's conditions and Events name",
-                               .actions = {remedy::kubectl(fmt::format(
-                                   "describe {} {}", kind == "DataVolume" ? "dv" : "pvc",
-                                   kubectl_name(disk.meta)))}},
-                    .since = disk.creation};
-    if (const auto* pod = vm.index->importer(vm, disk.meta.name)) {
-        problem.evidence = vm.all->evidence_of(*pod);
+/// The claim, and the temporary ones that CDI fills in its place.
+std::vector<const kube::StatusRecord*> claims_of_disk(const VmFacts& vm, const std::string& name) {
+    const auto* claim = vm.index->claim(vm, name);
+    if (claim == nullptr) {
+        return {};
     }
+    const auto prime = "prime-" + claim->meta.uid;
+    std::vector out{claim};
+    for (const auto& other :
+         {prime, prime + "-scratch", name + "-scratch", "tmp-pvc-" + claim->meta.uid}) {
+        out.push_back(vm.index->claim(vm, other));
+    }
+    std::erase(out, nullptr);
+    return out;
+}
+
+/// The newest Event with this reason on a claim of the disk that has no volume yet. May be null.
+const kube::SeenEvent* provisioning_event(const VmFacts& vm, const std::string& disk,
+                                          std::string_view reason) {
+    for (const auto* claim : claims_of_disk(vm, disk)) {
+        for (const auto* event : vm.all->events_of("PersistentVolumeClaim", claim->meta)) {
+            if (claim->phase == "Pending" && event->reason == reason) {
+                return event;
+            }
+        }
+    }
+    return nullptr;
+}
+
+std::vector<std::string> disk_evidence(const VmFacts& vm, std::string_view kind,
+                                       const kube::StatusRecord& disk) {
+    const auto* pod = vm.index->importer(vm, disk.meta.name);
+    auto out = pod == nullptr ? std::vector<std::string>{} : vm.all->evidence_of(*pod);
     for (const auto& condition : disk.conditions) {
         if (!kube::is_true(&condition) && !condition.message.empty()) {
-            problem.evidence.push_back(
-                quote(fmt::format("{} {}", kind, disk.meta.name), condition));
+            out.push_back(quote(fmt::format("{} {}", kind, disk.meta.name), condition));
         }
     }
     const kube::ObjectMeta any_uid{.space = disk.meta.space, .name = disk.meta.name};
-    vm.all->add_warnings("DataVolume", any_uid, std::nullopt, problem.evidence);
-    vm.all->add_warnings("PersistentVolumeClaim", any_uid, std::nullopt, problem.evidence);
-    if (auto known = problem; apply_signature(known) && known.cause != "unschedulable") {
-        problem = std::move(known);
-        problem.cause = "disk-" + problem.cause.substr(problem.cause.starts_with("disk-") ? 5 : 0);
+    vm.all->add_warnings("DataVolume", any_uid, std::nullopt, out);
+    vm.all->add_warnings("PersistentVolumeClaim", any_uid, std::nullopt, out);
+    if (pod != nullptr && pod->phase == "Running") {
+        // A pod that runs has got its volumes and its network.
+        drop_setup_warnings(vm.all->events_of("Pod", pod->meta), out);
+        drop_setup_warnings(vm.all->events_of("PersistentVolumeClaim", any_uid), out);
+        return out;
+    }
+    const auto* event = provisioning_event(vm, disk.meta.name, "ProvisioningFailed");
+    if (event == nullptr && pod == nullptr &&
+        !remedy::match_messages(remedy::Situation::start, out)) {
+        event = provisioning_event(vm, disk.meta.name, "ExternalProvisioning");
+    }
+    if (event != nullptr && std::ranges::count(out, quote(*event)) == 0) {
+        out.push_back(quote(*event));
+    }
+    return out;
+}
+
+Problem disk_problem(const VmFacts& vm, std::string_view kind, const kube::StatusRecord& disk) {
+    Problem problem{.code = Code::vm_down,
+                    .text = fmt::format("The VM waits for the {} {}, which is in the phase '{}'.",
+                                        kind, disk.meta.name, disk.phase.view()),
+                    .since = disk.creation,
+                    .evidence = disk_evidence(vm, kind, disk)};
+    const auto* pod = vm.index->importer(vm, disk.meta.name);
+    const auto general =
+        start_cause(disk.phase == "UploadReady" ? "disk-not-ready/upload" : "disk-not-ready");
+    auto match =
+        remedy::match_messages(remedy::Situation::start, problem.evidence).value_or(general);
+    if (match.cause->name() == "unschedulable") {
+        match = start_cause("disk-not-ready/unschedulable");
+    }
+    const auto reason = apply_cause(match, pod, problem);
+    if (!match.cause->is_general) {
+        problem.text += fmt::format(" The cause is {}.", reason);
+    }
+    if (problem.cause != "disk-not-ready") {
+        problem.cause = remedy::disk_cause(problem.cause);
         problem.summary = "a disk that is not ready because of " + problem.summary;
     }
+    if (pod != nullptr) {
+        add_log_command(*pod, problem);
+    }
+    problem.remedy.actions.emplace_back(remedy::kubectl(fmt::format(
+        "describe {} {}", kind == "DataVolume" ? "dv" : "pvc", kubectl_name(disk.meta))));
     return problem;
 }
 
@@ -93,15 +151,21 @@ DiskState state_of_import(const VmFacts& vm, const kube::StatusRecord& claim) {
 bool waits_for_user(const VmFacts& vm, const kube::StatusRecord& volume) {
     const bool on_first_use =
         volume.phase == "WaitForFirstConsumer" || volume.phase == "PendingPopulation";
-    return on_first_use || (volume.phase == "UploadReady" && !vm.should_run());
+    const bool is_used =
+        vm.vmi != nullptr &&
+        (vm.index->importer(vm, volume.meta.name) != nullptr ||
+         provisioning_event(vm, volume.meta.name, "ProvisioningFailed") != nullptr);
+    return (on_first_use && !is_used) || (volume.phase == "UploadReady" && !vm.should_run());
 }
 
 DiskState state_of_data_volume(const VmFacts& vm, const kube::StatusRecord& volume) {
     if (waits_for_user(vm, volume)) {
         return {.preparing = vm.vmi == nullptr && !vm.should_run()};
     }
-    const bool transfers =
-        volume.phase.view().ends_with("InProgress") || volume.phase == "UploadReady";
+    const auto* pod = vm.index->importer(vm, volume.meta.name);
+    const bool transfers = (pod != nullptr && pod->phase == "Running") ||
+                           volume.phase.view().ends_with("InProgress") ||
+                           volume.phase == "UploadReady";
     // The transfer of a volume that waited for its first consumer begins with the VMI.
     const auto since =
         std::max(volume.creation, vm.vmi == nullptr ? std::nullopt : vm.vmi->creation);
@@ -113,13 +177,16 @@ DiskState state_of_data_volume(const VmFacts& vm, const kube::StatusRecord& volu
 }
 
 Problem missing_claim(const VmFacts& vm, std::string_view name) {
-    return {.code = Code::vm_down,
-            .cause = "disk-missing",
-            .summary = "a claim that does not exist",
-            .text = fmt::format("The VM uses the PersistentVolumeClaim {}, which does not exist.",
-                                name),
-            .remedy = {.text = "create or restore the claim, or remove the volume from the VM"},
-            .evidence = vm.evidence(std::nullopt)};
+    Problem problem{.code = Code::vm_down,
+                    .text = fmt::format(
+                        "The VM uses the PersistentVolumeClaim {}, which does not exist.", name),
+                    .evidence = vm.evidence(std::nullopt)};
+    apply_cause(start_cause("disk-missing"), nullptr, problem);
+    // KubeVirt may have failed to create the claim's DataVolume.
+    if (kube::is_true(vm.condition("Failure"))) {
+        refine_fix(vm, problem);
+    }
+    return problem;
 }
 
 DiskState state_of_disk(const VmFacts& vm, std::string_view name) {
@@ -209,6 +276,10 @@ void assess_hotplug(const VmFacts& vm, const kube::VolumeStatus& volume, Subject
             fmt::format("volume {}: {}", volume.name.view(), volume.message.view()));
     }
     std::ranges::move(vm.evidence(since), std::back_inserter(problem.evidence));
+    refine_fix(vm, problem);
+    if (pod != nullptr) {
+        add_log_command(*pod, problem);
+    }
     out.add(std::move(problem));
 }
 

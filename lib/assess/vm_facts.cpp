@@ -2,6 +2,7 @@
 #include "assess/vm_facts.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -15,6 +16,7 @@
 
 #include "base/text/shell_word.h"
 #include "cluster/evacuation/vm_protection.h"
+#include "cluster/guard/by_name.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/objects.h"
 #include "cluster/placement/launcher_upgrade.h"
@@ -22,19 +24,6 @@
 
 namespace scout::assess {
 namespace {
-
-/// Records are sorted by namespace and name.
-template <class Record>
-const Record* find_record(const std::vector<Record>& records, std::string_view space,
-                          std::string_view name) {
-    const auto key = [](const Record& each) {
-        return std::pair<std::string_view, std::string_view>{each.meta.space.view(),
-                                                             each.meta.name};
-    };
-    const std::pair wanted{space, name};
-    const auto found = std::ranges::lower_bound(records, wanted, {}, key);
-    return found != records.end() && key(*found) == wanted ? &*found : nullptr;
-}
 
 std::optional<WallTime> latest_of(const std::vector<kube::Condition>& conditions) {
     std::optional<WallTime> latest;
@@ -185,11 +174,11 @@ VmIndex::VmIndex(const Facts& facts) : facts_(&facts) {
         }
     }
     index_importers();
-    index_evictions();
+    index_launcher_events();
     index_launcher_conflicts();
     if (const auto* used = cluster::kubevirt_in_force(records.kubevirts)) {
-        kubevirt_ =
-            find_record(records.kubevirt_statuses, used->meta.space.view(), used->meta.name);
+        kubevirt_ = cluster::guarding::named(records.kubevirt_statuses, used->meta.space.view(),
+                                             used->meta.name);
         last_update_step_ = std::max(last_update_step_, used->deployed);
     }
 }
@@ -230,23 +219,36 @@ const std::string* VmIndex::launcher_conflict(const VmFacts& vm) const {
     return found == launcher_conflicts_.end() ? nullptr : &found->second;
 }
 
-void VmIndex::index_evictions() {
+void VmIndex::index_launcher_events() {
     constexpr std::string_view prefix = "virt-launcher-";
     for (const auto& event : facts_->records().events) {
         const auto pod = event.name.view();
-        const auto& reason = event.reason;
-        if (event.kind == "Pod" && pod.starts_with(prefix) &&
-            (reason == "Evicted" || reason == "Preempted" || reason == "TaintManagerEviction")) {
+        if (event.kind == "Pod" && pod.starts_with(prefix)) {
             const auto name = pod.substr(prefix.size());
-            auto& latest = evictions_[{event.space.view(), name.substr(0, name.rfind('-'))}];
-            latest = latest == nullptr || latest->at < event.at ? &event : latest;
+            launcher_events_.emplace(Name{event.space.view(), name.substr(0, name.rfind('-'))},
+                                     &event);
         }
     }
 }
 
+std::vector<const kube::SeenEvent*> VmIndex::launcher_events(const VmFacts& vm) const {
+    std::vector<const kube::SeenEvent*> out;
+    for (auto [each, end] = launcher_events_.equal_range({vm.meta().space.view(), vm.meta().name});
+         each != end; ++each) {
+        out.push_back(each->second);
+    }
+    std::ranges::stable_sort(out, std::greater{}, &kube::SeenEvent::at);
+    return out;
+}
+
 const kube::SeenEvent* VmIndex::eviction(const VmFacts& vm) const {
-    const auto found = evictions_.find({vm.meta().space.view(), vm.meta().name});
-    return found == evictions_.end() ? nullptr : found->second;
+    for (const auto* event : launcher_events(vm)) {
+        const auto& reason = event->reason;
+        if (reason == "Evicted" || reason == "Preempted" || reason == "TaintManagerEviction") {
+            return event;
+        }
+    }
+    return nullptr;
 }
 
 VmFacts VmIndex::facts_of(const Name& name, const Objects& objects, const Roots& roots) const {
@@ -262,15 +264,15 @@ VmFacts VmIndex::facts_of(const Name& name, const Objects& objects, const Roots&
 }
 
 const kube::StatusRecord* VmIndex::claim(const VmFacts& vm, std::string_view name) const {
-    return find_record(facts_->records().claims, vm.meta().space.view(), name);
+    return cluster::guarding::named(facts_->records().claims, vm.meta().space.view(), name);
 }
 
 const kube::StatusRecord* VmIndex::data_volume(const VmFacts& vm, std::string_view name) const {
-    return find_record(facts_->records().data_volumes, vm.meta().space.view(), name);
+    return cluster::guarding::named(facts_->records().data_volumes, vm.meta().space.view(), name);
 }
 
 const kube::PodRecord* VmIndex::system_pod(const VmFacts& vm, std::string_view name) const {
-    return find_record(facts_->records().system_pods, vm.meta().space.view(), name);
+    return cluster::guarding::named(facts_->records().system_pods, vm.meta().space.view(), name);
 }
 
 const kube::PodRecord* VmIndex::importer(const VmFacts& vm, std::string_view claim) const {
@@ -279,10 +281,14 @@ const kube::PodRecord* VmIndex::importer(const VmFacts& vm, std::string_view cla
         return found->second;
     }
     // With volume populators, CDI fills a temporary claim that is named after the claim's UID.
-    const auto* target = this->claim(vm, claim);
-    const auto* pod =
-        target == nullptr ? nullptr : system_pod(vm, "importer-prime-" + target->meta.uid);
-    return pod != nullptr ? pod : system_pod(vm, fmt::format("importer-{}", claim));
+    if (const auto* target = this->claim(vm, claim)) {
+        for (const auto* prefix : {"importer-prime-", "cdi-upload-prime-", "cdi-upload-tmp-pvc-"}) {
+            if (const auto* pod = system_pod(vm, prefix + target->meta.uid)) {
+                return pod;
+            }
+        }
+    }
+    return system_pod(vm, fmt::format("importer-{}", claim));
 }
 
 void set_state(Subject& subject, State state, std::string_view status) {

@@ -16,6 +16,8 @@
 #include "cluster/source/records.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
+#include "migration/remedy/causes.h"
+#include "migration/remedy/messages.h"
 #include "migration/remedy/remedy.h"
 
 // What the parts of a VM's assessment share.
@@ -29,6 +31,7 @@ inline constexpr std::chrono::minutes start{5};
 inline constexpr std::chrono::minutes readiness{10};
 inline constexpr std::chrono::minutes migration_request{15};
 inline constexpr std::chrono::minutes disk_preparation{10};
+inline constexpr std::chrono::minutes image_pull{30};
 inline constexpr std::chrono::hours disk_transfer{6};
 }  // namespace usual
 
@@ -91,6 +94,8 @@ public:
     [[nodiscard]] const kube::PodRecord* importer(const VmFacts& vm, std::string_view claim) const;
     /// The latest Event that says that the cluster took one of the VM's launcher pods away.
     [[nodiscard]] const kube::SeenEvent* eviction(const VmFacts& vm) const;
+    /// The Events of the VM's launcher pods, also of those that are gone. The newest comes first.
+    [[nodiscard]] std::vector<const kube::SeenEvent*> launcher_events(const VmFacts& vm) const;
     /// The status of the KubeVirt object in force.
     [[nodiscard]] const kube::StatusRecord* kubevirt() const { return kubevirt_; }
     /// When KubeVirt last changed its own state, or worked on a migration of an update.
@@ -104,7 +109,7 @@ private:
     using Objects = std::pair<const cluster::VmRecord*, const kube::VmiRecord*>;
 
     void index_importers();
-    void index_evictions();
+    void index_launcher_events();
     void index_launcher_conflicts();
     [[nodiscard]] VmFacts facts_of(const Name& name, const Objects& objects,
                                    const Roots& roots) const;
@@ -114,7 +119,7 @@ private:
     std::multimap<Name, const kube::PodRecord*> launchers_;
     std::multimap<Name, const kube::MoveRecord*> migrations_;
     std::map<Name, const kube::PodRecord*> importers_;
-    std::map<Name, const kube::SeenEvent*> evictions_;
+    std::multimap<Name, const kube::SeenEvent*> launcher_events_;
     std::map<Name, std::string> launcher_conflicts_;
     const kube::StatusRecord* kubevirt_ = nullptr;
     std::optional<WallTime> last_update_step_;
@@ -123,9 +128,18 @@ private:
 /// Sets a state that is not a problem, unless the subject already has a problem.
 void set_state(Subject& subject, State state, std::string_view status);
 
-/// Sets the cause, the summary and the fix from the first signature that the evidence matches.
-/// Returns false, and changes nothing, if there is none.
+/// The row of a start's cause, which must exist.
+[[nodiscard]] remedy::Match start_cause(std::string_view key, std::string name = {});
+/// Sets the cause, the summary and the fix, and puts the deciding evidence first. Returns the exact
+/// summary, which may have names. `pod` is the one that fails, and may be null.
+std::string apply_cause(const remedy::Match& match, const kube::PodRecord* pod, Problem& problem);
+/// apply_cause() for the first known message in the evidence. Returns false if there is none.
 bool apply_signature(Problem& problem);
+/// Keeps the cause, and takes only the fix of a known message.
+void refine_fix(const VmFacts& vm, Problem& problem,
+                remedy::Situation situation = remedy::Situation::start);
+/// Adds the command for the log of a container that has failed, if the pod has one.
+void add_log_command(const kube::PodRecord& pod, Problem& problem);
 
 /// A VM that should run and has no VMI, or whose VMI has not reached the phase Running.
 void assess_start(const VmFacts& vm, Subject& out);

@@ -25,6 +25,7 @@ scout_test(migration
         pressure/node_shutdown_test.cpp pressure/pressure_relief_model_test.cpp pressure/pressure_relief_test.cpp
         pressure/pressure_report_test.cpp pressure/pressure_trend_test.cpp
         pressure/image_cleanup_test.cpp
+        remedy/causes_test.cpp
         scheduler/packing_test.cpp scheduler/scheduling_filters_test.cpp
     LINK scout::migration scout::documents)
 

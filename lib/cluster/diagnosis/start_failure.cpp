@@ -8,6 +8,7 @@
 #include "cluster/diagnosis/cause_events.h"
 #include "cluster/diagnosis/move_evidence.h"
 #include "cluster/model/find_vmi.h"
+#include "migration/remedy/messages.h"
 
 namespace scout::cluster {
 namespace {
@@ -51,6 +52,17 @@ std::optional<Evidence> scheduler_message(const Records& records, const kube::Vm
     return unscheduled_condition(vmi.conditions, EvidenceObject::vmi);
 }
 
+std::optional<migration::MoveDiagnosis> diagnose_with_fix(const Evidence& report) {
+    auto found = migration::diagnose_first_start(report);
+    if (found) {
+        constexpr auto start = remedy::Situation::start;
+        const auto row = remedy::match_messages(start, found->evidence)
+                             .value_or(remedy::Match{.cause = remedy::cause_row(start, "no-pod")});
+        found->next_step = remedy::fill(row.cause->fix, {.name = row.name});
+    }
+    return found;
+}
+
 }  // namespace
 
 std::optional<migration::MoveDiagnosis> diagnose_start(const Records& records,
@@ -62,16 +74,16 @@ std::optional<migration::MoveDiagnosis> diagnose_start(const Records& records,
         return std::nullopt;
     }
     if (const auto report = scheduler_message(records, *vmi)) {
-        return migration::diagnose_first_start(*report);
+        return diagnose_with_fix(*report);
     }
     const auto* synced = kube::find_condition(vmi->conditions, "Synchronized");
     if (synced == nullptr || synced->status != "False") {
         return std::nullopt;
     }
-    return migration::diagnose_first_start({.source = EvidenceSource::condition,
-                                            .object = EvidenceObject::vmi,
-                                            .reason = "Synchronized " + synced->reason.str(),
-                                            .message = synced->message.str()});
+    return diagnose_with_fix({.source = EvidenceSource::condition,
+                              .object = EvidenceObject::vmi,
+                              .reason = "Synchronized " + synced->reason.str(),
+                              .message = synced->message.str()});
 }
 
 }  // namespace scout::cluster
