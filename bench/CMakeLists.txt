@@ -8,6 +8,7 @@ scout_program(matrix_bench SOURCES matrix_bench.cpp fleet.cpp LINK scout::migrat
 scout_program(levels_bench SOURCES levels_bench.cpp fleet.cpp LINK scout::cluster scout_bench_report)
 scout_program(where_bench GRPC SOURCES where_bench.cpp fleet.cpp
     LINK scout::aggregator scout::cli scout::wire_fleet scout_bench_report)
+scout_program(where_timer SOURCES where_timer.cpp LINK scout::cluster scout_bench_report)
 scout_program(documents_bench SOURCES documents_bench.cpp
     LINK scout::documents scout_bench_report pugixml::pugixml)
 # Without the precompiled headers, so that the peer loads no library of ours.
@@ -24,7 +25,7 @@ endif()
 
 # What tools/bench runs, without the tests.
 add_custom_target(benchmarks DEPENDS matrix_bench levels_bench where_bench documents_bench dump_peer node_informer
-    scoutctl virt-scout-agent virt-scout-aggregator)
+    where_timer scoutctl virt-scout-agent virt-scout-aggregator)
 if(BUILD_TESTING)
     add_dependencies(benchmarks agent_streams_bench returning_agents_bench hook_bench policy_bench)
 endif()

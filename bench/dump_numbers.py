@@ -32,6 +32,7 @@ PEAK_MIB = 165
 GROWTH_NODES = (20, 200, 2000)
 GROWTH_LIMITS = (15, 20)
 CHECK_SECONDS, CHECK_MIB = 60, 1024
+CHECK_TIMES_WHY = 4
 
 
 def yaml_scalar(value: object) -> str:
@@ -117,9 +118,9 @@ def run_once(command: list[str | Path]) -> tuple[float, float]:
     return usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
 
-def measure(*commands: list[str | Path]) -> list[tuple[float, float]]:
+def measure(*commands: list[str | Path], repeats: int = RUNS) -> list[tuple[float, float]]:
     """The best run of each command. They take turns, so that a busy moment affects all alike."""
-    rounds = [[run_once(command) for command in commands] for _ in range(RUNS)]
+    rounds = [[run_once(command) for command in commands] for _ in range(repeats)]
     return [min(runs) for runs in zip(*rounds, strict=True)]
 
 
@@ -134,20 +135,36 @@ def reading_rows(binaries: Path, dump: Path, name: str, peer: str, limit: float)
         f"{peak / size:.1f} x", f"<= {PEAK_MIB} MiB", peak <= PEAK_MIB)
 
 
-def growth_rows(scoutctl: Path, folder: Path, hosts: list[dict[str, Any]]) -> None:
-    dumps = [write_growth_dump(folder / f"growth-{nodes}", hosts, nodes) for nodes in GROWTH_NODES]
-    for words in ("where --all", "drain-plan --all", "drain-plan --fail any", "check"):
-        command: list[str | Path] = [scoutctl, *words.split(), "--from"]
-        small, medium, large = ([*command, dump] for dump in dumps)
+def growth_rows(words: str, seconds: list[float]) -> None:
+    for nodes, before, after, limit in zip(GROWTH_NODES[1:], seconds, seconds[1:], GROWTH_LIMITS, strict=False):
+        row(f"{words}, {nodes} nodes", f"{after:.2f} s", f"{nodes // 10} nodes: {before:.2f} s",
+            f"{after / before:.1f} x", f"<= {limit} x", after <= limit * before)
+
+
+def check_rows(checks: list[tuple[float, float]], whys: list[tuple[float, float]]) -> None:
+    """The peer is `why` for one VM, which does little but read the dump."""
+    for nodes, (check, _), (why, _) in zip(GROWTH_NODES[1:], checks[1:], whys[1:], strict=True):
+        row(f"check against why, {nodes} nodes", f"{check:.2f} s", f"why: {why:.2f} s",
+            f"{check / why:.1f} x", f"<= {CHECK_TIMES_WHY} x", check <= CHECK_TIMES_WHY * why)
+    seconds, peak = checks[-1]
+    row(f"check, {GROWTH_NODES[-1]} nodes: time and peak memory", f"{seconds:.0f} s, {peak:.0f} MiB", "", "",
+        f"<= {CHECK_SECONDS} s, {CHECK_MIB} MiB", seconds <= CHECK_SECONDS and peak <= CHECK_MIB)
+
+
+def cluster_rows(scoutctl: Path, folder: Path, hosts: list[dict[str, Any]]) -> None:
+    why = "why tenant-0/tenant-0-vm-0"
+    growing = ("where --all", "drain-plan --all", "drain-plan --fail any", "check")
+    results: dict[str, list[tuple[float, float]]] = {words: [] for words in (*growing, why)}
+    for nodes in GROWTH_NODES:
+        dump = write_growth_dump(folder / f"growth-{nodes}", hosts, nodes)
+        commands: list[list[str | Path]] = [[scoutctl, *words.split(), "--from", dump] for words in results]
         # One run is enough for the largest dump, which takes long.
-        runs = [*measure(small, medium), run_once(large)]
-        for nodes, (before, _), (seconds, _), limit in zip(GROWTH_NODES[1:], runs, runs[1:], GROWTH_LIMITS, strict=False):
-            row(f"{words}, {nodes} nodes", f"{seconds:.2f} s", f"{nodes // 10} nodes: {before:.2f} s",
-                f"{seconds / before:.1f} x", f"<= {limit} x", seconds <= limit * before)
-        if words == "check":
-            seconds, peak = runs[-1]
-            row(f"check, {GROWTH_NODES[-1]} nodes: time and peak memory", f"{seconds:.0f} s, {peak:.0f} MiB", "", "",
-                f"<= {CHECK_SECONDS} s, {CHECK_MIB} MiB", seconds <= CHECK_SECONDS and peak <= CHECK_MIB)
+        best = measure(*commands, repeats=1 if nodes == GROWTH_NODES[-1] else RUNS)
+        for words, result in zip(results, best, strict=True):
+            results[words].append(result)
+    for words in growing:
+        growth_rows(words, [seconds for seconds, _ in results[words]])
+    check_rows(results["check"], results[why])
 
 
 def main() -> None:
@@ -161,8 +178,8 @@ def main() -> None:
         reading_rows(binaries, write_dump(folder / "a.json", JSON, hosts, NODES), "JSON", "simdjson-parse", 3)
         compact = write_dump(folder / "b.json", COMPACT, hosts, NODES)
         reading_rows(binaries, compact, "compact JSON", "simdjson-parse", 3)
-        growth_rows(binaries / "scoutctl", folder, [node_template(binaries / "scoutctl", samples / host)
-                                                    for host in ("intel-skylake.xml", "intel-icelake.xml")])
+        cluster_rows(binaries / "scoutctl", folder, [node_template(binaries / "scoutctl", samples / host)
+                                                     for host in ("intel-skylake.xml", "intel-icelake.xml")])
 
 
 if __name__ == "__main__":

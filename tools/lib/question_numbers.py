@@ -15,8 +15,6 @@ from process_numbers import median_seconds, row
 
 POLICIES = 1000
 PODS = 20  # of each node
-RUNS = 5   # of what takes seconds
-VM = "shop/web"
 
 
 def write_policies(file):
@@ -77,16 +75,7 @@ def labels_of(file):
 def where_row(binaries, samples, folder):
     labels = [labels_of(file) for file in label_files(binaries, samples, str(folder))]
     write_cluster(folder / "cluster.json", labels)
-    where = [binaries / "scoutctl", "where", VM, "--from", folder / "cluster.json"]
-    answer = json.loads(subprocess.run([*where, "-o", "json"], capture_output=True, check=True).stdout)
-    assert len(answer["nodes"]) == NODES - 1, answer["summary"]  # not its own
-    whole = median_seconds(where, RUNS)
-    # Reads as much, and finds no VM there.
-    idle = [binaries / "scoutctl", "drain-plan", "node-1", "--from", folder / "cluster.json"]
-    subprocess.run(idle, stdout=subprocess.DEVNULL, check=True)
-    read = median_seconds(idle, RUNS)
-    row(f"where a VM can go, {NODES} nodes, {NODES * PODS} pods", f"{(whole - read) * 1e3:.0f} ms",
-        f"reading the dump: {read:.2f} s", f"{(whole - read) / read:.2f}", "<= 1", whole <= 2 * read)
+    subprocess.run([binaries / "where_timer", folder / "cluster.json"], check=True)
 
 
 def main():
