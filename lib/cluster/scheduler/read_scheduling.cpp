@@ -213,12 +213,14 @@ Status read_json(JsonValue value, TolerationsOf& target) {
 
 Status read_json(JsonValue value, Amounts& target) {
     return read_map(value, [&target](std::string_view name, JsonValue item) -> Status {
+        // Nearly every quantity is a plain string, which needs no copy.
+        const auto plain = item.plain_text();
         kube::SharedText text;
         kube::QuantityText quantity{text};
-        if (auto done = read_json(item, quantity); !done || !is_counted(name)) {
+        if (auto done = plain ? Status{} : read_json(item, quantity); !done || !is_counted(name)) {
             return done;
         }
-        const auto amount = migration::Quantity::parse(text.view());
+        const auto amount = migration::Quantity::parse(plain ? *plain : text.view());
         if (!amount) {
             return fail(amount.error());
         }

@@ -2,6 +2,7 @@
 #include "cluster/source/dump_builder.h"
 
 #include <algorithm>
+#include <cstring>
 #include <numeric>
 #include <ranges>
 #include <set>
@@ -19,14 +20,27 @@
 namespace scout::cluster {
 namespace {
 
+/// The text from the word's first occurrence on; empty if there is none.
+std::string_view from_word(std::string_view text, std::string_view word) {
+    const auto* found =
+        static_cast<const char*>(::memmem(text.data(), text.size(), word.data(), word.size()));
+    return text.substr(found == nullptr ? text.size()
+                                        : static_cast<std::size_t>(found - text.data()));
+}
+
 /// A cheap test that saves decoding the pods of other workloads.
 bool may_have_role(std::string_view json, const std::vector<std::string_view>& roles) {
-    const auto mentions = [json](std::string_view word) {
-        return json.find(word) != std::string_view::npos;
-    };
+    constexpr std::string_view common = "virt-";  // One pass finds all roles that begin so.
+    for (auto rest = from_word(json, common); !rest.empty();
+         rest = from_word(rest.substr(common.size()), common)) {
+        if (std::ranges::any_of(roles, [rest](auto role) { return rest.starts_with(role); })) {
+            return true;
+        }
+    }
     // A dump may identify a launcher only by the label kubevirt.io/created-by.
-    return std::ranges::any_of(roles, [&mentions](std::string_view role) {
-        return mentions(role) || (role == "virt-launcher" && mentions("created-by"));
+    return std::ranges::any_of(roles, [json, common](std::string_view role) {
+        const auto word = role == "virt-launcher" ? "created-by" : role;
+        return !word.starts_with(common) && !from_word(json, word).empty();
     });
 }
 
@@ -139,17 +153,9 @@ bool KindObjects::is_optional() const {
 }
 
 Status KindObjects::add(kube::JsonObject& object) {
-    std::string_view json;
     for (const auto& [decoder, objects] : decoded_) {
         const auto& words = decoder->roles.empty() ? decoder->words : decoder->roles;
-        if (!words.empty() && json.empty()) {
-            const auto raw = object.restart().and_then([&object] { return object.raw(); });
-            if (!raw) {
-                return fail(raw.error());
-            }
-            json = *raw;
-        }
-        if (!words.empty() && !may_have_role(json, words)) {
+        if (!words.empty() && !may_have_role(object.document(), words)) {
             continue;
         }
         const auto again = object.restart();

@@ -156,6 +156,10 @@ Status JsonObject::rewind() {
     return {};
 }
 
+std::string_view JsonObject::document() const noexcept {
+    return reader_->text();
+}
+
 Status JsonObject::restart() {
     auto fresh = reader_->again();
     if (!fresh) {

@@ -121,7 +121,10 @@ public:
     [[nodiscard]] Status read(const Wanted&... wanted) {
         return each_raw([this, &wanted...](simdjson::ondemand::field& field) -> Status {
             Status done;
-            const bool taken = (take(wanted, field, done) || ...);
+            // The first letter rules out most names. No wanted name is empty.
+            [[maybe_unused]] const char first = *field.key().raw();
+            const bool taken =
+                ((*wanted.name().data() == first && take(wanted, field, done)) || ...);
             static_cast<void>(taken);
             return done;
         });
@@ -153,6 +156,8 @@ public:
     /// For the outermost object: back to the first member, after which everything may be read
     /// again. Views that text() returned become invalid. Cheaper than parsing again.
     [[nodiscard]] Status restart();
+    /// For the outermost object: the document's text. Unlike raw(), this takes no pass over it.
+    [[nodiscard]] std::string_view document() const noexcept;
 
     [[nodiscard]] TextPool& texts() const noexcept { return *texts_; }
 
@@ -259,6 +264,7 @@ public:
     [[nodiscard]] Result<JsonObject> parse(PaddedText text);
     /// The same document once more. Only after parse() has succeeded.
     [[nodiscard]] Result<JsonObject> again();
+    [[nodiscard]] std::string_view text() const noexcept { return text_; }
 
 private:
     std::string_view text_;

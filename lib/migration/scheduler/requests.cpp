@@ -47,7 +47,11 @@ Resources requests_of(const PodAsk& pod) {
     Resources sum;
     const auto starting = while_starting(pod, sum);
     for (const auto& container : pod.containers) {
-        add(sum, effective(container, pod.resize_infeasible));
+        if (container.actual) {
+            add(sum, effective(container, pod.resize_infeasible));
+        } else {
+            add(sum, container.requests);
+        }
     }
     raise(sum, starting);
     if (pod.whole) {
@@ -74,7 +78,16 @@ Resources requests_when_new(PodAsk pod) {
     return requests_of(pod);
 }
 
-DefaultRequests default_requests(PodAsk pod, const Resources& requests) {
+DefaultRequests default_requests(const PodAsk& asked, const Resources& requests) {
+    const auto has_both = [](const Ask& ask) {
+        return ask.requests.contains("cpu") && ask.requests.contains("memory");
+    };
+    if (std::ranges::all_of(asked.containers, has_both) &&
+        std::ranges::all_of(asked.init_containers,
+                            [&has_both](const auto& each) { return has_both(each.ask); })) {
+        return {};
+    }
+    auto pod = asked;
     Resources defaults{{"cpu", 100}, {"memory", std::int64_t{200} << 20U}};
     if (pod.whole && !pod.whole->requests.empty()) {
         std::erase_if(defaults,

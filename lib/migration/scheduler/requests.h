@@ -36,6 +36,6 @@ struct PodAsk {
 [[nodiscard]] Resources requests_when_new(PodAsk pod);
 
 /// What NodeResourcesFit adds to `requests` for containers without a CPU or memory request.
-[[nodiscard]] DefaultRequests default_requests(PodAsk pod, const Resources& requests);
+[[nodiscard]] DefaultRequests default_requests(const PodAsk& asked, const Resources& requests);
 
 }  // namespace scout::migration::scheduling
