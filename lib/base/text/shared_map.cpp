@@ -2,6 +2,7 @@
 #include "base/text/shared_map.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace scout {
 namespace {
@@ -62,8 +63,9 @@ std::span<const Entry> SharedMap::with_prefix(std::string_view prefix) const noe
 }
 
 SharedMap SharedMap::with(const SharedMap& more) const {
-    std::vector<Entry> entries(begin(), end());
-    entries.insert(entries.end(), more.begin(), more.end());
+    std::vector<Entry> entries;
+    entries.reserve(size() + more.size());
+    std::set_union(more.begin(), more.end(), begin(), end(), std::back_inserter(entries), lower);
     return SharedMap{std::move(entries)};
 }
 
@@ -74,7 +76,7 @@ SharedMap SharedMap::without(std::string_view key) const {
 }
 
 bool SharedMap::operator==(const SharedMap& other) const noexcept {
-    return std::equal(begin(), end(), other.begin(), other.end());
+    return entries_ == other.entries_ || std::equal(begin(), end(), other.begin(), other.end());
 }
 
 }  // namespace scout

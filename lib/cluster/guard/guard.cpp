@@ -199,6 +199,10 @@ migration::remedy::Review Guard::review(const migration::remedy::Remedy& remedy)
     return out;
 }
 
+void Guard::reuse(const ClusterReach& reach) const {
+    lookups_->reuse(reach);
+}
+
 DiskComparison Guard::disks_of(std::string_view vm) const {
     return compare_disks(lookups_->subject(vm));
 }

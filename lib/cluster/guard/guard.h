@@ -14,6 +14,8 @@
 
 namespace scout::cluster {
 
+struct ClusterReach;
+
 namespace guarding {
 class Lookups;
 }  // namespace guarding
@@ -32,6 +34,10 @@ public:
     /// Each action is reviewed as if the earlier patches were applied. The VMs of several Stop
     /// actions are down together. Risks are ordered by action, and then by falling cost.
     [[nodiscard]] migration::remedy::Review review(const migration::remedy::Remedy& remedy) const;
+
+    /// Saves the search for targets that reach_of_all() has found with the same objects and map. It
+    /// changes no review.
+    void reuse(const ClusterReach& reach) const;
 
     /// `vm` is NAMESPACE/NAME.
     [[nodiscard]] DiskComparison disks_of(std::string_view vm) const;

@@ -46,10 +46,22 @@ const SchedulingView& Lookups::view() {
     return view_ ? *view_ : view_.emplace(*objects_);
 }
 
-TargetSearch& Lookups::targets() {
-    return targets_ ? *targets_
-                    : targets_.emplace(*objects_, map_,
-                                       objects_->scheduling == nullptr ? nullptr : &view());
+TargetResult Lookups::find_target(const Subject& vm, std::string_view target) {
+    if (target.empty() && with_target_.contains(vm.ns + "/" + vm.name)) {
+        return {};
+    }
+    auto& search = targets_ ? *targets_
+                            : targets_.emplace(*objects_, map_,
+                                               objects_->scheduling == nullptr ? nullptr : &view());
+    return search.find(vm, target);
+}
+
+void Lookups::reuse(const ClusterReach& reach) {
+    for (const auto& vm : reach.vms) {
+        if (vm.can > 0 && named(objects_->nodes, "", vm.node) != nullptr) {
+            with_target_.insert(vm.vmi);
+        }
+    }
 }
 
 const NetworkSigns& Lookups::network_signs() {

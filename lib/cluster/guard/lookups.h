@@ -5,11 +5,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "cluster/guard/network_signs.h"
 #include "cluster/guard/subject.h"
 #include "cluster/guard/target_search.h"
+#include "cluster/placement/vm_reach.h"
 #include "cluster/scheduler/vm_scheduling.h"
 
 namespace scout::cluster::guarding {
@@ -39,7 +41,9 @@ public:
     [[nodiscard]] Subject subject(std::string_view vm);
     /// Needs Objects::scheduling.
     [[nodiscard]] const SchedulingView& view();
-    [[nodiscard]] TargetSearch& targets();
+    /// An empty `target` stands for any node.
+    [[nodiscard]] TargetResult find_target(const Subject& vm, std::string_view target);
+    void reuse(const ClusterReach& reach);
     [[nodiscard]] const NetworkSigns& network_signs();
     [[nodiscard]] const Census& census();
 
@@ -49,6 +53,7 @@ private:
     std::vector<const kube::LauncherPod*> launchers_;  ///< sorted by the UID of their VMI
     std::optional<SchedulingView> view_;
     std::optional<TargetSearch> targets_;
+    std::unordered_set<std::string> with_target_;  ///< NAMESPACE/NAME; other VMs may have one too
     std::optional<NetworkSigns> network_signs_;
     std::optional<Census> census_;
 };

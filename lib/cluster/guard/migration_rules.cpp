@@ -40,7 +40,7 @@ void no_target(Step& step) {
         step.add(Cost::refused, "The VM is migrating already.", "Wait until that migration ends.");
         return;
     }
-    const auto [verdict, reason] = step.lookups->targets().find(vm, step.target);
+    const auto [verdict, reason] = step.lookups->find_target(vm, step.target);
     if (verdict == migration::Verdict::cannot && has_changed) {
         step.add(Cost::unknown,
                  fmt::format("The VM has no migration target before this change ({}).", reason));

@@ -125,6 +125,32 @@ void add_commonest(const std::map<std::string, CountedNote>& notes, ClusterReach
     }
 }
 
+void count_outcomes(const std::vector<Outcome>& outcomes, std::size_t own_node, VmReach& reach) {
+    reach.targets.resize(outcomes.size());
+    auto refusal = reach.cannot.end();  // Most nodes refuse for the same reason as the one before.
+    for (std::size_t i = 0; i < outcomes.size(); ++i) {
+        if (i == own_node) {
+            continue;
+        }
+        const auto [verdict, reason, gap] = outcomes[i];
+        if (gap) {
+            ++reach.gaps;
+            ++reach.gaps_by_reason[reason];
+        }
+        if (verdict == Verdict::can) {
+            reach.targets[i] = true;
+            ++reach.can;
+        } else if (verdict == Verdict::cannot) {
+            if (refusal == reach.cannot.end() || refusal->first != reason) {
+                refusal = reach.cannot.try_emplace(reason).first;
+            }
+            ++refusal->second;
+        } else {
+            ++reach.unknown;
+        }
+    }
+}
+
 void apply_to_reach(const std::vector<Obstacle>& obstacles, VmReach& reach) {
     const auto first = std::ranges::find(obstacles, Obstacle::Effect::blocks, &Obstacle::effect);
     if (first != obstacles.end()) {
@@ -248,23 +274,11 @@ private:
             visit(targets_of(reach.vmi, search, outcomes, obstacles, with_text(reach.vmi)));
             return;
         }
-        reach.targets.resize(objects_.nodes.size());
-        for (std::size_t i = 0; i < objects_.nodes.size(); ++i) {
-            if (&objects_.nodes[i] == guest.node) {
-                continue;
-            }
-            const auto [verdict, reason, gap] = outcomes[i];
-            reach.targets[i] = verdict == Verdict::can;
-            if (gap) {
-                ++reach.gaps;
-                ++reach.gaps_by_reason[reason];
-            }
-            if (verdict == Verdict::cannot) {
-                ++reach.cannot[reason];
-            } else {
-                ++(verdict == Verdict::can ? reach.can : reach.unknown);
-            }
-        }
+        count_outcomes(outcomes,
+                       guest.node == nullptr
+                           ? outcomes.size()
+                           : static_cast<std::size_t>(guest.node - objects_.nodes.data()),
+                       reach);
         apply_to_reach(obstacles, reach);
         vms_.push_back(std::move(reach));
         if (!search.blocked()) {

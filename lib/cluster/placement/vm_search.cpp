@@ -88,7 +88,8 @@ VmSearch::VmSearch(const Objects& objects, const kube::Vmi& vmi, const kube::Lau
     if (objects.scheduling != nullptr && !blocked_) {
         view_ =
             view == nullptr || view->has_target_of(vmi) ? &own_view_.emplace(objects, vmi) : view;
-        target_ = render_target(view_->index(), vmi, launcher, demand.pod, view_->cluster());
+        target_ = render_target(view_->index(), vmi, launcher, demand.pod, demand.node_selector,
+                                view_->cluster());
         pod.view = view_;
         pod.target = &target_;
         pod.filters = &filters_.emplace(view_->filters(), target_.pod);

@@ -41,6 +41,7 @@ struct CpuDemand {
 
     const NodeClasses& classes;
     migration::TargetPod pod;
+    SharedMap node_selector{migration::selectors_of(pod)};
     migration::GuestCpu cpu;
     std::vector<migration::Comparison> answers;  ///< by class
     std::vector<bool> carried;                   ///< by class: NodeClasses::carry() of the pod

@@ -32,10 +32,11 @@ struct RenderedTarget {
 /// As virt-controller renders it (dossier §5.4, §6.3; template.go, RenderMigrationManifest() and
 /// createTargetPod()): labels, affinity, tolerations and volumes of the VMI; its requests by
 /// launcher_amounts(); from `launcher` what admission has added. `launcher`: runs it now; null if
-/// it is not known. Pure.
+/// it is not known. `node_selector` is selectors_of(selectors), which many VMs share. Pure.
 [[nodiscard]] RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
                                            const kube::LauncherPod* launcher,
                                            const migration::TargetPod& selectors,
+                                           const SharedMap& node_selector,
                                            const migration::scheduling::Cluster& cluster);
 
 /// The first launcher of a VMI that has no pod yet. `spec` replaces its entry in the index. Pure.

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "base/text/shared_map.h"
@@ -140,14 +143,23 @@ struct Volume {
     bool translated = false;  ///< of a kind that CSI migration turns into another
 };
 
+struct NameHash {
+    using is_transparent = void;
+    std::size_t operator()(std::string_view name) const {
+        return std::hash<std::string_view>{}(name);
+    }
+};
+template <class Value>
+using ByName = std::unordered_map<std::string, Value, NameHash, std::equal_to<>>;
+
 /// A cluster at one moment. Of a map that is none nothing was told; in one that was told, what is
 /// not there is not.
 struct Cluster {
     std::vector<Node> nodes;
     std::vector<std::shared_ptr<const Pod>> pods;  ///< those that have not ended
-    std::optional<std::map<std::string, Labels, std::less<>>> spaces;   ///< namespaces by name
-    std::optional<std::map<std::string, Claim, std::less<>>> claims;    ///< by "NAMESPACE/NAME"
-    std::optional<std::map<std::string, Volume, std::less<>>> volumes;  ///< by name
+    std::optional<ByName<Labels>> spaces;          ///< namespaces by name
+    std::optional<ByName<Claim>> claims;           ///< by "NAMESPACE/NAME"
+    std::optional<ByName<Volume>> volumes;         ///< by name
 
     /// Null: it is not there, or was not told.
     [[nodiscard]] const Claim* find_claim(std::string_view space, std::string_view name) const;

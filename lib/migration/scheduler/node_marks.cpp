@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migration/scheduler/node_marks.h"
 
+#include <algorithm>
 #include <limits>
 
 #include "migration/scheduler/volumes.h"
@@ -62,10 +63,15 @@ void add_to_shape(std::string& shape, const SharedMap& labels) {
     shape += ';';
 }
 
-namespace {
+void NodeTables::Column::add(std::int64_t amount) {
+    free.push_back(amount);
+    least = std::min(least, amount);
+}
 
-void mark_below(const std::vector<std::int64_t>& free, std::int64_t needed, std::uint8_t bit,
-                NodeMarks& marks) {
+void NodeTables::Column::mark_below(std::int64_t needed, std::uint8_t bit, NodeMarks& marks) const {
+    if (needed <= least) {
+        return;
+    }
     auto* mark = marks.data();
     for (const auto *each = free.data(), *end = each + free.size(); each != end; ++each, ++mark) {
         if (*each < needed) {
@@ -74,21 +80,19 @@ void mark_below(const std::vector<std::int64_t>& free, std::int64_t needed, std:
     }
 }
 
-}  // namespace
-
 void NodeTables::mark_short(const Resources& requests, std::uint8_t bit, NodeMarks& marks) const {
     for (const auto& [name, asked] : requests) {
         if (asked <= 0 || name == "pods") {
             continue;
         }
-        auto& free = free_[name];
-        for (auto i = free.size(); i < nodes_.size(); ++i) {
+        auto& column = free_[name];
+        for (auto i = column.free.size(); i < nodes_.size(); ++i) {
             const auto& [node, use] = nodes_[i];
-            free.push_back(node->allocatable ? amount_of(*node->allocatable, name) -
-                                                   amount_of(use.requested, name)
-                                             : std::numeric_limits<std::int64_t>::max());
+            column.add(node->allocatable
+                           ? amount_of(*node->allocatable, name) - amount_of(use.requested, name)
+                           : std::numeric_limits<std::int64_t>::max());
         }
-        mark_below(free, asked, bit, marks);
+        column.mark_below(asked, bit, marks);
     }
 }
 
@@ -96,14 +100,14 @@ void NodeTables::mark_volume_limits(std::size_t volumes, NodeMarks& marks) const
     if (volumes == 0) {
         return;
     }
-    if (free_volumes_.empty()) {
+    if (free_volumes_.free.empty()) {
         const Pod nobody;
         const PodVolumes counter(cluster_, nodes_, nobody);
         for (const auto& node : nodes_) {
-            free_volumes_.push_back(counter.free_slots(node));
+            free_volumes_.add(counter.free_slots(node));
         }
     }
-    mark_below(free_volumes_, static_cast<std::int64_t>(volumes), mark::individual, marks);
+    free_volumes_.mark_below(static_cast<std::int64_t>(volumes), mark::individual, marks);
 }
 
 }  // namespace scout::migration::scheduling

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <string>
 #include <string_view>
@@ -47,10 +48,19 @@ public:
     void mark_volume_limits(std::size_t volumes, NodeMarks& marks) const;
 
 private:
+    /// What each node has free of one resource.
+    struct Column {
+        std::vector<std::int64_t> free;
+        std::int64_t least = std::numeric_limits<std::int64_t>::max();
+
+        void add(std::int64_t amount);
+        void mark_below(std::int64_t needed, std::uint8_t bit, NodeMarks& marks) const;
+    };
+
     const Cluster& cluster_;
     const std::vector<PlacedNode>& nodes_;
-    mutable std::map<std::string, std::vector<std::int64_t>, std::less<>> free_;
-    mutable std::vector<std::int64_t> free_volumes_;
+    mutable std::map<std::string, Column, std::less<>> free_;
+    mutable Column free_volumes_;
 };
 
 }  // namespace scout::migration::scheduling

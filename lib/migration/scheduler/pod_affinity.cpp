@@ -105,13 +105,13 @@ bool PodAffinity::chosen_by_all(const Pod& other) const {
 
 void PodAffinity::count(const PodIndex& pods) {
     for (const auto& [owner, term] : pods.terms_against(pod_)) {
-        if (chooses(*term, *owner->pod, pod_)) {
+        if (owner->node != nullptr && chooses(*term, *owner->pod, pod_)) {
             count_in(avoiding_, owner->node, *term);
         }
     }
     for (const auto& term : pod_.anti_affinity) {
         for (const auto* other : pods.pods_for(term, pod_)) {
-            if (chooses(term, pod_, *other->pod)) {
+            if (other->node != nullptr && chooses(term, pod_, *other->pod)) {
                 count_in(avoided_, other->node, term);
             }
         }

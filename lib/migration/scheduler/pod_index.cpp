@@ -12,10 +12,11 @@ std::string_view only_space(const PodTerm& term, const Pod& owner) {
     return term.spaces.empty() && !term.space_labels ? std::string_view{owner.space} : "";
 }
 
-std::size_t hash_in_space(PodIndex::Label label, std::string_view space) {
+constexpr NameHash text_hash{};
+
+std::size_t combined_hash(std::size_t key, std::size_t value, std::size_t ns) {
     constexpr std::size_t prime = 1'000'003;
-    const std::hash<std::string_view> hash;
-    return (((hash(label.first) * prime) + hash(label.second)) * prime) + hash(space);
+    return (((key * prime) + value) * prime) + ns;
 }
 
 std::vector<PlacedPod> placed_pods(const std::vector<PlacedNode>& nodes) {
@@ -34,7 +35,9 @@ void TermIndex::add(const PodTerm& term, const Pod& owner, const PodIndex& pods,
                     std::size_t number) {
     if (term.pods) {
         const auto space = only_space(term, owner);
-        numbers_.emplace(hash_in_space(pods.rarest_label(*term.pods, space), space), number);
+        const auto [key, value] = pods.rarest_label(*term.pods, space);
+        keys_.insert(text_hash(key));
+        numbers_.emplace(combined_hash(text_hash(key), text_hash(value), text_hash(space)), number);
     }
 }
 
@@ -44,8 +47,13 @@ std::vector<std::size_t> TermIndex::candidates_for(const Pod& pod) const {
         return out;
     }
     const auto add = [this, &pod, &out](PodIndex::Label label) {
-        for (const auto space : {std::string_view{pod.space}, std::string_view{}}) {
-            const auto [begin, end] = numbers_.equal_range(hash_in_space(label, space));
+        const auto key = text_hash(label.first);
+        if (!keys_.contains(key)) {
+            return;
+        }
+        const auto value = text_hash(label.second);
+        for (const auto ns : {text_hash(pod.space), text_hash({})}) {
+            const auto [begin, end] = numbers_.equal_range(combined_hash(key, value, ns));
             std::for_each(begin, end, [&out](const auto& each) { out.push_back(each.second); });
         }
     };
@@ -78,16 +86,16 @@ void PodIndex::place(std::size_t entry, const Node* node, std::size_t node_index
 }
 
 PodIndex::Sorted PodIndex::sort_by(std::string_view key) const {
-    std::vector<std::pair<Label, const PlacedPod*>> all;
+    std::vector<std::pair<Hashes, const PlacedPod*>> all;
     for (const auto& placed : pods_) {
         if (placed.pod == nullptr) {
             continue;
         }
         const auto& pod = *placed.pod;
         if (key.empty()) {
-            all.emplace_back(Label{"", pod.space}, &placed);
+            all.emplace_back(Hashes{text_hash({}), text_hash(pod.space)}, &placed);
         } else if (const auto found = pod.labels.find(key)) {
-            all.emplace_back(Label{*found, pod.space}, &placed);
+            all.emplace_back(Hashes{text_hash(*found), text_hash(pod.space)}, &placed);
         }
     }
     std::ranges::sort(all);
@@ -107,14 +115,18 @@ PodIndex::Pods PodIndex::pods_with(Label label, std::string_view space) const {
         found = by_key_.emplace(label.first, sort_by(label.first)).first;
     }
     const auto& [keys, pods] = found->second;
+    const auto value = text_hash(label.second);
     const auto range = space.empty()
-                           ? std::ranges::equal_range(keys, label.second, {}, &Label::first)
-                           : std::ranges::equal_range(keys, Label{label.second, space});
+                           ? std::ranges::equal_range(keys, value, {}, &Hashes::first)
+                           : std::ranges::equal_range(keys, Hashes{value, text_hash(space)});
     return Pods{pods}.subspan(static_cast<std::size_t>(range.begin() - keys.begin()), range.size());
 }
 
 PodIndex::Label PodIndex::rarest_label(const LabelSelector& selector,
                                        std::string_view space) const {
+    if (selector.labels.size() == 1 && selector.expressions.empty()) {
+        return *selector.labels.begin();
+    }
     std::vector<Label> required(selector.labels.begin(), selector.labels.end());
     for (const auto& each : selector.expressions) {
         if (each.op == "In" && each.values.size() == 1) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,7 @@ public:
 private:
     /// By the hash of a namespace and a label that the term requires.
     std::unordered_multimap<std::size_t, std::size_t> numbers_;
+    std::unordered_set<std::size_t> keys_;  ///< the hashes of those labels' keys
 };
 
 /// Finds pods by label and namespace. The caller must still match each result. Refers to the pods
@@ -69,9 +71,10 @@ public:
     [[nodiscard]] Label rarest_label(const LabelSelector& selector, std::string_view space) const;
 
 private:
-    /// The pods that have one label key, sorted by its value and their namespace.
+    using Hashes = std::pair<std::size_t, std::size_t>;
+    /// The pods that have one label key, sorted by the hashes of its value and their namespace.
     struct Sorted {
-        std::vector<std::pair<std::string_view, std::string_view>> keys;
+        std::vector<Hashes> keys;
         std::vector<const PlacedPod*> pods;
     };
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "migration/scheduler/node_filters.h"
-#include "migration/scheduler/node_marks.h"
 
 namespace scout::migration::scheduling {
 namespace {
@@ -16,23 +15,16 @@ bool is_eligible(const Pod& pod, const SpreadConstraint& constraint, const Node&
            (!constraint.honors_taints || tolerates_all(pod, node));
 }
 
-/// Everything that is_eligible() reads of a pod, and the constraint's own key.
-std::string eligibility_shape(const Pod& pod, const SpreadConstraint& constraint) {
-    std::string shape;
-    add_to_shape(shape, constraint.topology);
-    for (const auto& each : pod.spread) {
-        add_to_shape(shape, each.topology);
-    }
-    if (constraint.honors_affinity) {
-        shape += 'a';
-        add_to_shape(shape, pod.node_selector);
-        add_to_shape(shape, pod.node_terms);
-    }
-    if (constraint.honors_taints) {
-        shape += 't';
-        add_to_shape(shape, pod.tolerations);
-    }
-    return shape;
+/// Compares everything that is_eligible() reads, and the constraints' own keys.
+bool has_same_nodes(const Pod& a, const SpreadConstraint& of_a, const Pod& b,
+                    const SpreadConstraint& of_b) {
+    constexpr auto key = &SpreadConstraint::topology;
+    return of_a.honors_affinity == of_b.honors_affinity &&
+           of_a.honors_taints == of_b.honors_taints &&
+           (!of_a.honors_affinity ||
+            (a.node_selector == b.node_selector && a.node_terms == b.node_terms)) &&
+           (!of_a.honors_taints || a.tolerations == b.tolerations) &&
+           of_a.topology == of_b.topology && std::ranges::equal(a.spread, b.spread, {}, key, key);
 }
 
 }  // namespace
@@ -71,20 +63,25 @@ const std::vector<std::size_t>& Topologies::nodes_in(const Domain& domain) const
 
 const EligibleNodes& Topologies::eligible(const Pod& pod,
                                           const SpreadConstraint& constraint) const {
-    constexpr std::size_t most_shapes = 256;
-    if (by_shape_.size() > most_shapes) {
-        by_shape_.clear();
+    constexpr std::size_t max_entries = 256;
+    const auto found =
+        std::ranges::find_if(eligible_, [&pod, &constraint](const Eligibility& each) {
+            return has_same_nodes(each.pod, each.constraint, pod, constraint);
+        });
+    if (found != eligible_.end()) {
+        eligible_.splice(eligible_.begin(), eligible_, found);
+        return found->nodes;
     }
-    const auto [found, is_new] = by_shape_.try_emplace(eligibility_shape(pod, constraint));
-    auto& entry = found->second;
-    if (is_new) {
-        entry.pod = pod;
-        entry.constraint = constraint;
-        entry.in_domain.resize(of(constraint.topology).nodes.size());
-        entry.nodes.contains.resize(nodes_.size());
-        for (std::size_t i = 0; i < nodes_.size(); ++i) {
-            update(entry, i);
-        }
+    if (eligible_.size() == max_entries) {
+        eligible_.pop_back();
+    }
+    auto& entry = eligible_.emplace_front();
+    entry.pod = pod;
+    entry.constraint = constraint;
+    entry.in_domain.resize(of(constraint.topology).nodes.size());
+    entry.nodes.contains.resize(nodes_.size());
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+        update(entry, i);
     }
     return entry.nodes;
 }
@@ -109,9 +106,9 @@ void Topologies::update(std::size_t node) {
         return topology.find(nodes_[node].node->labels.find(key)) != topology.domain_of[node];
     };
     if (std::erase_if(by_key_, has_moved) > 0) {
-        by_shape_.clear();
+        eligible_.clear();
     }
-    for (auto& [shape, entry] : by_shape_) {
+    for (auto& entry : eligible_) {
         update(entry, node);
     }
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -62,7 +63,7 @@ private:
 
     const std::vector<PlacedNode>& nodes_;
     mutable std::map<std::string, Topology, std::less<>> by_key_;
-    mutable std::unordered_map<std::string, Eligibility> by_shape_;
+    mutable std::list<Eligibility> eligible_;  ///< the last used comes first
 };
 
 }  // namespace scout::migration::scheduling

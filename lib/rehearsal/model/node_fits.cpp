@@ -11,6 +11,7 @@
 #include "cluster/model/node_state.h"
 #include "cluster/placement/move_hindrances.h"
 #include "cluster/placement/upgrade_answer.h"
+#include "cluster/placement/vm_placement.h"
 #include "cluster/placement/vm_search.h"
 #include "migration/scheduler/node_marks.h"
 
@@ -54,7 +55,9 @@ cluster::Objects drained_nodes(const cluster::Objects& all,
         node.unschedulable = false;
         std::erase_if(node.taints, [&procedure](const auto& taint) {
             return taint.key == "node.kubernetes.io/unschedulable" ||
-                   taint.key == procedure.platform->waiting_taint;
+                   taint.key == procedure.platform->waiting_taint ||
+                   // Harvester's post-drain job removes this one.
+                   (procedure.stops_vms() && taint.key == "kubevirt.io/drain");
         });
         if (procedure.surge > 0) {
             node.labels = labels_of_replacement(node);
@@ -106,11 +109,32 @@ cluster::NodeRules rules_for(const cluster::SchedulingView& view, const Arriving
         {.situation = guest == nullptr ? starts : Case::migration,
          .vmi = arriving.vmi,
          .priority = arriving.launcher == nullptr ? 0 : arriving.launcher->priority,
-         .selectors = guest == nullptr ? nullptr : &guest->selectors,
+         .selectors = guest == nullptr ? nullptr : &guest->demand->selectors,
          .failures = guest == nullptr ? nullptr : &guest->failures,
          .view = &view,
          .target = &target,
          .filters = &filters});
+}
+
+std::shared_ptr<const GuestDemand> make_demand(const cluster::Objects& objects, const Workload& vm,
+                                               const migration::CpuMap* map) {
+    auto out = std::make_shared<GuestDemand>();
+    out->vm = cluster::moving_vm(objects, *vm.vmi, vm.launcher,
+                                 vm.home == no_node ? nullptr : &objects.nodes[vm.home]);
+    out->selectors = migration::target_pod(out->vm);
+    out->node_selector = SharedMap{migration::selectors_of(out->selectors)};
+    out->cpu = migration::assumed_guest(out->vm, out->selectors, map);
+    return out;
+}
+
+/// Whether the demand names the VM's node, or reads a label that the node's class does not cover.
+bool depends_on_own_node(const migration::MovingVm& vm) {
+    const auto is_foreign = [](const auto& each) {
+        const auto& key = each.first;
+        return !key.starts_with(migration::label::cpu_feature) &&
+               !key.starts_with(migration::label::known_model) && migration::is_cpu_selector(key);
+    };
+    return vm.pod ? std::ranges::any_of(*vm.pod, is_foreign) : vm.moved;
 }
 
 Fit fit_of(const migration::Comparison& answer) {
@@ -160,13 +184,36 @@ const scheduling::Node& NodeFits::node(std::size_t at, bool drained) const {
     return nodes(drained).cluster.nodes[at];
 }
 
+std::shared_ptr<const GuestDemand> NodeFits::demand_of(const Workload& vm) const {
+    constexpr std::size_t max_per_class = 32;
+    constexpr std::size_t max_classes = 64;
+    auto key = cluster::moving_vm(view_.objects(), *vm.vmi, vm.launcher, nullptr);
+    if (vm.home == no_node || depends_on_own_node(key)) {
+        return make_demand(view_.objects(), vm, map_);
+    }
+    key.node.clear();
+    if (demands_.size() > max_classes) {
+        demands_.clear();
+    }
+    auto& known = demands_[nodes(false).classes.class_of(vm.home)];
+    for (const auto& [other, demand] : known) {
+        if (other == key) {
+            return demand;
+        }
+    }
+    if (known.size() == max_per_class) {
+        known.pop_back();
+    }
+    return known.emplace_back(std::move(key), make_demand(view_.objects(), vm, map_)).second;
+}
+
 std::vector<migration::Comparison> NodeFits::answers(const Arriving& arriving, bool drained) const {
     constexpr auto can = migration::Verdict::can;
     const auto& all = nodes(drained);
     std::vector<migration::Comparison> out(all.cluster.nodes.size(),
                                            {.verdict = can, .gate = can, .truth = can});
     if (const auto* guest = arriving.guest) {
-        cluster::CpuDemand demand(guest->vm, all.classes, map_);
+        cluster::CpuDemand demand(guest->demand->vm, all.classes, map_);
         if (guest->running != nullptr) {
             demand.use_running_cpu(*guest->running, map_);
         }
@@ -203,7 +250,7 @@ std::string NodeFits::shape(const Arriving& arriving) {
         return out;
     }
     for (const auto* cpu :
-         {&guest->cpu, guest->running == nullptr ? &guest->cpu : guest->running}) {
+         {&guest->demand->cpu, guest->running == nullptr ? &guest->demand->cpu : guest->running}) {
         const auto index = std::ranges::find(cpus_, *cpu) - cpus_.begin();
         if (std::cmp_equal(index, cpus_.size())) {
             cpus_.push_back(*cpu);
@@ -216,7 +263,7 @@ std::string NodeFits::shape(const Arriving& arriving) {
                 out, cluster::cpu_identity(classes.stock_of(classes.class_of(guest->home))));
         }
     }
-    const auto& stock = guest->selectors.stock;
+    const auto& stock = guest->demand->selectors.stock;
     return out + fmt::format("{};{}", stock.impossible.has_value(), stock.not_told.has_value());
 }
 

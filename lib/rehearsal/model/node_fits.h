@@ -3,9 +3,11 @@
 
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/levels/node_classes.h"
@@ -20,10 +22,15 @@ namespace scout::rehearsal {
 
 /// What a VM's migrations require of a node's labels and CPU. All its migrations require the same:
 /// the first one freezes the selectors, and the guest keeps its CPU.
-struct Guest {
+struct GuestDemand {
     migration::MovingVm vm;
     migration::TargetPod selectors;
+    SharedMap node_selector;  ///< all labels of `selectors`
     migration::GuestCpu cpu;
+};
+
+struct Guest {
+    std::shared_ptr<const GuestDemand> demand;
     const migration::GuestCpu* running = nullptr;  ///< as an agent reports it
     cluster::FailureEvidence failures = {};
     std::size_t home = no_node;
@@ -45,6 +52,8 @@ public:
 
     /// The node before its drain, or after it. With a surge, that is its replacement.
     [[nodiscard]] const scheduling::Node& node(std::size_t at, bool drained) const;
+    /// Equal VMs on nodes of one class share the result.
+    [[nodiscard]] std::shared_ptr<const GuestDemand> demand_of(const Workload& vm) const;
     /// For each node.
     [[nodiscard]] std::vector<migration::Comparison> answers(const Arriving& arriving,
                                                              bool drained) const;
@@ -73,6 +82,11 @@ private:
     std::deque<EmptyNodes> nodes_;  ///< one only if a drain changes no node
     bool has_emulation_ = false;    ///< of any CPUProfile
     std::vector<migration::GuestCpu> cpus_;
+    /// By the class of the VM's node, each with the VM apart from its node.
+    mutable std::map<
+        std::size_t,
+        std::vector<std::pair<migration::MovingVm, std::shared_ptr<const GuestDemand>>>>
+        demands_;
     std::set<Fits> distinct_;
     std::map<std::string, const Fits*> by_shape_;
 };

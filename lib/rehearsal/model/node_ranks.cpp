@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <limits>
 #include <numeric>
-#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -42,17 +41,6 @@ std::string ranking_shape(const Workload& one) {
         }
     }
     return shape;
-}
-
-/// What the node's pods count for their containers without a request for the resource.
-std::int64_t defaults_on(const scheduling::NodeUse& use, std::string_view resource) {
-    std::int64_t sum = 0;
-    if (const bool is_cpu = resource == "cpu"; is_cpu || resource == "memory") {
-        for (const auto* pod : use.pods) {
-            sum += is_cpu ? pod->default_requests.cpu : pod->default_requests.memory;
-        }
-    }
-    return sum;
 }
 
 bool has_port_conflict(const scheduling::Pod& pod, const scheduling::PlacedNode& node) {
@@ -101,7 +89,7 @@ void NodeRanks::catch_up(std::size_t& seen, const auto& update) const {
 
 const NodeRanks::Column& NodeRanks::column(const State& state, const std::string& resource) {
     auto& out = columns_[resource];
-    for (auto* each : {&out.allocatable, &out.requested, &out.free, &out.defaults}) {
+    for (auto* each : {&out.allocatable, &out.requested, &out.free}) {
         each->resize(last_change_.size());
     }
     catch_up(out.changes_seen, [&state, &resource, &out](std::size_t at) {
@@ -109,7 +97,6 @@ const NodeRanks::Column& NodeRanks::column(const State& state, const std::string
         const auto& all = node->allocatable;
         out.allocatable[at] = all ? scheduling::amount_of(*all, resource) : 0;
         out.requested[at] = scheduling::requested_amount(use, resource);
-        out.defaults[at] = defaults_on(use, resource);
         out.free[at] = all ? out.allocatable[at] - out.requested[at]
                            : std::numeric_limits<std::int64_t>::max();
     });
@@ -122,7 +109,7 @@ void NodeRanks::rank(const State& state, const Demand& demand, std::size_t node,
     const auto fit = state.fit_alone(one, node);
     const auto is_short = [node](const auto& each) { return each.first->free[node] < each.second; };
     if (fit == Fit::no || std::ranges::any_of(demand.requests, is_short) ||
-        has_port_conflict(*one.next, placed)) {
+        (!one.next->ports.empty() && has_port_conflict(*one.next, placed))) {
         ranking.scores[node] = Ranking::refused;
         return;
     }
@@ -130,12 +117,13 @@ void NodeRanks::rank(const State& state, const Demand& demand, std::size_t node,
         return Load{.allocatable = each.first->allocatable[node],
                     .requested = each.first->requested[node],
                     .added = each.second,
-                    .defaults = each.first->defaults[node] + defaults};
+                    .defaults = defaults};
     };
-    const auto& defaults = one.next->default_requests;
+    const auto& own = one.next->default_requests;
+    const auto& others = state.default_requests(node);
     ranking.scores[node] = static_cast<std::int16_t>(
-        resource_score(load(demand.cpu, defaults.cpu), load(demand.memory, defaults.memory),
-                       demand.scheduler_minor));
+        resource_score(load(demand.cpu, own.cpu + others.cpu),
+                       load(demand.memory, own.memory + others.memory), demand.scheduler_minor));
     if (state.is_near_volume_limit(node, *one.next)) {
         ranking.classes[node] = Ranking::unique;
         return;

@@ -43,7 +43,6 @@ private:
         std::vector<std::int64_t> allocatable;
         std::vector<std::int64_t> requested;
         std::vector<std::int64_t> free;
-        std::vector<std::int64_t> defaults;  ///< for containers without a request
         std::size_t changes_seen = 0;
     };
     struct Demand;

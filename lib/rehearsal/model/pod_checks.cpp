@@ -6,6 +6,16 @@
 #include "migration/scheduler/node_filters.h"
 
 namespace scout::rehearsal {
+namespace {
+
+Fit fit_with(Fit fit, const scheduling::Findings& findings) {
+    for (const auto& finding : findings) {
+        fit = std::max(fit, finding.verdict == migration::Verdict::cannot ? Fit::no : Fit::unknown);
+    }
+    return fit;
+}
+
+}  // namespace
 
 PodChecks::PodChecks(const State& state, std::size_t workload)
     : state_(state),
@@ -19,24 +29,30 @@ scheduling::Findings PodChecks::check(std::size_t node) {
     scheduling::Findings out;
     scheduling::judge_resources(pod, placed, out);
     scheduling::judge_ports(pod, placed, out);
+    check_unranked(node, out);
+    return out;
+}
+
+void PodChecks::check_unranked(std::size_t node, scheduling::Findings& out) {
+    const auto& placed = state_.nodes()[node];
+    const auto& pod = *workload_.next;
     spread_.judge(*placed.node, out);
     affinity_.judge(*placed.node, out);
     if (state_.is_near_volume_limit(node, pod)) {
         (volumes_ ? *volumes_ : volumes_.emplace(state_.model().cluster(), state_.nodes(), pod))
             .judge(placed, out);
     }
-    return out;
 }
 
 Fit PodChecks::fit(std::size_t node) {
-    auto fit = state_.fit_alone(workload_, node);
-    if (fit == Fit::no) {
-        return fit;
-    }
-    for (const auto& finding : check(node)) {
-        fit = std::max(fit, finding.verdict == migration::Verdict::cannot ? Fit::no : Fit::unknown);
-    }
-    return fit;
+    const auto fit = state_.fit_alone(workload_, node);
+    return fit == Fit::no ? fit : fit_with(fit, check(node));
+}
+
+Fit PodChecks::fit_of_ranked(std::size_t node) {
+    scheduling::Findings findings;
+    check_unranked(node, findings);
+    return fit_with(state_.fit_alone(workload_, node), findings);
 }
 
 void PodChecks::add_domains(std::vector<scheduling::Domain>& out) const {

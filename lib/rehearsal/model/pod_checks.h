@@ -22,10 +22,14 @@ public:
     [[nodiscard]] scheduling::Findings check(std::size_t node);
     /// The result of all filters.
     [[nodiscard]] Fit fit(std::size_t node);
+    /// The same for a node that the workload's Ranking accepts, which covers resources and ports.
+    [[nodiscard]] Fit fit_of_ranked(std::size_t node);
     /// Affinity and spread give the same result for nodes that are in the same ones of these.
     void add_domains(std::vector<scheduling::Domain>& out) const;
 
 private:
+    void check_unranked(std::size_t node, scheduling::Findings& out);
+
     const State& state_;
     const Workload& workload_;
     scheduling::PodAffinity affinity_;

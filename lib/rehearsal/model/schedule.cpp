@@ -67,6 +67,21 @@ NodeGroups groups_by(const Ranking& ranking, std::vector<scheduling::Domain> dom
     return groups;
 }
 
+std::size_t count_domains_with(const scheduling::Topology& topology, const auto& passes) {
+    std::size_t count = 0;
+    if (const auto nodes = topology.domain_of.size(); topology.by_value.size() == nodes) {
+        // Each node is a domain, as with host names.
+        for (std::size_t node = 0; node < nodes; ++node) {
+            count += passes(node) ? 1U : 0U;
+        }
+        return count;
+    }
+    for (const auto& nodes : topology.nodes) {
+        count += std::ranges::any_of(nodes, passes) ? 1U : 0U;
+    }
+    return count;
+}
+
 }  // namespace
 
 Candidate schedule(const State& state, std::size_t workload, Fit worst) {
@@ -82,7 +97,7 @@ Candidate schedule(const State& state, std::size_t workload, Fit worst) {
     const auto best = groups.best_nodes(ranking.scores);
     std::vector<Fit> fits(best.size(), Fit::no);
     for (std::size_t group = 0; group < best.size(); ++group) {
-        fits[group] = best[group] == no_node ? Fit::no : checks.fit(best[group]);
+        fits[group] = best[group] == no_node ? Fit::no : checks.fit_of_ranked(best[group]);
         if (fits[group] <= worst) {
             candidates.push_back({.node = best[group], .fit = fits[group]});
         }
@@ -93,9 +108,7 @@ Candidate schedule(const State& state, std::size_t workload, Fit worst) {
         return ranking.scores[node] != Ranking::refused && fits[groups.group_of[node]] <= worst;
     };
     return scorer.best(candidates, ranking.scores, [&state, &passes](std::string_view key) {
-        return static_cast<std::size_t>(std::ranges::count_if(
-            state.topologies().of(key).nodes,
-            [&passes](const auto& nodes) { return std::ranges::any_of(nodes, passes); }));
+        return count_domains_with(state.topologies().of(key), passes);
     });
 }
 

@@ -119,10 +119,13 @@ Scorer::Scorer(const State& state, std::size_t workload)
     const auto& pod = *workload_.next;
     if (workload_.preferences != nullptr) {
         for (const auto& [weight, term] : workload_.preferences->pods) {
-            add_selected(term, term.topology, static_cast<double>(weight), affinity_);
+            for (const auto* host : hosts_of(term)) {
+                add_to_domain(affinity_, *host, term.topology, static_cast<double>(weight));
+            }
         }
         for (const auto& constraint : workload_.preferences->spread) {
-            add_spread(constraint.pods, constraint.topology, constraint.max_skew);
+            add_spread(hosts_of({.pods = constraint.pods}), constraint.topology,
+                       constraint.max_skew);
         }
     }
     for (const auto& [owner, term, weight] : state.attractions(pod)) {
@@ -136,29 +139,30 @@ Scorer::Scorer(const State& state, std::size_t workload)
     // The system defaults for the pods of a ReplicaSet.
     if (spread_.empty() && pod.spread.empty() && workload_.object != nullptr &&
         workload_.object->controller == "ReplicaSet") {
-        const std::optional replicas{scheduling::LabelSelector{
-            .labels = cluster::plain_labels(pod.labels), .expressions = {}}};
+        const auto replicas =
+            hosts_of({.pods = scheduling::LabelSelector{.labels = cluster::plain_labels(pod.labels),
+                                                        .expressions = {}}});
         add_spread(replicas, "kubernetes.io/hostname", 3);
         add_spread(replicas, "topology.kubernetes.io/zone", 5);
     }
 }
 
-void Scorer::add_selected(const scheduling::PodTerm& term, std::string_view topology, double weight,
-                          ByDomain& sums) const {
+Scorer::Nodes Scorer::hosts_of(const scheduling::PodTerm& term) const {
     const auto& pod = *workload_.next;
+    Nodes out;
     for (const auto* other : state_.pods().pods_for(term, pod)) {
         if (other->node != nullptr && state_.model().selects(term, pod, *other->pod)) {
-            add_to_domain(sums, *other->node, topology, weight);
+            out.push_back(other->node);
         }
     }
+    return out;
 }
 
-void Scorer::add_spread(const std::optional<scheduling::LabelSelector>& pods,
-                        std::string_view topology, std::int64_t max_skew) {
-    scheduling::PodTerm term;
-    term.pods = pods;
+void Scorer::add_spread(const Nodes& hosts, std::string_view topology, std::int64_t max_skew) {
     spread_.push_back({.topology = topology, .max_skew = max_skew, .counts = {}});
-    add_selected(term, topology, 1, spread_.back().counts);
+    for (const auto* host : hosts) {
+        add_to_domain(spread_.back().counts, *host, topology, 1);
+    }
 }
 
 void Scorer::add_domains(std::vector<scheduling::Domain>& out) const {

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -58,10 +57,11 @@ private:
         ByDomain counts;
     };
 
-    void add_selected(const scheduling::PodTerm& term, std::string_view topology, double weight,
-                      ByDomain& sums) const;
-    void add_spread(const std::optional<scheduling::LabelSelector>& pods, std::string_view topology,
-                    std::int64_t max_skew);
+    using Nodes = std::vector<const scheduling::Node*>;
+
+    /// The node of each running pod that the term selects.
+    [[nodiscard]] Nodes hosts_of(const scheduling::PodTerm& term) const;
+    void add_spread(const Nodes& hosts, std::string_view topology, std::int64_t max_skew);
     [[nodiscard]] std::vector<double> crowding(const std::vector<Candidate>& candidates,
                                                const CountDomains& count_domains) const;
 

@@ -29,6 +29,7 @@ State::State(const Model& model)
     : model_(model),
       nodes_(model.cluster().nodes),
       placed_(nodes_.size()),
+      default_requests_(nodes_.size()),
       index_(present_and_next_pods(model.workloads())),
       open_(scheduling::open_by_others(model.cluster())),
       ranks_(nodes_.size(), model.workloads().size()),
@@ -82,12 +83,15 @@ void State::put(std::size_t workload, std::size_t node, bool is_next) {
         std::erase(use.pods, pod);
         std::erase(on_[from], workload);
         for (const auto& [name, amount] : pod->requests) {
-            use.requested[name] = std::max<std::int64_t>(use.requested[name] - amount, 0);
+            auto& requested = use.requested[name];
+            requested = std::max<std::int64_t>(requested - amount, 0);
         }
         for (const auto& port : pod->ports) {
             use.ports.erase(std::ranges::find(use.ports, port));
         }
         use.claims -= pod->claims.size();
+        default_requests_[from].cpu -= pod->default_requests.cpu;
+        default_requests_[from].memory -= pod->default_requests.memory;
         index_.place((2 * workload) + (pod == one.pod ? 0 : 1), nullptr, 0);
         note_change(from);
     }
@@ -101,6 +105,8 @@ void State::put(std::size_t workload, std::size_t node, bool is_next) {
         scheduling::add(use.requested, pod->requests);
         use.ports.insert(use.ports.end(), pod->ports.begin(), pod->ports.end());
         use.claims += pod->claims.size();
+        default_requests_[node].cpu += pod->default_requests.cpu;
+        default_requests_[node].memory += pod->default_requests.memory;
         index_.place((2 * workload) + (pod == one.pod ? 0 : 1), &nodes_[node], node);
         note_change(node);
     }
@@ -175,7 +181,7 @@ std::vector<Candidate> State::candidates(std::size_t workload) const {
     PodChecks checks(*this, workload);
     std::vector<Candidate> out;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        if (const auto fit = scores[i] == Ranking::refused ? Fit::no : checks.fit(i);
+        if (const auto fit = scores[i] == Ranking::refused ? Fit::no : checks.fit_of_ranked(i);
             fit != Fit::no) {
             out.push_back({.node = i, .fit = fit});
         }

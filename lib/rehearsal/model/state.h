@@ -50,6 +50,10 @@ public:
     [[nodiscard]] std::vector<Attraction> attractions(const scheduling::Pod& pod) const;
     [[nodiscard]] std::size_t node_of(std::size_t workload) const { return node_of_[workload]; }
     [[nodiscard]] const std::vector<std::size_t>& on(std::size_t node) const { return on_[node]; }
+    /// The sum of the node's pods.
+    [[nodiscard]] const scheduling::DefaultRequests& default_requests(std::size_t node) const {
+        return default_requests_[node];
+    }
     /// With a surge, a drained node has the name of its replacement.
     [[nodiscard]] const std::string& node_name(std::size_t node) const { return nodes_[node].name; }
     [[nodiscard]] bool is_closed(std::size_t node) const { return closed_[node]; }
@@ -86,6 +90,7 @@ private:
     const Model& model_;
     std::vector<scheduling::Node> nodes_;
     std::vector<scheduling::PlacedNode> placed_;
+    std::vector<scheduling::DefaultRequests> default_requests_;
     scheduling::PodIndex index_;  ///< two entries for each workload
     scheduling::Topologies topologies_{placed_};
     scheduling::Findings open_;

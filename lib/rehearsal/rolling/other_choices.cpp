@@ -46,6 +46,7 @@ struct Cohort {
     /// A target is certain until the totals of drained nodes and of lost capacity reach these.
     std::ptrdiff_t safe_nodes = 0;
     double safe_capacity = 0;
+    bool has_failing_node = false;  ///< in any step so far
 
     // By node, in the present step.
     std::vector<Fit> fit = {};
@@ -356,6 +357,7 @@ private:
             }
         }
         cohort.fit[node] = fit;
+        cohort.has_failing_node = cohort.has_failing_node || fit == Fit::fails;
         cohort.slack[node] = least;
     }
 
@@ -452,7 +454,7 @@ private:
              !has_certain_target(cohort))) {
             report(cohort.at_risk, at_risk_);
         }
-        if (std::ranges::count(cohort.fit, Fit::fails) > 0) {
+        if (cohort.has_failing_node && std::ranges::count(cohort.fit, Fit::fails) > 0) {
             report(cohort.may_fail, may_fail_);
             for (std::size_t node = 0; node < cohort.fit.size(); ++node) {
                 fails_on_[node] = fails_on_[node] || cohort.fit[node] == Fit::fails;

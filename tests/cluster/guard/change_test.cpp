@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/guard/field_owner.h"
+#include "cluster/placement/vm_reach.h"
 #include "tests/cluster/guard/fixture.h"
 
 namespace scout::cluster::guard_test {
@@ -34,6 +35,25 @@ TEST_F(GuardTest, AMigrationNeedsATarget) {
     erase("n3");
     EXPECT_EQ(cost(Migrate{.vm = "prod/db"}), "refused no-target");
     EXPECT_EQ(cost(Migrate{.vm = "prod/other"}), "unknown no-target");
+}
+
+TEST_F(GuardTest, AKnownReachChangesNoCost) {
+    const auto cost_with_reach = [this](const std::string& target) {
+        const auto objects = read();
+        const Guard guard(objects);
+        guard.reuse(reach_of_all(objects, nullptr));
+        return guard.review({.text = {}, .actions = {Migrate{.vm = "prod/db", .target = target}}})
+            .cost;
+    };
+    add_node("n3");
+    set_text("n2/status/allocatable/memory", "1Gi");
+    EXPECT_EQ(cost_with_reach(""), Cost::none);
+    EXPECT_EQ(cost_with_reach("n2"), Cost::refused);
+    erase("n3");
+    EXPECT_EQ(cost_with_reach(""), Cost::refused);
+    add_node("n3");
+    erase("n1");
+    EXPECT_EQ(cost_with_reach(""), Cost::unknown);
 }
 
 TEST_F(GuardTest, PostCopyNeedsASoundNetwork) {

@@ -256,6 +256,23 @@ TEST_F(FiltersTest, NodesThatItCannotGoToCountOnlyIfTheConstraintSaysSo) {
     EXPECT_THAT(found(), UnorderedElementsAre(HasSubstr("c: selector"), HasSubstr("c: taint")));
 }
 
+TEST_F(FiltersTest, OnlyEqualPodsShareTheNodesThatCountForASpread) {
+    add("one", "a");
+    cluster.nodes[2].taints = {{.key = "gpu", .value = {}, .effect = "NoSchedule"}};
+    pod.spread.push_back({.topology = zone, .pods = app("web"), .label_keys = {}});
+    const Filters filters(cluster);
+    const auto fits_b = [this, &filters] { return filters.prepare(pod).judge(1).empty(); };
+    EXPECT_FALSE(fits_b());
+    pod.node_selector = {{zone, "1"}};
+    EXPECT_TRUE(fits_b());
+    pod.spread.front().honors_affinity = false;
+    EXPECT_FALSE(fits_b());
+    pod.spread.front().honors_taints = true;
+    EXPECT_TRUE(fits_b());
+    pod.tolerations = {{.key = "gpu", .op = "Exists", .value = {}, .effect = {}}};
+    EXPECT_FALSE(fits_b());
+}
+
 TEST_F(FiltersTest, ASpreadConstraintThatChoosesNothingCountsNothing) {
     add("one", "a");
     pod.spread.push_back({.topology = zone, .pods = LabelSelector{}, .label_keys = {}});
