@@ -303,6 +303,10 @@ std::string blocker_counts(const std::vector<rehearsal::Blocker>& blockers,
 std::string who_blocks(const std::vector<rehearsal::Blocker>& blockers) {
     const auto pods = static_cast<std::size_t>(
         std::ranges::count_if(blockers, [](const auto& each) { return each.pod.has_value(); }));
+    if (std::ranges::any_of(blockers,
+                            [](const auto& each) { return each.vmi.empty() && !each.pod; })) {
+        return count_of(blockers.size(), "object") + (blockers.size() == 1 ? " blocks" : " block");
+    }
     return rehearsal::blockers_text(blockers.size() - pods, pods);
 }
 
@@ -315,8 +319,8 @@ std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blo
     CaseGroups blocked;
     for (const auto& each : blockers) {
         add_case(blocked, each.cause,
-                 {.subject = each.pod ? "pod " + *each.pod : each.vmi,
-                  .text = sentence(each),
+                 {.subject = each.object.value_or(each.pod ? "pod " + *each.pod : each.vmi),
+                  .text = each.object ? "It holds up the platform's upgrade." : sentence(each),
                   .evidence = each.reasons,
                   .advice = remedy::advice_of(each)});
     }
@@ -344,8 +348,11 @@ std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
     const auto surge = answer.surge == 0 ? ""
                                          : fmt::format(", with {} added before each step",
                                                        count_of(answer.surge, "new node"));
-    return prose(fmt::format("Assumed platform: {}{}. Use {} for another.", platform->title, surge,
-                             answer.surge == 0 ? "--platform" : "--platform or --surge"),
+    const auto remark = fmt::format("{}{}", platform->unchecked,
+                                    answer.blockers.empty() ? "" : platform->if_blocked);
+    return prose(fmt::format("Assumed platform: {}{}. Use {} for another.{}", platform->title,
+                             surge, answer.surge == 0 ? "--platform" : "--platform or --surge",
+                             remark.empty() ? "" : " " + remark),
                  style);
 }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Pods that hold the drain of a node. A refused eviction leaves no trace in any object, so an old
+// What holds the drain of a node. A refused eviction leaves no trace in any object, so an old
 // cordon is the only sign of the drain. Launchers are assessed with their VMs.
 #include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -18,7 +19,9 @@
 #include "base/text/shell_word.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/operators.h"
+#include "cluster/platform/upgrade_waits.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "migration/remedy/causes.h"
 #include "migration/remedy/remedy.h"
 #include "migration/scheduler/label_selector.h"
 
@@ -99,6 +102,44 @@ std::optional<Problem> held_by_pod(const NodeFacts& node, const cluster::Schedul
                                  node.all->duration_since(pod.deletion))}};
 }
 
+/// Adds one problem for each cause, with the evidence of all. `opening` ends with "waits for".
+void add_held(std::vector<Problem> problems, const std::string& opening,
+              std::optional<WallTime> since, Subject& out) {
+    std::map<std::string, Problem> by_cause;
+    for (auto& problem : problems) {
+        if (const auto [first, is_new] = by_cause.try_emplace(problem.cause, problem); !is_new) {
+            first->second.evidence.push_back(std::move(problem.evidence.front()));
+        }
+    }
+    for (auto& [cause, problem] : by_cause) {
+        problem.code = Code::drain_held;
+        problem.text = fmt::format("{} {}.", opening, problem.evidence.front());
+        problem.since = since;
+        out.add(std::move(problem));
+    }
+}
+
+void assess_upgrade_step(const NodeFacts& node, const cluster::ScheduledPod& job, Subject& out) {
+    std::vector<Problem> problems;
+    const auto holds = cluster::holds_of_stuck_step(node.all->dump().objects, job);
+    problems.reserve(holds.size());
+    for (const auto& hold : holds) {
+        const auto* row = remedy::cause_row(remedy::Situation::drain, hold.cause);
+        problems.push_back({.cause = std::string{hold.cause},
+                            .summary = std::string{row->summary},
+                            .remedy = hold.fix(),
+                            .evidence = {hold.text}});
+        // The fix stands for all objects of its cause, and the guard has reviewed only this one.
+        if (holds.size() > 1) {
+            problems.back().remedy.alternatives.clear();
+        }
+    }
+    add_held(std::move(problems),
+             fmt::format("Harvester's upgrade has been in the node's {} step{}. It waits for",
+                         cluster::upgrade_step_of(job), node.all->duration_since(job.creation)),
+             job.creation, out);
+}
+
 }  // namespace
 
 Budgets exhausted_budgets(const Facts& facts) {
@@ -115,26 +156,26 @@ Budgets exhausted_budgets(const Facts& facts) {
 }
 
 void assess_drain(const NodeFacts& node, const Budgets& exhausted, Subject& out) {
+    for (const auto* pod : node.pods) {
+        if (!cluster::upgrade_step_of(*pod).empty()) {
+            assess_upgrade_step(node, *pod, out);
+            return;  // No pod is evicted while that job runs.
+        }
+    }
     const auto since = cordoned_since(node);
     if (!since || !node.all->is_overdue(since, usual::drain)) {
         return;
     }
-    std::map<std::string, Problem> by_cause;
+    std::vector<Problem> problems;
     for (const auto* pod : node.pods) {
         if (auto problem = held_by_pod(node, *pod, exhausted)) {
-            auto& first = by_cause.try_emplace(problem->cause, *problem).first->second;
-            if (first.evidence.front() != problem->evidence.front()) {
-                first.evidence.push_back(std::move(problem->evidence.front()));
-            }
+            problems.push_back(std::move(*problem));
         }
     }
-    for (auto& [cause, problem] : by_cause) {
-        problem.code = Code::drain_held;
-        problem.text = fmt::format("The node has been cordoned{}. A drain waits for {}.",
-                                   node.all->duration_since(since), problem.evidence.front());
-        problem.since = since;
-        out.add(std::move(problem));
-    }
+    add_held(std::move(problems),
+             fmt::format("The node has been cordoned{}. A drain waits for",
+                         node.all->duration_since(since)),
+             since, out);
 }
 
 }  // namespace scout::assess

@@ -10,8 +10,8 @@
 
 #include "assess/codes.h"
 #include "base/text/shell_word.h"
+#include "check/evaluation.h"
 #include "check/findings.h"
-#include "check/input.h"
 #include "cluster/placement/target_conditions.h"
 #include "cluster/placement/vm_reach.h"
 #include "migration/core/verdict.h"
@@ -52,10 +52,29 @@ Problem blocker_problem(Code code, const rehearsal::Blocker& blocker, std::strin
     return problem;
 }
 
-void find_drain_blockers(const Input& input, Findings& out) {
-    for (const auto& blocker : input.drain.blockers) {
+/// The node's own finding is the root if it says the same, or why the node is unavailable.
+Problem hold_problem(const rehearsal::Blocker& blocker, const std::string& object,
+                     const Roots& roots) {
+    const bool is_node = object.starts_with("node/");
+    const auto node = is_node ? object : "node/" + blocker.node;
+    const auto* own = roots.problem_of(node);
+    return {.code = Code::drain_blocked,
+            .cause = blocker.cause,
+            .summary = std::string{rehearsal::cause_of(blocker.cause).summary},
+            .text = "It holds up the platform's upgrade.",
+            .evidence = blocker.reasons,
+            .root = own != nullptr && (is_node || own->cause == blocker.cause) ? node : "",
+            .advice = remedy::advice_of(blocker)};
+}
+
+void find_drain_blockers(const Evaluation& input, Findings& out) {
+    for (const auto& blocker : input.drain().blockers) {
+        if (const auto& object = blocker.object) {
+            out.add(hold_problem(blocker, *object, out.roots()), *object);
+            continue;
+        }
         const auto effect = fmt::format("a rolling drain would hang on {} (step {} of {})",
-                                        blocker.node, blocker.step + 1, input.drain.steps.size());
+                                        blocker.node, blocker.step + 1, input.drain().steps.size());
         auto problem = blocker_problem(Code::drain_blocked, blocker, effect, out.roots());
         const auto node = out.roots().of_node(blocker.node);
         if (const auto* held = out.roots().problem_of(node);
@@ -64,7 +83,7 @@ void find_drain_blockers(const Input& input, Findings& out) {
         }
         out.add(std::move(problem), blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
     }
-    for (const auto& shutdown : input.drain.shutdowns) {
+    for (const auto& shutdown : input.drain().shutdowns) {
         auto problem =
             shutdown.forced
                 ? with_cause(Code::platform_stops_vm, shutdown.cause, "VM",
@@ -98,8 +117,8 @@ Problem no_target_problem(const cluster::VmReach& vm) {
     return problem;
 }
 
-void find_limited_reach(const Input& input, Findings& out) {
-    for (const auto& vm : input.reach.vms) {
+void find_limited_reach(const Evaluation& input, Findings& out) {
+    for (const auto& vm : input.reach().vms) {
         if (is_known_to_stay(out, vm.vmi)) {
             continue;
         }
@@ -110,7 +129,7 @@ void find_limited_reach(const Input& input, Findings& out) {
                    !out.has(Code::migration_stuck, vm.vmi)) {
             problem = no_target_problem(vm);
         } else if (vm.verdict() == migration::Verdict::unknown && input.missing.empty() &&
-                   input.drain.unknowns.empty()) {
+                   input.drain().unknowns.empty()) {
             problem = {.code = Code::not_checked,
                        .cause = "targets",
                        .summary = "targets that could not be checked",
@@ -163,6 +182,24 @@ Problem lost_pod_problem() {
             .remedy = {.text = "run it under a controller, or delete it before the drain"}};
 }
 
+Problem other_choice_problem(const rehearsal::Warning& warning) {
+    return {.code = Code::drain_may_block,
+            .cause = warning.code,
+            .summary = "targets that other VMs may fill first",
+            .text =
+                "The VMs fit, but a rolling drain may hang if the scheduler gives scarce nodes to "
+                "VMs that could run elsewhere.",
+            .remedy = {.text = "empty the nodes with 'scoutctl drain', which chooses the targets",
+                       .actions = {remedy::scoutctl("drain --all --dry-run")}},
+            .evidence = {warning.text}};
+}
+
+bool all_in_other_namespaces(const std::vector<std::string>& names, const Findings& findings) {
+    return !names.empty() && std::ranges::none_of(names, [&findings](const std::string& name) {
+        return findings.is_in_namespace("vmi/" + name);
+    });
+}
+
 Problem drain_risk(const rehearsal::Warning& warning) {
     if (warning.code == "pod-lost") {
         return lost_pod_problem();
@@ -185,35 +222,31 @@ Problem drain_risk(const rehearsal::Warning& warning) {
     if (warning.code == "may-hang") {
         return hang_risk(warning);
     }
-    auto problem =
-        warning.code == "may-fail"
-            ? may_fail_problem()
-            : Problem{
-                  .code = Code::drain_may_block,
-                  .cause = warning.code,
-                  .summary = "few targets, which other VMs may take first",
-                  .text =
-                      "A rolling drain may hang if the scheduler chooses other targets "
-                      "than expected.",
-                  .remedy = {.text =
-                                 "add capacity, or migrate the VMs with the fewest targets first"}};
+    if (warning.code == "other-choice") {
+        return other_choice_problem(warning);
+    }
+    auto problem = may_fail_problem();
     problem.evidence = {warning.text};
     problem.remedy.actions = {remedy::scoutctl("where --all")};
     return problem;
 }
 
-void find_drain_risks(const Input& input, Findings& out) {
+void find_drain_risks(const Evaluation& input, Findings& out) {
     std::set<std::string_view> vms;
-    for (const auto& vm : input.reach.vms) {
+    for (const auto& vm : input.reach().vms) {
         vms.insert(vm.vmi);
     }
-    for (const auto& warning : input.drain.warnings) {
+    for (const auto& warning : input.drain().warnings) {
         if (warning.code == cluster::node_condition_code) {
             continue;  // The node has the finding node-unhealthy.
         }
         auto problem = drain_risk(warning);
-        // The subjects of budget-ignored are budgets, which its text names.
-        if (warning.subjects.empty() || warning.code == "budget-ignored") {
+        // The text names the budgets. A risk to more VMs than it names is one of the cluster.
+        const bool is_general = warning.code == "other-choice" && warning.subjects.size() > 3;
+        if (is_general && all_in_other_namespaces(warning.subjects, out)) {
+            continue;
+        }
+        if (is_general || warning.subjects.empty() || warning.code == "budget-ignored") {
             out.add(problem);
             continue;
         }
@@ -228,8 +261,8 @@ void find_drain_risks(const Input& input, Findings& out) {
     }
 }
 
-void find_lost_failover(const Input& input, Findings& out) {
-    for (const auto& blocker : input.failover.blockers) {
+void find_lost_failover(const Evaluation& input, Findings& out) {
+    for (const auto& blocker : input.failover().blockers) {
         if (!out.has(Code::drain_blocked, blocker.vmi) &&
             !out.has(Code::platform_stops_vm, blocker.vmi) &&
             !out.has(Code::vm_cannot_migrate, blocker.vmi)) {
@@ -257,15 +290,9 @@ bool all_keep_failing(const std::vector<std::string>& names, const Findings& fin
     });
 }
 
-bool all_in_other_namespaces(const std::vector<std::string>& names, const Findings& findings) {
-    return !names.empty() && std::ranges::none_of(names, [&findings](const std::string& name) {
-        return findings.is_in_namespace("vmi/" + name);
-    });
-}
-
 }  // namespace
 
-void find_drain_unknowns(const Input& input, Findings& out) {
+void find_drain_unknowns(const Evaluation& input, Findings& out) {
     // Both rehearsals return the items of input.missing unchanged.
     std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
     const auto add = [&out, &seen](const auto& answer) {
@@ -292,11 +319,11 @@ void find_drain_unknowns(const Input& input, Findings& out) {
                              : common_root(names->second, out.roots())});
         }
     };
-    add(input.drain);
-    add(input.failover);
+    add(input.drain());
+    add(input.failover());
 }
 
-void find_drain_problems(const Input& input, Findings& out) {
+void find_drain_problems(const Evaluation& input, Findings& out) {
     find_drain_blockers(input, out);
     find_limited_reach(input, out);
     find_drain_risks(input, out);

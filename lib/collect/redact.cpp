@@ -58,6 +58,7 @@ bool keep_annotation(std::string_view key, json::value& value) {
         "kubevirt.io/heartbeat",
         "kubevirt.io/instancetype-name",
         "machineconfiguration.openshift.io/currentConfig",
+        "machineconfiguration.openshift.io/desiredConfig",
         "meta.helm.sh/release-name",
         "meta.helm.sh/release-namespace",
         "pv.kubernetes.io/bind-completed",
@@ -73,7 +74,8 @@ bool keep_annotation(std::string_view key, json::value& value) {
     return key.starts_with("kubeadm.alpha.kubernetes.io/") ||
            key.starts_with("machineconfiguration.openshift.io/") ||
            key == "argocd.argoproj.io/tracking-id" || key == "cluster.x-k8s.io/owner-kind" ||
-           key == "kubevirt.kubevirt.io/jsonpatch";
+           key == "kubevirt.kubevirt.io/jsonpatch" || key == "harvesterhci.io/maintain-status" ||
+           key == "harvesterhci.io/pendingOSImage";
 }
 
 /// Keeps the two flags of virt-launcher that commands read.

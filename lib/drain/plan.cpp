@@ -314,7 +314,8 @@ private:
         blocker.step = plan_.steps.size() - 1;
         blockers_.push_back(std::move(blocker));
         blocked_entries_.push_back(plan_.steps.back().vms.size());
-        if (request_->evicts_pods && cluster::is_guest_cluster_node(*vm.vmi)) {
+        if (request_->evicts_pods && cluster::is_guest_cluster_node(*vm.vmi) &&
+            vm.in_drain != cluster::InDrain::awaited) {
             add(index, source, Action::evict);
         } else {
             decide_stop(add(index, source, Action::unmovable),

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "cluster/model/find_vmi.h"
+#include "cluster/platform/longhorn_objects.h"
 #include "cluster/platform/operators.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "rehearsal/limits/ceph_drain.h"
@@ -54,7 +55,7 @@ void add_rebuilds(const GateQuery& query, Warnings& out) {
     std::set<std::string_view> disrupted;
     std::set<std::string_view> rebuilding;
     for (const auto& replica : objects.longhorn_replicas) {
-        if (replica.is_unused && !replica.is_stopped && !replica.node.empty()) {
+        if (replica.is_rebuilding()) {
             rebuilding.insert(replica.volume);
         } else if (!replica.is_healthy && !replica.node.empty() &&
                    is_disrupted(query, replica.node.view())) {
@@ -68,8 +69,7 @@ void add_rebuilds(const GateQuery& query, Warnings& out) {
             out.push_back(
                 {.effect = Effect::waits,
                  .subjects = {name},
-                 .text = fmt::format("Longhorn volume {}{} is {}", name,
-                                     volume.claim.empty() ? "" : " (claim " + volume.claim + ")",
+                 .text = fmt::format("Longhorn volume {} is {}", cluster::volume_title(volume),
                                      volume.is_faulted ? "faulted" : "degraded or rebuilding")});
         }
     }
@@ -104,12 +104,6 @@ void add_volume_needs(const GateQuery& query, Warnings& out) {
             }
         }
     }
-}
-
-bool is_osd_budget(const cluster::DisruptionBudget& budget) {
-    const auto* known = cluster::operator_budget(budget);
-    return known != nullptr && (known->relief == cluster::Relief::one_domain ||
-                                known->relief == cluster::Relief::clean_ceph);
 }
 
 /// Rook's rule for the node's OSDs, once those of the step's other nodes are down.
@@ -196,7 +190,9 @@ Warnings check_ceph(const GateQuery& query) {
         }
     }
     for (const auto& budget : objects.budgets) {
-        if (!disrupted && is_osd_budget(budget) && budget.allowed.value_or(0) <= 0) {
+        const auto* known = cluster::operator_budget(budget);
+        if (!disrupted && known != nullptr && is_for_osds(known->relief) &&
+            budget.allowed.value_or(0) <= 0) {
             const auto name = cluster::full_name(budget.meta);
             out.push_back({.effect = Effect::waits,
                            .subjects = {name},

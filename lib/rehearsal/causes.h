@@ -7,23 +7,15 @@
 #include <string_view>
 
 #include "migration/core/verdict.h"
+#include "migration/remedy/causes.h"
 #include "migration/remedy/remedy.h"
 
 /// Why a VM or a pod does not leave its node. docs/guide/blockers.md lists the causes.
 namespace scout::rehearsal {
 
-struct Cause {
-    std::string_view key;
-    std::string_view summary;  ///< a noun phrase: what the VM has
-    std::string_view fix;      ///< without names; may be empty
-    /// The VM's own specification is the cause, whatever the state of the nodes.
-    bool is_own = false;
-    bool is_not_migratable = false;         ///< KubeVirt reports it in the condition LiveMigratable
-    std::string_view state = {};            ///< what the VM is, if that reads better than `summary`
-    std::string_view kubevirt_reason = {};  ///< of that condition
-    bool restarts = false;                  ///< `fix` includes a restart
-    std::string_view without_restart = {};  ///< what is left of `fix` then
-};
+using remedy::Cause;
+using remedy::cause_of_obstacle;
+using remedy::cause_of_refusal;
 
 /// A key that is not listed gets a general summary, and no fix.
 [[nodiscard]] Cause cause_of(std::string_view key);
@@ -32,11 +24,6 @@ struct Cause {
 /// The cause's fix for one VM, without commands. A `text` replaces the table's.
 [[nodiscard]] remedy::Remedy general_remedy(std::string_view key, const std::string& vm,
                                             const std::string& text = {});
-
-/// The cause for an Obstacle's key, or for its code if it has no key.
-[[nodiscard]] std::string_view cause_of_obstacle(std::string_view name);
-/// The cause for a node that refuses a VM with this code.
-[[nodiscard]] std::string_view cause_of_refusal(migration::ReasonCode code);
 
 /// Completes a lasting fix for a VM that blocks a drain because it cannot migrate.
 inline constexpr std::string_view shutdown_advice =

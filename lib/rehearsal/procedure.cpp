@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "cluster/guard/by_name.h"
 #include "cluster/model/objects.h"
 #include "cluster/platform/platforms.h"
 #include "cluster/scheduler/scheduling_objects.h"
@@ -71,6 +72,39 @@ std::size_t pool_step_size(std::string_view max_unavailable, std::size_t nodes) 
     return std::max<std::size_t>(max_unavailable.ends_with('%') ? number * nodes / 100 : number, 1);
 }
 
+/// Takes the unavailable nodes out of the pool, and returns what is left of its step's size. A pool
+/// that they stall is rehearsed as if they were back. See layered_node_state.go of the operator.
+std::size_t drop_unavailable(const cluster::Objects& objects, const UnavailableNode& pool,
+                             std::size_t size, Nodes& members, UpgradeSteps& out) {
+    std::vector<UnavailableNode> found;
+    Nodes others;
+    for (const auto index : members) {
+        const auto& node = objects.nodes[index];
+        const auto* room = cluster::guarding::named(objects.scheduling->rooms, "", node.meta.name);
+        const auto desired = room == nullptr ? "" : room->desired_config.view();
+        const bool is_known = room != nullptr && desired.starts_with("rendered-");
+        if (unavailability(node, true).empty() ||
+            (is_known && desired != room->machine_config.view())) {
+            others.push_back(index);
+        } else {
+            found.push_back(
+                {.node = index,
+                 .pool = pool.pool,
+                 .missing = is_known ? pool.missing : "the node's annotation desiredConfig"});
+        }
+    }
+    const bool stalls = found.size() >= size || others.empty();
+    for (auto& each : found) {
+        each.stalls_pool = stalls;
+        out.unavailable.push_back(std::move(each));
+    }
+    if (stalls) {
+        return size;
+    }
+    members = std::move(others);
+    return size - found.size();
+}
+
 UpgradeSteps pools_at_once(const cluster::Objects& objects, const Nodes& nodes,
                            std::optional<std::size_t> at_once) {
     const auto rank = [&objects](std::size_t index) {
@@ -87,8 +121,14 @@ UpgradeSteps pools_at_once(const cluster::Objects& objects, const Nodes& nodes,
         const auto pool = found == known.end() ? cluster::MachinePool{} : *found;
         std::ranges::stable_sort(members, {}, rank);
         const auto own_size = pool_step_size(pool.max_unavailable.view(), members.size());
-        const auto steps =
-            steps_of(members, name == "master" ? own_size : at_once.value_or(own_size));
+        auto size = name == "master" ? own_size : at_once.value_or(own_size);
+        if (!pool.paused) {
+            const bool is_known = found != known.end() || name == "master" || at_once;
+            size = drop_unavailable(
+                objects, {.pool = name, .missing = is_known ? "" : "the MachineConfigPool"}, size,
+                members, out);
+        }
+        const auto steps = steps_of(members, size);
         if (pool.paused) {
             out.paused_pools.push_back(name);
             last.insert(last.end(), steps.begin(), steps.end());
@@ -104,6 +144,23 @@ UpgradeSteps pools_at_once(const cluster::Objects& objects, const Nodes& nodes,
 }
 
 }  // namespace
+
+std::string_view unavailability(const kube::Node& node, bool counts_conditions) {
+    const auto has = [&node, counts_conditions](std::string_view type) {
+        return counts_conditions && kube::is_true(kube::find_condition(node.conditions, type));
+    };
+    if (const auto* ready = kube::find_condition(node.conditions, "Ready");
+        ready != nullptr && !kube::is_true(ready)) {
+        return "is not ready";
+    }
+    if (has("DiskPressure")) {
+        return "has disk pressure";
+    }
+    if (has("NetworkUnavailable")) {
+        return "has no network";
+    }
+    return node.unschedulable ? "is cordoned" : "";
+}
 
 bool is_control_plane(const kube::Node& node) {
     return node.labels.contains("node-role.kubernetes.io/control-plane") ||

@@ -42,9 +42,21 @@ struct Procedure {
 /// Splits the nodes into steps of this size, in their order.
 [[nodiscard]] Steps steps_of(const std::vector<std::size_t>& nodes, std::size_t at_once);
 
+/// A node that OpenShift does not update, and that counts against its pool's maxUnavailable.
+struct UnavailableNode {
+    std::size_t node = 0;
+    std::string pool;
+    bool stalls_pool = false;       ///< no node of the pool is updated
+    std::string_view missing = {};  ///< the input that it takes to be sure of that
+};
+
+/// Such as "is cordoned". Empty for a node that is ready and schedulable.
+[[nodiscard]] std::string_view unavailability(const kube::Node& node, bool counts_conditions);
+
 struct UpgradeSteps {
     Steps steps;
     std::vector<std::string> paused_pools;  ///< their steps come last
+    std::vector<UnavailableNode> unavailable = {};
 };
 
 /// The steps in which the platform upgrades these nodes. `at_once` overrides the size of a step,

@@ -74,9 +74,9 @@ struct Step {
 BOOST_DESCRIBE_STRUCT(Step, (),
                       (nodes, verdict, start_seconds, seconds, migrations, pending_pods, range))
 
-/// A VM or another pod that keeps a node from being drained.
+/// A VM, a pod or another object that keeps a node from being drained.
 struct Blocker {
-    std::string vmi;   ///< empty if `pod` is set
+    std::string vmi;   ///< empty unless it is a VM
     std::string node;  ///< where it runs at that step
     std::vector<std::string> reasons;
     std::string fix;
@@ -88,9 +88,12 @@ struct Blocker {
     std::vector<remedy::PrintedAction> actions = {};
     remedy::Cost cost = remedy::Cost::none;
     std::vector<remedy::Risk> risks = {};
+    /// KIND/NAMESPACE/NAME or KIND/NAME, if the platform waits for it or refuses to begin.
+    std::optional<std::string> object = std::nullopt;
 };
 BOOST_DESCRIBE_STRUCT(Blocker, (),
-                      (vmi, node, reasons, fix, pod, step, cause, commands, actions, cost, risks))
+                      (vmi, node, reasons, fix, pod, step, cause, commands, actions, cost, risks,
+                       object))
 
 struct Shutdown {
     std::string vmi;
@@ -119,13 +122,7 @@ BOOST_DESCRIBE_STRUCT(Shutdown, (),
 using UnknownSubjects = std::map<std::string, std::vector<std::string>>;
 
 struct Warning {
-    /// "other-choice": another legal target, or another order of the evictions, may block.
-    /// "may-fail": KubeVirt may choose a node where the migration fails. It may block too.
-    /// "may-hang": the drain waits for a terminating pod, or needs a node that is cordoned now.
-    /// "paused-pool": the upgrade waits until a pool is unpaused.
-    /// "maintenance-label": the platform's maintenance mode would stop VMs that its upgrade
-    /// migrates. "pod-lost": the drain deletes a pod that has no controller. "operator-waits",
-    /// "quota-raised", "budget-ignored": a limit gives way; see is_note().
+    /// docs/reference/json.md lists the codes.
     std::string code;
     std::vector<std::string> subjects;  ///< VMs or pods
     std::string text;
@@ -136,7 +133,8 @@ struct Warning {
 
     /// Whether it only tells what happens, and gives the user nothing to check.
     [[nodiscard]] bool is_note() const {
-        return code == "operator-waits" || code == "quota-raised" || code == "budget-ignored";
+        return code == "operator-waits" || code == "quota-raised" || code == "budget-ignored" ||
+               code == "migrating" || code == "maintenance-refused";
     }
 };
 BOOST_DESCRIBE_STRUCT(Warning, (), (code, subjects, text))

@@ -231,11 +231,11 @@ class LonghornTest(LimitsTest):
         self.assertEqual(self.blockers(), [("n2", "last-replica")])
         self.assertEqual(len(self.expect("blocks")["steps"]), len(NODES))
 
-    def test_harvester_waits_for_a_degraded_volume(self):
+    def test_harvester_refuses_a_degraded_volume(self):
         self.volume(ALLOW_STOPPED, NODES, failed=["n3"])
         self.cluster.get("Volume", "vol")["status"]["robustness"] = "degraded"
-        self.assertNotIn(("drain-may-block", "degraded-volume"), self.findings())
-        self.assertIn(("drain-may-block", "degraded-volume"), self.findings("--platform", "harvester"))
+        self.assertNotIn("degraded-volume", [cause for _, cause in self.findings()])
+        self.assertIn(("drain-blocked", "degraded-volume"), self.findings("--platform", "harvester"))
 
     def test_its_pods_are_not_lost_and_stay_on_their_node(self):
         self.volume(BLOCK_LAST, NODES)

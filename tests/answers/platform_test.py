@@ -20,7 +20,7 @@ RELAXES = re.compile(
 
 
 def blocked(answer):
-    return {blocker["pod"] or blocker["vmi"] for blocker in answer["blockers"]}
+    return {blocker["pod"] or blocker["vmi"] or blocker["object"].partition("/")[2] for blocker in answer["blockers"]}
 
 
 def shut_down(answer):
@@ -169,7 +169,8 @@ class BlockerTest(PlatformTest):
         def test(cluster):
             cluster.guest("db", cluster.workers[0])
             cluster.longhorn.add_volume(cluster.get("PersistentVolume", "pvc-db-root"), cluster.workers[1:2])
-            problems = self.assert_blocked_by(cluster, cluster.longhorn.managers[cluster.workers[1]])
+            refused = [cluster.get("PersistentVolumeClaim", "db-root")] if cluster.platform == "harvester" else []
+            problems = self.assert_blocked_by(cluster, cluster.longhorn.managers[cluster.workers[1]], *refused)
             self.assertIn("db-root", str(problems[0]["reasons"]))
             self.assert_budgets_are_kept(problems)
 
@@ -187,7 +188,8 @@ class BlockerTest(PlatformTest):
             cluster.disk("archive", "ReadWriteOnce", "Block")
             cluster.longhorn.add_volume(cluster.get("PersistentVolume", "pvc-archive"), cluster.workers[1:2])
             if cluster.platform == "harvester":
-                self.rehearse(cluster, "completes")
+                self.rehearse(cluster, "completes", "--platform", "kubernetes")
+                self.assert_blocked_by(cluster, cluster.get("PersistentVolumeClaim", "archive"))
             else:
                 self.assert_blocked_by(cluster, cluster.longhorn.managers[cluster.workers[1]])
 

@@ -64,13 +64,14 @@ function summarySection() {
 function stoppedSection(id, title, noun, items) {
   const none = model.data.drain.steps.length === 0 ? "No drain was rehearsed." : "The rehearsal found none.";
   if (items.length === 0) return emptySection(id, title, none);
-  const name = ({ vmi, pod }) => vmi || pod;
+  const name = ({ vmi, pod, object }) => vmi || pod || object;
+  const other = (each) => each.object ?? `pod ${each.pod}`;
   const reasons = (each) => each.reasons ?? [each.reason, ...each.evidence];
   const key = (each) => `${id}:${name(each)}`;
   const columns = [
     { title: "Step", value: (each) => each.step + 1 },
     { title: "Node", value: (each) => each.node, show: (each) => nodeLink(each.node) },
-    { title: "VM or pod", value: name, show: (each) => (each.vmi ? vmLink(each.vmi) : `pod ${each.pod}`) },
+    { title: "VM or pod", value: name, show: (each) => (each.vmi ? vmLink(each.vmi) : other(each)) },
     { title: "Cause", value: (each) => each.cause, show: (each) => toggle(key(each), each.cause || "details") },
     {
       title: "Reason",
@@ -105,7 +106,7 @@ function stepMatches(step) {
   const isWanted = selected("namespace") || selected("cause");
   const stopped = isWanted ? [...blockers, ...shutdowns].filter((each) => each.step === step.index) : [];
   return matches({
-    namespaces: [...step.migrations, ...stopped].map((each) => namespaceOf(each.vmi || each.pod)),
+    namespaces: [...step.migrations, ...stopped].map((each) => namespaceOf(each.vmi || each.pod || "")),
     nodes: step.nodes,
     causes: stopped.map((each) => each.cause),
     text: () => [...step.nodes, step.verdict, ...step.migrations.map((each) => each.vmi)].join(" "),

@@ -13,8 +13,8 @@
 #include "assess/codes.h"
 #include "base/text/shell_word.h"
 #include "check/check.h"
+#include "check/evaluation.h"
 #include "check/findings.h"
-#include "check/input.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "check/kubevirt_upgrade/workload_update.h"
 #include "check/report.h"
@@ -171,14 +171,33 @@ Problem described_update(const VmUpdate& vm) {
     return problem;
 }
 
+Problem image_volume_problem(const VmUpdate& vm) {
+    return {.code = Code::not_checked,
+            .cause = "image-volume",
+            .summary = "a disk or kernel image that the new launcher may fail to mount",
+            .text =
+                "The upgrade turns the feature gate ImageVolume on. Without Kubernetes' image "
+                "volumes, the VM could then neither migrate nor start.",
+            .remedy = {.text = "before the upgrade, add ImageVolume to "
+                               "spec.configuration.developerConfiguration.disabledFeatureGates of "
+                               "the KubeVirt object, or upgrade Kubernetes to 1.35"},
+            .evidence = {vm.image_doubt}};
+}
+
 void find_vm_updates(const KubeVirtUpgrade& upgrade, Findings& out) {
     for (const auto& vm : upgrade.vms) {
-        if (vm.cause.empty()) {
+        if (!vm.image_doubt.empty()) {
+            out.add_vm(image_volume_problem(vm), vm.vmi);
+        }
+        if (vm.cause.empty() || vm.cause == "image-volume") {
             continue;
         }
         auto problem = described_update(vm);
         problem.evidence = vm.reasons;
-        if (vm.outcome == UpdateOutcome::needs_restart) {
+        if (vm.outcome == UpdateOutcome::needs_restart && !vm.image_doubt.empty()) {
+            problem.remedy.text = "disable ImageVolume first; then " + problem.remedy.text;
+            problem.remedy.actions = {remedy::Manual{}, remedy::Restart{.vm = vm.vmi}};
+        } else if (vm.outcome == UpdateOutcome::needs_restart) {
             problem.remedy.actions = {remedy::Restart{.vm = vm.vmi}};
         } else if (vm.cause == "targets") {
             problem.remedy.actions = {remedy::scoutctl("where " + shell_word(vm.vmi))};
@@ -236,7 +255,7 @@ std::string unknown_version_text(const KubeVirtUpgrade& upgrade) {
 }
 
 /// The workload updater waits until KubeVirt is deployed and its rollout has ended.
-void find_unfinished_rollout(const Input& input, Findings& out) {
+void find_unfinished_rollout(const Evaluation& input, Findings& out) {
     const auto* kubevirt = cluster::kubevirt_in_force(input.dump.objects.kubevirts);
     if (kubevirt == nullptr || (kubevirt->phase == "Deployed" &&
                                 (kubevirt->target_version.empty() ||
@@ -253,7 +272,8 @@ void find_unfinished_rollout(const Input& input, Findings& out) {
 
 }  // namespace
 
-Report examine_upgrade(const Input& input, const KubeVirtUpgrade& upgrade, const Options& options) {
+Report examine_upgrade(const Evaluation& input, const KubeVirtUpgrade& upgrade,
+                       const Options& options) {
     Findings findings(input, options);
     find_missing_input(input, findings);
     for (const auto& text : upgrade.unknowns) {

@@ -17,11 +17,13 @@
 #include <fmt/format.h>
 
 #include "base/text/go_duration.h"
-#include "check/input.h"
+#include "check/evaluation.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "cluster/evacuation/in_drain.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/objects.h"
+#include "cluster/placement/image_volumes.h"
 #include "cluster/placement/launcher_upgrade.h"
 #include "cluster/placement/vm_obstacles.h"
 #include "cluster/policy/migration_numbers.h"
@@ -29,7 +31,6 @@
 #include "kube/kubevirt/kubevirt.h"
 #include "kube/objects/meta.h"
 #include "rehearsal/causes.h"
-#include "rehearsal/forecasts.h"
 #include "rehearsal/limits/budgets.h"
 #include "rehearsal/model/blockers.h"
 #include "rehearsal/model/model.h"
@@ -67,13 +68,13 @@ std::string lasting_cause(const Workload& vm) {
 
 class WorkloadUpdater {
 public:
-    WorkloadUpdater(const rehearsal::Model& model, const Input& input, const VersionChange& change)
+    WorkloadUpdater(const rehearsal::Model& model, const Evaluation& input,
+                    const VersionChange& change)
         : model_(&model),
 
           kubevirt_(cluster::kubevirt_in_force(model.objects().kubevirts)),
           change_(change),
           obstacles_(model.objects(), &model.view().index()),
-          forecasts_(model.objects()),
           state_(model),
           budgets_(state_) {
         for (const auto& vm : input.dump.records.vms) {
@@ -95,6 +96,7 @@ public:
         for (const auto& [node, vms] : waiting_) {
             report_waiting(node, vms);
         }
+        doubt_image_volumes();
         set_durations(out);
         for (auto& [index, update] : updates_) {
             out.vms.push_back(std::move(update));
@@ -120,6 +122,27 @@ private:
                 .launcher = vm.launcher,
                 .node = vm.home == rehearsal::no_node ? nullptr : &model_->objects().nodes[vm.home],
                 .kubevirt = kubevirt_};
+    }
+
+    void doubt_image_volumes() {
+        auto next = *kubevirt_;
+        next.observed_version = kube::SharedText{cluster::version_text(change_.to)};
+        const auto doubt = cluster::image_volume_doubt(*model_->objects().scheduling);
+        if (doubt.empty() || cluster::gate_enabled(kubevirt_, "ImageVolume") ||
+            !cluster::gate_enabled(&next, "ImageVolume")) {
+            return;
+        }
+        for (auto& [index, vm] : updates_) {
+            const auto* spec = model_->view().index().wishes_of(*vm.object);
+            if (spec != nullptr &&
+                (spec->guest.container_disks > 0 || spec->guest.boots_from_image)) {
+                vm.image_doubt = doubt;
+                if (vm.outcome == UpdateOutcome::migrates ||
+                    vm.outcome == UpdateOutcome::restarts) {
+                    set_outcome(vm, UpdateOutcome::unknown, "image-volume");
+                }
+            }
+        }
     }
 
     /// As getUpdateData().
@@ -288,7 +311,7 @@ private:
 
     /// For a VM that is not expected to converge. Returns whether that is certain.
     bool times_out(const Workload& vm, VmUpdate& out) {
-        auto forecast = forecasts_.of(*vm.vmi);
+        auto forecast = model_->forecasts().of(*vm.vmi);
         set_outcome(out, forecast.certain ? UpdateOutcome::stays_outdated : UpdateOutcome::unknown,
                     "not-converging", {std::move(forecast.evidence)});
         const auto& writer = tunes_ ? *tunes_ : tunes_.emplace(model_->objects().vmis);
@@ -357,7 +380,7 @@ private:
                 migration.source = model_->node_name(vm.home);
                 migration.seconds = seconds + throttle_seconds;
             };
-            const auto range = forecasts_.of(*vm.vmi).range;
+            const auto range = model_->forecasts().of(*vm.vmi).range;
             add(likely, vm.seconds.value_or(range.min_seconds));
             add(fast, range.min_seconds);
             add(slow, range.max_seconds.value_or(0));
@@ -387,7 +410,6 @@ private:
     const kube::KubeVirt* kubevirt_;
     VersionChange change_;
     cluster::Obstacles obstacles_;
-    rehearsal::Forecasts forecasts_;
     std::optional<cluster::TuneCommands> tunes_;  ///< once needed
     rehearsal::State state_;
     rehearsal::Budgets budgets_;
@@ -408,7 +430,7 @@ std::string_view to_string(UpdateOutcome outcome) {
     return names.at(static_cast<std::size_t>(outcome));
 }
 
-KubeVirtUpgrade simulate_upgrade(const Input& input, const WantedVersion& wanted) {
+KubeVirtUpgrade simulate_upgrade(const Evaluation& input, const WantedVersion& wanted) {
     const auto& objects = input.dump.objects;
     const auto* kubevirt = cluster::kubevirt_in_force(objects.kubevirts);
     KubeVirtUpgrade out;

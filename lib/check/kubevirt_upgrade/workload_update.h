@@ -9,7 +9,7 @@
 
 #include <boost/describe/class.hpp>
 
-#include "check/input.h"
+#include "check/evaluation.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/remedy/remedy.h"
@@ -42,7 +42,8 @@ struct VmUpdate {
     const kube::Vmi* object = nullptr;
     bool is_attempted = false;  ///< KubeVirt tries to update it
     std::vector<std::string> reasons = {};
-    remedy::Remedy remedy = {};  ///< without a text: the cause's general one
+    remedy::Remedy remedy = {};    ///< without a text: the cause's general one
+    std::string image_doubt = {};  ///< why its next launcher may not start, whatever the outcome
 };
 BOOST_DESCRIBE_STRUCT(VmUpdate, (), (vmi, node, outcome, cause, target))
 
@@ -63,6 +64,7 @@ struct KubeVirtUpgrade {
 BOOST_DESCRIBE_STRUCT(KubeVirtUpgrade, (), (from, to, path, methods, seconds, range, vms))
 
 /// Refers to the input's dump, and uses none of its answers. `ns` limits only the list of VMs.
-[[nodiscard]] KubeVirtUpgrade simulate_upgrade(const Input& input, const WantedVersion& wanted);
+[[nodiscard]] KubeVirtUpgrade simulate_upgrade(const Evaluation& input,
+                                               const WantedVersion& wanted);
 
 }  // namespace scout::check

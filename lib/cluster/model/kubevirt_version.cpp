@@ -23,19 +23,19 @@ constexpr auto version_table = [] {
     // clang-format off
     return std::to_array<KubeVirtRules>({
     //   since       vendor label     cancel backup reserv models QEMU
-    //       decentralized, priority, plugins, stall, vGPU, downtime, networks
+    //       decentralized, priority, plugins, stall, vGPU, downtime, networks, images
         {{1, 6, 0},  false, plain,    false, false, true,  false, 30,
-             off, absent, absent, absent, absent, absent, absent},
+             off, absent, absent, absent, absent, absent, absent, off},
         {{1, 6, 4},  true,  plain,    false, false, true,  true,  30,
-             off, absent, absent, absent, absent, absent, absent},
+             off, absent, absent, absent, absent, absent, absent, off},
         {{1, 7, 0},  false, plain,    true,  false, true,  true,  30,
-             off, off,    absent, absent, absent, absent, absent},
+             off, off,    absent, absent, absent, absent, absent, off},
         {{1, 7, 1},  true,  plain,    true,  false, true,  true,  30,
-             off, off,    absent, absent, absent, absent, absent},
+             off, off,    absent, absent, absent, absent, absent, off},
         {{1, 8, 0},  true,  prefixed, true,  true,  true,  true,  30,
-             off, off,    absent, absent, absent, absent, off},
+             off, off,    absent, absent, absent, absent, off,    off},
         {{1, 9, 0},  true,  prefixed, true,  true,  false, true,  30,
-             off, always, off,    off,    off,    absent, on},
+             off, always, off,    off,    off,    absent, on,     on},
         {{1, 10, 0}, true,  prefixed, true,  true,  false, true,  50,
              on,  always, off,    off,    off,    off,    on},
     });
@@ -59,7 +59,8 @@ constexpr auto gate_columns =
          {"MigrationStallDetection", &KubeVirtRules::stall_detection},
          {"VGPULiveMigration", &KubeVirtRules::vgpu_migration},
          {"MigrationDowntimeTuning", &KubeVirtRules::downtime_tuning},
-         {"ExternalNetResourceInjection", &KubeVirtRules::network_injection}});
+         {"ExternalNetResourceInjection", &KubeVirtRules::network_injection},
+         {"ImageVolume", &KubeVirtRules::image_volume}});
 
 /// Removes `before` and the number after it from the front of the text.
 bool take_version_part(std::string_view& text, std::string_view before, unsigned& number) {

@@ -54,6 +54,7 @@ struct KubeVirtRules {
     GateDefault vgpu_migration = GateDefault::absent;     ///< VGPULiveMigration
     GateDefault downtime_tuning = GateDefault::absent;    ///< MigrationDowntimeTuning
     GateDefault network_injection = GateDefault::absent;  ///< ExternalNetResourceInjection
+    GateDefault image_volume = GateDefault::absent;       ///< ImageVolume
 };
 
 /// The table, in ascending order.

@@ -8,6 +8,7 @@
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
 #include "cluster/model/old_source_pod.h"
+#include "cluster/placement/image_volumes.h"
 #include "cluster/placement/not_migratable.h"
 #include "cluster/placement/rules.h"
 #include "migration/labels/labels.h"
@@ -30,6 +31,30 @@ migration::Reason obstacle_reason(const Obstacle& obstacle) {
             .text = obstacle.text,
             .keys = obstacle.reason_keys.value_or(std::vector{obstacle_name(obstacle)}),
             .rule = std::string{obstacle.rule}};
+}
+
+void check_disk_images(const VmToCheck& vm, const kube::LauncherPod& launcher,
+                       std::vector<Obstacle>& out) {
+    const auto& container = launcher.without_digest.empty() &&
+                                    !launcher.init_without_digest.empty() &&
+                                    gate_enabled(vm.kubevirt, "ImageVolume")
+                                ? launcher.init_without_digest
+                                : launcher.without_digest;
+    if (!container.empty()) {
+        out.push_back({Effect::blocks, "image-digest",
+                       "the imageID of the launcher's container " + container.str() +
+                           " has no sha256 digest, so KubeVirt creates no target pod"});
+    }
+    // A launcher with a container for its disk is from before the gate, and so proves nothing.
+    const auto* pod = vm.index == nullptr ? nullptr : vm.index->pod_of(&launcher);
+    if (pod != nullptr &&
+        std::ranges::count(pod->containers, LauncherContainer::Role::container_disk,
+                           &LauncherContainer::role) > 0 &&
+        installed_version(vm.kubevirt) && gate_enabled(vm.kubevirt, "ImageVolume")) {
+        if (auto doubt = image_volume_doubt(*vm.objects->scheduling); !doubt.empty()) {
+            out.push_back({Effect::doubt, "image-volume", std::move(doubt)});
+        }
+    }
 }
 
 }  // namespace
@@ -87,10 +112,8 @@ void check_rendering(const VmToCheck& vm, std::vector<Obstacle>& out) {
         out.push_back({Effect::blocks, "selinux",
                        "virt-handler has not set status.selinuxContext of the VMI" + no_pod});
     }
-    if (launcher != nullptr && !launcher->without_digest.empty()) {
-        out.push_back({Effect::blocks, "image-digest",
-                       "the imageID of the launcher's container " + launcher->without_digest.str() +
-                           " has no sha256 digest" + no_pod});
+    if (launcher != nullptr) {
+        check_disk_images(vm, *launcher, out);
     }
 }
 

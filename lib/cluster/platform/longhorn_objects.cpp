@@ -40,7 +40,33 @@ Status read_json(kube::JsonValue value, VolumeUse& target) {
                               Field{"workloadsStatus", target.workloads});
 }
 
+/// Longhorn leaves the times empty.
+struct UntimedCondition {
+    kube::Condition condition;
+};
+
+Status read_json(kube::JsonValue value, UntimedCondition& target) {
+    using kube::Field;
+    auto& out = target.condition;
+    return kube::read_members(value, Field{"type", out.type}, Field{"status", out.status},
+                              Field{"reason", out.reason}, Field{"message", out.message});
+}
+
+struct VolumeConditions {
+    std::vector<UntimedCondition> all;
+};
+
+/// v1beta1 has a map instead of the list, which is ignored.
+Status read_json(kube::JsonValue value, VolumeConditions& target) {
+    static_cast<void>(kube::read_json(value, target.all));
+    return {};
+}
+
 }  // namespace
+
+std::string volume_title(const LonghornVolume& volume) {
+    return volume.meta.name + (volume.claim.empty() ? "" : " (claim " + volume.claim + ")");
+}
 
 kube::Resource longhorn_resource(std::string plural, std::string kind) {
     return {.group = "longhorn.io",
@@ -55,20 +81,24 @@ Result<LonghornVolume> decode_longhorn_volume(kube::JsonObject& object) {
     VolumeUse use;
     std::string locality;
     std::string access;
-    std::string robustness;
+    VolumeConditions conditions;
     bool is_migratable = false;
     auto status = object.read(
         metadata(out.meta),
         kube::Nested{"spec", Field{"dataLocality", locality}, Field{"accessMode", access},
                      Field{"migratable", is_migratable}, Field{"numberOfReplicas", out.replicas}},
-        kube::Nested{"status", Field{"currentNodeID", out.node}, Field{"robustness", robustness},
+        kube::Nested{"status", Field{"currentNodeID", out.node},
+                     Field{"robustness", out.robustness}, Field{"conditions", conditions},
                      Field{"kubernetesStatus", use}});
     if (!use.claim.empty() && use.claim_gone_at.empty()) {
         out.claim = use.ns + "/" + use.claim;
     }
+    for (auto& each : conditions.all) {
+        out.conditions.push_back(std::move(each.condition));
+    }
     out.has_workload = !use.workloads.empty() && use.pods_gone_at.empty();
-    out.is_degraded = robustness == "degraded";
-    out.is_faulted = robustness == "faulted";
+    out.is_degraded = out.robustness == "degraded";
+    out.is_faulted = out.robustness == "faulted";
     out.is_strict_local = locality == "strict-local";
     out.is_exported = access == "rwx" && !is_migratable;
     return kube::decoded(std::move(out), std::move(status));

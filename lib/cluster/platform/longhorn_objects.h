@@ -16,6 +16,9 @@ inline constexpr std::string_view drain_policy_setting = "node-drain-policy";
 
 [[nodiscard]] kube::Resource longhorn_resource(std::string plural, std::string kind);
 
+/// "pvc-1 (claim prod/db)"
+[[nodiscard]] std::string volume_title(const LonghornVolume& volume);
+
 [[nodiscard]] Result<LonghornVolume> decode_longhorn_volume(kube::JsonObject& object);
 [[nodiscard]] Result<LonghornReplica> decode_longhorn_replica(kube::JsonObject& object);
 [[nodiscard]] Result<LonghornSetting> decode_longhorn_setting(kube::JsonObject& object);

@@ -22,6 +22,10 @@ enum class Relief : std::uint8_t {
     after_uncordon,  ///< the evicted pod counts again when its node is back
 };
 
+[[nodiscard]] constexpr bool is_for_osds(Relief relief) {
+    return relief == Relief::one_domain || relief == Relief::clean_ceph;
+}
+
 struct Operator {
     std::string_view name;
     std::string_view cause;    ///< of the blockers and findings about its budgets

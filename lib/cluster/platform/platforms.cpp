@@ -22,8 +22,10 @@ constexpr auto platform_table = std::to_array<Platform>({
      .order = NodeOrder::control_plane_first,
      .stops_vms = true,
      .maintenance_label = "harvesterhci.io/maintain-mode-strategy",
-     .needs_healthy_volumes = true,
-     .raises_quotas = true},
+     .has_upgrade_jobs = true,
+     .raises_quotas = true,
+     .unchecked = "Harvester also tests backups and their schedules, charts, add-ons, free disk "
+                  "space and certificates, which were not checked."},
     // openshift/machine-config-operator: pkg/controller/node/node_controller.go.
     {.name = "openshift",
      .title = "OpenShift",
@@ -39,7 +41,10 @@ constexpr auto platform_table = std::to_array<Platform>({
      .node_key = "cluster.x-k8s.io/owner-kind",
      .order = NodeOrder::control_plane_first,
      .waiting_taint = "node.cluster.x-k8s.io/outdated-revision",
-     .surge = 1},
+     .surge = 1,
+     .drain_label = "cluster.x-k8s.io/drain",
+     .if_blocked = "If the Machine has a drain timeout, Cluster API then deletes it with the VMs "
+                   "that are still on it."},
 });
 
 bool has_node_key(const Objects& objects, std::string_view key) {

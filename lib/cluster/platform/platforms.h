@@ -32,8 +32,12 @@ struct Platform {
     bool stops_vms = false;
     /// The key of a VM label that asks for a shutdown instead of a migration.
     std::string_view maintenance_label = {};
-    bool needs_healthy_volumes = false;  ///< its upgrade waits for degraded Longhorn volumes
-    bool raises_quotas = false;          ///< for a migration; see target_quota.cpp
+    bool has_upgrade_jobs = false;  ///< see upgrade_waits.h
+    bool raises_quotas = false;     ///< for a migration; see target_quota.cpp
+    /// The key of a label with which the value "skip" exempts a pod from the upgrade's drain.
+    std::string_view drain_label = {};
+    std::string_view unchecked = {};   ///< a sentence on what else can prevent its upgrade
+    std::string_view if_blocked = {};  ///< a sentence on how a blocked drain can end
 };
 
 /// Each name once.

@@ -41,6 +41,7 @@ struct GuestSpec {
     bool needs_tun = false;
     bool needs_vhost_net = false;
     bool needs_vsock = false;
+    bool boots_from_image = false;  ///< its kernel comes from a container image
 
     /// False if the specification has no memory or could not be read.
     [[nodiscard]] bool has_memory() const {

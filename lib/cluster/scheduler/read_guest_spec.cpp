@@ -161,6 +161,7 @@ Status read_json(JsonValue value, DomainOf& target) {
     ByteCount reserved;
     bool sev = false;
     PresentMember has_sev{sev};
+    PresentMember kernel{guest.boots_from_image};
     const auto done =
         read_members(value, Field{"cpu", topology}, Field{"devices", devices},
                      Nested{"resources", Field{"requests", requests}, Field{"limits", limits},
@@ -170,6 +171,7 @@ Status read_json(JsonValue value, DomainOf& target) {
                             Nested{"reservedOverhead", Field{"addedOverhead", reserved}}},
                      Nested{"ioThreads", Field{"supplementalPoolThreadCount", guest.io_threads}},
                      Nested{"features", Field{"hyperv", hyperv}},
+                     Nested{"firmware", Nested{"kernelBoot", Field{"container", kernel}}},
                      Nested{"launchSecurity", Field{"sev", has_sev}, Field{"snp", has_sev}});
     if (!done) {
         guest = {};

@@ -80,7 +80,7 @@ Status read_json(JsonValue value, PodVolume& target) {
         if (key == "name") {
             return kube::read_json(item, target.name);
         }
-        target.kinds.emplace_back(key);
+        target.kinds.push_back(item.texts().get(key));
         if (key == "persistentVolumeClaim") {
             return read_members(item, Field{"claimName", target.claim});
         }
@@ -200,12 +200,14 @@ scheduling::PodAsk pod_ask(const Amounted& found) {
 scheduling::Resources pod_limits(Amounted found) {
     for (auto* containers : {&found.containers, &found.init_containers}) {
         for (auto& container : *containers) {
-            container.resources.ask.requests = container.resources.limits;
+            container.resources.ask.requests = std::move(container.resources.limits);
         }
     }
     if (found.whole) {
         found.whole->ask.requests = found.whole->limits;
     }
+    found.states.clear();
+    found.init_states.clear();
     auto overhead = std::exchange(found.overhead, {});
     auto limits = scheduling::requests_when_new(pod_ask(found));
     std::erase_if(overhead, [&limits](const auto& each) { return !limits.contains(each.first); });
@@ -340,7 +342,7 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
     Amounts allocated{amounted.whole_allocated};
     auto status = object.read(
         metadata(out.meta, Field{"labels", pod.labels}, Field{"deletionTimestamp", out.deletion},
-                 Field{"ownerReferences", owners}),
+                 Field{"ownerReferences", owners}, Field{"creationTimestamp", out.creation}),
         Nested{
             "spec", Field{"nodeName", pod.node}, Field{"nodeSelector", pod.node_selector},
             Field{"affinity", affinity}, Field{"tolerations", tolerations},

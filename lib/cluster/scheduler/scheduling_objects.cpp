@@ -14,6 +14,7 @@
 
 #include "cluster/model/node_state.h"
 #include "cluster/scheduler/read_scheduling.h"
+#include "cluster/scheduler/state_claims.h"
 #include "kube/kubevirt/read_migration_settings.h"
 #include "kube/objects/read_meta.h"
 #include "migration/core/quantity.h"
@@ -35,6 +36,9 @@ struct NodeAnnotations {
 Status read_json(kube::JsonValue value, NodeAnnotations& target) {
     return kube::read_map(value, [&target](std::string_view key, kube::JsonValue item) -> Status {
         target.room.annotation_keys.push_back(item.texts().get(key));
+        if (key == "machineconfiguration.openshift.io/desiredConfig") {
+            return read_json(item, target.room.desired_config);
+        }
         return key == "machineconfiguration.openshift.io/currentConfig"
                    ? read_json(item, target.room.machine_config)
                    : Status{};
@@ -108,6 +112,22 @@ Status read_json(JsonValue value, QuotaScope& target) {
                         Field{"values", values});
 }
 
+struct TopologyLabel {
+    migration::NodeRequirement wanted{.key = {}, .op = "In", .values = {}};
+};
+Status read_json(JsonValue value, TopologyLabel& target) {
+    return read_members(value, Field{"key", target.wanted.key},
+                        Field{"values", target.wanted.values});
+}
+
+/// One of a StorageClass's allowedTopologies.
+struct AllowedTopology {
+    std::vector<TopologyLabel> labels;
+};
+Status read_json(JsonValue value, AllowedTopology& target) {
+    return read_members(value, Field{"matchLabelExpressions", target.labels});
+}
+
 /// Kinds of volumes that CSI migration translates.
 constexpr std::array<std::string_view, 7> translated_kinds{
     "gcePersistentDisk", "awsElasticBlockStore", "azureDisk", "azureFile", "cinder",
@@ -130,7 +150,8 @@ Result<NodeRoom> decode_node_room(JsonObject& object) {
     NodeAnnotations annotations{room};
     auto status = object.read(metadata(room.meta, Field{"annotations", annotations}),
                               Nested{"status", Field{"allocatable", amounts},
-                                     Nested{"nodeInfo", Field{"kubeletVersion", version}}});
+                                     Nested{"nodeInfo", Field{"kubeletVersion", version},
+                                            Field{"osImage", room.os_image}}});
     if (constexpr std::string_view major = "v1."; version.starts_with(major)) {
         std::from_chars(version.data() + major.size(), version.data() + version.size(),
                         room.kubelet_minor);
@@ -152,6 +173,7 @@ Result<CsiNode> decode_csi_node(JsonObject& object) {
     std::vector<Driver> drivers;
     auto status = object.read(metadata(node.meta), Nested{"spec", Field{"drivers", drivers}});
     for (const auto& driver : drivers) {
+        node.drivers.push_back(driver.name);
         if (driver.most) {
             node.limits[driver.name] = *driver.most;
         }
@@ -166,15 +188,17 @@ Result<VolumeClaim> decode_volume_claim(JsonObject& object) {
     std::vector<std::string> modes;
     std::optional<WallTime> deletion;
     std::optional<std::string> completed;
+    std::string mode;
     std::string phase;
     auto status = object.read(
         metadata(out.meta, Field{"deletionTimestamp", deletion},
                  Nested{"annotations", Field{"pv.kubernetes.io/bind-completed", completed}}),
         Nested{"spec", Field{"volumeName", claim.volume}, Field{"accessModes", modes},
-               Field{"storageClassName", out.storage_class}},
+               Field{"storageClassName", out.storage_class}, Field{"volumeMode", mode}},
         Nested{"status", Field{"phase", phase}});
     claim.bound = !claim.volume.empty() && completed.has_value();
     claim.lost = phase == "Lost";
+    out.is_block = mode == "Block";
     claim.deleting = deletion.has_value();
     const auto has = [&modes](const char* mode) {
         return std::find(modes.begin(), modes.end(), mode) != modes.end();
@@ -186,7 +210,34 @@ Result<VolumeClaim> decode_volume_claim(JsonObject& object) {
 
 Result<StorageClass> decode_storage_class(JsonObject& object) {
     StorageClass out;
-    auto status = object.read(metadata(out.meta), Field{"provisioner", out.provisioner});
+    std::string binding;
+    std::string for_all;
+    std::string for_vms;
+    std::vector<AllowedTopology> topologies;
+    auto status = object.read(
+        metadata(
+            out.meta,
+            Nested{"annotations", Field{"storageclass.kubernetes.io/is-default-class", for_all},
+                   Field{"storageclass.kubevirt.io/is-default-virt-class", for_vms}}),
+        Field{"provisioner", out.provisioner}, Field{"volumeBindingMode", binding},
+        Field{"allowedTopologies", topologies});
+    for (auto& topology : topologies) {
+        auto& term = out.topologies.emplace_back();
+        for (auto& label : topology.labels) {
+            term.expressions.push_back(std::move(label.wanted));
+        }
+    }
+    out.waits_for_consumer = binding == "WaitForFirstConsumer";
+    out.is_default = for_all == "true";
+    out.is_default_for_vms = for_vms == "true";
+    return kube::decoded(std::move(out), std::move(status));
+}
+
+Result<StateStorage> decode_state_storage(JsonObject& object) {
+    StateStorage out;
+    auto status = object.read(
+        metadata(out.meta),
+        Nested{"spec", Nested{"configuration", Field{"vmStateStorageClass", out.storage_class}}});
     return kube::decoded(std::move(out), std::move(status));
 }
 
@@ -285,12 +336,12 @@ namespace {
 
 /// By "NAMESPACE/NAME"; none if nothing was told.
 template <class Value, class Objects, class Key, class Take>
-std::optional<std::map<std::string, Value, std::less<>>> map_of(const Objects& objects, Key key,
-                                                                Take take) {
+std::optional<scheduling::ByName<Value>> map_of(const Objects& objects, Key key, Take take) {
     if (objects.empty()) {
         return std::nullopt;
     }
-    std::map<std::string, Value, std::less<>> out;
+    scheduling::ByName<Value> out;
+    out.reserve(objects.size());
     for (const auto& object : objects) {
         out.emplace(key(object.meta), take(object));
     }
@@ -371,6 +422,7 @@ scheduling::Cluster scheduling_cluster(const std::shared_ptr<const SchedulingObj
     cluster.claims = claims_of(objects);
     cluster.volumes = map_of<scheduling::Volume>(objects.volumes, by_name,
                                                  [](const auto& each) { return each.volume; });
+    add_next_state_claims(objects, cluster);
     return cluster;
 }
 

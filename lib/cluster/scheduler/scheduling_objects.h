@@ -64,6 +64,7 @@ struct ScheduledPod {
     bool has_empty_dir = false;
     Preferences preferences = {};
     std::optional<WallTime> deletion = {};  ///< when its grace period ends
+    std::optional<WallTime> creation = {};
 
     /// What a new pod like this one would request.
     [[nodiscard]] const migration::scheduling::Resources& when_new() const {
@@ -90,6 +91,8 @@ struct NodeRoom {
     std::vector<kube::SharedText> annotation_keys = {};  ///< they show the platform
     kube::SharedText machine_config = {};  ///< on OpenShift: the name of its present one
     int kubelet_minor = 0;                 ///< 34 for v1.34.2; 0 if it is not known
+    kube::SharedText desired_config = {};  ///< on OpenShift: the one that it is being updated to
+    kube::SharedText os_image = {};
 };
 [[nodiscard]] Result<NodeRoom> decode_node_room(kube::JsonObject& object);
 
@@ -97,6 +100,7 @@ struct NodeRoom {
 struct CsiNode {
     kube::ObjectMeta meta;
     std::map<std::string, std::int64_t, std::less<>> limits;
+    std::vector<std::string> drivers = {};
 };
 [[nodiscard]] Result<CsiNode> decode_csi_node(kube::JsonObject& object);
 
@@ -104,6 +108,7 @@ struct VolumeClaim {
     kube::ObjectMeta meta;
     std::string storage_class;  ///< its name; empty: none
     migration::scheduling::Claim claim;
+    bool is_block = false;  ///< its volume mode
 };
 [[nodiscard]] Result<VolumeClaim> decode_volume_claim(kube::JsonObject& object);
 
@@ -119,8 +124,19 @@ struct PersistentVolume {
 struct StorageClass {
     kube::ObjectMeta meta;
     std::string provisioner;
+    std::vector<migration::NodeSelectorTerm> topologies = {};  ///< the allowed ones; empty for all
+    bool waits_for_consumer = false;
+    bool is_default = false;
+    bool is_default_for_vms = false;
 };
 [[nodiscard]] Result<StorageClass> decode_storage_class(kube::JsonObject& object);
+
+/// Where a KubeVirt object puts the persistent state of VMs.
+struct StateStorage {
+    kube::ObjectMeta meta;
+    std::string storage_class;  ///< empty for the default one
+};
+[[nodiscard]] Result<StateStorage> decode_state_storage(kube::JsonObject& object);
 
 /// A storage.k8s.io/v1 VolumeAttachment.
 struct VolumeAttachment {
@@ -170,6 +186,8 @@ struct LonghornVolume {
     bool is_exported = false;      ///< a share manager attaches it, not the pods that use it
     bool is_faulted = false;
     std::int64_t replicas = 0;  ///< spec.numberOfReplicas; 0 if it is not known
+    kube::SharedText robustness = {};
+    std::vector<kube::Condition> conditions = {};  ///< without their times
 };
 
 /// A longhorn.io Replica.
@@ -180,6 +198,8 @@ struct LonghornReplica {
     bool is_healthy = false;
     bool is_unused = false;  ///< it has never held data
     bool is_stopped = false;
+
+    [[nodiscard]] bool is_rebuilding() const { return is_unused && !is_stopped && !node.empty(); }
 };
 
 /// A longhorn.io Setting.
@@ -222,6 +242,7 @@ struct SchedulingObjects {
     bool all_networks = false;                     ///< those of all namespaces were listed
     /// Without `all_networks`: the namespaces whose definitions were listed.
     std::set<std::string, std::less<>> network_namespaces = {};
+    std::vector<StateStorage> state_storage = {};
 };
 
 /// The same as the scheduler's view. Its nodes are in the order of `nodes`. It shares the pods.

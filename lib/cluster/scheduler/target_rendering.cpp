@@ -12,6 +12,7 @@
 #include "cluster/scheduler/launcher_amounts.h"
 #include "cluster/scheduler/missing_launchers.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "cluster/scheduler/state_claims.h"
 #include "migration/placement/node_selector.h"
 
 namespace scout::cluster {
@@ -25,7 +26,6 @@ using scheduling::PodTerm;
 constexpr std::string_view created_by = "kubevirt.io/created-by";
 constexpr std::string_view of_nodes = "node.kubernetes.io/";
 constexpr std::string_view reservations = "pr.kubevirt.io/";
-constexpr std::string_view persistent_state = "persistent-state-for";
 /// More than people write. Each term is compared with every pod, or with every node.
 constexpr std::size_t most_terms = 200;
 
@@ -156,7 +156,8 @@ void take_tolerations(const ScheduledPod& launcher, RenderedTarget& out) {
 
 /// Claims that are in its launcher and not among the volumes of the VMI.
 void take_claims(const ScheduledPod& launcher, const VmiWishes* wishes,
-                 const scheduling::Cluster& cluster, RenderedTarget& out) {
+                 const SchedulingObjects& objects, const scheduling::Cluster& cluster,
+                 RenderedTarget& out) {
     std::set<std::string, std::less<>> known(out.pod.claims.begin(), out.pod.claims.end());
     if (wishes != nullptr) {
         known.insert(wishes->moved_away.begin(), wishes->moved_away.end());
@@ -166,12 +167,12 @@ void take_claims(const ScheduledPod& launcher, const VmiWishes* wishes,
             continue;
         }
         const auto* found = cluster.find_claim(launcher.pod.space, claim);
-        const bool shared = found != nullptr && found->shared;
-        if (claim.starts_with(persistent_state) && !shared && cluster.claims) {
-            out.open.push_back("KubeVirt creates a new claim for the VM's persistent state, " +
-                               claim + ", and it is not known yet which nodes can reach it");
-        } else {
+        if (!claim.starts_with(state_claim_prefix) || found == nullptr || found->shared) {
             out.pod.claims.push_back(claim);
+        } else if (cluster.find_claim(launcher.pod.space, next_state_claim(claim)) != nullptr) {
+            out.pod.claims.push_back(next_state_claim(claim));
+        } else {
+            out.open.push_back(next_state_claim_doubt(objects));
         }
     }
 }
@@ -322,7 +323,7 @@ void add_doubts(const ObjectIndex& index, const kube::Vmi& vmi, RenderedTarget& 
 RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
                                const kube::LauncherPod* launcher,
                                const migration::TargetPod& selectors,
-                               const VmiWishes* spec = nullptr) {
+                               const SharedMap& node_selector, const VmiWishes* spec = nullptr) {
     RenderedTarget out;
     const auto* wishes = spec != nullptr ? spec : index.wishes_of(vmi);
     const auto* running = index.pod_of(launcher);
@@ -334,7 +335,7 @@ RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
     auto& pod = out.pod;
     pod.space = vmi.meta.space.str();
     pod.name = vmi.meta.name;
-    pod.node_selector = SharedMap{migration::selectors_of(selectors)};
+    pod.node_selector = node_selector;
     render_labels(running, vmi, pod);
     render_affinity(selectors, vmi, out);
     auto amounts = launcher_amounts(index, vmi, launcher, wishes);
@@ -360,11 +361,11 @@ RenderedTarget render_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
 
 RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
                              const kube::LauncherPod* launcher,
-                             const migration::TargetPod& selectors,
+                             const migration::TargetPod& selectors, const SharedMap& node_selector,
                              const scheduling::Cluster& cluster) {
-    auto out = render_launcher(index, vmi, launcher, selectors);
+    auto out = render_launcher(index, vmi, launcher, selectors, node_selector);
     if (const auto* running = index.pod_of(launcher)) {
-        take_claims(*running, index.wishes_of(vmi), cluster, out);
+        take_claims(*running, index.wishes_of(vmi), *index.objects().scheduling, cluster, out);
     }
     drop_untold_claims(cluster, out);
     add_doubts(index, vmi, out);
@@ -373,7 +374,8 @@ RenderedTarget render_target(const ObjectIndex& index, const kube::Vmi& vmi,
 
 RenderedTarget render_first_launcher(const ObjectIndex& index, const kube::Vmi& vmi,
                                      const migration::TargetPod& selectors, const VmiWishes* spec) {
-    auto out = render_launcher(index, vmi, nullptr, selectors, spec);
+    auto out = render_launcher(index, vmi, nullptr, selectors,
+                               SharedMap{migration::selectors_of(selectors)}, spec);
     out.pod.labels = out.pod.labels.without("kubevirt.io/migrationJobUID");
     require_labels(out.pod, std::exchange(out.also_asked, {}));
     return out;

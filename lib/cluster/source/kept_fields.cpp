@@ -18,7 +18,8 @@ std::string vmi_spec_fields() {
                "readinessProbe.*.port accessCredentials.*.source.secret.secretName"} +
            under("domain",
                  "cpu memory resources machine features ioThreads firmware.bootloader "
-                 "firmware.uuid launchSecurity.*.policy") +
+                 "firmware.uuid firmware.kernelBoot.container.imagePullPolicy "
+                 "launchSecurity.*.policy") +
            under("domain.devices",
                  "disks filesystems gpus hostDevices tpm rng logSerialConsole blockMultiQueue "
                  "networkInterfaceMultiqueue autoattachSerialConsole autoattachGraphicsDevice "

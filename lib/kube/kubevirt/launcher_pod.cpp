@@ -68,6 +68,7 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
     LauncherContainers containers{grace};
     InitRequests init_containers{pod.requests.init_containers};
     std::vector<ContainerStatus> states;
+    std::vector<ContainerStatus> init_states;
     SharedText nominated_node;
     auto status = object.read(
         metadata(pod.meta,
@@ -83,7 +84,8 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
                Field{"overhead", pod.requests.overhead}, Field{"tolerations", record.tolerations}},
         Nested{"status", Field{"phase", pod.phase}, Field{"reason", record.reason},
                Field{"message", record.message}, Field{"conditions", record.conditions},
-               Field{"containerStatuses", states}, Field{"nominatedNodeName", nominated_node}});
+               Field{"containerStatuses", states}, Field{"initContainerStatuses", init_states},
+               Field{"nominatedNodeName", nominated_node}});
     if (pod.node.empty() && nominated_node.empty()) {
         pod.unschedulable = unschedulable_message(record.conditions);
     }
@@ -99,6 +101,7 @@ Result<LauncherPod> decode_launcher_pod(JsonObject& object) {
     }
     pod.launcher_grace = grace ? std::optional{grace->time} : std::nullopt;
     pod.without_digest = disk_without_digest(states);
+    pod.init_without_digest = disk_without_digest(init_states);
     record.phase = pod.phase;
     record.deletion = pod.deletion;
     record.deletion_grace = pod.deletion_grace;

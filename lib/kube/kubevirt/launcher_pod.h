@@ -52,10 +52,11 @@ struct LauncherPod {
     Labels node_selector;
     /// The scheduler's message while no node fits the pod and no preemption is under way for it.
     SharedText unschedulable;
-    SharedText without_digest;          ///< a containerDisk container whose imageID has no digest
-    SharedText image;                   ///< of the container compute
-    bool allows_emulation = false;      ///< it was rendered while useEmulation was set
-    bool tolerates_no_execute = false;  ///< every such taint, with no time limit
+    SharedText without_digest;            ///< a containerDisk container whose imageID has no digest
+    SharedText init_without_digest = {};  ///< the same for the init container of an image volume
+    SharedText image;                     ///< of the container compute
+    bool allows_emulation = false;        ///< it was rendered while useEmulation was set
+    bool tolerates_no_execute = false;    ///< every such taint, with no time limit
     std::int64_t priority = 0;
     PodRequests requests;
     std::optional<WallTime> deletion;  ///< when the kubelet's patience ends

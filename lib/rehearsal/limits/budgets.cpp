@@ -28,10 +28,6 @@ using cluster::Relief;
 constexpr const char* one_node_fix =
     "keep the budget, and drain these nodes one at a time; the pod that is down must be back first";
 
-bool is_for_osds(Relief relief) {
-    return relief == Relief::one_domain || relief == Relief::clean_ceph;
-}
-
 /// The eviction API deletes a pod in the phase Pending without a look at its budgets.
 bool is_exempt(const Workload& one) {
     return one.object != nullptr && one.object->pending;

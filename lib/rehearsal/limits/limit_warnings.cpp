@@ -72,23 +72,6 @@ Warning volume_warning(VolumeNeed need, const std::vector<std::string>& volumes)
         .fix = "detach the volume, or wait until its backup or restore has finished"};
 }
 
-void add_degraded(const Model& model, const LonghornDrain& longhorn, std::vector<Warning>& out) {
-    const auto& procedure = model.procedure();
-    if (!procedure.is_upgrade || !procedure.platform->needs_healthy_volumes) {
-        return;
-    }
-    if (const auto volumes = longhorn.degraded(); !volumes.empty()) {
-        out.push_back(
-            {.code = "may-hang",
-             .subjects = {},
-             .text = fmt::format("{}'s upgrade waits until these Longhorn volumes are healthy: {}",
-                                 procedure.platform->title, cluster::first_names(volumes, 3)),
-             .cause = "degraded-volume",
-             .summary = "a degraded Longhorn volume",
-             .fix = "let Longhorn rebuild the missing replicas before the upgrade"});
-    }
-}
-
 void add_ignored(const Model& model, std::vector<Warning>& out) {
     std::vector<std::string> names;
     for (const auto& budget : model.objects().scheduling->budgets) {
@@ -120,7 +103,6 @@ void add_limit_warnings(const Model& model, const LonghornDrain& longhorn,
         out.push_back(volume_warning(need, as_list(each.volumes)));
         out.back().subjects = as_list(each.pods);
     }
-    add_degraded(model, longhorn, out);
     add_ignored(model, out);
 }
 

@@ -14,6 +14,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/platform/longhorn_objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/objects/meta.h"
 #include "rehearsal/model/state.h"
@@ -28,11 +29,6 @@ std::span<const Object* const> group_in(
     std::string_view key) {
     const auto found = groups.find(key);
     return found == groups.end() ? std::span<const Object* const>{} : found->second;
-}
-
-std::string volume_title(const cluster::LonghornVolume& volume) {
-    return volume.claim.empty() ? volume.meta.name
-                                : fmt::format("{} (claim {})", volume.meta.name, volume.claim);
 }
 
 bool is_hotplug_helper(const Workload& one) {
@@ -163,8 +159,7 @@ void LonghornDrain::add_last_replica(const Replica& replica, std::size_t open_no
                                      VolumeNeeds& out) const {
     const auto all = group_in(of_volume_, replica.volume);
     const auto is_rebuilding = [this](const Replica* each) {
-        return each->is_unused && !each->is_stopped &&
-               is_open(state_->model().node_index(each->node.view()));
+        return each->is_rebuilding() && is_open(state_->model().node_index(each->node.view()));
     };
     const auto* volume = volume_of(replica);
     const bool has_data = std::ranges::any_of(all, &Replica::is_healthy);
@@ -237,16 +232,6 @@ bool LonghornDrain::is_left_behind(std::size_t node) const {
         return one.home == node && one.role != Role::stays &&
                (one.role == Role::vm || !one.pod->claims.empty());
     });
-}
-
-std::vector<std::string> LonghornDrain::degraded() const {
-    std::vector<std::string> out;
-    for (const auto& volume : state_->model().objects().scheduling->longhorn_volumes) {
-        if (volume.is_degraded && !volume.node.empty()) {
-            out.push_back(volume_title(volume));
-        }
-    }
-    return out;
 }
 
 void LonghornDrain::begin_step(const std::vector<std::size_t>& nodes) {

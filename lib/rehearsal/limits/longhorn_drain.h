@@ -41,8 +41,6 @@ public:
     /// Whether the node is cordoned in the input, and Longhorn has kept its budget for no reason
     /// that the input shows.
     [[nodiscard]] bool is_left_behind(std::size_t node) const;
-    /// The attached volumes that lack a replica.
-    [[nodiscard]] std::vector<std::string> degraded() const;
 
     void begin_step(const std::vector<std::size_t>& nodes);
     void note_eviction(const Workload& one);

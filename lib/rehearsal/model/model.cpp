@@ -2,6 +2,7 @@
 #include "rehearsal/model/model.h"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <set>
 #include <tuple>
@@ -9,6 +10,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/guard/guard.h"
+#include "cluster/history/forecasts.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/placement/pending_vmi.h"
 #include "cluster/placement/vm_placement.h"
@@ -16,7 +19,6 @@
 #include "cluster/platform/operators.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/scheduler/node_marks.h"
-#include "rehearsal/forecasts.h"
 #include "rehearsal/ignored_budgets.h"
 #include "rehearsal/model/blockers.h"
 #include "rehearsal/model/vm_stops.h"
@@ -46,15 +48,15 @@ bool protects_one_vm(const cluster::DisruptionBudget& budget) {
            budget.pods->labels.contains("kubevirt.io/created-by");
 }
 
-void take_protection(const cluster::VmProtection& protection, bool kubevirt_known, Workload& vm) {
-    vm.in_drain = cluster::in_drain(*vm.vmi, protection, kubevirt_known);
-    vm.strategy = to_string(protection.strategy);
+void take_strategy(const kube::KubeVirt* kubevirt, Workload& vm) {
+    vm.in_drain = cluster::in_drain(*vm.vmi, kubevirt);
+    vm.strategy = to_string(cluster::eviction_strategy(*vm.vmi, kubevirt));
     if (vm.in_drain == cluster::InDrain::unknown) {
         vm.doubts.emplace_back("its eviction strategy is not known without the KubeVirt object");
     }
 }
 
-void take_forecast(const Forecast& forecast, Workload& vm) {
+void take_forecast(const cluster::Forecast& forecast, Workload& vm) {
     vm.seconds = forecast.converges ? forecast.seconds : forecast.range.min_seconds;
     vm.converges = forecast.converges;
     vm.times_out = !forecast.converges && forecast.certain;
@@ -75,6 +77,22 @@ bool is_migration_pending(const cluster::ObjectIndex& index, const kube::Vmi& vm
            std::ranges::none_of(index.migrations_of(vmi), [](const auto* move) {
                return cluster::takes_place(move->phase.view());
            });
+}
+
+/// Whether the VM's migration is within the usual time for its phase, and its target accepts it.
+bool has_routine_migration(const cluster::ObjectIndex& index, const Workload& vm) {
+    const bool has_target = vm.moving_to != no_node;
+    if (!vm.obstacles.empty() || !vm.doubts.empty() ||
+        (has_target && (!vm.target_pod || vm.fits->front()[vm.moving_to] != Fit::can))) {
+        return false;
+    }
+    if (const auto& state = vm.vmi->migration; state && !state->completed) {
+        return has_target && !state->failed && !state->abort_requested;
+    }
+    const auto begun = index.objects().moment - std::chrono::minutes{has_target ? 5 : 1};
+    return std::ranges::all_of(index.migrations_of(*vm.vmi), [begun](const auto* each) {
+        return each->is_final() || (!each->deletion && each->creation > begun);
+    });
 }
 
 auto manual_vms(const cluster::SchedulingObjects& objects) {
@@ -111,7 +129,7 @@ Model::Model(const cluster::Objects& objects, Arrival arrival,
     : view_(objects),
       arrival_(arrival),
       procedure_(std::move(procedure)),
-      map_(map),
+      is_provider_down_(is_guest_provider_down(*objects.scheduling)),
       fits_(view_, after, map, procedure_),
       failures_(objects),
       obstacles_(objects, &view_.index()) {
@@ -122,7 +140,9 @@ Model::Model(const cluster::Objects& objects, Arrival arrival,
     add_vms();
     add_targets();
     add_restarts();
-    add_budgets();
+    if (arrival_ == Arrival::migration) {
+        add_budgets();  // The loss of a node evicts nothing.
+    }
 }
 
 std::size_t Model::node_index(std::string_view name) const {
@@ -137,6 +157,13 @@ void Model::add_pods() {
             read.try_emplace({object.pod.space, object.pod.name}, &object);
         }
     }
+    // The pod of a pending VMI only makes its claims bind. KubeVirt creates it again.
+    std::set<std::string_view> pending;
+    for (const auto& vmi : objects().vmis) {
+        if (vmi.phase == "Pending" && !vmi.meta.uid.empty()) {
+            pending.insert(vmi.meta.uid);
+        }
+    }
     workloads_.reserve(cluster().pods.size());
     for (const auto& each : cluster().pods) {
         const auto& pod = *each;
@@ -148,7 +175,11 @@ void Model::add_pods() {
         if (found != read.end() && found->second->pod.labels == pod.labels) {
             one.object = found->second;
             one.preferences = &one.object->preferences;
-            one.role = procedure_.skips_drain ? Role::stays : role_of(*one.object);
+            one.role = procedure_.skips_drain || is_left_to_machine(procedure_, pod.labels)
+                           ? Role::stays
+                           : role_of(*one.object);
+            one.is_routine =
+                pending.contains(pod.labels.find("kubevirt.io/created-by").value_or(""));
             one.returns = cluster::comeback_of(*one.object) == cluster::Comeback::same_node;
         }
         if (one.role == Role::rescheduled) {
@@ -167,27 +198,24 @@ void Model::add_vms() {
         neighbours.add(pod);
     }
     const auto manual = manual_vms(*objects().scheduling);
-    const Forecasts forecasts(objects());
-    const auto protections = cluster::vm_protections(objects());
-    auto protection = protections.begin();  // They are in the order of the running VMIs.
     for (const auto& vmi : objects().vmis) {
         if (!cluster::is_running(vmi)) {
             continue;
         }
-        const auto& own = *protection++;
+        const auto name = cluster::full_name(vmi.meta);
         const auto* launcher = neighbours.of(vmi).launcher;
         const auto home = node_index(vmi.node.view());
         const auto found =
-            pods.find({launcher == nullptr ? own.vmi : cluster::full_name(launcher->meta), home});
+            pods.find({launcher == nullptr ? name : cluster::full_name(launcher->meta), home});
         auto& vm = found == pods.end() ? workloads_.emplace_back() : workloads_[found->second];
-        vm.name = own.vmi;
+        vm.name = name;
         vm.role = Role::vm;
         vm.home = home;
         vm.vmi = &vmi;
         vm.launcher = launcher;
         if (arrival_ == Arrival::migration) {
-            take_protection(own, view_.index().kubevirt() != nullptr, vm);
-            take_forecast(forecasts.of(vmi), vm);
+            take_strategy(view_.index().kubevirt(), vm);
+            take_forecast(forecasts().of(vmi), vm);
         }
         vm.restarts = vmi.controlled && !manual.contains({vmi.meta.space.view(), vmi.meta.name});
         add_obstacles(vm);
@@ -240,6 +268,12 @@ void Model::add_targets() {
             vm->second->target_pod = i;
         }
     }
+    for (const auto& [uid, vm] : moving) {
+        vm->is_routine = vm->is_migrating && has_routine_migration(view_.index(), *vm);
+        if (const auto pod = vm->target_pod) {
+            workloads_[*pod].is_routine = vm->is_routine;
+        }
+    }
 }
 
 void Model::add_budgets() {
@@ -267,15 +301,10 @@ void Model::add_budgets() {
 }
 
 Guest Model::guest_of(const Workload& vm) const {
-    const auto* node = vm.home == no_node ? nullptr : &objects().nodes[vm.home];
-    Guest guest;
-    guest.home = vm.home;
-    guest.vm = cluster::moving_vm(objects(), *vm.vmi, vm.launcher, node);
-    guest.selectors = migration::target_pod(guest.vm);
-    guest.cpu = migration::assumed_guest(guest.vm, guest.selectors, map_);
+    Guest guest{.demand = fits_.demand_of(vm), .home = vm.home};
     guest.running = cluster::running_cpu_of(objects(), *vm.vmi);
     guest.failures =
-        failures_.against(*vm.vmi, guest.running == nullptr ? guest.cpu : *guest.running);
+        failures_.against(*vm.vmi, guest.running == nullptr ? guest.demand->cpu : *guest.running);
     return guest;
 }
 
@@ -288,8 +317,10 @@ void Model::render(Workload& vm) {
             vm.doubts.push_back(std::exchange(*doubt, {}));
         }
     }
+    guest.failures.timeout.clear();  // take_forecast() has this doubt.
     auto target = migrates ? cluster::render_target(view_.index(), *vm.vmi, vm.launcher,
-                                                    guest.selectors, cluster())
+                                                    guest.demand->selectors,
+                                                    guest.demand->node_selector, cluster())
                            : cluster::render_restart(view_, *vm.vmi);
     vm.may_need_less = target.least != target.pod.requests || !target.perhaps_tolerated.empty() ||
                        !target.perhaps_asked.empty();
@@ -338,10 +369,14 @@ void Model::add_obstacles(Workload& vm) const {
     const bool under_way = migrates && is_migrating(view_.index(), *vm.vmi);
     if (vm.in_drain == cluster::InDrain::awaited && under_way) {
         vm.in_drain = cluster::InDrain::moved;  // The other controller has started its migration.
-    } else if (vm.in_drain == cluster::InDrain::awaited && !leave_to_cluster_api(procedure_, vm)) {
+    } else if (vm.in_drain == cluster::InDrain::awaited &&
+               (is_provider_down_ || !leave_to_cluster_api(procedure_, vm))) {
         block(
             "its eviction strategy is External: the drain waits for another controller",
             "set its evictionStrategy to LiveMigrate, or have that controller migrate or stop it");
+        if (is_provider_down_ && cluster::is_guest_cluster_node(*vm.vmi)) {
+            vm.obstacles.back() += ", and Cluster API's provider for KubeVirt has no ready pod";
+        }
     }
     if (under_way) {
         vm.is_migrating = true;

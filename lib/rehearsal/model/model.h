@@ -32,6 +32,7 @@ public:
     [[nodiscard]] const scheduling::Cluster& cluster() const { return view_.cluster(); }
     [[nodiscard]] const std::vector<Workload>& workloads() const { return workloads_; }
     [[nodiscard]] const Procedure& procedure() const { return procedure_; }
+    [[nodiscard]] const cluster::Forecasts& forecasts() const { return failures_.forecasts(); }
     [[nodiscard]] const NodeFits& node_fits() const { return fits_; }
     [[nodiscard]] std::size_t node_count() const { return cluster().nodes.size(); }
     [[nodiscard]] const std::string& node_name(std::size_t node) const {
@@ -64,7 +65,7 @@ private:
     cluster::SchedulingView view_;
     Arrival arrival_;
     Procedure procedure_;
-    const migration::CpuMap* map_;
+    bool is_provider_down_;  ///< see is_guest_provider_down()
     NodeFits fits_;
     cluster::FailedMigrations failures_;
     cluster::Obstacles obstacles_;

@@ -45,6 +45,23 @@ bool asks_for_shutdown(const Procedure& procedure, const Workload& vm) {
         .starts_with("Shutdown");
 }
 
+bool is_guest_provider_down(const cluster::SchedulingObjects& objects) {
+    bool has_pods = false;
+    for (const auto& each : objects.pods) {
+        if (each.pod.labels.find("cluster.x-k8s.io/provider").value_or("").ends_with("kubevirt")) {
+            if (each.ready) {
+                return false;
+            }
+            has_pods = true;
+        }
+    }
+    return has_pods;
+}
+
+bool is_left_to_machine(const Procedure& procedure, const SharedMap& labels) {
+    return procedure.is_upgrade && labels.find(procedure.platform->drain_label) == "skip";
+}
+
 bool leave_to_cluster_api(const Procedure& procedure, Workload& vm) {
     vm.is_guest_node = !procedure.stops_vms() && cluster::is_guest_cluster_node(*vm.vmi);
     if (vm.is_guest_node) {
@@ -60,6 +77,8 @@ void apply_platform(const Procedure& procedure, bool is_pinned, Workload& vm) {
     if (const auto cause = cause_of_early_stop(procedure, is_pinned, vm);
         can_stop && procedure.stops_vms() && !cause.empty()) {
         stop_by_platform(vm, cause, false);
+    } else if (is_left_to_machine(procedure, vm.pod == nullptr ? vm.vmi->labels : vm.pod->labels)) {
+        stop_by_platform(vm, "drain-skipped", vm.restarts);
     } else if (can_stop && !procedure.is_upgrade && asks_for_shutdown(procedure, vm)) {
         stop_by_platform(vm, "maintenance-label", label != "Shutdown");
     } else if (procedure.stops_vms() && vm.in_drain == cluster::InDrain::shut_down) {
@@ -78,6 +97,11 @@ std::string shutdown_reason(const Procedure& procedure, const Workload& vm) {
     if (vm.stop_cause == guest_node_cause) {
         return "Cluster API drains the guest's node for up to 10 minutes, and then shuts the VM "
                "down";
+    }
+    if (vm.stop_cause == "drain-skipped") {
+        return fmt::format(
+            "its launcher has the label {}=skip, so {} deletes the machine while the guest runs",
+            procedure.platform->drain_label, procedure.platform->title);
     }
     if (vm.stop_cause == "maintenance-label") {
         return fmt::format("its label {} tells {}'s maintenance mode to stop it",

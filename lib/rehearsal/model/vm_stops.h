@@ -16,6 +16,12 @@ namespace scout::rehearsal {
 inline constexpr std::int64_t guest_drain_seconds = 600;
 inline constexpr std::string_view guest_node_cause = "guest-node";
 
+/// Whether that provider has pods, and none is ready. Without pods, it may run in another cluster.
+[[nodiscard]] bool is_guest_provider_down(const cluster::SchedulingObjects& objects);
+
+/// Whether the upgrade does not evict a pod with these labels, so that it ends with its machine.
+[[nodiscard]] bool is_left_to_machine(const Procedure& procedure, const SharedMap& labels);
+
 /// For a VM with the eviction strategy External: makes it a shutdown and returns true, if it is a
 /// guest cluster's node and the drain evicts it.
 bool leave_to_cluster_api(const Procedure& procedure, Workload& vm);

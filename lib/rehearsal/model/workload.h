@@ -67,7 +67,7 @@ struct Workload {
     std::string fix = {};                                  ///< for the obstacles
     std::vector<std::string> obstacle_names = {};          ///< their keys, or else their codes
     std::vector<std::string> doubts = {};                  ///< why no node is certain
-    bool is_migrating = false;                             ///< a doubt too; see all_doubts()
+    bool is_migrating = false;                             ///< see all_doubts()
     bool is_pending = false;                               ///< that migration has not started
     std::size_t moving_to = no_node;                       ///< the target of its present migration
     std::optional<std::size_t> target_pod = std::nullopt;  ///< that migration's, as a workload
@@ -80,18 +80,23 @@ struct Workload {
     bool may_need_less = false;  ///< `next` may be stricter than the real target pod
     bool needs_raised_quota = false;
     bool is_guest_node = false;  ///< Cluster API shuts it down after an eviction
+    /// Of a VM: nothing is wrong with its present migration. Of a launcher: it is the target of
+    /// such a migration, or only waits for its VM's disks.
+    bool is_routine = false;
 
     [[nodiscard]] bool migrates() const {
         return role == Role::vm && in_drain != cluster::InDrain::shut_down;
     }
     [[nodiscard]] std::vector<std::string> all_doubts() const {
         auto out = doubts;
-        if (is_migrating) {
+        if (is_migrating && !is_routine) {
             out.emplace_back(is_pending ? "it has a migration that has not started"
                                         : "it is migrating now");
         }
         return out;
     }
+    /// Whether it counts as being on the target of its present migration.
+    [[nodiscard]] bool arrives() const { return is_routine && moving_to != no_node; }
     [[nodiscard]] bool is_ready() const { return object == nullptr || object->ready; }
 };
 

@@ -82,9 +82,14 @@ void add_limits(const cluster::Objects& objects, DrainPlan& plan) {
 class PlanWriter {
 public:
     PlanWriter(const Model& model, std::size_t node, const migration::CpuMap* map, DrainPlan& plan)
-        : model_(model), node_(node), map_(map), plan_(plan), state_(model), vms_(state_.on(node)) {
-        std::erase_if(vms_, [this](std::size_t each) { return workload(each).role != Role::vm; });
-        std::ranges::sort(vms_);
+        : model_(model), node_(node), map_(map), plan_(plan), state_(model) {
+        for (std::size_t i = 0; i < model.workloads().size(); ++i) {
+            const auto& vm = workload(i);
+            if (vm.role == Role::vm &&
+                (vm.home == node || (vm.arrives() && vm.moving_to == node))) {
+                vms_.push_back(i);
+            }
+        }
     }
 
     void write(const std::vector<std::string>& missing) {
@@ -261,7 +266,8 @@ private:
         for (const auto each : vms_) {
             const auto step = std::ranges::find(plan_.steps, workload(each).name, &DrainStep::vmi);
             if (workload(each).migrates()) {
-                if (step->candidates == 0 || !workload(each).all_doubts().empty()) {
+                if (step->candidates == 0 || !workload(each).doubts.empty() ||
+                    workload(each).is_migrating) {
                     return;
                 }
                 waited_for.push_back(each);

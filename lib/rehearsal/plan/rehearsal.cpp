@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <numeric>
 #include <set>
 #include <tuple>
@@ -16,6 +17,7 @@
 #include "rehearsal/model/blockers.h"
 #include "rehearsal/plan/fixes.h"
 #include "rehearsal/plan/forecast_results.h"
+#include "rehearsal/plan/platform_holds.h"
 #include "rehearsal/plan/target_warnings.h"
 #include "rehearsal/rolling/rolling_drain.h"
 
@@ -80,6 +82,37 @@ void drop_blockers(const Rehearsal& result, Warning& warning) {
     }
     std::erase_if(warning.subjects, [&known](const auto& name) { return known.contains(name); });
     warning.text = other_choice_text(warning.subjects);
+}
+
+/// Describes the smallest class of nodes to which some of these VMs are confined, if there is one.
+std::string scarce_nodes_text(const Model& model, const std::vector<std::string>& sorted_names) {
+    std::map<const Fits*, std::size_t> vms;
+    for (const auto& one : model.workloads()) {
+        if (one.migrates() && std::ranges::binary_search(sorted_names, one.name)) {
+            ++vms[one.fits];
+        }
+    }
+    std::map<NodeOrder, std::size_t> classes;
+    for (const auto& [fits, count] : vms) {
+        NodeOrder nodes;
+        for (std::size_t node = 0; node < model.node_count(); ++node) {
+            if (fits->back()[node] <= Fit::unknown) {
+                nodes.push_back(node);
+            }
+        }
+        classes[nodes] += count;
+    }
+    const auto scarce =
+        std::ranges::min_element(classes, {}, [](const auto& each) { return each.first.size(); });
+    if (scarce == classes.end() || scarce->first.empty() ||
+        scarce->first.size() == model.node_count()) {
+        return {};
+    }
+    std::vector<std::string> names(scarce->first.size());
+    std::ranges::transform(scarce->first, names.begin(),
+                           [&model](std::size_t node) { return model.node_name(node); });
+    return fmt::format("; {} of them can run on only {} of the {} nodes ({})", scarce->second,
+                       names.size(), model.node_count(), cluster::first_names(names, 3));
 }
 
 Order summary_of(const Rehearsal& rehearsal) {
@@ -154,6 +187,7 @@ void complete(const Model& model, const Steps& steps, std::vector<std::string> m
     for (auto& warning : other_choices(model, steps)) {
         if (warning.code == "other-choice") {
             drop_blockers(result, warning);
+            warning.text += scarce_nodes_text(model, warning.subjects);
         }
         if (!warning.subjects.empty()) {
             result.warnings.push_back(std::move(warning));
@@ -161,6 +195,7 @@ void complete(const Model& model, const Steps& steps, std::vector<std::string> m
     }
     warn_of_target_conditions(model, result);
     add_quota_warning(model, result);
+    note_maintenance_refusals(model, steps, result);
     std::ranges::move(model.missing_input(), std::back_inserter(missing));
     if (!missing.empty()) {
         result.unknowns.insert(result.unknowns.begin(), missing.begin(), missing.end());
@@ -190,19 +225,21 @@ Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& optio
         return fail(Errc::invalid, "the input has no scheduling data");
     }
     const Model model(objects, Arrival::migration, options.after, map, *procedure);
-    const auto [steps, paused] =
+    const auto planned =
         options.is_upgrade
             ? upgrade_steps(objects, *procedure, *order, at_once)
             : UpgradeSteps{.steps = steps_of(*order, at_once.value_or(1)), .paused_pools = {}};
+    const auto& steps = planned.steps;
     auto out = simulate(model, steps, Reasons::find);
     const bool is_order_free =
         !procedure->is_upgrade || procedure->platform->order == cluster::NodeOrder::any;
     if (options.propose_order && is_order_free && steps.size() > 1) {
         out.proposed_order = better_order(model, *order, at_once.value_or(1), out);
     }
-    warn_of_paused_pools(paused, out);
+    warn_of_paused_pools(planned.paused_pools, out);
     complete(model, steps, options.missing, out);
     add_fixes(model, map, options.commands, out.blockers, &out.shutdowns);
+    add_platform_holds(model, planned, options, out);
     add_forecasts(model, cluster::move_limits(cluster::kubevirt_in_force(objects.kubevirts)),
                   options.commands, out);
     return out;

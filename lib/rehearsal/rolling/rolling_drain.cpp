@@ -52,6 +52,9 @@ public:
     void drain(const std::vector<std::size_t>& nodes) {
         step_ = {};
         step_.start_seconds = out_.seconds;
+        if (out_.steps.empty()) {
+            finish_migrations(nodes);
+        }
         auto left = begin_step(nodes);
         if (model_.procedure().stops_vms()) {
             evict_all(left, Role::vm);
@@ -116,6 +119,32 @@ public:
 private:
     [[nodiscard]] const Workload& workload(std::size_t index) const {
         return model_.workloads()[index];
+    }
+
+    /// Puts the VMs that are migrating on their targets, unless that is part of the first step.
+    void finish_migrations(const std::vector<std::size_t>& first) {
+        std::vector<std::string> names;
+        for (std::size_t i = 0; i < model_.workloads().size(); ++i) {
+            const auto& vm = workload(i);
+            if (vm.is_migrating && vm.is_routine) {
+                names.push_back(vm.name);
+            }
+            if (vm.arrives() && vm.target_pod && std::ranges::count(first, vm.home) == 0) {
+                state_.move(*vm.target_pod, no_node);
+                state_.move(i, vm.moving_to);
+            }
+        }
+        if (!names.empty()) {
+            out_.warnings.push_back(
+                {.code = "migrating",
+                 .subjects = names,
+                 .text =
+                     "the rehearsal assumes that the present migrations of these VMs succeed: " +
+                     cluster::first_names(names, 3),
+                 .cause = "migrating",
+                 .summary = "a migration that is under way",
+                 .fix = "nothing to do"});
+        }
     }
 
     /// Cordons the nodes, and returns what must leave them.
@@ -245,7 +274,8 @@ private:
                                    node.meta.name));
         } else if (one.pod->deleting) {
             terminating_.insert(one.name);
-        } else if (one.role == Role::vanishes && one.object != nullptr && one.object->launcher) {
+        } else if (one.role == Role::vanishes && one.object != nullptr && one.object->launcher &&
+                   !one.is_routine) {
             doubt(one,
                   "the launcher pod has no running VMI: its VM is starting, stopping or migrating");
         }
