@@ -17,6 +17,7 @@
 
 #include "base/text/duration.h"
 #include "base/text/shell_word.h"
+#include "migration/remedy/messages.h"
 
 namespace scout::assess {
 namespace {
@@ -84,6 +85,24 @@ void add_waiting_containers(const kube::PodRecord& pod, std::vector<std::string>
     }
 }
 
+/// The newest Event of a reason is often an effect, such as a timeout or a lost socket. Returns a
+/// slightly older one whose message is more exact, or null.
+const kube::SeenEvent* more_exact_event(const std::vector<const kube::SeenEvent*>& events,
+                                        const kube::SeenEvent& newest) {
+    const auto is_exact = [](const kube::SeenEvent& event) {
+        const auto match =
+            remedy::match_messages(remedy::Situation::start, std::array{quote(event)});
+        return match && match->cause->key != match->cause->name();
+    };
+    for (const auto* each : events) {
+        if (each != &newest && each->reason == newest.reason && each->uid == newest.uid &&
+            newest.at - each->at < std::chrono::minutes{10} && is_exact(*each)) {
+            return is_exact(newest) ? nullptr : each;
+        }
+    }
+    return nullptr;
+}
+
 }  // namespace
 
 Facts::Facts(const cluster::Dump& dump, WallTime now, const migration::PrintedCommands& commands)
@@ -134,11 +153,17 @@ void Facts::add_warnings(std::string_view kind, const kube::ObjectMeta& meta,
                          std::optional<WallTime> since, std::vector<std::string>& evidence) const {
     constexpr std::size_t max_reasons = 3;
     std::set<std::string_view> reasons;
-    for (const auto* event : events_of(kind, meta)) {
-        const bool is_ours = event->reporter.view().starts_with("virt-scout");
-        if (event->warning && !is_ours && event->at >= since.value_or(WallTime{}) &&
-            reasons.size() < max_reasons && reasons.insert(event->reason.view()).second) {
+    auto events = events_of(kind, meta);
+    std::erase_if(events, [since](const auto* each) {
+        return !each->warning || each->at < since ||
+               each->reporter.view().starts_with("virt-scout");
+    });
+    for (const auto* event : events) {
+        if (reasons.size() < max_reasons && reasons.insert(event->reason.view()).second) {
             evidence.push_back(quote(*event));
+            if (const auto* older = more_exact_event(events, *event)) {
+                evidence.push_back(quote(*older));
+            }
         }
     }
 }

@@ -208,16 +208,22 @@ UnmetStep first_unmet_step(const VmFacts& vm) {
 UnmetStep step_of_earlier_attempts(const VmFacts& vm) {
     // What happened before the guest last started explains nothing.
     std::optional<WallTime> since;
-    auto reached = StartStep::creation;
+    const kube::SeenEvent* first_error = nullptr;  // of the last attempt; later ones are effects
     for (const auto* event : vm.all->events_of(
              "VirtualMachineInstance", {.space = vm.meta().space, .name = vm.meta().name})) {
         if (!since && event->reason == "Started") {
             since = event->at;
-        } else if (!since && event->reason == "SyncFailed") {
-            reached = StartStep::domain;
+        } else if (!since && event->reason == "SyncFailed" &&
+                   (first_error == nullptr || first_error->uid == event->uid)) {
+            first_error = event;
         }
     }
+    auto reached = first_error == nullptr ? StartStep::creation : StartStep::domain;
     UnmetStep step{.cause = start_cause("crash-loop"), .evidence = vm.evidence(since)};
+    if (first_error != nullptr) {
+        std::erase(step.evidence, quote(*first_error));
+        step.evidence.insert(step.evidence.begin(), quote(*first_error));
+    }
     const auto* present = vm.launcher();
     std::string_view last_pod;
     for (const auto* event : vm.index->launcher_events(vm)) {

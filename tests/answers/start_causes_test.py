@@ -83,6 +83,7 @@ class StartTest(CausesCase):
 
     def test_a_step_that_is_over_is_no_cause(self):
         self.warn("FailedMount", 'MountVolume.SetUp failed for volume "a" : secret "keys" not found', 900)
+        self.warn("FailedMount", "Unable to attach or mount volumes: timed out", 800)
         self.assert_down("volume", "keys")
         self.warn("FailedCreatePodSandBox", NO_NETWORK, 600)
         self.assert_down("pod-network", "backplane", "n1")
@@ -121,8 +122,9 @@ class StartTest(CausesCase):
         self.vmi["metadata"]["creationTimestamp"] = ago(2)
         self.cluster.bind(self.pod, "n1", 2)
         self.vm["status"]["startFailure"] = {"consecutiveFailCount": 1}
-        event = self.cluster.event(self.vmi, "SyncFailed", "EFI OVMF roms missing for booting", 30, "virt-handler")
-        event["involvedObject"]["uid"] = "of-the-earlier-vmi"
+        for message, age in (("EFI OVMF roms missing for booting", 300), ("No command socket found", 30)):
+            event = self.cluster.event(self.vmi, "SyncFailed", message, age, "virt-handler")
+            event["involvedObject"]["uid"] = "of-the-earlier-vmi"
         self.assert_down("domain-error", "secureBoot")
 
     def test_an_import_is_no_failure_until_its_pod_fails(self):

@@ -267,6 +267,7 @@ constexpr auto start_messages = std::to_array<Message>({
      .phrases = "smaller than the source|less than the size|requested PV is too small"},
     {.key = "disk-not-ready/capacity",
      .phrases = "ResourceExhausted|not have enough free storage|not enough free space"},
+    {.key = "disk-not-ready/static", .phrases = "kubernetes.io/no-provisioner"},
     {.key = "disk-not-ready/provisioner",
      .phrases = "ProvisioningFailed|ExternalProvisioning",
      .name_after = "external provisioner "},
@@ -377,6 +378,7 @@ constexpr auto start_messages = std::to_array<Message>({
                 "datavolumes.cdi|DataVolume api is not present"},
 
     // The domain
+    {.key = "domain-error/no-efi", .phrases = "EFI OVMF roms missing", .with = "SecureBoot=false"},
     {.key = "domain-error/efi", .phrases = "EFI OVMF roms missing|support the Secure Boot setting"},
     {.key = "domain-error/locked",
      .phrases = "\" lock|Failed to lock byte|another process using the image"},
@@ -422,9 +424,6 @@ constexpr auto start_messages = std::to_array<Message>({
      .phrases =
          "only one disk is allowed|no disk present|invalid image in containerDisk|sourceFile in "
          "containerDisk|disk file from ImageVolume|no supported file disk"},
-    {.key = "domain-error/kubelet-directory",
-     .phrases = "No command socket found|socket path not found|failed to detect socket|detect root "
-                "mount point|still not ready after one minute|failed to bindmount"},
     {.key = "domain-error/stale-record", .phrases = "ghost record|outdated pod directories"},
     {.key = "domain-error/tpm", .phrases = "swtpm_setup|swtpm died|/swtpm|'swtpm'"},
     {.key = "domain-error/apparmor",
@@ -440,6 +439,9 @@ constexpr auto start_messages = std::to_array<Message>({
          "pod link (|Link not found|pod interface name not found|no iface matching with network"},
     {.key = "domain-error/gateway", .phrases = "no gateway address found"},
     {.key = "domain-error/cidr", .phrases = "VM CIDR"},
+    {.key = "domain-error/link-type",
+     .phrases = "LinkAdd:",
+     .with = "not supported|unknown device type"},
     {.key = "domain-error/network",
      .phrases = "configure vmi network|preparing the pod network failed|Critical network error"},
     {.key = "domain-error/cloud-init",
@@ -463,6 +465,9 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "domain-error/device",
      .phrases = "not a valid device model|supported by this QEMU|supported with this QEMU|not "
                 "support video model|contains unsupported |watchdog is not supported"},
+    {.key = "domain-error/kubelet-directory",
+     .phrases = "No command socket found|socket path not found|failed to detect socket|detect root "
+                "mount point|still not ready after one minute|failed to bindmount"},
     {.key = "domain-error",
      .phrases = "(SyncFailed)| SyncFailed|Synchronizing with the Domain failed"},
 

@@ -305,6 +305,10 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "disk-not-ready/capacity",
      .summary = "a storage system without free space",
      .fix = "add or free capacity in the class's storage pool, or request a smaller disk"},
+    {.key = "disk-not-ready/static",
+     .summary = "a storage class without a provisioner",
+     .fix = "create a PersistentVolume with the claim's class, size and modes, or use a class that "
+            "has a provisioner"},
     {.key = "disk-not-ready/provisioner",
      .summary = "a volume that its provisioner does not create",
      .fix = "check that the provisioner[ {name}] is installed and runs, and read its log; then "
@@ -539,10 +543,15 @@ constexpr auto start_rows = std::to_array<Cause>({
      .is_general = true},
 
     // The domain
+    {.key = "domain-error/no-efi",
+     .summary = "EFI firmware that the launcher lacks",
+     .fix = "use a launcher image that has the OVMF files, check ovmfPath in "
+            "architectureConfiguration of the KubeVirt object, or set firmware.bootloader to bios "
+            "if the guest can boot that way"},
     {.key = "domain-error/efi",
      .summary = "firmware that the launcher lacks",
-     .fix = "set firmware.bootloader.efi.secureBoot to false or boot with BIOS, or use a launcher "
-            "image that has the OVMF files for this mode and architecture"},
+     .fix = "set firmware.bootloader.efi.secureBoot to false, or use a launcher image that has the "
+            "OVMF files for this mode and architecture"},
     {.key = "domain-error/locked",
      .summary = "a disk that another process has locked",
      .fix = "give the VM a disk of its own or end the other use; a disk that is meant to be shared "
@@ -619,11 +628,6 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "a containerDisk without a usable image",
      .fix = "build the image with one raw or qcow2 file in /disk that the user 107 can read, or "
             "set the containerDisk's path"},
-    {.key = "domain-error/kubelet-directory",
-     .summary = "a pod whose files virt-handler does not find",
-     .fix = "if the kubelet's directory[ on {node}] is not /var/lib/kubelet (k0s, MicroK8s), "
-            "bind-mount it there with shared propagation, or set virt-handler's --kubelet-root and "
-            "--kubelet-pods-dir; otherwise read the log of the launcher's containers"},
     {.key = "domain-error/stale-record",
      .summary = "leftovers of an earlier VMI on the node",
      .fix =
@@ -663,6 +667,10 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "an unusable network for the guest",
      .fix = "set vmNetworkCIDR of the VM's pod network to a valid range with at least two host "
             "addresses"},
+    {.key = "domain-error/link-type",
+     .summary = "a kind of interface that the node's kernel cannot create",
+     .fix = "load the kernel modules bridge, dummy and tun[ on {node}], or use another binding for "
+            "the VM's interface"},
     {.key = "domain-error/network",
      .summary = "a network that virt-handler cannot connect to the guest",
      .fix = "use a binding that the network's CNI plugin supports: masquerade on the pod network, "
@@ -705,6 +713,11 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "domain-error/device",
      .summary = "a device that this QEMU does not have",
      .fix = "change the model or bus that the message names in the VM, for example to virtio"},
+    {.key = "domain-error/kubelet-directory",
+     .summary = "a pod whose files virt-handler does not find",
+     .fix = "if the kubelet's directory[ on {node}] is not /var/lib/kubelet (k0s, MicroK8s), "
+            "bind-mount it there with shared propagation, or set virt-handler's --kubelet-root and "
+            "--kubelet-pods-dir; otherwise read the log of the launcher's containers"},
     {.key = "domain-error",
      .summary = "an error from virt-handler, libvirt or QEMU",
      .fix = "correct what the message names in the VM, on its volumes or on its node",
