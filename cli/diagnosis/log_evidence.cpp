@@ -25,6 +25,7 @@
 #include "cli/session/printed_commands.h"
 #include "cluster/advice/adviser.h"
 #include "cluster/advice/remedies.h"
+#include "cluster/advice/storage_context.h"
 #include "cluster/logs/log_causes.h"
 #include "cluster/logs/log_search.h"
 
@@ -198,7 +199,9 @@ void review_next_steps(const Session& session, const cluster::Dump& dump, const 
     const cluster::Adviser adviser(dump.objects, printed_commands(session.input()));
     for (auto& move : moves) {
         if (auto& diagnosis = move.diagnosis) {
-            diagnosis->next_step = adviser.advise(cluster::migration_remedy(*diagnosis, vm)).fix;
+            auto fix = cluster::migration_remedy(*diagnosis, vm);
+            cluster::StorageContext(dump).complete(vm, diagnosis->evidence, fix);
+            diagnosis->next_step = adviser.advise(fix).fix;
         }
     }
 }
@@ -225,10 +228,9 @@ int show_with_logs(Session& session, VmWhy answer, const cluster::Dump& dump) {
     auto found = read_logs(session, cluster::search_for_end(records, story));
     const auto* troubled = answer.troubled_move();
     if (found) {
-        if (const auto* row = cluster::end_signature_in(found->search.logs, story)) {
-            found->cause = to_string(row->cause);
-            found->advice = row->advice;
-        }
+        auto shown = cluster::end_cause_in(found->search.logs, story);
+        found->cause = std::move(shown.cause);
+        found->advice = std::move(shown.advice);
     } else if (troubled != nullptr) {
         auto& move = *std::ranges::find(story.moves, troubled->name, &cluster::PastMove::name);
         found = read_logs_of_move(session, records, story.vmi, move);

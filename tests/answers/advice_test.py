@@ -288,33 +288,9 @@ class RealClusterTest(AdviceCase):
         (found,) = (Path(DATA) / "real-cluster-2").glob(f"{name}.*.gz")
         return found
 
-    def test_a_vm_that_names_the_wrong_claim(self):
-        for name, vm, claims in (
-            ("disk-rejected", "crm", ("crm-a", "crm-b")),
-            ("disk-four-ends", "sales", ("sales-1", "sales-2")),
-            ("disk-four-ends", "payroll", ("payroll-1",)),
-            ("disk-split", "erp", ("erp-b", "erp-c")),
-        ):
-            with self.subTest(vm):
-                problems = self.answer("why", f"shop/{vm}", "--from", self.path(name))["problems"]
-                (problem,) = [each for each in problems if each["cause"] == "disk-change"]
-                for claim in claims:
-                    self.assertIn(claim, problem["fix"])
-                self.assertNotIn(f"restart {vm}", self.scoutctl("check", "-owide", "--from", self.path(name)).stdout)
-
-    def test_no_post_copy_behind_a_firewall(self):
-        for name in ("firewall-data-port", "firewall-hanging"):
-            for command in ("why shop/web", "check -o wide", "check -o html", "protection -A", "drain-plan --all"):
-                text = self.scoutctl(*command.split(), "--from", self.path(name)).stdout
-                self.assertNotRegex(text, "set allowPostCopy|--post-copy|(allow|or) post-copy", command)
-
     def test_tune_warns_of_post_copy_behind_a_firewall(self):
         words = ("policy", "tune", "shop/web", "--post-copy", "--for", "1h", "--dry-run", "--from")
         self.assertIn("post-copy", self.scoutctl(*words, self.path("firewall-data-port")).stderr)
-
-    def test_a_new_virt_handler(self):
-        answer = self.answer("why", "shop/web", "--from", self.path("handler-rollout"))
-        self.assertIn("virt-handler-4stf4", answer["evidence"][0])
 
 
 if __name__ == "__main__":

@@ -232,7 +232,7 @@ class PressureTest(CauseTest):
     def test_a_pressure_at_the_time(self):
         pressed = node(condition("MemoryPressure", "True", -60))
         self.expect([pressed, vmi("Failed")], "node-pressure", at(-60), certain=False)
-        answer = self.expect([pressed, vmi("Failed"), pod("Failed", exit_code=1)], "unknown")
+        answer = self.expect([pressed, vmi("Failed"), pod("Failed", exit_code=1)], "launcher-crash")
         self.assert_mentions(answer, "did not evict this pod")
 
     def test_node_events_must_fit_in_time(self):
@@ -254,8 +254,8 @@ class KubeVirtReportTest(CauseTest):
             return event(VMI, "GuestPanicked", "GuestPanicked: type=pvpanic", seconds, uid=uid)
         failed = [node(), vmi("Failed"), pod("Failed", exit_code=1), CRASHED]
         self.expect([*failed, panic(-1)], "guest-crash", "type=pvpanic", at(-1), certain=True)
-        self.expect([*failed, panic(-1800)], "unknown")
-        self.expect([*failed, panic(-1, uid="earlier")], "unknown")
+        self.expect([*failed, panic(-1800)], "launcher-crash")
+        self.expect([*failed, panic(-1, uid="earlier")], "launcher-crash")
         self.expect([node(), vmi("Failed"), pod("Running"), panic(-1)], "guest-crash")
         self.expect([node(), vmi("Running"), pod("Running"), panic(5)], None, "GuestPanicked")
         again = [node(), vm(), vmi("Running", uid="new", created=3), pod("Running", name="virt-launcher-web-fghij", owner="new")]

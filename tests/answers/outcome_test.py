@@ -78,7 +78,7 @@ class OutcomeTest(CauseTest):
             self.assertRegex(answer["nextStep"], "kernel log.*2Gi")
 
     def test_a_failure_without_a_cause_has_a_next_step(self):
-        answer = self.expect([node(), vmi("Failed"), pod("Failed", exit_code=1), CRASHED], "unknown")
+        answer = self.expect([node(), vmi("Failed"), pod("Failed", exit_code=137), CRASHED], "unknown")
         self.assertEqual(answer["outcome"], "down")
         self.assertIn("kernel log", answer["nextStep"])
 

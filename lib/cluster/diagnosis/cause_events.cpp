@@ -2,6 +2,7 @@
 #include "cluster/diagnosis/cause_events.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -172,6 +173,41 @@ void read_vmi_history(migration::CauseFacts& facts, const std::string& uid) {
     }
 }
 
+/// The node that an Event places its pod or VMI on; may be empty.
+std::string_view node_of_event(const kube::SeenEvent& event) {
+    auto text = event.message.view();
+    if (text.starts_with("Successfully assigned ") ||
+        text.starts_with("The VirtualMachineInstance migrated to node ")) {
+        text.remove_suffix(text.ends_with('.') ? 1 : 0);
+        return text.substr(text.rfind(' ') + 1);
+    }
+    return event.host.view();
+}
+
+/// Narrows down when the guest came to this launcher, and when its VMI was over at the latest.
+void read_lifetime(migration::CauseFacts& facts, const std::string& uid) {
+    const auto end = migration::end_of_guest(facts);
+    for (const auto& event : facts.events) {
+        const bool on_vmi = event.object == migration::EvidenceObject::vmi;
+        const bool on_pod = event.object == migration::EvidenceObject::pod;
+        const auto first = migration::is_dated(event.first) ? event.first : event.at;
+        const bool starts =
+            (on_pod && event.reason == "Scheduled") ||
+            (on_pod && event.reason == "Started" && event.message.ends_with("compute")) ||
+            (on_vmi && (event.reason == "Started" ||
+                        event.message.starts_with("Created virtual machine pod")));
+        if (starts && (!migration::is_dated(end) || first < end)) {
+            facts.guest_started = std::max(facts.guest_started, first);
+        }
+        const bool cleans_up = event.reason == "SuccessfulDelete" &&
+                               (on_vmi ? event.message.starts_with("Deleted virtual machine pod")
+                                       : !uid.empty() && event.message.ends_with(uid));
+        if (cleans_up && (!migration::is_dated(facts.ended_by) || event.at < facts.ended_by)) {
+            facts.ended_by = event.at;
+        }
+    }
+}
+
 }  // namespace
 
 migration::Evidence event_evidence(migration::EvidenceObject object, const kube::SeenEvent& event) {
@@ -190,11 +226,28 @@ bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launche
 
 std::string node_in_events(const Records& records, const LauncherSeen& launcher) {
     for (const auto& event : records.events) {
-        if (!event.host.empty() && is_about_launcher(event, launcher)) {
-            return event.host.str();
+        if (is_about_launcher(event, launcher) && !node_of_event(event).empty()) {
+            return std::string{node_of_event(event)};
         }
     }
     return {};
+}
+
+std::string node_of_gone_vmi(const Records& records, const LauncherSeen& launcher,
+                             const kube::VmiRecord* vmi) {
+    // A migration's other node also posts Events, but not these.
+    constexpr std::array<std::string_view, 6> by_holder{"Created",  "Started",      "Migrating",
+                                                        "Migrated", "ShuttingDown", "Stopped"};
+    const auto uid = launcher_owner(records, launcher, vmi, false);
+    const kube::SeenEvent* last = nullptr;
+    for (const auto& event : records.events) {
+        if (is_about_vmi(event, launcher, uid) && !node_of_event(event).empty() &&
+            std::ranges::count(by_holder, event.reason.view()) > 0 &&
+            (last == nullptr || event.at > last->at)) {
+            last = &event;
+        }
+    }
+    return last == nullptr ? std::string{} : std::string{node_of_event(*last)};
 }
 
 bool is_not_last_launcher(const Records& records, const LauncherSeen& gone,
@@ -246,6 +299,7 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
                      [](const auto& a, const auto& b) { return a.at < b.at; });
     add_interrupted_migration(facts, records, launcher);
     read_vmi_history(facts, uid);
+    read_lifetime(facts, uid);
     const auto end = migration::end_of_guest(facts);
     const bool dated = migration::is_dated(end);
     std::erase_if(facts.events, [end, dated](const migration::Evidence& event) {

@@ -16,8 +16,12 @@ namespace scout::cluster {
 
 [[nodiscard]] bool is_about_launcher(const kube::SeenEvent& event, const LauncherSeen& launcher);
 
-/// The node whose kubelet reported on the launcher; empty: none did.
+/// The launcher's node, by its kubelet's or the scheduler's Events; empty: there are none.
 [[nodiscard]] std::string node_in_events(const Records& records, const LauncherSeen& launcher);
+
+/// The node on which the launcher's VMI, which is gone, ran last; empty: no Event says so.
+[[nodiscard]] std::string node_of_gone_vmi(const Records& records, const LauncherSeen& launcher,
+                                           const kube::VmiRecord* vmi);
 
 /// Whether a launcher that is gone never got a node, or its VMI ended on another node. `own` says
 /// that the launcher belongs to `vmi`.

@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "cluster/diagnosis/cause_events.h"
+#include "cluster/diagnosis/end_timeline.h"
 #include "migration/diagnosis/cause_order.h"
+#include "migration/diagnosis/cause_votes.h"
 
 namespace scout::cluster {
 namespace {
@@ -49,6 +51,7 @@ void take_pod(CauseFacts& facts, const kube::PodRecord& pod) {
         facts.deletion_rewritten = pod.is_final() && *pod.deletion_grace == 0s;
     }
     facts.node = pod.node.str();
+    facts.guest_started = pod.creation.value_or(WallTime{});
     take_disruption(facts, pod);
     for (const auto& container : pod.containers) {
         if (container.exit_code) {
@@ -101,6 +104,16 @@ void take_vmi(CauseFacts& facts, const kube::VmiRecord& vmi) {
     facts.vmi_deleting = vmi.deletion.has_value();
     facts.vmi_deleted_at = vmi.deletion.value_or(WallTime{});
     facts.guest_ran = has_guest_run(vmi);
+    const auto running =
+        std::ranges::find_if(vmi.phases, [](const auto& each) { return each.phase == "Running"; });
+    facts.guest_started =
+        std::max(facts.guest_started,
+                 running == vmi.phases.end() ? vmi.creation.value_or(WallTime{}) : running->at);
+    // virt-controller records no time when it fails a VMI.
+    if (const auto* ready = kube::find_condition(vmi.conditions, "Ready");
+        ready != nullptr && !is_true(ready)) {
+        facts.ended_by = ready->since;
+    }
     facts.post_copy_failed = vmi.move && vmi.move->failed && vmi.move->mode == "PostCopy";
     facts.eviction_strategy = vmi.eviction_strategy.str();
     take_vmi_conditions(facts, vmi);
@@ -186,20 +199,6 @@ void take_taints(CauseFacts& facts, const kube::NodeRecord& node, const kube::Po
                 {.name = taint.key.str() + (taint.value.empty() ? "" : "=" + taint.value.str()),
                  .added = taint.added.value_or(WallTime{}),
                  .tolerated_seconds = toleration == nullptr ? std::nullopt : toleration->seconds});
-        }
-    }
-}
-
-void take_handler(CauseFacts& facts, const Records& records) {
-    for (const auto& pod : records.handlers) {
-        auto started = pod.creation;
-        for (const auto& container : pod.containers) {
-            started = std::max(started, container.last_finished);
-        }
-        if (!facts.node.empty() && pod.node == facts.node && started &&
-            *started > facts.handler_started) {
-            facts.handler = pod.meta.name;
-            facts.handler_started = *started;
         }
     }
 }
@@ -300,7 +299,8 @@ bool is_mere_target(const Records& records, const kube::PodRecord& pod,
         return false;
     }
     if (vmi != nullptr && vmi->move && vmi->move->uid == pod.migration_uid) {
-        return !vmi->move->completed || vmi->move->failed;
+        const bool took_over = vmi->phase == "Failed" && !pod.node.empty() && vmi->node == pod.node;
+        return (!vmi->move->completed || vmi->move->failed) && !took_over;
     }
     if (vmi != nullptr && pod.vmi_uid == vmi->meta.uid && runs_in_first(records, *vmi) != nullptr) {
         return true;
@@ -309,6 +309,22 @@ bool is_mere_target(const Records& records, const kube::PodRecord& pod,
                        [&pod](const kube::MoveRecord& move) {
                            return move.meta.uid == pod.migration_uid && move.phase != "Succeeded";
                        });
+}
+
+bool is_last_holder(const Records& records, const kube::PodRecord& pod,
+                    const kube::VmiRecord& vmi) {
+    if (!same(pod.vmi_uid, vmi.meta.uid) || is_mere_target(records, pod, &vmi)) {
+        return false;
+    }
+    if (vmi.move && !pod.migration_uid.empty() && vmi.move->uid == pod.migration_uid) {
+        return true;
+    }
+    // No migration's target is on the VMI's own node, so the newest pod there has the guest.
+    return same(pod.node.view(), vmi.node.view()) &&
+           std::ranges::none_of(records.launchers, [&pod](const kube::PodRecord& each) {
+               return each.vmi_uid == pod.vmi_uid && each.node == pod.node &&
+                      each.creation > pod.creation;
+           });
 }
 
 bool was_mere_target(const Records& records, const LauncherSeen& gone, const kube::VmiRecord* vmi) {
@@ -372,19 +388,27 @@ migration::CauseFacts cause_facts(const Records& records, const LauncherSeen& la
     if (vmi != nullptr && is_its_own(records, launcher, *vmi)) {
         take_vmi(facts, *vmi);
         facts.runs_on = runs_on(records, launcher, *vmi);
+        facts.held_guest = launcher.pod == nullptr || is_last_holder(records, *launcher.pod, *vmi);
+    } else if (vmi != nullptr) {
+        facts.ended_by = vmi->creation.value_or(WallTime{});
+    }
+    if (facts.node.empty() && !facts.pod_there && !facts.vmi_there) {
+        facts.node = node_of_gone_vmi(records, launcher, vmi);
     }
     if (facts.vmi_there && facts.eviction_strategy.empty() && !records.kubevirts.empty()) {
         facts.eviction_strategy = records.kubevirts.front().eviction_strategy.str();
     }
     take_vm(facts, records, launcher, vmi);
     take_node(facts, records, launcher.pod);
-    take_handler(facts, records);
     add_cause_events(facts, records, launcher, vmi);
     if (const auto* move = move_away(records, launcher)) {
         facts.moved_to = move->target_node.str();
         facts.moved_at = move->start.value_or(WallTime{});
     }
     facts.memory_limit = compute_memory_limit(records, launcher);
+    if (migration::is_ending(facts) || !facts.vmi_conditions.empty()) {
+        facts.timeline = end_timeline(records, launcher, facts);
+    }
     return facts;
 }
 

@@ -34,6 +34,10 @@ struct LauncherSeen {
 [[nodiscard]] bool was_mere_target(const Records& records, const LauncherSeen& gone,
                                    const kube::VmiRecord* vmi);
 
+/// Whether the VMI's guest runs in this pod, or did when it ended.
+[[nodiscard]] bool is_last_holder(const Records& records, const kube::PodRecord& pod,
+                                  const kube::VmiRecord& vmi);
+
 /// What is known of a launcher's end. `vmi`: of the name of its VM, whether its own or a later one;
 /// may be null.
 [[nodiscard]] migration::CauseFacts cause_facts(const Records& records,

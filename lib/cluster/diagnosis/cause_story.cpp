@@ -182,8 +182,10 @@ void add_gone(const Records& records, const Subject& subject, const kube::VmiRec
     std::stable_sort(events.begin(), events.end(),
                      [](const auto* a, const auto* b) { return a->at > b->at; });
     std::set<std::string> known;
-    for (const auto& launcher : launchers) {
-        known.insert(launcher.name);
+    for (const auto& pod : records.launchers) {
+        if (pod.meta.space == subject.space && pod.vmi_name == subject.vmi_name) {
+            known.insert(pod.meta.name);
+        }
     }
     const auto other =
         events.empty() ? std::string{} : namesake(records, subject.space, subject.vmi_name);
@@ -319,10 +321,14 @@ void tell_without_launcher(CauseStory& story, const migration::CauseFacts& facts
 void tell_launcher(CauseStory& story, const Records& records, const Subject& subject,
                    const kube::VmiRecord* vmi) {
     auto launchers = launchers_of(records, subject, vmi);
-    std::stable_partition(launchers.begin(), launchers.end(), [vmi](const LauncherSeen& each) {
-        return vmi != nullptr && each.pod != nullptr && each.pod->node == vmi->node &&
-               each.pod->vmi_uid == vmi->meta.uid && each.pod->phase == "Running";
-    });
+    std::stable_partition(
+        launchers.begin(), launchers.end(), [&records, vmi](const LauncherSeen& each) {
+            return vmi != nullptr && each.pod != nullptr && each.pod->node == vmi->node &&
+                   each.pod->vmi_uid == vmi->meta.uid &&
+                   (each.pod->phase == "Running" ||
+                    (each.pod->phase == "Failed" && vmi->phase == "Failed" &&
+                     is_last_holder(records, *each.pod, *vmi)));
+        });
     const LauncherSeen none{
         .space = subject.space, .name = {}, .vmi_name = subject.vmi_name, .pod = nullptr};
     const auto* told = &none;
@@ -360,6 +366,7 @@ void tell_launcher(CauseStory& story, const Records& records, const Subject& sub
     }
     story.answer = migration::find_cause(facts);
     if (vmi == nullptr && launchers.empty() && subject.pod.empty()) {
+        story.node = facts.node;
         tell_without_launcher(story, facts);
     }
     if (vmi != nullptr && !facts.unseen.empty() &&

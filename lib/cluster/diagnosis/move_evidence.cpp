@@ -66,6 +66,9 @@ MoveStage stage_of_phase(std::string_view phase) {
 void add_move_state(const kube::MoveState& state, MoveInputs& inputs) {
     inputs.failure = state.failure.str();
     inputs.abort_requested = state.abort_requested;
+    inputs.abort_status = state.abort_status.str();
+    inputs.mode = state.mode.str();
+    inputs.target = state.target_node.str();
     if (!state.target_node.empty()) {
         reach_stage(inputs, MoveStage::handed_over);
     }
@@ -105,6 +108,7 @@ void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
             {.source = source, .reason = std::move(reason), .message = std::move(message)});
     };
     reach_stage(inputs, pod.node.empty() ? MoveStage::pod_created : MoveStage::pod_scheduled);
+    inputs.target = pod.node.str();
     inputs.target_deleted =
         pod.deletion &&
         in_lifetime(*pod.deletion - pod.deletion_grace.value_or(std::chrono::seconds{0}), move);
@@ -123,12 +127,38 @@ void add_target_status(const kube::PodRecord& pod, const kube::MoveRecord& move,
     if (is_true(disrupted)) {
         add(EvidenceSource::condition, disrupted->type.str(), disrupted->message.str());
     }
-    for (const auto& container : pod.containers) {
-        if (container.exit_code.value_or(0) != 0 && container.name == "compute") {
-            add(EvidenceSource::status, container.reason.str(),
-                "container compute exited with code " + std::to_string(*container.exit_code));
+    for (const auto* containers : {&pod.init_containers, &pod.containers}) {
+        for (const auto& each : *containers) {
+            const auto name = "container " + each.name.str();
+            // Side containers are killed when the launcher ends.
+            if (each.exit_code.value_or(0) != 0 &&
+                (each.name == "compute" || inputs.stage < MoveStage::pod_ready)) {
+                add(EvidenceSource::status, each.reason.str(),
+                    name + " exited with code " + std::to_string(*each.exit_code));
+            } else if (!each.waiting_message.empty()) {
+                add(EvidenceSource::status, each.waiting.str(),
+                    name + " waits: " + each.waiting_message.str());
+            }
         }
     }
+}
+
+/// Cites the target pod's deletion or death before `failed`; empty if there was none. After any
+/// failure, its launcher exits by itself with the code 0 or 2.
+std::string stop_of_target(const kube::PodRecord& pod, WallTime failed) {
+    for (const auto& each : pod.containers) {
+        const auto code = each.exit_code.value_or(0);
+        if (each.name == "compute" && code != 0 && each.finished &&
+            *each.finished + (code > 128 ? std::chrono::seconds{0} : event_slack) <= failed) {
+            return migration::cite("target pod " + pod.meta.name,
+                                   "exited with code " + std::to_string(code), {}, *each.finished);
+        }
+    }
+    const auto deleted =
+        pod.deletion && pod.deletion_grace ? *pod.deletion - *pod.deletion_grace : failed;
+    return deleted < failed
+               ? migration::cite("target pod " + pod.meta.name, "was deleted", {}, deleted)
+               : "";
 }
 
 /// The first name in double quotes.
@@ -174,6 +204,9 @@ MoveEvidence::MoveEvidence(const Records& records)
           gate_enabled(kubevirt_in_force(records.kubevirts), "MigrationStallDetection")) {
     for (const auto& event : records.events) {
         events_.emplace(std::pair{event.space.view(), event.name.view()}, &event);
+    }
+    for (const auto& pod : records.handlers) {
+        handlers_.emplace(pod.node.view(), &pod);
     }
     for (const auto& pod : records.launchers) {
         if (!pod.migration_uid.empty()) {
@@ -286,6 +319,41 @@ void MoveEvidence::add_vmi_events(const kube::MoveRecord& move, const kube::VmiR
     }
 }
 
+/// Adds what happened to the target pod and the virt-handlers before the transfer failed.
+void MoveEvidence::add_interruptions(const kube::MoveRecord& move, const kube::VmiRecord* vmi,
+                                     MoveInputs& inputs) const {
+    const auto* state = state_of_move(move, vmi);
+    const auto failed = state != nullptr && state->end ? state->end : kube::final_time(move.phases);
+    if (!inputs.failed || !failed || inputs.stage < MoveStage::handed_over) {
+        return;
+    }
+    if (const auto target = targets_.find(move.meta.uid); target != targets_.end()) {
+        inputs.target_stopped = stop_of_target(*target->second, *failed);
+    }
+    for (const auto& clue : inputs.clues) {
+        if (clue.object == EvidenceObject::pod && clue.reason == "Killing" &&
+            clue.message.ends_with("container compute") && clue.at != WallTime{} &&
+            clue.at < *failed) {
+            inputs.target_stopped = "target " + cite(clue);
+        }
+    }
+    if (state == nullptr || !state->start) {
+        return;
+    }
+    for (const auto node : {state->source_node.view(), state->target_node.view()}) {
+        for (auto [at, end] = handlers_.equal_range(node); at != end; ++at) {
+            auto restarted = at->second->creation;
+            for (const auto& container : at->second->containers) {
+                restarted = std::max(restarted, container.last_finished);
+            }
+            if (restarted && *restarted > *state->start && *restarted <= *failed + event_slack) {
+                inputs.handler_restarted =
+                    migration::cite("pod " + at->second->meta.name, "started", {}, *restarted);
+            }
+        }
+    }
+}
+
 MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRecord* vmi) const {
     MoveInputs out;
     out.vmi = move.meta.space.str() + "/" + move.vmi_name.str();
@@ -311,6 +379,13 @@ MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRec
         add_pod(move, name, out);
     }
     add_vmi_events(move, vmi, out);
+    add_interruptions(move, vmi, out);
+    if (vmi != nullptr && vmi->creation <= move.creation) {
+        const auto memory = migration::Quantity::parse(vmi->memory.view());
+        out.memory = memory ? memory->rounded_up() : 0;
+        out.copies_disks = vmi->migration_method == "BlockMigration" ||
+                           !vmi->migrated_sizes.empty() || move.volume_update;
+    }
     return out;
 }
 

@@ -41,12 +41,15 @@ private:
     [[nodiscard]] Events own_events(const kube::MoveRecord& move) const;
     void add_pod(const kube::MoveRecord& move, const std::string& name,
                  migration::MoveInputs& inputs) const;
+    void add_interruptions(const kube::MoveRecord& move, const kube::VmiRecord* vmi,
+                           migration::MoveInputs& inputs) const;
     void add_vmi_events(const kube::MoveRecord& move, const kube::VmiRecord* vmi,
                         migration::MoveInputs& inputs) const;
 
     /// By the namespace and the name of their object.
     std::multimap<std::pair<std::string_view, std::string_view>, const kube::SeenEvent*> events_;
     std::unordered_map<std::string_view, const kube::PodRecord*> targets_;  ///< by migration UID
+    std::multimap<std::string_view, const kube::PodRecord*> handlers_;      ///< by node
     bool stall_detection_ = false;
 };
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <functional>
 #include <initializer_list>
 #include <map>
@@ -14,7 +15,6 @@
 #include "cluster/diagnosis/move_evidence.h"
 #include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/model/find_vmi.h"
-#include "migration/diagnosis/causes.h"
 
 namespace scout::cluster {
 namespace {
@@ -111,9 +111,6 @@ std::optional<MoveCause> cause_of_state(migration::StuckState state) {
     if (among({queued, backing_off, stale_mark, retrying, stopping, two_active_pods, blocked})) {
         return MoveCause::waiting;
     }
-    if (state == overdue) {
-        return MoveCause::timeout;
-    }
     return state == deleting ? MoveCause::cancelled : MoveCause::unknown;
 }
 
@@ -127,8 +124,12 @@ public:
         if (move.phase == "Succeeded") {
             return std::nullopt;
         }
-        auto found = migration::diagnose_move(
-            evidence_.inputs(move, vmi_called(records_, vm_of_move(move))), commands_);
+        const auto inputs = inputs_of(move);
+        auto found = migration::diagnose_move(inputs, commands_);
+        if (found.cause == MoveCause::cancelled_by_scout &&
+            inputs.stage < migration::MoveStage::transferring) {
+            return of_last_attempt(move, std::move(found));
+        }
         return move.is_final() ? std::optional{std::move(found)} : of_hang(move, std::move(found));
     }
 
@@ -162,19 +163,54 @@ private:
             found.next_step = stuck->advice;
             found.vmi_command_at = std::string::npos;
         }
-        if (*cause == MoveCause::timeout) {
-            const auto inputs = evidence_.inputs(move, vmi_called(records_, vm_of_move(move)));
-            if (inputs.ran) {
-                found.cause = MoveCause::unknown;  // the transfer itself has ended
-            } else {
-                MoveDiagnosis timeout{.cause = *cause};
-                migration::set_next_step(timeout, inputs, commands_);
-                const std::string before = "before the next attempt, ";
-                found.next_step = before + timeout.next_step + "; now " + stuck->advice;
-                found.vmi_command_at = before.size() + timeout.vmi_command_at;
-            }
+        if (stuck->state == migration::StuckState::overdue && found.cause == MoveCause::unknown &&
+            is_abort_overdue(move)) {
+            found.cause = MoveCause::network;
+            found.summary = "KubeVirt's abort is overdue, so the connection probably hangs";
+            found.next_step = "check the migration network and the firewalls between both nodes; " +
+                              stuck->advice;
         }
         return found;
+    }
+
+    /// `stuck` also calls a migration overdue whose transfer has ended, or has no timeout.
+    [[nodiscard]] bool is_abort_overdue(const kube::MoveRecord& move) const {
+        const auto inputs = inputs_of(move);
+        return !inputs.ran && inputs.mode != "PostCopy" && inputs.memory > 0 &&
+               (!inputs.settings || inputs.settings->completion_per_gib.count() > 0);
+    }
+
+    /// An evacuation retries until its time is up. More time would not have helped the last attempt
+    /// if the one before it failed by itself.
+    [[nodiscard]] MoveDiagnosis of_last_attempt(const kube::MoveRecord& move,
+                                                MoveDiagnosis own) const {
+        constexpr std::chrono::seconds longest_pause{60};
+        const auto deleted = deleted_moves(records_);
+        const kube::MoveRecord* before = nullptr;
+        for (const auto* moves : {&records_.moves, &deleted}) {
+            for (const auto& each : *moves) {
+                if (each.creation < move.creation && vm_of_move(each) == vm_of_move(move) &&
+                    (before == nullptr || each.creation > before->creation)) {
+                    before = &each;
+                }
+            }
+        }
+        if (before == nullptr || before->phase != "Failed" ||
+            kube::final_time(before->phases).value_or(WallTime{}) + longest_pause < move.creation) {
+            return own;
+        }
+        auto found = migration::diagnose_move(inputs_of(*before), commands_);
+        if (found.cause == MoveCause::cancelled || found.cause == MoveCause::cancelled_by_scout) {
+            return own;
+        }
+        found.summary = "virt-scout gave up after the attempt " + before->meta.name +
+                        " had failed; " + found.summary;
+        found.evidence.push_back(own.evidence.front());
+        return found;
+    }
+
+    [[nodiscard]] migration::MoveInputs inputs_of(const kube::MoveRecord& move) const {
+        return evidence_.inputs(move, vmi_called(records_, vm_of_move(move)));
     }
 
     const Records& records_;

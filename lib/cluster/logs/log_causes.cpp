@@ -2,9 +2,13 @@
 #include "cluster/logs/log_causes.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "migration/cpu/libvirt_refusal.h"
+#include "migration/diagnosis/causes.h"
 #include "migration/diagnosis/evidence.h"
+#include "migration/diagnosis/signatures.h"
+#include "migration/remedy/messages.h"
 
 namespace scout::cluster {
 namespace {
@@ -34,10 +38,15 @@ migration::Evidence as_sync_failure(const LogLine& line) {
 }
 
 bool states_move_cause(const LogLine& line) {
+    // The launcher's own polls wait for this lock during any slow migration.
+    if (line.text.find("state change lock") != std::string::npos) {
+        return false;
+    }
     const migration::Evidence failure{.source = migration::EvidenceSource::failure_reason,
                                       .object = migration::EvidenceObject::migration,
                                       .message = line.text};
     return migration::find_libvirt_refusal(line.text).has_value() ||
+           migration::diagnose_message(failure) ||
            std::ranges::any_of(migration::move_signatures(), [&failure](const auto& row) {
                return row.role == migration::MoveRole::stated &&
                       row.pattern.match(failure).has_value();
@@ -63,21 +72,38 @@ migration::MoveDiagnosis diagnose_line(const PodLine& found, const std::string& 
     return diagnosis;
 }
 
+/// virt-handler's proxy could not reach the other node. A refusal may only mean that the target has
+/// gone, and then comes at the migration's end.
+bool shows_blocked_port(const LogLine& line, const PastMove& move) {
+    const auto has = [&line](const char* text) {
+        return line.text.find(text) != std::string::npos;
+    };
+    const std::chrono::seconds slack{has("refused") ? -5 : 5};
+    return has("outbound leg") && migration::says_unreachable(line.text) &&
+           (!move.ended || line.at <= *move.ended + slack);
+}
+
 }  // namespace
 
-const migration::EndSignature* end_signature_in(const std::vector<PodLog>& logs,
-                                                const CauseStory& story) {
+LogCause end_cause_in(const std::vector<PodLog>& logs, const CauseStory& story) {
+    namespace remedy = migration::remedy;
     const bool never_ran = story.answer.cause == migration::Cause::start_failure;
+    std::vector<std::string> texts;
     for (const auto& each : lines_by_time(logs)) {
-        const auto* row = migration::find_signature(
-            as_sync_failure(*each.line),
-            never_ran ? migration::Weighing::start : migration::Weighing::guest_failed);
-        // A row without a phrase matches any text.
-        if (row != nullptr && !row->pattern.phrase.empty()) {
-            return row;
+        const auto* row = migration::find_signature(as_sync_failure(*each.line),
+                                                    migration::Weighing::guest_failed);
+        if (row != nullptr && !never_ran) {
+            return {.cause = std::string{to_string(row->cause)}};
         }
+        texts.push_back(each.line->text);
     }
-    return nullptr;
+    const auto match = remedy::match_messages(
+        never_ran ? remedy::Situation::start : remedy::Situation::end, texts);
+    if (!match || match->cause->is_general) {
+        return {};
+    }
+    return {.cause = std::string{match->cause->name()},
+            .advice = remedy::fill(match->cause->fix, {.name = match->name, .node = story.node})};
 }
 
 std::optional<migration::MoveDiagnosis> move_diagnosis_in(
@@ -85,8 +111,14 @@ std::optional<migration::MoveDiagnosis> move_diagnosis_in(
     const migration::PrintedCommands& commands) {
     using migration::MoveCause;
     const auto lines = lines_by_time(logs);
+    const auto known = move.diagnosis ? move.diagnosis->cause : MoveCause::unknown;
     for (const auto& each : lines) {
-        if (states_move_cause(*each.line)) {
+        // A timeout or a broken network causes many other errors, but no refusal of the guest.
+        const bool is_stated = known == MoveCause::network
+                                   ? migration::find_libvirt_refusal(each.line->text).has_value()
+                                   : known != MoveCause::timeout && states_move_cause(*each.line);
+        if (is_stated ||
+            (known != MoveCause::target_pod_died && shows_blocked_port(*each.line, move))) {
             return diagnose_line(each, vmi, move, commands);
         }
     }
@@ -94,8 +126,7 @@ std::optional<migration::MoveDiagnosis> move_diagnosis_in(
     const auto launchers_read = std::ranges::count_if(logs, [](const PodLog& log) {
         return log.container == launcher_container && log.state == LogState::read;
     });
-    if (lines.empty() || launchers_read < 2 ||
-        (move.diagnosis && move.diagnosis->cause != MoveCause::unknown)) {
+    if (lines.empty() || launchers_read < 2 || known != MoveCause::unknown) {
         return std::nullopt;
     }
     auto first = diagnose_line(lines.front(), vmi, move, commands);

@@ -9,14 +9,17 @@
 #include "cluster/logs/pod_logs.h"
 #include "migration/diagnosis/move_diagnosis.h"
 #include "migration/diagnosis/printed_commands.h"
-#include "migration/diagnosis/signatures.h"
 
 /// Matches error lines with the signatures of causes. Pure.
 namespace scout::cluster {
 
-/// The signature of the earliest line that has one; null if there is none.
-[[nodiscard]] const migration::EndSignature* end_signature_in(const std::vector<PodLog>& logs,
-                                                              const CauseStory& story);
+struct LogCause {
+    std::string cause;
+    std::string advice;  ///< may be empty
+};
+
+/// What the lines say about a VM's end or its failed start; empty if they have no known message.
+[[nodiscard]] LogCause end_cause_in(const std::vector<PodLog>& logs, const CauseStory& story);
 
 /// Returns nothing unless a line states why the migration failed. `vmi` is NAMESPACE/NAME.
 [[nodiscard]] std::optional<migration::MoveDiagnosis> move_diagnosis_in(

@@ -22,6 +22,8 @@ constexpr std::size_t max_text_bytes = 1000;
 constexpr std::string_view replacement_character = "\xef\xbf\xbd";
 /// virt-handler logs some errors only in this message, which has the level info.
 constexpr std::string_view requeued = "re-enqueuing VirtualMachineInstance ";
+/// Only this warning of virt-launcher says which timeout ended a migration.
+constexpr std::string_view aborting = "Aborting migration: ";
 
 bool has_phrase(std::string_view text, std::initializer_list<std::string_view> phrases) {
     return std::ranges::any_of(
@@ -92,7 +94,7 @@ bool is_harmless(std::string_view text) {
 }
 
 std::optional<LogLine> parse_json_line(std::string_view line) {
-    if (!has_phrase(line, {R"("error")", R"("fatal")", R"("qemu")", requeued})) {
+    if (!has_phrase(line, {R"("error")", R"("fatal")", R"("qemu")", requeued, aborting})) {
         return std::nullopt;
     }
     const auto level = log_member(line, "level");
@@ -108,7 +110,7 @@ std::optional<LogLine> parse_json_line(std::string_view line) {
         out.ns = message.substr(requeued.size(), slash - requeued.size());
         out.name = message.substr(slash + 1);
         out.text = reason;
-    } else if (level != "error" && level != "fatal" &&
+    } else if (level != "error" && level != "fatal" && !message.starts_with(aborting) &&
                (log_member(line, "subcomponent") != "qemu" || !is_qemu_error(message))) {
         return std::nullopt;
     }

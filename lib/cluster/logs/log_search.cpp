@@ -2,6 +2,7 @@
 #include "cluster/logs/log_search.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <string_view>
@@ -106,7 +107,8 @@ std::optional<LogSearch> search_for_end(const Records& records, const CauseStory
     const auto cause = story.answer.cause;
     // A crash and a failed start say what happened, but not why.
     const bool is_open =
-        cause == Cause::guest_crash || cause == Cause::start_failure ||
+        cause == Cause::guest_crash || cause == Cause::launcher_crash ||
+        cause == Cause::handler_restart || cause == Cause::start_failure ||
         (cause == Cause::unknown && (story.answer.ended || story.vmi_phase != "Running"));
     if (!is_open || story.pod_phase == "Pending") {
         return std::nullopt;
@@ -127,9 +129,10 @@ std::optional<LogSearch> search_for_end(const Records& records, const CauseStory
 
 std::optional<LogSearch> search_for_move(const Records& records, const std::string& vmi,
                                          const PastMove& move) {
-    // Only the target's log shows why its pod ended.
-    const bool is_open = move.diagnosis ? move.diagnosis->cause == MoveCause::unknown ||
-                                              move.diagnosis->cause == MoveCause::target_pod_died
+    // Only the logs show why the target pod ended, or that the nodes could not reach each other.
+    constexpr std::array open{MoveCause::unknown, MoveCause::target_pod_died, MoveCause::timeout,
+                              MoveCause::network};
+    const bool is_open = move.diagnosis ? std::ranges::count(open, move.diagnosis->cause) > 0
                                         : move.phase == "Failed";
     if (!is_open || vmi.empty() || (move.source.empty() && move.target.empty())) {
         return std::nullopt;

@@ -60,6 +60,7 @@ struct Records {
     std::vector<kube::StatusRecord> kubevirt_statuses = {};
     std::vector<kube::StatusRecord> data_volumes = {};
     std::vector<kube::StatusRecord> claims = {};
+    std::vector<kube::StatusRecord> storage_volumes = {};  ///< Longhorn's Volumes
 };
 
 /// The latest time that the records mention.

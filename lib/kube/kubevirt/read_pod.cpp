@@ -8,12 +8,12 @@ namespace scout::kube {
 namespace {
 
 struct RunningState {
-    bool& there;
+    ContainerRecord& record;
 };
 
-Status read_json(JsonValue /*value*/, RunningState& target) {
-    target.there = true;
-    return {};
+Status read_json(JsonValue value, RunningState& target) {
+    target.record.running = true;
+    return read_members(value, Field{"startedAt", target.record.started});
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ Status read_json(JsonValue value, ContainerSpec& target) {
 
 Status read_json(JsonValue value, ContainerStatus& target) {
     auto& record = target.record;
-    RunningState running{record.running};
+    RunningState running{record};
     SharedText last_message;
     auto status =
         read_members(value, Field{"name", record.name}, Field{"imageID", target.image_id},

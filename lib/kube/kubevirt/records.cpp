@@ -5,6 +5,7 @@
 #include <array>
 #include <iterator>
 
+#include "kube/json/timestamps.h"
 #include "kube/kubevirt/read_migration_settings.h"
 #include "kube/kubevirt/read_pod.h"
 #include "kube/kubevirt/read_vmi.h"
@@ -181,22 +182,25 @@ SharedText first_of(const std::vector<Manager>& managers) {
 }
 
 bool is_asked_about(const SeenEvent& event) {
-    constexpr std::array<std::string_view, 3> storage_and_kubevirt{
-        "DataVolume", "PersistentVolumeClaim", "KubeVirt"};
+    constexpr std::array<std::string_view, 7> storage_and_kubevirt{
+        "DataVolume", "PersistentVolumeClaim", "PersistentVolume", "Volume", "Engine", "Replica",
+        "KubeVirt"};
     const auto name = event.name.view();
     const bool of_workload = event.kind == "DaemonSet" || event.kind == "ReplicaSet";
-    if (event.warning &&
+    if ((event.warning || event.reason == "Remount" || event.reason == "ExternalProvisioning") &&
         (std::ranges::count(storage_and_kubevirt, event.kind.view()) > 0 ||
          (of_workload && name.starts_with("virt-")) ||
-         (event.kind == "Pod" && (name.starts_with("importer-") || name.starts_with("cdi-"))))) {
+         (event.kind == "Pod" && (name.starts_with("importer-") || name.starts_with("cdi-") ||
+                                  name.ends_with("-source-pod"))))) {
         return true;
     }
     constexpr std::array<std::string_view, 5> kinds{"Node", "Pod", "VirtualMachine",
                                                     "VirtualMachineInstance",
                                                     "VirtualMachineInstanceMigration"};
     const bool known = std::find(kinds.begin(), kinds.end(), event.kind.view()) != kinds.end();
-    return known && (event.kind != "Pod" || event.name.view().starts_with("virt-") ||
-                     event.name.view().starts_with("hp-volume-"));
+    return known &&
+           (event.kind != "Pod" || event.name.view().starts_with("virt-") ||
+            event.name.view().starts_with("hp-volume-") || name.starts_with("share-manager-"));
 }
 
 }  // namespace
@@ -312,10 +316,23 @@ Result<StatusRecord> decode_status_record(JsonObject& object) {
     auto status = object.read(
         metadata(record.meta, Field{"creationTimestamp", record.creation},
                  Field{"deletionTimestamp", record.deletion}),
-        Nested{"spec", Nested{"workloadUpdateStrategy",
-                              Field{"workloadUpdateMethods", record.update_methods}}},
+        Nested{"spec", Field{"volumeName", record.volume},
+               Nested{"workloadUpdateStrategy",
+                      Field{"workloadUpdateMethods", record.update_methods}}},
         Nested{"status", Field{"phase", record.phase}, Field{"conditions", record.conditions},
                Field{"progress", record.progress}, Field{"restartCount", record.restarts}});
+    return decoded(std::move(record), std::move(status));
+}
+
+Result<StatusRecord> decode_storage_volume(JsonObject& object) {
+    StatusRecord record;
+    std::string remount;  // Longhorn writes an empty text for "never"
+    auto status =
+        object.read(metadata(record.meta),
+                    Nested{"status", Field{"remountRequestedAt", remount},
+                           Nested{"kubernetesStatus", Field{"namespace", record.claim_space},
+                                  Field{"pvcName", record.claim}}});
+    record.remount_requested = parse_time(remount);
     return decoded(std::move(record), std::move(status));
 }
 

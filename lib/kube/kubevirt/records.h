@@ -112,6 +112,7 @@ struct ContainerRecord {
     std::optional<WallTime> last_finished = {};
     /// The termination message of its latest end. After an error, that is the end of its log.
     SharedText message = {};
+    std::optional<WallTime> started = {};  ///< while it runs
 
     bool operator==(const ContainerRecord&) const = default;
 };
@@ -201,6 +202,12 @@ struct StatusRecord {
     std::vector<SharedText> update_methods;
     std::optional<WallTime> creation;
     std::optional<WallTime> deletion;
+    SharedText volume = {};  ///< of a claim: its PersistentVolume
+
+    // Of a Longhorn Volume
+    SharedText claim_space = {};
+    SharedText claim = {};
+    std::optional<WallTime> remount_requested = {};
 
     bool operator==(const StatusRecord&) const = default;
 };
@@ -211,6 +218,8 @@ struct StatusRecord {
 [[nodiscard]] Result<PodRecord> decode_pod_record(JsonObject& object);
 [[nodiscard]] Result<NodeRecord> decode_node_record(JsonObject& object);
 [[nodiscard]] Result<StatusRecord> decode_status_record(JsonObject& object);
+/// A Longhorn Volume, without its conditions.
+[[nodiscard]] Result<StatusRecord> decode_storage_volume(JsonObject& object);
 /// Of an Event about what no answer needs only its name is kept.
 [[nodiscard]] Result<SeenEvent> decode_seen_event(JsonObject& object);
 

@@ -6,18 +6,12 @@
 
 #include "migration/diagnosis/cause_deletion.h"
 #include "migration/diagnosis/cause_order.h"
+#include "migration/diagnosis/cause_timeline.h"
 #include "migration/diagnosis/cause_votes.h"
+#include "migration/diagnosis/causes.h"
 
 namespace scout::migration {
 namespace {
-
-/// The objects do not always show that the kernel killed QEMU.
-std::string crash_advice(const std::string& memory_limit) {
-    return "look for an OOM kill or a crash of QEMU in the node's kernel log (journalctl -k)" +
-           (memory_limit.empty() ? std::string{}
-                                 : ", because the launcher has a memory limit of " + memory_limit) +
-           "; then read virt-handler's log and the guest's logs";
-}
 
 /// Weighs what was said.
 class Judgement {
@@ -36,7 +30,6 @@ private:
     void excuse_hints();
     void decide(const Vote& vote);
     void doubt_owner();
-    void suspect_new_handler();
     void put_first(const std::string& sentence);
 
     /// The launcher ended, or ends.
@@ -52,7 +45,9 @@ private:
     /// Only Events remain of a VMI that failed, and none shows that anything stopped it.
     [[nodiscard]] bool crashed_unasked() const {
         return said_.guest_failed && !facts_.pod_there && !facts_.vmi_there && !is_stopped() &&
-               std::ranges::count(facts_.events, "Rebooted", &Evidence::reason) == 0;
+               std::ranges::none_of(facts_.events, [](const Evidence& event) {
+                   return event.reason == "Rebooted" && !is_dated(event.at);
+               });
     }
     void say(std::string sentence) { said_.say(std::move(sentence)); }
     void contradict(const std::string& sentence) {
@@ -67,7 +62,6 @@ private:
 
 void Judgement::decide(const Vote& vote) {
     answer_.cause = vote.cause;
-    answer_.advice = vote.advice;
     answer_.resource = vote.resource;
     put_first(vote.evidence);
 }
@@ -226,22 +220,6 @@ void Judgement::doubt_owner() {
     answer_.certain = false;
 }
 
-/// A new virt-handler fails a VMI whose launcher it has no record of, although the guest runs.
-void Judgement::suspect_new_handler() {
-    const auto age = std::chrono::duration_cast<std::chrono::seconds>(facts_.vmi_ended_at -
-                                                                      facts_.handler_started);
-    if (facts_.handler.empty() || age.count() < 0 || age > std::chrono::minutes{1}) {
-        return;
-    }
-    const auto sentence = "pod " + facts_.handler + " started on node " + facts_.node + " " +
-                          std::to_string(age.count()) + " s before the VMI failed";
-    say(sentence);
-    put_first(sentence);
-    answer_.advice =
-        "read the log of " + facts_.handler +
-        ", because a new virt-handler can fail a healthy VM that has recently migrated to its node";
-}
-
 CauseAnswer Judgement::judge() {
     const bool by_itself =
         said_.guest_ended && !is_stopped() && !is_deletion(Deletion::perhaps_owners);
@@ -265,12 +243,15 @@ CauseAnswer Judgement::judge() {
     const bool unexplained = answer_.cause == Cause::unknown ||
                              (answer_.cause == Cause::guest_crash && said_.told.empty());
     if (unexplained && said_.guest_failed && !is_stopped()) {
-        answer_.advice = crash_advice(facts_.memory_limit);
-        suspect_new_handler();
+        // The objects do not always show that the kernel killed QEMU.
+        answer_.advice = variant_fix(Cause::guest_crash, "unexplained", facts_.memory_limit);
+    } else if (said_.lost_at_handover && answer_.cause != Cause::migration_failure) {
+        answer_.advice = variant_fix(Cause::migration_failure, "source-pod");
     }
     answer_.lost_at_handover = said_.lost_at_handover;
     answer_.ended = said_.ended;
     answer_.evidence = std::move(said_.evidence);
+    weigh_timeline(facts_, said_, answer_);
     return std::move(answer_);
 }
 

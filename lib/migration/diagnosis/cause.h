@@ -21,7 +21,7 @@ enum class Cause : std::uint8_t {
     preemption,           ///< a pod of higher priority needed the room
     taint,                ///< a NoExecute taint that it does not tolerate
     liveness,             ///< its liveness probe failed
-    node_shutdown,        ///< the kubelet saw the node shut down
+    node_shutdown,        ///< the node shut down or restarted
     kubelet_readmission,  ///< a kubelet that was restarted would not take it again
     garbage_collection,   ///< of pods
     node_removed,         ///< its Node object was deleted
@@ -33,6 +33,9 @@ enum class Cause : std::uint8_t {
     start_failure,        ///< the guest never ran
     node_unresponsive,    ///< its kubelet or virt-handler stopped reporting
     migration_failure,    ///< a migration failed and left no running guest
+    launcher_crash,       ///< virt-launcher exited with an error of its own
+    handler_restart,      ///< a virt-handler that had just started failed the VMI
+    volume_failure,       ///< the storage behind one of its disks failed
     unknown,              ///< Add a cause above this one. The wire format relies on the order.
 };
 [[nodiscard]] std::string_view to_string(Cause cause) noexcept;  // "node-pressure", …
@@ -61,6 +64,28 @@ struct ContainerEnd {
 
     /// Side containers may end while the guest runs on, and the pod with it.
     [[nodiscard]] bool is_launcher() const noexcept { return name == "compute"; }
+};
+
+/// What a neighbour of a VM did, as far as that can end a guest.
+enum class Happening : std::uint8_t {
+    other,
+    node_rebooted,
+    node_lost,
+    node_returned,
+    handler_started,
+    volume_failed,
+    volume_remounted,  ///< the storage system deletes the pods that use it
+    migration_failed,
+    migration_lost_guest,  ///< it failed after the guest had left its source
+};
+
+struct TimelineEntry {
+    Happening happening = Happening::other;
+    std::string object = {};  ///< the pod or claim that the advice is about; may be empty
+    std::string what = {};    ///< names the neighbour and its report
+    std::string message = {};
+    WallTime at = {};
+    WallTime first = {};  ///< of a repeated Event
 };
 
 struct CauseFacts {
@@ -119,8 +144,6 @@ struct CauseFacts {
     std::optional<WallTime> cordoned;              ///< since when; the epoch: not known
     std::vector<CauseTaint> node_taints;
     bool node_closed = false;  ///< label kubevirt.io/schedulable is not true
-    std::string handler;       ///< the node's newest virt-handler pod
-    WallTime handler_started;
 
     bool events_known = false;  ///< Events are among what was read
     /// Why it is not known what ended a launcher of the VM, though nothing ends this one; empty: it
@@ -129,6 +152,11 @@ struct CauseFacts {
     /// Why the end of an earlier one would not be seen, of which nothing tells; empty: it would.
     std::string perhaps_unseen;
     std::vector<Evidence> events;
+
+    bool held_guest = true;  ///< false: the guest ran in another launcher when this one ended
+    WallTime guest_started;  ///< in this launcher; the epoch: not known
+    WallTime ended_by;       ///< when KubeVirt cleaned up after the VMI; the epoch: not known
+    std::vector<TimelineEntry> timeline;  ///< the oldest first
 };
 
 struct CauseAnswer {
@@ -139,9 +167,12 @@ struct CauseAnswer {
     bool certain = false;
     bool ended = false;                            ///< the launcher does not run any more
     std::vector<std::string> contradictions = {};  ///< those items of `evidence`
-    std::string advice = {};        ///< of the deciding signature; empty: that of the cause
+    std::string advice = {};        ///< of a variant of the cause; empty: that of the cause
     bool unseen = false;            ///< the cause is unknown for the reason in CauseFacts::unseen
     bool lost_at_handover = false;  ///< KubeVirt failed the VMI after the guest had migrated
+    bool by_neighbour = false;      ///< the cause is from the timeline
+    /// The pod or claim at fault, as NAMESPACE/NAME or in the VM's namespace. May be empty.
+    std::string object = {};
 };
 
 [[nodiscard]] CauseAnswer find_cause(const CauseFacts& facts);

@@ -40,7 +40,8 @@ bool add_vmi_deletion(const CauseFacts& facts, Testimony& out) {
 }
 
 /// The aggregator saw the pod before it went, and wrote "its launcher POD[ on NODE] ended:
-/// CAUSE[, RESOURCE][ (not certain)]; EVIDENCE" on the VMI. Only a certain cause is taken over.
+/// CAUSE[, RESOURCE][ (not certain)]; EVIDENCE" on the VMI. Only a certain cause is taken over, and
+/// a launcher's crash, whose exit code went with the pod.
 void add_recorded_end(const CauseFacts& facts, Testimony& out) {
     constexpr std::string_view ended = " ended: ";
     const auto prefix = "its launcher " + (facts.pod.empty() ? "" : facts.pod + " ");
@@ -48,13 +49,15 @@ void add_recorded_end(const CauseFacts& facts, Testimony& out) {
         const auto head = std::string_view{event->message}.substr(0, event->message.find(';'));
         const auto at = head.find(ended);
         if (event->reason != "LauncherEnded" || !head.starts_with(prefix) ||
-            at == std::string_view::npos || head.ends_with("(not certain)") ||
-            event->at + clocks_differ < facts.vmi_ended_at) {
+            at == std::string_view::npos || event->at + clocks_differ < facts.vmi_ended_at) {
             continue;
         }
         const auto words = head.substr(at + ended.size());
         const auto comma = words.find(", ");
-        if (const auto cause = cause_named(words.substr(0, comma))) {
+        const bool crashed = words.starts_with(to_string(Cause::launcher_crash));
+        const auto cause = crashed ? Cause::launcher_crash : cause_named(words.substr(0, comma));
+        if (cause && (crashed || !head.ends_with("(not certain)"))) {
+            out.doubtful = out.doubtful || crashed;
             out.recorded = true;
             out.tell(*cause, cite(*event),
                      std::string{comma == std::string_view::npos ? "" : words.substr(comma + 2)});

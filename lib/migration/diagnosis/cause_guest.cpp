@@ -40,11 +40,6 @@ Evidence condition_report(EvidenceObject object, const CauseCondition& condition
             .message = condition.message};
 }
 
-Blame start_blame(const Evidence& report) {
-    const auto* row = find_signature(report, Weighing::start);
-    return row == nullptr ? Blame{Cause::start_failure} : Blame{*row};
-}
-
 const CauseCondition* vmi_problem(const CauseFacts& facts, std::string_view type) {
     const auto& all = facts.vmi_conditions;
     const auto found = std::find_if(all.begin(), all.end(), [type](const CauseCondition& each) {
@@ -103,9 +98,9 @@ void add_panic(const CauseFacts& facts, Testimony& out) {
 }
 
 /// The first such report decides, if nothing else has.
-void report_cause(Testimony& out, Blame blame, std::string sentence) {
+void report_cause(Testimony& out, Cause cause, std::string sentence) {
     if (out.told.empty()) {
-        out.tell(blame, std::move(sentence));
+        out.tell(cause, std::move(sentence));
     } else {
         out.say(std::move(sentence));
     }
@@ -142,10 +137,10 @@ void add_guest_failure(const CauseFacts& facts, Testimony& out) {
         }
         const auto* event = last_report(facts, row.pattern);
         if (event != nullptr && is_near_guest_end(facts, *event)) {
-            report_cause(out, row, cite(*event));
+            report_cause(out, row.cause, cite(*event));
         }
         if (sync != nullptr && row.pattern.match(condition_report(EvidenceObject::vmi, *sync))) {
-            report_cause(out, row, cite_condition("VMI", *sync));
+            report_cause(out, row.cause, cite_condition("VMI", *sync));
         }
     }
     if (facts.post_copy_failed) {
@@ -188,10 +183,6 @@ void add_lost_handover(const CauseFacts& facts, Testimony& out) {
     out.evidence.insert(out.evidence.begin(), loss);
     if (vote.evidence.empty()) {
         vote.evidence = loss;
-    } else {
-        vote.advice =
-            "migrate a VM before its pod is deleted, and check the load on virt-handler and "
-            "virt-api, which delayed the end of the migration";
     }
     out.say(vote.evidence);
     out.told = {std::move(vote)};
@@ -202,16 +193,12 @@ void add_lost_handover(const CauseFacts& facts, Testimony& out) {
 }
 
 /// Why a guest that never ran does not start, most specific first; empty: nothing says so.
-std::pair<Blame, std::string> start_error(const CauseFacts& facts) {
+std::string start_error(const CauseFacts& facts) {
     if (const auto* sync = vmi_problem(facts, "Synchronized")) {
-        return {start_blame(condition_report(EvidenceObject::vmi, *sync)),
-                cite_condition("VMI", *sync)};
+        return cite_condition("VMI", *sync);
     }
     const auto* event = last_report(facts, EvidenceObject::vmi, "SyncFailed");
-    if (event != nullptr && is_ending(facts)) {
-        return {start_blame(*event), cite(*event)};
-    }
-    return {Cause::start_failure, ""};
+    return event != nullptr && is_ending(facts) ? cite(*event) : "";
 }
 
 /// The kubelet's last complaint about a pod that it cannot start, or null.
@@ -239,22 +226,22 @@ void add_start_failure(const CauseFacts& facts, Testimony& out) {
             return vote.cause == Cause::owner_delete || vote.cause == Cause::pod_delete;
         });
     const bool decides = never_ran && !interrupted;
-    const auto [blame, error] = start_error(facts);
+    const auto error = start_error(facts);
     if (facts.start_failures > 0) {
-        report_cause(out, blame, (error.empty() ? "" : error + "; ") + back_off_text(facts));
+        report_cause(out, Cause::start_failure,
+                     (error.empty() ? "" : error + "; ") + back_off_text(facts));
     } else if (decides && !error.empty()) {
-        report_cause(out, blame, error);
+        report_cause(out, Cause::start_failure, error);
     } else if (decides && out.guest_failed) {
         report_cause(out, Cause::start_failure,
                      cite("the VMI failed before its guest ran", {}, {}, facts.vmi_ended_at));
     } else if (const auto* event = pod_start_error(facts);
                decides && event != nullptr && facts.pod_phase == "Pending" && out.told.empty()) {
         out.doubtful = true;  // the kubelet tries again
-        out.tell(start_blame(*event), cite(*event));
+        out.tell(Cause::start_failure, cite(*event));
     }
     if (facts.vm_failure && !facts.vmi_there) {
-        report_cause(out, start_blame(condition_report(EvidenceObject::vm, *facts.vm_failure)),
-                     cite_condition("VM", *facts.vm_failure));
+        report_cause(out, Cause::start_failure, cite_condition("VM", *facts.vm_failure));
     }
 }
 
@@ -328,8 +315,7 @@ void add_guest_end(const CauseFacts& facts, Testimony& out) {
     bool launcher_well = false;
     for (const auto& end : facts.ends) {
         if (end.is_launcher() && end.reason != "OOMKilled") {
-            out.say(cite("container compute ended", end.reason, {}, end.at) + " with exit code " +
-                    std::to_string(end.exit_code));
+            out.say(cite_exit(end));
             launcher_well = launcher_well || end.exit_code == 0;
         }
     }

@@ -84,6 +84,9 @@ std::string time_mismatch(const CauseFacts& facts, WallTime first, WallTime last
     if (began_after_stop(facts, is_dated(first) ? first : last)) {
         return "after " + what;
     }
+    if (last < facts.guest_started) {
+        return "before the guest started at " + rfc3339(facts.guest_started);
+    }
     return last < begin - window ? "too long before " + what : std::string{};
 }
 

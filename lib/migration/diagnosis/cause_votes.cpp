@@ -29,7 +29,11 @@ bool is_final(std::string_view phase) {
 
 bool has_ended(const CauseFacts& facts) {
     const bool goes_on = facts.vmi_there && !is_final(facts.vmi_phase) && !has_left(facts);
-    return is_final(facts.pod_phase) || (!facts.pod_there && !goes_on);
+    // A side container can keep the pod running.
+    const bool failed = std::ranges::any_of(facts.ends, [](const ContainerEnd& end) {
+        return end.is_launcher() && end.exit_code != 0;
+    });
+    return is_final(facts.pod_phase) || failed || (!facts.pod_there && !goes_on);
 }
 
 /// An eviction leaves a pod status, and an Event just before the Event Killing.
@@ -102,12 +106,12 @@ private:
     void hear_node();
     void blame_outage();
     void weigh(const EndSignature& row, const Evidence& report, const std::string& said);
-    void hear_probe(Blame blame, const Evidence& event);
-    void hear_oom(Blame blame, const Evidence& event);
-    void hear_pressure(Blame blame, const std::string& said, std::string resource,
+    void hear_probe(Cause cause, const Evidence& event);
+    void hear_oom(Cause cause, const Evidence& event);
+    void hear_pressure(Cause cause, const std::string& said, std::string resource,
                        std::string mismatch);
-    void tell_in_time(Blame blame, const std::string& said, std::string resource, WallTime at);
-    void hint_unless(const std::string& mismatch, Blame blame, const std::string& said,
+    void tell_in_time(Cause cause, const std::string& said, std::string resource, WallTime at);
+    void hint_unless(const std::string& mismatch, Cause cause, const std::string& said,
                      std::string resource = {}, Weight weight = Weight::usual);
     void say(std::string evidence) { out_.say(std::move(evidence)); }
 
@@ -116,20 +120,20 @@ private:
 };
 
 /// Drains, taints and garbage collection also remove pods that have ended already.
-void Hearing::tell_in_time(Blame blame, const std::string& said, std::string resource,
+void Hearing::tell_in_time(Cause cause, const std::string& said, std::string resource,
                            WallTime at) {
     const auto ended = end_of_guest(facts_);
     if (is_dated(ended) && at > ended + clocks_differ) {
         say(said + " (after the end at " + rfc3339(ended) + ")");
     } else {
-        out_.tell(blame, said, std::move(resource), at);
+        out_.tell(cause, said, std::move(resource), at);
     }
 }
 
-void Hearing::hint_unless(const std::string& mismatch, Blame blame, const std::string& said,
+void Hearing::hint_unless(const std::string& mismatch, Cause cause, const std::string& said,
                           std::string resource, Weight weight) {
     if (mismatch.empty() || !is_ending(facts_)) {
-        out_.hint(blame, said, std::move(resource), weight);
+        out_.hint(cause, said, std::move(resource), weight);
     } else {
         say(said + " (" + mismatch + ")");
     }
@@ -144,19 +148,19 @@ void Hearing::weigh(const EndSignature& row, const Evidence& report, const std::
                               : row.weighing;
     const auto mismatch = time_mismatch(facts_, report.first, report.at, node_window);
     if (weighing == Weighing::stated && report.source != EvidenceSource::event) {
-        out_.tell(row, said, resource, began);
+        out_.tell(row.cause, said, resource, began);
     } else if (weighing == Weighing::stated || weighing == Weighing::removal) {
-        tell_in_time(row, said, resource, began);
+        tell_in_time(row.cause, said, resource, began);
     } else if (weighing == Weighing::possible) {
-        out_.hint(row, said, resource);
+        out_.hint(row.cause, said, resource);
     } else if (weighing == Weighing::near_stop) {
-        hint_unless(mismatch, row, said, resource);
+        hint_unless(mismatch, row.cause, said, resource);
     } else if (weighing == Weighing::pressure) {
-        hear_pressure(row, said, resource, mismatch);
+        hear_pressure(row.cause, said, resource, mismatch);
     } else if (weighing == Weighing::oom) {
-        hear_oom(row, report);
+        hear_oom(row.cause, report);
     } else if (weighing == Weighing::probe) {
-        hear_probe(row, report);
+        hear_probe(row.cause, report);
     } else if (weighing == Weighing::withdrawn) {
         std::erase_if(out_.hinted, [&row](const Vote& vote) { return vote.cause == row.cause; });
         say(said);
@@ -207,30 +211,30 @@ void Hearing::hear_disruption() {
 }
 
 /// The kubelet kills right after the last failed probe. Without its Event, only the end is dated.
-void Hearing::hear_probe(Blame blame, const Evidence& event) {
+void Hearing::hear_probe(Cause cause, const Evidence& event) {
     const auto* stop = launcher_stop(facts_);
     const bool killed =
         stop != nullptr && !(facts_.vmi_deleting && facts_.vmi_deleted_at <= stop->at);
     hint_unless(
         time_mismatch(facts_, event.first, event.at, stop != nullptr ? kill_window : node_window),
-        blame, cite(event), {}, killed ? Weight::container : Weight::usual);
+        cause, cite(event), {}, killed ? Weight::container : Weight::usual);
 }
 
-void Hearing::hear_pressure(Blame blame, const std::string& said, std::string resource,
+void Hearing::hear_pressure(Cause cause, const std::string& said, std::string resource,
                             std::string mismatch) {
     if (mismatch.empty() && rules_out_eviction(facts_)) {
         mismatch = "the kubelet did not evict this pod";
     }
-    hint_unless(mismatch, blame, said, std::move(resource));
+    hint_unless(mismatch, cause, said, std::move(resource));
 }
 
-void Hearing::hear_oom(Blame blame, const Evidence& event) {
+void Hearing::hear_oom(Cause cause, const Evidence& event) {
     const bool other = launcher_stop(facts_) != nullptr ||
                        (has(event.message, "process") && !has(event.message, "qemu") &&
                         !has(event.message, "virt-launcher"));
     hint_unless(other ? "it concerns another process"
                       : time_mismatch(facts_, event.first, event.at, kill_window),
-                blame, cite(event), "memory");
+                cause, cite(event), "memory");
 }
 
 void Hearing::hear_events() {
@@ -305,7 +309,7 @@ void Hearing::hear_node() {
                                           .object = EvidenceObject::node,
                                           .reason = ready.reason,
                                           .message = ready.message})) {
-        hint_unless(late, *row, said);
+        hint_unless(late, row->cause, said);
     } else if (facts_.node_silent) {
         hint_unless(late, Cause::node_unresponsive, said);
     } else {
@@ -360,6 +364,11 @@ bool is_ending(const CauseFacts& facts) noexcept {
            facts.node_silent;
 }
 
+std::string cite_exit(const ContainerEnd& end) {
+    return cite("container " + end.name + " ended", end.reason, {}, end.at) + " with exit code " +
+           std::to_string(end.exit_code);
+}
+
 std::string left_text(const CauseFacts& facts) {
     if (!facts.moved_to.empty()) {
         return "the VM migrated successfully to node " + facts.moved_to +
@@ -386,22 +395,18 @@ void Testimony::say(std::string sentence) {
     }
 }
 
-void Testimony::tell(Blame blame, std::string sentence, std::string resource, WallTime at) {
-    told.push_back({.cause = blame.cause,
-                    .resource = std::move(resource),
-                    .at = at,
-                    .evidence = sentence,
-                    .advice = blame.advice});
+void Testimony::tell(Cause cause, std::string sentence, std::string resource, WallTime at) {
+    told.push_back(
+        {.cause = cause, .resource = std::move(resource), .at = at, .evidence = sentence});
     say(std::move(sentence));
 }
 
-void Testimony::hint(Blame blame, std::string sentence, std::string resource, Weight weight) {
-    hinted.push_back({.cause = blame.cause,
+void Testimony::hint(Cause cause, std::string sentence, std::string resource, Weight weight) {
+    hinted.push_back({.cause = cause,
                       .resource = std::move(resource),
                       .at = {},
                       .evidence = sentence,
-                      .weight = weight,
-                      .advice = blame.advice});
+                      .weight = weight});
     say(std::move(sentence));
 }
 

@@ -20,15 +20,6 @@ enum class Weight : std::uint8_t {
     container,  ///< how its own container ended
 };
 
-/// A cause, with the advice of the signature that names it.
-struct Blame {
-    Blame(Cause named) : cause(named) {}
-    Blame(const EndSignature& row) : cause(row.cause), advice(row.advice) {}
-
-    Cause cause;
-    std::string_view advice;
-};
-
 /// One thing that speaks for a cause.
 struct Vote {
     Cause cause{};
@@ -36,7 +27,6 @@ struct Vote {
     WallTime at;           ///< when it began; the epoch: not known
     std::string evidence;  ///< what says so
     Weight weight = Weight::usual;
-    std::string_view advice;
 };
 
 /// What the facts say, each thing in its turn. Told: by whoever did it. Hinted: it may have been
@@ -59,13 +49,15 @@ struct Testimony {
 
     /// Once, however many say it.
     void say(std::string sentence);
-    void tell(Blame blame, std::string sentence, std::string resource = {}, WallTime at = {});
-    void hint(Blame blame, std::string sentence, std::string resource = {},
+    void tell(Cause cause, std::string sentence, std::string resource = {}, WallTime at = {});
+    void hint(Cause cause, std::string sentence, std::string resource = {},
               Weight weight = Weight::usual);
 };
 
 /// The launcher or its guest has ended or is ending, or its node is lost.
 [[nodiscard]] bool is_ending(const CauseFacts& facts) noexcept;
+
+[[nodiscard]] std::string cite_exit(const ContainerEnd& end);
 
 /// That its VM runs elsewhere; empty: it does not.
 [[nodiscard]] std::string left_text(const CauseFacts& facts);

@@ -5,8 +5,10 @@
 #include <array>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <optional>
+#include <span>
+#include <utility>
+#include <vector>
 
 #include "base/text/shell_word.h"
 #include "migration/policy/migration_settings.h"
@@ -14,186 +16,123 @@
 namespace scout::migration {
 namespace {
 
-/// The command that follows a cause's advice.
-enum class AdviceCommand : std::uint8_t {
-    none,
-    protection,
-    policy,
-    where,
-    why,
-    describe_node,
-    get_nodes,
-    describe_quota
-};
+using remedy::Situation;
 
-struct EndCauseText {
-    Cause cause;
-    std::string_view name;
-    std::string_view reason;  ///< may contain {node}, {resource} and { on resource}
-    std::string_view step;
-    AdviceCommand command = AdviceCommand::none;
-};
+template <class Value>
+using KeyOf = std::pair<Value, std::string_view>;
 
-constexpr std::string_view audit_advice =
-    "if that was not intended, find the request in the API server's audit log";
-
-constexpr auto end_cause_texts = std::to_array<EndCauseText>({
-    {Cause::node_pressure, "node-pressure", "{node} was low on {resource}",
-     "reduce the load on the node, and check whether the VM would migrate in time",
-     AdviceCommand::protection},
-    {Cause::own_limit, "own-limit", "its pod exceeded its own limit{ on resource}",
-     "raise that limit, or reduce what the VM uses"},
-    {Cause::api_eviction, "api-eviction", "a drain or another client evicted its pod",
-     "check that the VM can migrate, and that its evictionStrategy is LiveMigrate",
-     AdviceCommand::protection},
-    {Cause::preemption, "preemption", "a pod of higher priority preempted its pod",
-     "give the VM a higher priorityClassName, or add capacity", AdviceCommand::protection},
-    {Cause::taint, "taint", "{node} had a NoExecute taint",
-     "drain a node before you taint it, or give the VM a toleration", AdviceCommand::describe_node},
-    {Cause::liveness, "liveness", "its liveness probe failed",
-     "check the guest and the VM's livenessProbe"},
-    {Cause::node_shutdown, "node-shutdown", "{node} shut down",
-     "drain a node before you shut it down", AdviceCommand::protection},
-    {Cause::kubelet_readmission, "kubelet-readmission", "a restarted kubelet rejected its pod",
-     "check that the node's labels and resources still fit its VMs before you restart a kubelet",
-     AdviceCommand::describe_node},
-    {Cause::garbage_collection, "garbage-collection", "the pod garbage collector deleted its pod",
-     "check whether the node was deleted, not ready or out of service", AdviceCommand::get_nodes},
-    {Cause::node_removed, "node-removed", "{node} was deleted",
-     "drain a node before you delete it"},
-    {Cause::owner_delete, "owner-delete", "the VM was stopped, restarted or deleted", audit_advice},
-    {Cause::guest_shutdown, "guest-shutdown", "the guest OS powered off",
-     "if that was not intended, read the guest's logs"},
-    {Cause::pod_delete, "pod-delete", "its launcher pod was deleted", audit_advice},
-    {Cause::guest_crash, "guest-crash", "the guest OS or QEMU crashed",
-     "read the guest's logs, and the launcher pod's log if the pod still exists"},
-    {Cause::io_error, "io-error", "a disk reported an I/O error",
-     "check the volume's storage and free space, then unpause the VM"},
-    {Cause::start_failure, "start-failure", "the guest could not be launched",
-     "fix the error that the evidence shows"},
-    {Cause::node_unresponsive, "node-unresponsive", "{node} stopped reporting or was not ready",
-     "if the node is still down, bring it back, or make sure that it is off and then taint it "
-     "node.kubernetes.io/out-of-service; while the node runs, that taint can run the VM twice",
-     AdviceCommand::describe_node},
-    {Cause::migration_failure, "migration-failure", "a failed migration left no running guest",
-     "if the guest reached its target, check the load on virt-handler and virt-api; "
-     "otherwise check the migration network, and whether the VM's policy allows post-copy",
-     AdviceCommand::policy},
-    {Cause::unknown, "unknown", "", ""},
+constexpr auto end_keys = std::to_array<KeyOf<Cause>>({
+    {Cause::node_pressure, "node-pressure"},
+    {Cause::own_limit, "own-limit"},
+    {Cause::api_eviction, "api-eviction"},
+    {Cause::preemption, "preemption"},
+    {Cause::taint, "taint"},
+    {Cause::liveness, "liveness"},
+    {Cause::node_shutdown, "node-shutdown"},
+    {Cause::kubelet_readmission, "kubelet-readmission"},
+    {Cause::garbage_collection, "garbage-collection"},
+    {Cause::node_removed, "node-removed"},
+    {Cause::owner_delete, "owner-delete"},
+    {Cause::guest_shutdown, "guest-shutdown"},
+    {Cause::pod_delete, "pod-delete"},
+    {Cause::guest_crash, "guest-crash"},
+    {Cause::io_error, "io-error"},
+    {Cause::start_failure, "start-failure"},
+    {Cause::node_unresponsive, "node-unresponsive"},
+    {Cause::migration_failure, "migration-failure"},
+    {Cause::launcher_crash, "launcher-crash"},
+    {Cause::handler_restart, "handler-restart"},
+    {Cause::volume_failure, "volume-failure"},
+    {Cause::unknown, "unknown"},
 });
-static_assert(end_cause_texts.size() == static_cast<std::size_t>(Cause::unknown) + 1);
+static_assert(end_keys.size() == static_cast<std::size_t>(Cause::unknown) + 1);
 
-struct MoveCauseText {
-    MoveCause cause;
-    std::string_view name;
-    std::string_view step;  ///< empty: it depends on the migration
-    AdviceCommand command = AdviceCommand::none;
-};
-
-constexpr auto move_cause_texts = std::to_array<MoveCauseText>({
-    {MoveCause::unknown, "unknown",
-     "read the logs of both launcher pods and of virt-handler on both nodes; Events last one hour"},
-    {MoveCause::no_node_fits, "no-node-fits",
-     "free capacity on a node, or remove what excludes it; for the reasons by node",
-     AdviceCommand::where},
-    {MoveCause::quota, "quota", "raise the quota, because a migration needs a second launcher pod",
-     AdviceCommand::describe_quota},
-    {MoveCause::target_pod_rejected, "target-pod-rejected",
-     "change the admission policy or webhook that the message names, so that it admits the pod"},
-    {MoveCause::volume, "volume",
-     "check that the volume is ReadWriteMany and that its storage driver works on the target node"},
-    {MoveCause::target_pod_not_started, "target-pod-not-started",
-     "check the image registry, the container runtime and the kubelet of the target node"},
-    {MoveCause::hand_over, "hand-over",
-     "read virt-controller's log, and look for a webhook that rejects updates of the VMI; "
-     "KubeVirt retries without a timeout"},
-    {MoveCause::cpu_refused, "cpu-refused",
-     "migrate to a node with the source's CPU, or restart the VM with a CPU model that all nodes "
-     "have; to compare the nodes",
-     AdviceCommand::where},
-    {MoveCause::device_refused, "device-refused",
-     "compare the launcher images, kernels and devices of both nodes; if no node matches the "
-     "source, only a restart moves the VM"},
-    {MoveCause::network, "network",
-     "check the migration network, firewalls and virt-handler's certificates in virt-handler's "
-     "log on both nodes; the target pod's log shows whether QEMU crashed instead"},
-    {MoveCause::timeout, "timeout", ""},
-    {MoveCause::target_pod_died, "target-pod-died",
-     "read the target pod's log and check its node, then migrate again"},
-    {MoveCause::cancelled, "cancelled",
-     "migrate again if still needed; the API server's audit log shows who deleted the migration"},
-    {MoveCause::vm_stopped, "vm-stopped", "find out why the VM stopped", AdviceCommand::why},
-    {MoveCause::another_migration, "another-migration",
-     "wait for the other migration to end, then migrate again"},
-    {MoveCause::waiting, "waiting", "wait"},
-    {MoveCause::cancelled_by_scout, "cancelled-by-virt-scout", ""},
-    {MoveCause::post_copy_failed, "post-copy-failed",
-     "repair the migration network, or turn allowPostCopy off; restart the VM if it is down or "
-     "paused"},
-    {MoveCause::post_copy_unsupported, "post-copy-unsupported",
-     "let the launcher use userfaultfd on the target (the sysctl vm.unprivileged_userfaultfd and "
-     "the seccomp profile), or turn allowPostCopy off"},
-    {MoveCause::device_not_released, "device-not-released",
-     "check that the guest runs and supports PCI hot-unplug, and that its driver releases the "
-     "device; then migrate again"},
-    {MoveCause::same_host, "same-host",
-     "give each node its own system UUID in its firmware or hypervisor; compare "
-     "status.nodeInfo.systemUUID of the nodes"},
+constexpr auto move_keys = std::to_array<KeyOf<MoveCause>>({
+    {MoveCause::unknown, "unknown"},
+    {MoveCause::no_node_fits, "no-node-fits"},
+    {MoveCause::quota, "quota"},
+    {MoveCause::target_pod_rejected, "target-pod-rejected"},
+    {MoveCause::volume, "volume"},
+    {MoveCause::target_pod_not_started, "target-pod-not-started"},
+    {MoveCause::hand_over, "hand-over"},
+    {MoveCause::cpu_refused, "cpu-refused"},
+    {MoveCause::device_refused, "device-refused"},
+    {MoveCause::network, "network"},
+    {MoveCause::timeout, "timeout"},
+    {MoveCause::target_pod_died, "target-pod-died"},
+    {MoveCause::cancelled, "cancelled"},
+    {MoveCause::vm_stopped, "vm-stopped"},
+    {MoveCause::another_migration, "another-migration"},
+    {MoveCause::waiting, "waiting"},
+    {MoveCause::cancelled_by_scout, "cancelled-by-virt-scout"},
+    {MoveCause::post_copy_failed, "post-copy-failed"},
+    {MoveCause::post_copy_unsupported, "post-copy-unsupported"},
+    {MoveCause::device_not_released, "device-not-released"},
+    {MoveCause::same_host, "same-host"},
 });
-
-const EndCauseText& text_of_cause(Cause cause) noexcept {
-    const auto* found = std::ranges::find(end_cause_texts, cause, &EndCauseText::cause);
-    return found == end_cause_texts.end() ? end_cause_texts.back() : *found;
-}
-
-const MoveCauseText& text_of_cause(MoveCause cause) noexcept {
-    const auto* found = std::ranges::find(move_cause_texts, cause, &MoveCauseText::cause);
-    return found == move_cause_texts.end() ? move_cause_texts.front() : *found;
-}
 
 /// Empty if the command cannot work for this subject.
-std::string advice_command(AdviceCommand command, const CauseSubject& subject,
+std::string advice_command(remedy::Query command, const CauseSubject& subject,
                            const PrintedCommands& commands) {
     const auto vmi = shell_word(subject.vmi);
     switch (command) {
-        case AdviceCommand::protection:
+        case remedy::Query::protection:
             return subject.vmi_phase == "Running" ? commands.query("protection " + vmi) : "";
-        case AdviceCommand::policy:
+        case remedy::Query::policy:
             return subject.vmi_phase.empty() ? "" : commands.query("policy " + vmi);
-        case AdviceCommand::where:
+        case remedy::Query::where:
             return commands.query("where " + vmi);
-        case AdviceCommand::why:
+        case remedy::Query::why:
             return commands.query("why " + vmi);
-        case AdviceCommand::describe_node:
+        case remedy::Query::describe_node:
             return subject.node.empty()
                        ? ""
                        : commands.kubectl("describe node " + shell_word(subject.node));
-        case AdviceCommand::get_nodes:
+        case remedy::Query::get_nodes:
             return commands.kubectl("get nodes");
-        case AdviceCommand::describe_quota:
+        case remedy::Query::describe_quota:
             return commands.kubectl("describe resourcequota -n " +
                                     shell_word(subject.vmi.substr(0, subject.vmi.find('/'))));
-        case AdviceCommand::none:
+        case remedy::Query::none:
             break;
     }
     return {};
 }
 
-std::string fill_reason(std::string_view text, std::string_view node, const std::string& resource) {
-    std::string out;
-    for (auto open = text.find('{'); open != std::string_view::npos; open = text.find('{')) {
-        const auto field = text.substr(open, text.find('}', open) + 1 - open);
-        out += text.substr(0, open);
-        if (field == "{node}") {
-            out += node.empty() ? "its node" : "node " + std::string{node};
-        } else if (field == "{resource}") {
-            out += resource.empty() ? "a resource" : resource;
-        } else if (!resource.empty()) {
-            out += " on " + resource;
-        }
-        text.remove_prefix(open + field.size());
+/// Shows the pod or claim at fault.
+std::string object_command(const CauseAnswer& answer, std::string_view ns,
+                           const PrintedCommands& commands) {
+    const std::string_view object = answer.object;
+    const auto slash = object.find('/');
+    const auto words = shell_word(object.substr(slash + 1)) + " -n " +
+                       shell_word(slash == std::string_view::npos ? ns : object.substr(0, slash));
+    if (answer.cause == Cause::launcher_crash || answer.cause == Cause::handler_restart) {
+        return commands.kubectl(
+            "logs " + words +
+            (answer.cause == Cause::launcher_crash ? " -c compute" : " -c virt-handler"));
     }
-    return out + std::string{text};
+    return answer.cause == Cause::volume_failure ? commands.kubectl("describe pvc " + words) : "";
+}
+
+/// The row of the end's cause, or the variant that its evidence or its resource selects.
+remedy::Match end_row(const CauseAnswer& answer) {
+    const std::string name{to_string(answer.cause.value_or(Cause::unknown))};
+    const bool never_ran = answer.cause == Cause::start_failure;
+    const auto match =
+        remedy::match_messages(never_ran ? Situation::start : Situation::end, answer.evidence);
+    if (match && (never_ran || match->cause->name() == name)) {
+        return *match;
+    }
+    const auto* variant = remedy::cause_row(Situation::end, name + "/" + answer.resource);
+    return {.cause = variant == nullptr ? remedy::cause_row(Situation::end, name) : variant};
+}
+
+/// Whether the cause is one of the target pod, which starts like any launcher pod.
+bool is_about_target_start(MoveCause cause) {
+    using enum MoveCause;
+    constexpr std::array causes{unknown, target_pod_rejected, volume,   target_pod_not_started,
+                                network, target_pod_died,     hand_over};
+    return std::ranges::count(causes, cause) > 0;
 }
 
 /// Names only the settings that would change something.
@@ -207,9 +146,12 @@ std::string timeout_step(const MoveInputs& move) {
     const auto progress = "progressTimeout" + now(&MigrationSettings::progress);
     std::string step =
         "raise completionTimeoutPerGiB" + now(&MigrationSettings::completion_per_gib);
-    if (move.failure.find("migration stuck for") != std::string::npos) {
-        step = "check the migration network, or raise " + progress;
-    } else if (move.failure.find("is not completed after") == std::string::npos) {
+    if (transfer_end(move.transfer()) == TransferEnd::stalled) {
+        return "check the migration network, its firewalls and the target node; if they only pause "
+               "at times, raise " +
+               progress;
+    }
+    if (!move.ran && move.failure.find("is not completed after") == std::string::npos) {
         step += " or " + progress;
     }
     if (move.stall_detection && !settings.allow_workload_disruption) {
@@ -250,38 +192,80 @@ std::string own_cancellation_step(const MoveInputs& move, const PrintedCommands&
 }  // namespace
 
 std::string_view to_string(MoveCause cause) noexcept {
-    return text_of_cause(cause).name;
+    const auto* found = std::ranges::find(move_keys, cause, &KeyOf<MoveCause>::first);
+    return found == move_keys.end() ? "unknown" : found->second;
 }
 
 MoveCause move_cause_named(std::string_view name) noexcept {
-    const auto* found = std::ranges::find(move_cause_texts, name, &MoveCauseText::name);
-    return found == move_cause_texts.end() ? MoveCause::unknown : found->cause;
+    const auto* found = std::ranges::find(move_keys, name, &KeyOf<MoveCause>::second);
+    return found == move_keys.end() ? MoveCause::unknown : found->first;
 }
 
 std::string_view to_string(Cause cause) noexcept {
-    return text_of_cause(cause).name;
+    const auto* found = std::ranges::find(end_keys, cause, &KeyOf<Cause>::first);
+    return found == end_keys.end() ? "unknown" : found->second;
 }
 
 std::optional<Cause> cause_named(std::string_view word) noexcept {
-    const auto* found = std::ranges::find(end_cause_texts, word, &EndCauseText::name);
-    return found == end_cause_texts.end() ? std::nullopt : std::optional{found->cause};
+    const auto* found = std::ranges::find(end_keys, word, &KeyOf<Cause>::second);
+    return found == end_keys.end() ? std::nullopt : std::optional{found->first};
 }
 
 CauseText describe_cause(const CauseAnswer& answer, const CauseSubject& subject,
                          const PrintedCommands& commands) {
-    const auto& row = text_of_cause(answer.cause.value_or(Cause::unknown));
     const bool exact = !answer.advice.empty();
     if (!exact && answer.cause == Cause::unknown && answer.ended) {
         return {.next_step = "read the logs of the kubelet and of virt-handler on the VM's node"};
     }
-    return {.reason = fill_reason(row.reason, subject.node, answer.resource),
-            .next_step = exact ? answer.advice : std::string{row.step},
-            .command = exact ? "" : advice_command(row.command, subject, commands)};
+    const auto* general =
+        remedy::cause_row(Situation::end, to_string(answer.cause.value_or(Cause::unknown)));
+    const auto row = end_row(answer);
+    const remedy::Names names{.name = answer.object.empty() ? row.name : answer.object,
+                              .node = subject.node,
+                              .ns = subject.vmi.substr(0, subject.vmi.find('/'))};
+    const auto query = exact ? "" : advice_command(row.cause->query, subject, commands);
+    return {
+        .reason = remedy::fill(general->summary, {.name = answer.resource, .node = subject.node}),
+        .next_step = exact ? answer.advice : remedy::fill(row.cause->fix, names),
+        .command = answer.object.empty() ? query : object_command(answer, names.ns, commands)};
+}
+
+std::string variant_fix(Cause cause, std::string_view variant, std::string_view name) {
+    const auto* row = remedy::cause_row(Situation::end,
+                                        std::string{to_string(cause)} + "/" + std::string{variant});
+    return row == nullptr ? std::string{} : remedy::fill(row->fix, {.name = name});
+}
+
+std::optional<MoveDiagnosis> diagnose_message(const Evidence& report) {
+    std::vector evidence{cite_without_time(report)};
+    const auto match = remedy::match_messages(Situation::migration, evidence);
+    if (!match || match->cause->summary.empty()) {
+        return std::nullopt;
+    }
+    return MoveDiagnosis{.cause = move_cause_named(match->cause->name()),
+                         .summary = std::string{match->cause->summary},
+                         .evidence = std::move(evidence)};
+}
+
+remedy::Match row_of(const MoveDiagnosis& diagnosis) {
+    const auto name = to_string(diagnosis.cause);
+    std::span evidence{diagnosis.evidence};
+    if (diagnosis.cause != MoveCause::unknown && !evidence.empty()) {
+        evidence = evidence.first(1);
+    }
+    if (const auto own = remedy::match_messages(Situation::migration, evidence);
+        own && own->cause->name() == name) {
+        return *own;
+    }
+    const auto start = remedy::match_messages(Situation::start, evidence);
+    if (start && !start->cause->is_general && is_about_target_start(diagnosis.cause)) {
+        return *start;
+    }
+    return {.cause = remedy::cause_row(Situation::migration, name)};
 }
 
 void set_next_step(MoveDiagnosis& diagnosis, const MoveInputs& move,
                    const PrintedCommands& commands) {
-    const auto& row = text_of_cause(diagnosis.cause);
     auto& step = diagnosis.next_step;
     if (diagnosis.cause == MoveCause::timeout) {
         step = timeout_step(move);
@@ -290,10 +274,15 @@ void set_next_step(MoveDiagnosis& diagnosis, const MoveInputs& move,
     } else if (diagnosis.cause == MoveCause::cancelled_by_scout) {
         step = own_cancellation_step(move, commands);
     } else {
-        const auto command = advice_command(row.command, {.vmi = move.vmi}, commands);
-        step = std::string{row.step} + (command.empty() ? "" : ": " + command);
+        const auto row = row_of(diagnosis);
+        const auto ns = move.vmi.substr(0, move.vmi.find('/'));
+        // The history shows a failed migration's next step to users who may not read nodes.
+        const auto node = move.failed ? std::string_view{} : move.target;
+        step = remedy::fill(row.cause->fix, {.name = row.name, .node = node, .ns = ns});
         diagnosis.vmi_command_at =
-            row.command == AdviceCommand::where ? row.step.size() : std::string::npos;
+            row.cause->query == remedy::Query::where ? step.size() : std::string::npos;
+        const auto command = advice_command(row.cause->query, {.vmi = move.vmi}, commands);
+        step += command.empty() ? "" : ": " + command;
     }
 }
 

@@ -9,7 +9,8 @@ namespace scout::migration {
 namespace {
 
 std::string evidence_label(const Evidence& evidence) {
-    constexpr std::array objects{"pod", "VMI", "node", "VM", "migration", "attachment pod"};
+    constexpr std::array objects{
+        "pod", "VMI", "node", "VM", "migration", "attachment pod", "virt-handler", "volume"};
     constexpr std::array sources{" event", " condition", " status"};
     if (evidence.source == EvidenceSource::failure_reason) {
         return "failureReason";

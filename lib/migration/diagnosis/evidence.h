@@ -11,7 +11,16 @@
 namespace scout::migration {
 
 /// For a migration, `pod` is its target pod.
-enum class EvidenceObject : std::uint8_t { pod, vmi, node, vm, migration, attachment_pod };
+enum class EvidenceObject : std::uint8_t {
+    pod,
+    vmi,
+    node,
+    vm,
+    migration,
+    attachment_pod,
+    handler,
+    volume
+};
 enum class EvidenceSource : std::uint8_t { event, condition, status, failure_reason };
 
 /// One report by Kubernetes or KubeVirt.

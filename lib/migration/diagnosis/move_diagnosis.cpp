@@ -31,8 +31,7 @@ MoveDiagnosis diagnosis_of(MoveCause cause, std::string summary, std::string evi
 MoveDiagnosis diagnosis_of(const MoveSignature& row, const Evidence& report) {
     return {.cause = row.cause,
             .summary = std::string{row.summary},
-            .evidence = {cite_without_time(report)},
-            .next_step = std::string{row.advice}};
+            .evidence = {cite_without_time(report)}};
 }
 
 Evidence failure_of(const MoveInputs& move) {
@@ -67,19 +66,42 @@ MaybeDiagnosis by_role(const MoveInputs& move, MoveRole role) {
     return std::nullopt;
 }
 
-MaybeDiagnosis stated_failure(const MoveInputs& move) {
-    const auto refusal = find_libvirt_refusal(move.failure);
-    if (!refusal) {
-        return by_role(move, MoveRole::stated);
+/// A timeout, or an abort that hung. Only their times tell them apart.
+MaybeDiagnosis timed_transfer(const MoveInputs& move) {
+    const auto transfer = move.transfer();
+    if (const auto delay = abort_delay(transfer)) {
+        return diagnosis_of(MoveCause::network, "the connection between source and target hung",
+                            "the transfer ended " + std::to_string(delay->count()) +
+                                " s after its completion timeout; on a sound network, KubeVirt's "
+                                "abort takes seconds");
     }
-    auto found =
-        diagnosis_of(refusal->is_about_cpu() ? MoveCause::cpu_refused : MoveCause::device_refused,
-                     describe(*refusal), cite_without_time(failure_of(move)));
-    if (const auto exact = by_role(move, MoveRole::refusal_advice);
-        exact && exact->cause == found.cause) {
-        found.next_step = exact->next_step;
+    const auto end = transfer_end(transfer);
+    if (end != TransferEnd::timeout && end != TransferEnd::stalled) {
+        return std::nullopt;
+    }
+    auto found = diagnosis_of(MoveCause::timeout, "the transfer did not converge in time",
+                              cite_without_time(failure_of(move)));
+    found.stalled = end == TransferEnd::stalled;
+    if (found.stalled) {
+        found.summary = "the transfer made no progress and timed out";
+    } else if (move.stall_detection && move.ended_before_timeouts()) {
+        found.summary = "the transfer stalled, and switching over would pause the guest too long";
     }
     return found;
+}
+
+MaybeDiagnosis stated_failure(const MoveInputs& move) {
+    const auto refusal = find_libvirt_refusal(move.failure);
+    if (refusal) {
+        return diagnosis_of(
+            refusal->is_about_cpu() ? MoveCause::cpu_refused : MoveCause::device_refused,
+            describe(*refusal), cite_without_time(failure_of(move)));
+    }
+    auto found = by_role(move, MoveRole::stated);
+    if (found && found->cause == MoveCause::timeout) {
+        return timed_transfer(move);
+    }
+    return found ? found : diagnose_message(failure_of(move));
 }
 
 MaybeDiagnosis cancellation(const MoveInputs& move) {
@@ -114,20 +136,34 @@ MaybeDiagnosis aborted_transfer(const MoveInputs& move) {
                             requested == nullptr ? "migrationState.abortRequested is true"
                                                  : cite_without_time(*requested));
     }
-    auto found = by_role(move, MoveRole::aborted);
-    // The default of stallProgressTimeout.
-    constexpr std::chrono::seconds shortest_stall{40};
-    const bool stalled = move.stall_detection && move.ran >= shortest_stall;
-    if (!found || (move.ended_before_timeouts() && !stalled)) {
+    auto found = timed_transfer(move);
+    if (found && found->cause == MoveCause::timeout) {
+        found->evidence.push_back(
+            "nobody requested the abort" +
+            (move.ran ? ", which came after " + std::to_string(move.ran->count()) + " s" : ""));
+    }
+    return found;
+}
+
+/// The source sees only a broken connection, and KubeVirt may not have noticed the pod's end.
+MaybeDiagnosis stopped_target(const MoveInputs& move) {
+    const auto transfer = move.transfer();
+    if (move.target_stopped.empty() || by_role(move, MoveRole::aborted) || abort_delay(transfer) ||
+        transfer_end(transfer) == TransferEnd::timeout) {
         return std::nullopt;
     }
-    if (move.ended_before_timeouts()) {
-        found->summary = "the transfer stalled, and switching over would pause the guest too long";
+    return diagnosis_of(MoveCause::target_pod_died,
+                        "the target pod was stopped during the transfer", move.target_stopped);
+}
+
+/// An error that virt-handler reported on the VMI meanwhile.
+MaybeDiagnosis sync_failure(const MoveInputs& move) {
+    for (const auto& clue : move.clues) {
+        if (auto found = clue.reason == "SyncFailed" ? diagnose_message(clue) : std::nullopt) {
+            return found;
+        }
     }
-    found->evidence.push_back(
-        "nobody requested the abort" +
-        (move.ran ? ", which came after " + std::to_string(move.ran->count()) + " s" : ""));
-    return found;
+    return std::nullopt;
 }
 
 MaybeDiagnosis lost_target(const MoveInputs& move) {
@@ -138,7 +174,15 @@ MaybeDiagnosis lost_connection(const MoveInputs& move) {
     // The target's QEMU also exits when its stream breaks.
     const bool crashed = mentions(move.failure, {"monitor"}) &&
                          !mentions(move.failure, {"load of migration failed: Input/output error"});
-    return crashed ? std::nullopt : by_role(move, MoveRole::connection);
+    auto found = crashed ? std::nullopt : by_role(move, MoveRole::connection);
+    if (found && !move.handler_restarted.empty()) {
+        found->summary = "virt-handler, which relays the transfer, restarted during it";
+        found->evidence.insert(found->evidence.begin(), move.handler_restarted);
+        found->next_step =
+            "migrate again when virt-handler is ready on both nodes; if nobody replaced it, read "
+            "the log of its previous container";
+    }
+    return found;
 }
 
 std::string_view awaited_step(const MoveInputs& move) {
@@ -177,8 +221,9 @@ MaybeDiagnosis failure_cause(const MoveInputs& move) {
     if (is_own_cancellation(move)) {
         return own_cancellation(move);
     }
-    for (const auto step : {&stated_failure, &cancellation, &interruption, &start_obstacle,
-                            &lost_target, &aborted_transfer, &lost_connection}) {
+    for (const auto step :
+         {&stated_failure, &cancellation, &interruption, &start_obstacle, &lost_target,
+          &stopped_target, &aborted_transfer, &lost_connection, &sync_failure}) {
         if (auto found = step(move)) {
             return found;
         }
@@ -188,7 +233,8 @@ MaybeDiagnosis failure_cause(const MoveInputs& move) {
 
 MaybeDiagnosis hang_cause(const MoveInputs& move) {
     auto found = start_obstacle(move);
-    return found ? found : by_role(move, MoveRole::retried);
+    found = found ? found : by_role(move, MoveRole::retried);
+    return found ? found : sync_failure(move);
 }
 
 /// Adds the other warnings, which may matter although they did not decide.
@@ -214,6 +260,18 @@ void add_other_evidence(const MoveInputs& move, std::vector<std::string>& eviden
 }
 
 }  // namespace
+
+Transfer MoveInputs::transfer() const {
+    return {.failure = failure,
+            .abort_status = abort_status,
+            .abort_requested = abort_requested,
+            .mode = mode,
+            .ran = ran,
+            .settings = settings,
+            .memory = memory,
+            .copies_disks = copies_disks,
+            .stall_detection = stall_detection};
+}
 
 std::string MoveDiagnosis::text() const {
     if (cause == MoveCause::unknown) {

@@ -11,6 +11,7 @@
 
 #include "migration/diagnosis/evidence.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/diagnosis/transfer_end.h"
 #include "migration/policy/migration_settings.h"
 
 /// Why a migration failed, or what holds it up. Pure.
@@ -51,6 +52,7 @@ struct MoveDiagnosis {
     std::string next_step;              ///< names no node
     /// Where `next_step` goes on to a command that needs the VMI.
     std::size_t vmi_command_at = std::string::npos;
+    bool stalled = false;  ///< a timeout without progress, for which post-copy is no remedy
 
     /// The summary with the deciding evidence; empty if the cause is unknown.
     [[nodiscard]] std::string text() const;
@@ -81,6 +83,17 @@ struct MoveInputs {
     std::optional<MigrationSettings> settings;  ///< that it ran with
     std::vector<Evidence> clues;                ///< statuses, then Events with the latest first
     bool stall_detection = false;               ///< the feature gate MigrationStallDetection is on
+    std::string target = {};                    ///< the node of the target pod
+    std::string abort_status = {};
+    std::string mode = {};
+    std::uint64_t memory = 0;  ///< the guest's, in bytes; 0: not known
+    bool copies_disks = false;
+    /// Evidence that the target pod was stopped or killed before the transfer failed; may be empty.
+    std::string target_stopped = {};
+    /// Evidence that virt-handler, which relays the transfer, restarted during it; may be empty.
+    std::string handler_restarted = {};
+
+    [[nodiscard]] Transfer transfer() const;
 
     /// The transfer ended before the progress timeout or the completion timeout could.
     [[nodiscard]] bool ended_before_timeouts() const {

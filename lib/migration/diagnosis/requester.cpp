@@ -59,6 +59,9 @@ std::optional<Ender> ender_of(Cause ending) noexcept {
         case Cause::guest_shutdown:
         case Cause::pod_delete:
         case Cause::guest_crash:
+        case Cause::launcher_crash:
+        case Cause::handler_restart:
+        case Cause::volume_failure:
         case Cause::io_error:
         case Cause::start_failure:
         case Cause::node_unresponsive:

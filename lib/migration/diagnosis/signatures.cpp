@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace scout::migration {
 namespace {
@@ -41,15 +42,14 @@ constexpr std::string_view by_kubelet = "Evicted|TerminationByKubelet";
 // A pod's condition is DisruptionTarget. The reason of a VMI's or a VM's condition is its type.
 // clang-format off
 constexpr auto ends = std::to_array<EndSignature>({
-    {{pod, by_kubelet, "Usage of EmptyDir volume "}, Cause::own_limit, Weighing::stated, "",
-     empty_dir},
+    {{pod, by_kubelet, "Usage of EmptyDir volume "}, Cause::own_limit, Weighing::stated, empty_dir},
     {{pod, by_kubelet, "exceeded its local ephemeral storage limit|"
      "ephemeral local storage usage exceeds the total limit|"
      "local ephemeral storage usage exceeds the total limit"}, Cause::own_limit, Weighing::stated,
-     "", [](std::string_view) { return std::string{"ephemeral-storage"}; }},
+     [](std::string_view) { return std::string{"ephemeral-storage"}; }},
     {{pod, by_kubelet, "The node was low on resource: "}, Cause::node_pressure, Weighing::stated,
-     "", named_resource},
-    {{pod, by_kubelet, "The node had condition: "}, Cause::node_pressure, Weighing::stated, "",
+     named_resource},
+    {{pod, by_kubelet, "The node had condition: "}, Cause::node_pressure, Weighing::stated,
      pressure_resource},
     {{pod, "Evicted"}, Cause::node_pressure, Weighing::possible},
     {{pod_status, "NodeShutdown|Shutdown"}, Cause::node_shutdown},
@@ -68,9 +68,7 @@ constexpr auto ends = std::to_array<EndSignature>({
     {{pod_condition, "PreemptionByScheduler"}, Cause::preemption, Weighing::removal},
     {{pod_condition, "", "reempted"}, Cause::preemption},
     {{pod_condition, "DeletionByTaintManager"}, Cause::taint, Weighing::removal},
-    {{pod_condition, "DeletionByDeviceTaintManager"}, Cause::taint, Weighing::removal,
-     "the taint was on a device; look for a DeviceTaintRule, or a taint in the driver's "
-     "ResourceSlice"},
+    {{pod_condition, "DeletionByDeviceTaintManager"}, Cause::taint, Weighing::removal},
     {{pod_condition, "DeletionByPodGC", "no longer exists"}, Cause::node_removed,
      Weighing::removal},
     {{pod_condition, "DeletionByPodGC"}, Cause::garbage_collection, Weighing::removal},
@@ -85,7 +83,7 @@ constexpr auto ends = std::to_array<EndSignature>({
     {{pod_event, "NodeShutdown"}, Cause::node_shutdown},
 
     {{node_event, "EvictionThresholdMet", "^Attempting to reclaim "}, Cause::node_pressure,
-     Weighing::pressure, "", [](std::string_view rest) { return std::string{rest}; }},
+     Weighing::pressure, [](std::string_view rest) { return std::string{rest}; }},
     {{node_event, "EvictionThresholdMet"}, Cause::node_pressure, Weighing::pressure},
     {{node_event, "SystemOOM|OOMKilling"}, Cause::node_pressure, Weighing::oom},
     {{node_event, "NodeShutdown", "shutdown cancellation"}, Cause::node_shutdown,
@@ -112,20 +110,47 @@ constexpr auto ends = std::to_array<EndSignature>({
 });
 // clang-format on
 
+constexpr EvidencePlace handler{EvidenceObject::handler, std::nullopt};
+constexpr EvidencePlace volume{EvidenceObject::volume, std::nullopt};
+
+// Reports about a VM's neighbours. Those of volumes are Longhorn's and the CSI health monitor's.
+// clang-format off
+constexpr auto neighbours = std::to_array<std::pair<EvidencePattern, Happening>>({
+    {{node_event, "Rebooted"}, Happening::node_rebooted},
+    {{node_event, "NodeNotReady"}, Happening::node_lost},
+    {{pod_event, "NodeNotReady"}, Happening::node_lost},
+    {{node_event, "NodeReady|Starting"}, Happening::node_returned},
+    {{handler, "Started|Killing"}, Happening::handler_started},
+    {{volume, "Remount"}, Happening::volume_remounted},
+    {{volume, "Faulted", "eplica"}, Happening::other},
+    {{volume, "DetachedUnexpect*|Faulted|AutoSalvaged|VolumeConditionAbnormal|ClaimLost|Evicted"},
+     Happening::volume_failed},
+    {{volume, "Killing"}, Happening::other},
+    {{pod_event, "VolumeConditionAbnormal"}, Happening::volume_failed},
+    {{attachment_pod, "Evicted|Preempted"}, Happening::volume_failed},
+    {{attachment_pod, "Killing"}, Happening::other},
+    {{vmi_event, "Migrated", "post-copy"}, Happening::migration_lost_guest},
+    {{vmim, "", "post-copy"}, Happening::migration_lost_guest},
+    // These failures follow from the guest's end.
+    {{vmi_event, "Migrated", "domain is not running|Domain not found"}, Happening::other},
+    {{vmim, "", "domain is not running|Domain not found|vmi shutdown"}, Happening::other},
+    {{vmi_event, "Migrated", " failed. reason"}, Happening::migration_failed},
+    {{vmim, "FailedMigration", "target pod"}, Happening::migration_failed},
+    {{failure}, Happening::migration_failed},
+    {{vmi_event, "Migrated|Migrating"}, Happening::other},
+});
+// clang-format on
+
 using enum MoveRole;
 
-constexpr auto any_stage = MoveStage::transferring;
 constexpr std::string_view was_cancelled = "the migration was cancelled";
 constexpr std::string_view target_ended = "the target pod ended during the migration";
 constexpr std::string_view no_quota = "a ResourceQuota does not admit the target pod";
 constexpr std::string_view no_node = "the target pod could not be scheduled";
 constexpr std::string_view no_volume = "a volume could not be attached or mounted on the target";
 constexpr std::string_view no_image = "an image of the target pod could not be pulled";
-constexpr std::string_view no_disk = "libvirt could not migrate a disk of the VM";
 constexpr std::string_view no_first_node = "the VM's launcher pod cannot be scheduled";
 constexpr std::string_view no_first_pod = "KubeVirt cannot create the VM's launcher pod";
-constexpr std::string_view make_room =
-    "remove what the scheduler's message names, on a node or in the VM's requirements";
 
 // Why a migration failed or hangs. The messages are those of libvirt, QEMU, Kubernetes, and
 // KubeVirt's pkg/virt-controller/watch/migration/migration.go and pkg/virt-handler.
@@ -133,38 +158,8 @@ constexpr std::string_view make_room =
 constexpr auto moves = std::to_array<MoveSignature>({
     {stated, {failure, "", "failed in post-copy phase"}, MoveCause::post_copy_failed,
      "the migration failed in post-copy mode, so the guest may be lost"},
-    {stated, {failure, "", "Postcopy is not supported"}, MoveCause::post_copy_unsupported,
-     "the target cannot use userfaultfd, which post-copy needs"},
-    {stated, {failure, "", "failed to wait for host-devices detach"},
-     MoveCause::device_not_released, "the guest did not release an SR-IOV device"},
-    {stated, {failure, "", "migrate guest to the same host"}, MoveCause::same_host,
-     "the source and the target have the same system UUID"},
-    {stated, {failure, "", "does not match source"}, MoveCause::device_refused,
-     "a device on the target differs from the source's", any_stage,
-     "correct the difference that the message names, such as the MTU of the target's network; "
-     "otherwise only a restart moves the VM"},
-    {stated, {failure, "", "destination volume is smaller|No space left on device"},
-     MoveCause::volume, "the destination volume is too small or full", any_stage,
-     "enlarge the destination's claim, or migrate to a larger one; a Filesystem volume needs room "
-     "for its own overhead"},
-    {stated, {failure, "", "domain with I/O error|failed due to I/O error"}, MoveCause::volume,
-     "a disk of the VM has an I/O error", any_stage,
-     "restore the storage, or enlarge the claim if its volume is full; then unpause the VM and "
-     "migrate again"},
-    {stated, {failure, "", "Could not open '"}, MoveCause::volume,
-     "QEMU on the target could not open a disk", any_stage,
-     "check that the file exists on the target, and that its owner, mode and SELinux label let "
-     "the launcher's user write it"},
-    {stated, {failure, "", "is not completed after"}, MoveCause::timeout,
-     "the transfer did not converge in time"},
-    {stated, {failure, "", "migration stuck for"}, MoveCause::timeout,
-     "the transfer made no progress and timed out"},
-    {stated, {failure, "", "Unsafe migration"}, MoveCause::volume, no_disk, any_stage,
-     "libvirt does not regard the disk as safely shared; use a Block volume, or a shared "
-     "filesystem that libvirt knows, such as NFS"},
-    {stated, {failure, "", "Volume migration cannot be performed|Cannot access storage file|"
-     "Cannot access backing file|\" lock|migration of disk |"
-     "Cannot migrate empty or read-only disk"}, MoveCause::volume, no_disk},
+    {stated, {failure, "", "is not completed after"}, MoveCause::timeout},
+    {stated, {failure, "", "migration stuck for"}, MoveCause::timeout},
     {stated, {failure, "", "TLS handshake|x509:|tls: "}, MoveCause::network,
      "TLS between source and target failed"},
 
@@ -240,31 +235,24 @@ constexpr auto moves = std::to_array<MoveSignature>({
      "the target pod was deleted during the migration"},
 
     {aborted, {failure, "", "has been aborted|migration aborted|canceled by client"},
-     MoveCause::timeout, "the transfer did not converge or made no progress, and timed out"},
+     MoveCause::timeout},
     {connection, {failure, "",
      "client socket is closed|End of file while|Cannot recv data|Cannot write data|"
      "keepalive timeout|Lost connection to destination|Unable to write to socket|"
      "Unable to read from socket|Failed to connect socket|unable to connect to server|"
      "Connection refused|Connection reset by peer|Connection timed out|No route to host|"
-     "no route to host|connection refused|i/o timeout|Broken pipe"}, MoveCause::network,
+     "no route to host|connection refused|i/o timeout|Broken pipe|dial tcp"}, MoveCause::network,
      "the connection between source and target failed"},
     {connection, {failure, "", "Channel error|load of migration failed: Input/output error"},
      MoveCause::network,
      "the connection broke during the transfer, because of the target or the network"},
     {retried, {vmim, "FailedHandOver"}, MoveCause::hand_over,
      "virt-controller cannot hand the migration over to virt-handler", MoveStage::pod_ready},
-    {refusal_advice, {failure, "", "extra features"}, MoveCause::cpu_refused, "", any_stage,
-     "if other nodes reject it too, restart the VM; an extra feature usually comes from "
-     "the launcher version, not from the node"},
 
-    {first_start, {pod, "Unschedulable|FailedScheduling"}, MoveCause::no_node_fits, no_first_node,
-     any_stage, make_room},
-    {first_start, {vmi_condition, "Unschedulable"}, MoveCause::no_node_fits, no_first_node,
-     any_stage, make_room},
-    {first_start, {vmi_condition, "Synchronized*", " quota"}, MoveCause::quota, no_first_pod,
-     any_stage, "raise the namespace's ResourceQuota, or stop another VM"},
-    {first_start, {vmi_condition, "Synchronized*"}, MoveCause::unknown, no_first_pod, any_stage,
-     "provide or correct what the message names"},
+    {first_start, {pod, "Unschedulable|FailedScheduling"}, MoveCause::no_node_fits, no_first_node},
+    {first_start, {vmi_condition, "Unschedulable"}, MoveCause::no_node_fits, no_first_node},
+    {first_start, {vmi_condition, "Synchronized*", " quota"}, MoveCause::quota, no_first_pod},
+    {first_start, {vmi_condition, "Synchronized*"}, MoveCause::unknown, no_first_pod},
 });
 // clang-format on
 
@@ -285,6 +273,15 @@ const EndSignature* find_signature(const Evidence& evidence, std::optional<Weigh
                row.pattern.match(evidence).has_value();
     });
     return found == rows::ends.end() ? nullptr : found;
+}
+
+std::optional<Happening> happening_of(const Evidence& evidence) {
+    for (const auto& [pattern, happening] : rows::neighbours) {
+        if (pattern.match(evidence)) {
+            return happening;
+        }
+    }
+    return std::nullopt;
 }
 
 std::string EndSignature::resource_in(const Evidence& evidence) const {

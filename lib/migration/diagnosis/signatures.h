@@ -11,7 +11,8 @@
 #include "migration/diagnosis/evidence.h"
 #include "migration/diagnosis/move_diagnosis.h"
 
-/// The reasons and messages by which causes are known. In each table the first match decides.
+/// When a report counts, and for which cause. In each table the first match decides. A message
+/// whose meaning depends on neither its object nor its time is in remedy/messages.h.
 namespace scout::migration {
 
 /// When a report counts for the end of a launcher.
@@ -34,7 +35,6 @@ struct EndSignature {
     EvidencePattern pattern;
     Cause cause = Cause::unknown;
     Weighing weighing = Weighing::stated;
-    std::string_view advice;  ///< replaces the advice of the cause
     /// Reads the resource that ran short from what follows the phrase. May be null.
     std::string (*resource)(std::string_view rest) = nullptr;
 
@@ -48,18 +48,20 @@ struct EndSignature {
 /// The resource of the node condition that the text names; empty if it names none.
 [[nodiscard]] std::string pressure_resource(std::string_view text);
 
+/// What a report about a VM's neighbour means; nothing if it has no row.
+[[nodiscard]] std::optional<Happening> happening_of(const Evidence& evidence);
+
 /// The step of a migration's diagnosis that uses a row. The first seven are tried in this order.
 enum class MoveRole : std::uint8_t {
-    stated,          ///< a failureReason that names its cause
-    cancellation,    ///< the migration was deleted
-    interruption,    ///< an end from outside, which also explains a broken connection or an abort
-    obstacle,        ///< keeps the transfer from starting
-    lost_target,     ///< KubeVirt saw the target pod end first
-    aborted,         ///< a timeout, unless somebody requested it or it came too early
-    connection,      ///< unless the message is about QEMU's monitor
-    retried,         ///< KubeVirt retries without end, so it explains a hang but not a failure
-    refusal_advice,  ///< gives advice for a cause that libvirt's refusal has decided
-    first_start,     ///< not about a migration: keeps a VM's first pod from running
+    stated,        ///< a failureReason that names its cause
+    cancellation,  ///< the migration was deleted
+    interruption,  ///< an end from outside, which also explains a broken connection or an abort
+    obstacle,      ///< keeps the transfer from starting
+    lost_target,   ///< KubeVirt saw the target pod end first
+    aborted,       ///< a timeout, unless somebody requested it or it came too early
+    connection,    ///< unless the message is about QEMU's monitor
+    retried,       ///< KubeVirt retries without end, so it explains a hang but not a failure
+    first_start,   ///< not about a migration: keeps a VM's first pod from running
 };
 
 struct MoveSignature {
@@ -68,7 +70,6 @@ struct MoveSignature {
     MoveCause cause = MoveCause::unknown;
     std::string_view summary;
     MoveStage until = MoveStage::transferring;  ///< it does not count after this stage
-    std::string_view advice;                    ///< replaces the advice of the cause
 };
 
 [[nodiscard]] std::span<const MoveSignature> move_signatures();

@@ -217,6 +217,7 @@ TEST(CauseOwnerTest, AGuestThatCrashedEndedByItselfIfItsLauncherEndedWell) {
 /// As by a node that was reset: the kubelet finds the container dead.
 TEST(CauseOwnerTest, WhatKubeVirtCallsACrashMayBeTheEndOfItsLauncher) {
     auto facts = crashed("Failed", 255);
+    facts.ends[0].reason = "Unknown";
     facts.events.push_back({.object = EvidenceObject::node,
                             .reason = "Rebooted",
                             .message = "Node n1 has been rebooted, boot id: 4d2c"});

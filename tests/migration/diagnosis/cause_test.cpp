@@ -207,7 +207,7 @@ std::vector<CauseCase> told_by_containers() {
             {"guest", quiet, Cause::guest_shutdown, ""},
             {"guest, no events", no_events, Cause::guest_shutdown, "", false},
             {"guest on a pressed node", pressed, Cause::guest_shutdown, ""},
-            {"crashed", crashed, Cause::unknown, "", false},
+            {"crashed", crashed, Cause::launcher_crash, "", false},
             {"VMI deleted after the end", restarted, Cause::node_pressure, "memory"},
             {"no node", lost, Cause::node_removed, "", false}};
 }

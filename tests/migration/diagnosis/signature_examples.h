@@ -186,6 +186,7 @@ inline constexpr auto move_examples = std::to_array<Example>({
      "Migration failed because target pod shutdown during migration", "target-pod-died"},
     {migration_event, "FailedMigration",
      "Migration target pod was removed during active migration.", "target-pod-died"},
+    {failure, "", "dial tcp 192.0.2.1:49152: connect: connection timed out", "network"},
     {failure, "", "Live migration has been aborted", "timeout"},
     {failure, "", "Live migration aborted", "timeout"},
     {failure, "", "operation aborted: migration out: canceled by client", "timeout"},

@@ -1,0 +1,188 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Dumps of a real KubeVirt 1.9 with known faults. Each test is named after its dump.
+
+Trials overlapped, so a test looks only at the VMs of its own trial.
+"""
+
+import os
+import unittest
+from pathlib import Path
+
+from harness import AnswerTest
+from transfer_end_test import ADVISING, FASTER
+
+DATA = os.environ.get("SCOUT_TEST_DATA", "")
+DUMPS = {path.name.split(".")[0].replace("-", "_"): path for path in Path(DATA, "real-cluster-2").glob("*.gz")}
+
+
+@unittest.skipUnless(DATA, "SCOUT_TEST_DATA is not set")
+class RealClusterTest(AnswerTest):
+    def source(self):
+        return "--from", DUMPS[self.id().rpartition(".test_")[2]]
+
+    def ask(self, command, **options):
+        return self.answer(*command.split(), *self.source(), **options)
+
+    def text(self, command):
+        return self.scoutctl(*command.split(), *self.source()).stdout
+
+    def findings(self, code):
+        return [each for each in self.ask("check")["findings"] if each["code"] == code]
+
+    def found(self, code):
+        """The details of these findings, by the last part of their subject's name."""
+        return {d["subject"].rpartition("/")[2]: f | d for f in self.findings(code) for d in f["details"]}
+
+    def stuck(self):
+        return {row["vmi"].removeprefix("shop/"): row["state"] for row in self.ask("stuck -A")}
+
+    def assert_end(self, vm, cause, outcome):
+        answer = self.ask(f"why shop/{vm}")
+        self.assertEqual((answer["cause"], answer["outcome"]), (cause, outcome), answer["evidence"])
+        return answer
+
+    def assert_migration(self, name, cause):
+        answer = self.ask(f"why shop/vmim/{name}")
+        self.assertEqual(answer["cause"], cause, answer["evidence"])
+        return answer
+
+    def assert_no_vm_is_unhealthy(self):
+        codes = {each["code"] for each in self.ask("check")["findings"]}
+        self.assertFalse(codes & {"vm-down", "vm-stuck", "vm-unhealthy", "migration-stuck", "migration-failing"})
+
+    def assert_no_faster_migration_is_advised(self):
+        for command in (*ADVISING, "why shop/web -o wide", "why shop/wiki -o wide", "where shop/web"):
+            with self.subTest(command):
+                self.assertNotRegex(self.text(command), FASTER)
+
+    def assert_wrong_disk(self, vm, *claims):
+        (problem,) = [each for each in self.ask(f"why shop/{vm}")["problems"] if each["cause"] == "disk-change"]
+        for claim in claims:
+            self.assertIn(claim, problem["fix"])
+        self.assertNotIn(f"restart {vm}", self.text("check -o wide"))
+
+    def test_every_dump_has_a_test(self):
+        self.assertEqual([name for name in DUMPS if not hasattr(self, f"test_{name}")], [])
+
+    def test_healthy(self):
+        self.ask("check", exit_code=0)
+        self.assert_no_vm_is_unhealthy()
+        self.assertEqual(self.stuck(), {})
+
+    def test_healthy_protected(self):
+        self.assert_no_vm_is_unhealthy()
+        self.assertEqual(self.stuck(), {})
+
+    def test_paused(self):
+        self.assertEqual(self.ask("why shop/web")["problems"], [])
+        self.assertIn("paused", self.text("why shop/web").splitlines()[0])
+
+    def test_never_start(self):
+        reasons = {"auth": "secret", "books": "claim", "cart": "image", "geo": "volume", "docs": "machine.type"}
+        reasons |= {"edge": "cpu.model", "feed": "memory", "jobs": "hugepages", "idp": "LinkAdd", "hub": "OVMF"}
+        down, stuck = self.found("vm-down"), self.stuck()
+        self.assertEqual(set(down), set(reasons))
+        for vm, reason in reasons.items():
+            with self.subTest(vm):
+                self.assertRegex(str([down[vm]["text"], down[vm]["evidence"]]), f"(?i){reason}")
+                self.assertEqual(stuck.get(vm), "not-starting")
+        self.assert_migration("web-6", "network")
+        self.ask("drain n1 --dry-run", exit_code=3)
+
+    def test_quota(self):
+        self.assert_migration("api-1", "quota")
+
+    def test_firewall_hanging(self):
+        self.assertEqual(self.stuck(), {"web": "overdue", "wiki": "overdue"})
+        self.assert_migration("web-8", "network")
+        self.assert_migration("wiki-1", "network")
+        self.assert_no_faster_migration_is_advised()
+
+    def test_firewall_data_port(self):
+        self.assertIn("dial tcp", self.assert_migration("web-8", "network")["evidence"][0])
+        self.assert_migration("wiki-1", "network")
+        self.assertEqual(self.findings("will-not-converge"), [])
+        self.assert_no_faster_migration_is_advised()
+
+    def test_no_convergence(self):
+        self.assert_migration("cache-1", "timeout")
+        self.assert_migration("web-7", "network")
+        self.assertEqual(set(self.found("will-not-converge")), {"cache"})
+
+    def test_kubelet_restarted(self):
+        self.assertRegex(self.text("drain n2 --dry-run"), r"\(no-devices\).*n1")
+        self.assert_no_vm_is_unhealthy()
+
+    def test_handler_crashloop(self):
+        errors = [each["cause"] for each in self.ask("check", exit_code=1)["findings"] if each["severity"] == "error"]
+        self.assertIn("virt-handler", str(errors))
+
+    def test_handler_rollout(self):
+        answer = self.assert_end("web", "handler-restart", "down")
+        self.assertIn("virt-handler-4stf4", answer["evidence"][0])
+        self.assertIn("virt-handler-4stf4", answer["nextStep"])
+
+    def test_controller_down(self):
+        (root,) = self.findings("kubevirt-unhealthy")
+        self.assertEqual(root["subjects"], ["component/virt-controller"])
+        for vm in ("wiki", "news"):
+            self.assertIn(f"shop/{vm}", str(root["affected"]))
+            self.assertIn("component/virt-controller", str(self.ask(f"why shop/{vm}")["problems"]))
+        self.assertEqual(set(self.stuck()), {"wiki", "news"})
+        self.assertEqual(self.findings("vm-unhealthy"), [])
+
+    def test_node_down(self):
+        self.assertEqual(set(self.found("node-lost")), {"n2"})
+        self.assertEqual(self.stuck(), {"store": "node-lost"})
+        self.assert_end("store", "node-unresponsive", "down")
+
+    def test_evacuation_refused(self):
+        """The next VMI of `store` is still being scheduled."""
+        last = self.assert_end("store", "pod-delete", "down")["migrations"][0]
+        self.assertEqual(last["cause"], "volume")
+        self.assertIn("Unsafe migration", last["evidence"][0])
+        self.assertNotIn("more time", self.text("why shop/store"))
+
+    def test_hotplug_evicted(self):
+        self.assert_end("store", "node-pressure", "survived")
+
+    def test_disk_waiting(self):
+        self.assert_wrong_disk("mail")
+
+    def test_disk_copying(self):
+        self.assertNotIn("erp", self.stuck())
+
+    def test_disk_too_small(self):
+        self.assert_migration("mail-1", "volume")
+
+    def test_disk_same_node(self):
+        self.assertEqual(self.ask("why shop/mail")["migrations"][0]["cause"], "no-node-fits")
+
+    def test_disk_target_killed(self):
+        self.assert_migration("kubevirt-workload-update-qnzsl", "target-pod-died")
+
+    def test_disk_target_deleted(self):
+        self.assert_end("erp", "pod-delete", "restarted")
+        self.assert_end("web", "guest-shutdown", "restarted")
+
+    def test_disk_rejected(self):
+        self.assert_wrong_disk("crm", "crm-a", "crm-b")
+
+    def test_disk_split(self):
+        self.assert_wrong_disk("erp", "erp-b", "erp-c")
+        self.assertEqual(self.found("vm-stuck")["erp"]["severity"], "error")
+
+    def test_disk_needs_recovery(self):
+        pay = self.found("vm-down")["pay"]
+        self.assertEqual(pay["cause"], "disk-change")
+        self.assertIn("ManualRecoveryRequired", str(pay))
+
+    def test_disk_four_ends(self):
+        self.assert_wrong_disk("sales", "sales-1", "sales-2")
+        self.assert_wrong_disk("payroll", "payroll-1")
+        self.assert_end("ledger", "guest-crash", "restarted")
+        self.assertNotIn("stock-1", str(self.assert_end("stock", "guest-crash", "restarted")["problems"]))
+
+
+if __name__ == "__main__":
+    unittest.main()
