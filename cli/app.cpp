@@ -14,6 +14,7 @@
 #include "cli/command_line.h"
 #include "cli/complete_names.h"
 #include "cli/help_format.h"
+#include "cli/output/progress.h"
 #include "cli/output/text.h"
 #include "cli/session/command_list.h"
 #include "cli/session/plugin_output.h"
@@ -190,6 +191,11 @@ int run(int argc, const char* const* argv, Surroundings surroundings) {
         return exit_code::error;
     }
     options->is_plugin = argc > 0 && is_plugin(argv[0]);
+    Progress progress(fmt::format("running {}", command->info.name), surroundings.progress);
+    surroundings.write = [&progress, write = std::move(surroundings.write)](std::string_view text) {
+        progress.end();
+        return write(text);
+    };
     Session session(std::move(*options), std::move(surroundings));
     return command->run(session);
 }

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "cli/app.h"
+#include "cli/output/progress.h"
 
 namespace scout::cli {
 namespace {
@@ -54,6 +55,7 @@ bool write_out(std::string_view text) {
 }
 
 void tell(std::string_view line) {
+    const auto hidden = Progress::hide();
     std::fprintf(stderr, "%.*s\n", static_cast<int>(line.size()), line.data());
 }
 
@@ -84,6 +86,7 @@ Result<std::unique_ptr<Fleet>> hand_over(char** argv) {
     }
     const auto folder = self.parent_path();
     const auto beside = folder / fleet_program;
+    const auto hidden = Progress::hide();
     ::execv(beside.c_str(), argv);
     const std::error_code why(errno, std::generic_category());
     ::execv((folder.parent_path() / "libexec" / "virt-scout" / fleet_program).c_str(), argv);

@@ -9,7 +9,8 @@
 namespace scout::cli {
 
 /// A line on stderr that turns while something takes over a second, and is gone afterwards. Only
-/// on a terminal: `enabled` false starts nothing. Let it end before anything else is written.
+/// on a terminal: `enabled` false starts nothing. Of several, the newest one is shown. Let it end
+/// before stdout is written.
 class Progress {
 public:
     Progress(std::string what, bool enabled);
@@ -24,11 +25,13 @@ public:
     /// Takes the line away; nothing may be said afterwards.
     void end();
 
+    /// Takes the line away for as long as the lock is held, so that stderr can be written.
+    [[nodiscard]] static std::unique_lock<std::mutex> hide();
+
 private:
     void run();
 
     std::string what_;
-    std::mutex mutex_;
     std::condition_variable ended_;
     bool end_ = false;
     std::thread thread_;
