@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "base/text/edit_distance.h"
 #include "base/text/shell_word.h"
 #include "check/check.h"
+#include "check/known_causes.h"
 #include "check/kubevirt_upgrade/upgrade_findings.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "check/kubevirt_upgrade/workload_update.h"
@@ -34,7 +34,7 @@ namespace {
 struct HealthCheckOptions {
     std::string fail_on = "error";
     std::vector<std::string> codes;
-    std::string cause;
+    std::vector<std::string> causes;
     bool measure = false;
     rehearsal::Choices choices;
     std::optional<std::string> kubevirt;
@@ -70,7 +70,7 @@ Result<check::Options> parse_check_filter(const HealthCheckOptions& options) {
     for (const auto& info : assess::code_infos) {
         names.emplace_back(info.name);
     }
-    check::Options filter{.cause = options.cause};
+    check::Options filter{.causes = {options.causes.begin(), options.causes.end()}};
     for (const auto& word : options.codes) {
         const auto found = std::ranges::find(names, word);
         if (found == names.end()) {
@@ -92,26 +92,26 @@ Result<check::Options> parse_check_filter(const HealthCheckOptions& options) {
     return filter;
 }
 
-/// Causes are an open list, so only one that is near a present cause counts as a mistake.
-Status check_cause_spelling(const std::function<Report()>& unfiltered, const check::Options& filter,
-                            const Report& report) {
-    if (filter.cause.empty() ||
-        std::ranges::count(report.findings, filter.cause, &check::Finding::cause) > 0) {
-        return {};
-    }
-    std::vector<std::string> causes;
-    for (auto& finding : unfiltered().findings) {
-        causes.push_back(std::move(finding.cause));
-    }
-    if (const auto near = nearest(filter.cause, causes); !near.empty() && near != filter.cause) {
-        return fail(Errc::invalid,
-                    fmt::format("--cause: no finding has the cause '{}'; did you mean '{}'?",
-                                filter.cause, near));
+/// A cause that does not exist would select nothing, and look like a pass.
+Status check_cause_spelling(const check::Options& filter, const Report& report) {
+    for (const auto& cause : filter.causes) {
+        const auto known = check::known_causes();
+        if (std::ranges::count(known, cause) > 0 ||
+            std::ranges::count(report.findings, cause, &check::Finding::cause) > 0) {
+            continue;
+        }
+        std::string hint = "'scoutctl check' prints each cause after its code";
+        if (cause.find(',') != std::string::npos) {
+            hint = "repeat --cause for each one";
+        } else if (const auto near = nearest(cause, known); !near.empty()) {
+            hint = fmt::format("did you mean '{}'?", near);
+        }
+        return fail(Errc::invalid, fmt::format("--cause: there is no cause '{}'; {}", cause, hint));
     }
     return {};
 }
 
-int check_exit_code(const CheckInput& input, const Report& report, const FailOn& fails) {
+int check_exit_code(const check::Evaluation& input, const Report& report, const FailOn& fails) {
     if (input.missing.empty() && std::ranges::any_of(report.findings, fails)) {
         return exit_code::cannot;
     }
@@ -150,16 +150,18 @@ int run_upgrade_check(Session& session, const HealthCheckOptions& options,
         return session.fail_with(Error{input.error()}.within("check"));
     }
     Progress progress("simulating the upgrade", session.progress());
-    const auto upgrade = check::simulate_upgrade(*input, *wanted);
+    const auto upgrade = check::simulate_upgrade(**input, *wanted);
     progress.end();
-    const auto report = check::examine_upgrade(*input, upgrade, *filter);
-    const auto unfiltered = [&input, &upgrade] {
-        return check::examine_upgrade(*input, upgrade, {.with_details = false});
+    const auto report = check::examine_upgrade(**input, upgrade, *filter);
+    const auto unfiltered = [&input, &upgrade, &filter, &report] {
+        return filter->codes.empty() && filter->causes.empty()
+                   ? report
+                   : check::examine_upgrade(**input, upgrade, {.with_details = false});
     };
-    if (const auto spelled = check_cause_spelling(unfiltered, *filter, report); !spelled) {
+    if (const auto spelled = check_cause_spelling(*filter, report); !spelled) {
         return session.fail_with(Error{spelled.error()}.within("check"));
     }
-    const auto code = check_exit_code(*input, report, *fails);
+    const auto code = check_exit_code(**input, report, *fails);
     if (is_list_format(session)) {
         return show_finding_list(session, report, *fails, code);
     }
@@ -167,7 +169,7 @@ int run_upgrade_check(Session& session, const HealthCheckOptions& options,
     const auto text = [&input, &upgrade, &unfiltered, &version](const Report& each,
                                                                 const TableStyle& style) {
         return findings_text(kubevirt_upgrade_summary(upgrade, unfiltered(), style),
-                             "check --kubevirt " + shell_word(version), *input, each, style);
+                             "check --kubevirt " + shell_word(version), **input, each, style);
     };
     return session.show(report, json, text, code);
 }
@@ -178,28 +180,27 @@ int run_health_check(Session& session, const HealthCheckOptions& options) {
     }
     const auto fails = parse_fail_on(options.fail_on);
     const auto filter = fails ? parse_check_filter(options) : fail(fails.error());
-    const auto use = session.format() == Format::html ? CheckUse::page : CheckUse::report;
+    const auto use = session.format() == Format::html ? check::Use::page : check::Use::report;
     const auto input = filter ? read_check_input(session, options.choices, options.measure, use)
                               : fail(filter.error());
     if (!input) {
         return session.fail_with(Error{input.error()}.within("check"));
     }
-    const auto report = check::examine(*input, *filter);
-    const auto unfiltered = [&input] { return check::examine(*input, {.with_details = false}); };
-    if (const auto spelled = check_cause_spelling(unfiltered, *filter, report); !spelled) {
+    const auto report = check::examine(**input, *filter);
+    if (const auto spelled = check_cause_spelling(*filter, report); !spelled) {
         return session.fail_with(Error{spelled.error()}.within("check"));
     }
-    const auto code = check_exit_code(*input, report, *fails);
-    const bool is_filtered = !options.codes.empty() || !options.cause.empty();
-    if (use == CheckUse::page) {
+    const auto code = check_exit_code(**input, report, *fails);
+    const bool is_filtered = !options.codes.empty() || !options.causes.empty();
+    if (use == check::Use::page) {
         return session.show_text(
-            page_html(page_data(session, *input, report, is_filtered), PageMode::file), code);
+            page_html(page_data(session, **input, report, is_filtered), PageMode::file), code);
     }
     if (is_list_format(session)) {
         return show_finding_list(session, report, *fails, code);
     }
     const auto text = [&input, is_filtered](const Report& each, const TableStyle& style) {
-        return check_text(*input, each, is_filtered, style);
+        return check_text(**input, each, is_filtered, style);
     };
     return session.show(report, &check_json, text, code);
 }
@@ -239,8 +240,10 @@ void add_check_command(Commands& commands) {
     command.add_option("--code", options.codes, "report only findings with this code; repeatable")
         ->type_name("CODE")
         ->allow_extra_args(false);
-    command.add_option("--cause", options.cause, "report only findings with this cause")
-        ->type_name("CAUSE");
+    command
+        .add_option("--cause", options.causes, "report only findings with this cause; repeatable")
+        ->type_name("CAUSE")
+        ->allow_extra_args(false);
     add_rehearsal_flags(command, options.choices);
     add_kubevirt_option(command, options.kubevirt);
     add_measure_flag(command, options.measure);

@@ -1,30 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/check/check_input.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
-#include "assess/assessment.h"
-#include "cli/evacuation/protection_targets.h"
 #include "cli/output/progress.h"
 #include "cli/placement/dirty_rates.h"
 #include "cli/session/printed_commands.h"
-#include "fleet/dump_fleet.h"
 #include "rehearsal/procedure.h"
 
 namespace scout::cli {
 namespace {
-
-/// What an aggregator adds to the objects. Each is empty if it did not answer.
-struct AggregatorAnswers {
-    std::optional<PressureListing> pressure;
-    std::optional<ProtectionListing> protection;
-};
 
 CommandNeeds check_needs() {
     auto kinds = needs::placement_kinds(needs::all_nodes);
@@ -36,7 +26,7 @@ CommandNeeds check_needs() {
     return needs::question(std::move(kinds));
 }
 
-AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
+check::Reported ask_aggregator(Session& session, check::Sources& input) {
     auto aggregator = session.cluster_aggregator();
     const bool of_cluster = aggregator.has_value();
     if (!of_cluster && !session.reads_objects()) {
@@ -49,7 +39,7 @@ AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
     if (!pressure || !pressure->hears_agents) {
         return {};
     }
-    AggregatorAnswers answers{.pressure = std::move(*pressure), .protection = {}};
+    check::Reported answers{.pressure = std::move(*pressure), .protection = {}};
     if (of_cluster) {
         if (auto protection = (*aggregator)->protection({})) {
             answers.protection = std::move(*protection);
@@ -59,9 +49,16 @@ AggregatorAnswers ask_aggregator(Session& session, CheckInput& input) {
 }
 
 /// Reads the objects that decide placement, and the records of what happened.
-Status read_check_objects(Session& session, CheckInput& input, bool needs_plugins) {
-    auto parts = cluster::health_parts.with(cluster::guard_parts)
-                     .with({cluster::Part::drains, cluster::Part::pools});
+Status read_check_objects(Session& session, check::Sources& input, bool needs_plugins,
+                          bool measure) {
+    const auto map = session.map();
+    if (!map) {
+        return fail(map.error());
+    }
+    input.map = *map;
+    input.ns = session.input().selection.ns;
+    input.commands = printed_commands(session.input());
+    auto parts = assess::assessed_parts.with({cluster::Part::pools});
     if (needs_plugins) {
         parts.add(cluster::Part::plugins);
     }
@@ -79,116 +76,52 @@ Status read_check_objects(Session& session, CheckInput& input, bool needs_plugin
         input.missing.push_back(std::move(gap.text));
     }
     session.ignore_gaps();  // They are findings now.
-    return {};
+    return add_dirty_rates(session, measure, {}, input.dump.objects);
 }
 
-Status evaluate_fleet(AggregatorAnswers answers, CheckInput& input) {
-    const auto own =
-        fleet::open_dump(std::move(input.dump),
-                         {.machine_type = {}, .layer = {}, .map = input.map, .needs_nodes = false},
-                         [](std::string_view /*line*/) {});
-    if (!own) {
-        return fail(own.error());
-    }
-    input.labels = (*own)->check_labels();
-    input.pressure = answers.pressure ? std::move(*answers.pressure)
-                                      : (*own)->pressure({}).value_or(PressureListing{});
-    input.protection = answers.protection ? std::move(*answers.protection)
-                                          : (*own)->protection({}).value_or(ProtectionListing{});
-    input.dump = (*own)->take_dump();
-    return {};
-}
-
-/// Keeps only what findings are made from, because the rehearsal needs the memory.
-void assess_and_release(CheckInput& input, CheckUse use) {
-    input.assessment = assess::assess(input.dump, input.dump.latest, input.commands);
-    auto& subjects = input.assessment.subjects;
-    std::erase_if(subjects, [use](const assess::Subject& each) {
-        return use == CheckUse::report && each.problems.empty() &&
-               each.state != assess::State::unknown;
-    });
-    subjects.shrink_to_fit();
-    auto& records = input.dump.records;
-    for (auto* statuses : {&records.claims, &records.data_volumes}) {
-        statuses->clear();
-        statuses->shrink_to_fit();
-    }
-}
-
-/// Errors: the choices do not fit the cluster.
-Status rehearse(CheckInput& input, const rehearsal::Choices& choices) {
-    const auto& objects = input.dump.objects;
-    if (const auto procedure = rehearsal::procedure_of(objects, choices, true); !procedure) {
-        return fail(procedure.error());
-    }
-    auto failover = rehearsal::fail_node(objects, {}, input.map, input.missing, input.commands);
-    auto drain = rehearsal::rehearse(
-        objects, {.choices = choices, .missing = input.missing, .commands = input.commands},
-        input.map);
-    if (drain && failover) {
-        input.drain = std::move(*drain);
-        input.failover = std::move(*failover);
+/// Files need one object that the check reads. A cluster needs a node or a VMI.
+Status expect_objects(const cluster::Dump& dump) {
+    const auto is_in_files = [&dump](const cluster::NeededKind& each) {
+        return dump.files > 0 && dump.kinds.contains(each.kind);
+    };
+    if (!dump.objects.nodes.empty() || !dump.objects.vmis.empty() ||
+        std::ranges::any_of(check_needs().objects.kinds, is_in_files)) {
         return {};
     }
-    input.drain.verdict = input.failover.verdict = rehearsal::Verdict::unknown;
-    input.drain.unknowns.push_back(drain ? failover.error().message : drain.error().message);
-    return {};
-}
-
-Result<CheckInput> start_check_input(Session& session) {
-    session.expect(check_needs());
-    const auto map = session.map();
-    if (!map) {
-        return fail(map.error());
-    }
-    CheckInput input;
-    input.map = *map;
-    input.ns = session.input().selection.ns;
-    input.commands = printed_commands(session.input());
-    return input;
+    return fail(Errc::invalid,
+                dump.files == 0
+                    ? "found no usable Node objects"
+                    : "expected Node objects (run 'scoutctl collect' to make a dump), found none");
 }
 
 }  // namespace
 
-Result<CheckInput> read_check_input(Session& session, const rehearsal::Choices& choices,
-                                    bool measure, CheckUse use) {
-    auto started = start_check_input(session);
-    if (!started) {
-        return started;
+Result<std::unique_ptr<check::Evaluation>> read_check_input(Session& session,
+                                                            const rehearsal::Choices& choices,
+                                                            bool measure, check::Use use) {
+    session.expect(check_needs());
+    check::Sources sources{.choices = choices, .use = use};
+    auto reported = ask_aggregator(session, sources);
+    const auto read = read_check_objects(session, sources, !reported.protection, measure);
+    const auto usable = read ? expect_objects(sources.dump) : read;
+    const auto procedure = usable ? rehearsal::procedure_of(sources.dump.objects, choices, true)
+                                  : fail(usable.error());
+    if (!procedure) {
+        return fail(procedure.error());
     }
-    auto input = std::move(*started);
-    auto answers = ask_aggregator(session, input);
-    if (auto read = read_check_objects(session, input, !answers.protection); !read) {
-        return fail(std::move(read.error()));
-    }
-    if (auto added = add_dirty_rates(session, measure, {}, input.dump.objects); !added) {
-        return fail(std::move(added.error()));
-    }
-    Progress progress("evaluating the cluster", session.progress());
-    assess_and_release(input, use);
-    // It needs the most memory, so it runs before other results are held.
-    if (auto rehearsed = rehearse(input, choices); !rehearsed) {
-        return fail(std::move(rehearsed.error()));
-    }
-    if (auto evaluated = evaluate_fleet(std::move(answers), input); !evaluated) {
-        return fail(std::move(evaluated.error()));
-    }
-    input.reach = cluster::reach_of_all(input.dump.objects, input.map);
-    check_targets(input.protection, input.dump, input.reach);
-    progress.end();
-    return input;
+    const Progress progress("rehearsing drains and failover", session.progress());
+    auto evaluation = std::make_unique<check::Evaluation>(std::move(sources), std::move(reported));
+    evaluation->rehearse_first();
+    return evaluation;
 }
 
-Result<CheckInput> read_upgrade_input(Session& session, bool measure) {
-    auto input = start_check_input(session);
-    if (auto read = input ? read_check_objects(session, *input, false) : Status{}; !read) {
+Result<std::unique_ptr<check::Evaluation>> read_upgrade_input(Session& session, bool measure) {
+    session.expect(check_needs());
+    check::Sources sources{.use = check::Use::counts};
+    if (auto read = read_check_objects(session, sources, false, measure); !read) {
         return fail(std::move(read.error()));
     }
-    if (auto added = input ? add_dirty_rates(session, measure, {}, input->dump.objects) : Status{};
-        !added) {
-        return fail(std::move(added.error()));
-    }
-    return input;
+    return std::make_unique<check::Evaluation>(std::move(sources));
 }
 
 }  // namespace scout::cli

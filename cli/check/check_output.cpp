@@ -35,8 +35,8 @@ Tone finding_tone(check::Severity severity) {
 }
 
 /// "3 nodes and 2 running VMs"
-std::string checked_scope(const check::Input& input) {
-    const auto vms = std::ranges::count_if(input.reach.vms, [&input](const cluster::VmReach& vm) {
+std::string checked_scope(const check::Evaluation& input) {
+    const auto vms = std::ranges::count_if(input.reach().vms, [&input](const cluster::VmReach& vm) {
         return input.ns.empty() || vm.vmi.starts_with(input.ns + "/");
     });
     return fmt::format("{} and {}{}", count_of(input.dump.objects.nodes.size(), "node"),
@@ -44,14 +44,14 @@ std::string checked_scope(const check::Input& input) {
                        input.ns.empty() ? "" : " in namespace " + input.ns);
 }
 
-std::string check_verdict(const check::Input& input, const check::Report& report, bool is_filtered,
-                          const TableStyle& style) {
+std::string check_verdict(const check::Evaluation& input, const check::Report& report,
+                          bool is_filtered, const TableStyle& style) {
     if (report.findings.empty() && is_filtered) {
         return prose(fmt::format("No finding matches in {}.", checked_scope(input)), style);
     }
     if (report.findings.empty()) {
         return prose(fmt::format("No problems found in {}{}.", checked_scope(input),
-                                 input.pressure.hears_agents ? "" : " (no agent reports)"),
+                                 input.pressure().hears_agents ? "" : " (no agent reports)"),
                      style, 0, Tone::good);
     }
     std::map<check::Severity, std::size_t> counts;
@@ -78,7 +78,11 @@ std::string blocker_summary(const check::Report& report, const TableStyle& style
     std::size_t pods = 0;
     std::size_t vms = 0;
     for (const auto& finding : report.findings) {
-        if (finding.code == info_of(check::Code::drain_blocked).name) {
+        const bool has_workloads =
+            std::ranges::all_of(finding.subjects, [](const std::string& each) {
+                return each.starts_with("vmi/") || each.starts_with("pod/");
+            });
+        if (has_workloads && finding.code == info_of(check::Code::drain_blocked).name) {
             counts.push_back({.key = finding.cause, .count = finding.subjects.size()});
             for (const auto& subject : finding.subjects) {
                 ++(subject.starts_with("pod/") ? pods : vms);
@@ -126,7 +130,7 @@ CauseEntry finding_entry(const check::Finding& finding, const TableStyle& style)
 }
 
 /// How to see what the screen leaves out.
-std::string check_footer(const check::Input& input, const check::Report& report,
+std::string check_footer(const check::Evaluation& input, const check::Report& report,
                          std::string_view command, const TableStyle& style) {
     const auto several = std::ranges::find_if(
         report.findings, [](const check::Finding& each) { return each.subjects.size() > 1; });
@@ -173,20 +177,21 @@ boost::json::value check_json(const check::Report& report) {
         valid_utf8(boost::json::serialize(described::write(report, described::Empty::keep))));
 }
 
-std::string check_headline(const check::Input& input, const check::Report& report, bool is_filtered,
-                           const TableStyle& style) {
+std::string check_headline(const check::Evaluation& input, const check::Report& report,
+                           bool is_filtered, const TableStyle& style) {
     return check_verdict(input, report, is_filtered, style) + blocker_summary(report, style) +
-           platform_line(input.drain, false, style);
+           platform_line(input.drain(), false, style);
 }
 
-std::string check_text(const check::Input& input, const check::Report& report, bool is_filtered,
-                       const TableStyle& style) {
+std::string check_text(const check::Evaluation& input, const check::Report& report,
+                       bool is_filtered, const TableStyle& style) {
     return findings_text(check_headline(input, report, is_filtered, style), "check", input, report,
                          style);
 }
 
-std::string findings_text(std::string head, std::string_view command, const check::Input& input,
-                          const check::Report& report, const TableStyle& style) {
+std::string findings_text(std::string head, std::string_view command,
+                          const check::Evaluation& input, const check::Report& report,
+                          const TableStyle& style) {
     if (report.hides_unknown) {
         head += prose("Some checks lack data. --code not-checked shows them.", style, 0,
                       Tone::doubtful);

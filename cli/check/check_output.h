@@ -7,7 +7,7 @@
 
 #include <boost/json/value.hpp>
 
-#include "check/input.h"
+#include "check/evaluation.h"
 #include "check/report.h"
 #include "cli/output/style.h"
 
@@ -16,17 +16,18 @@ namespace scout::cli {
 [[nodiscard]] boost::json::value check_json(const check::Report& report);
 
 /// The verdict, and what blocks the upgrade.
-[[nodiscard]] std::string check_headline(const check::Input& input, const check::Report& report,
-                                         bool is_filtered, const TableStyle& style);
+[[nodiscard]] std::string check_headline(const check::Evaluation& input,
+                                         const check::Report& report, bool is_filtered,
+                                         const TableStyle& style);
 
 /// The verdict, then each finding, on one screen. A report without findings is one line.
-[[nodiscard]] std::string check_text(const check::Input& input, const check::Report& report,
+[[nodiscard]] std::string check_text(const check::Evaluation& input, const check::Report& report,
                                      bool is_filtered, const TableStyle& style);
 
 /// `head`, then each finding, on one screen. `command` is the start of the printed command that
 /// lists a finding's subjects.
 [[nodiscard]] std::string findings_text(std::string head, std::string_view command,
-                                        const check::Input& input, const check::Report& report,
+                                        const check::Evaluation& input, const check::Report& report,
                                         const TableStyle& style);
 
 /// Each subject once, as arguments for kubectl: "vmi/NAME -n NAMESPACE" or "node/NAME".

@@ -23,7 +23,7 @@ namespace {
 
 namespace json = boost::json;
 
-cluster::Levels page_levels(const CheckInput& input, migration::Layer layer) {
+cluster::Levels page_levels(const check::Evaluation& input, migration::Layer layer) {
     cluster::LevelOptions options;
     options.layer = layer;
     options.map = input.map;
@@ -35,7 +35,7 @@ cluster::Levels page_levels(const CheckInput& input, migration::Layer layer) {
 /// A class is the nodes with equal CPUs. Its last node stands for it as a target.
 class PageClasses {
 public:
-    explicit PageClasses(const CheckInput& input)
+    explicit PageClasses(const check::Evaluation& input)
         : nodes_(&input.dump.objects.nodes),
           stock_(page_levels(input, migration::Layer::stock)),
           truth_(page_levels(input, migration::Layer::truth)) {
@@ -134,7 +134,7 @@ private:
 
 }  // namespace
 
-json::array page_classes(const CheckInput& input, PagePool& pool) {
+json::array page_classes(const check::Evaluation& input, PagePool& pool) {
     return PageClasses(input).to_json(pool);
 }
 

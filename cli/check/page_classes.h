@@ -9,6 +9,6 @@
 namespace scout::cli {
 
 /// The heat map: which class of nodes can send host-model VMs to which, by CPU alone.
-[[nodiscard]] boost::json::array page_classes(const CheckInput& input, PagePool& pool);
+[[nodiscard]] boost::json::array page_classes(const check::Evaluation& input, PagePool& pool);
 
 }  // namespace scout::cli

@@ -16,7 +16,6 @@
 #include "cli/check/page_vms.h"
 #include "cli/describe/description.h"
 #include "cli/evacuation/pressure_report.h"
-#include "cli/evacuation/protection_targets.h"
 #include "cli/migrations/activity_output.h"
 #include "cli/migrations/dump_activity.h"
 #include "cli/output/json_parts.h"
@@ -80,9 +79,9 @@ json::array page_findings(const Report& report) {
 }
 
 /// By subject id. With -n, the VMs and migrations of other namespaces are left out.
-json::object page_problems(const CheckInput& input) {
+json::object page_problems(const check::Evaluation& input) {
     json::object out;
-    for (const auto& each : input.assessment.subjects) {
+    for (const auto& each : input.assessment().subjects) {
         const bool is_namespaced =
             each.kind == assess::Kind::vm || each.kind == assess::Kind::migration;
         if (!each.problems.empty() &&
@@ -99,7 +98,8 @@ json::object page_problems(const CheckInput& input) {
 /// Sets `free` and `allocatable` of each node whose pods are known.
 void add_node_memory(const cluster::Dump& dump, json::array& nodes) {
     namespace scheduling = migration::scheduling;
-    if (dump.objects.scheduling == nullptr || target_input(dump) != TargetInput::complete) {
+    if (dump.objects.scheduling == nullptr ||
+        fleet::target_input(dump) != fleet::TargetInput::complete) {
         return;
     }
     const cluster::SchedulingView view(dump.objects);
@@ -114,11 +114,11 @@ void add_node_memory(const cluster::Dump& dump, json::array& nodes) {
     }
 }
 
-json::array page_nodes(const CheckInput& input) {
+json::array page_nodes(const check::Evaluation& input) {
     const assess::Subject unassessed{.kind = assess::Kind::node, .id = {}, .missing = "its status"};
     json::array out;
     for (const auto& node : input.dump.objects.nodes) {
-        const auto* found = input.assessment.find(assess::Kind::node, node.meta.name);
+        const auto* found = input.assessment().find(assess::Kind::node, node.meta.name);
         const auto& subject = found == nullptr ? unassessed : *found;
         out.push_back(json::object{{"name", json_text(node.meta.name)},
                                    {"health", to_string(subject.state)},
@@ -138,7 +138,7 @@ json::value page_pressure(const PressureListing& listing) {
     return out;
 }
 
-json::value page_activity(const Session& session, const CheckInput& input) {
+json::value page_activity(const Session& session, const check::Evaluation& input) {
     ActivityReport report{.activity = activity_of(input.dump),
                           .at = input.dump.latest,
                           .scope = input.ns.empty() ? "" : " in namespace " + input.ns,
@@ -160,7 +160,7 @@ json::value page_activity(const Session& session, const CheckInput& input) {
 
 }  // namespace
 
-std::string page_data(const Session& session, const CheckInput& input, const Report& report,
+std::string page_data(const Session& session, const check::Evaluation& input, const Report& report,
                       bool is_filtered) {
     PagePool pool;
     json::object out;
@@ -174,13 +174,13 @@ std::string page_data(const Session& session, const CheckInput& input, const Rep
     out["headline"] = check_headline(input, report, is_filtered, {});
     out["findings"] = page_findings(report);
     out["problems"] = page_problems(input);
-    out["drain"] = page_drain(input.drain);
-    out["drainHeadline"] = rehearsal_summary(input.drain, {});
+    out["drain"] = page_drain(input.drain());
+    out["drainHeadline"] = rehearsal_summary(input.drain(), {});
     out["nodes"] = page_nodes(input);
     out["classes"] = page_classes(input, pool);
     out["vms"] = page_vms(input, pool);
-    out["notes"] = json_sentences(input.reach.notes);
-    out["pressure"] = page_pressure(input.pressure);
+    out["notes"] = json_sentences(input.reach().notes);
+    out["pressure"] = page_pressure(input.pressure());
     out["activity"] = page_activity(session, input);
     out["events"] = page_events(input);
     out["pool"] = pool.take();

@@ -8,7 +8,7 @@
 namespace scout::cli {
 
 /// The JSON that page/page.js renders. It is private to the page, and may change in any release.
-[[nodiscard]] std::string page_data(const Session& session, const CheckInput& input,
+[[nodiscard]] std::string page_data(const Session& session, const check::Evaluation& input,
                                     const Report& report, bool is_filtered);
 
 }  // namespace scout::cli

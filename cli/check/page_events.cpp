@@ -39,7 +39,7 @@ bool is_page_event(const kube::SeenEvent& event) {
            event.reporter.view().starts_with("virt-scout");
 }
 
-std::vector<PageEvent> newest_page_events(const CheckInput& input) {
+std::vector<PageEvent> newest_page_events(const check::Evaluation& input) {
     const auto& records = input.dump.records;
     std::vector<PageEvent> out;
     std::set<std::pair<std::string, std::string>> migrations;
@@ -98,8 +98,8 @@ boost::json::object page_migration(const cluster::MoveStory& story,
 
 }  // namespace
 
-boost::json::array page_events(const CheckInput& input) {
-    const cluster::Adviser adviser(input.dump.objects, input.commands, input.map);
+boost::json::array page_events(const check::Evaluation& input) {
+    const auto& adviser = input.adviser();
     boost::json::array out;
     for (const auto& each : newest_page_events(input)) {
         boost::json::object row;

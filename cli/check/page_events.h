@@ -8,6 +8,6 @@
 namespace scout::cli {
 
 /// The latest evacuations, failed migrations, evictions and virt-scout Events, newest first.
-[[nodiscard]] boost::json::array page_events(const CheckInput& input);
+[[nodiscard]] boost::json::array page_events(const check::Evaluation& input);
 
 }  // namespace scout::cli

@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "cli/describe/description.h"
-#include "cli/evacuation/protection_targets.h"
 #include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
@@ -34,15 +33,15 @@ constexpr std::size_t max_explained_refusals = 100'000;
 /// The pool index of one value for each VM, by NAMESPACE/NAME.
 using PageColumn = std::unordered_map<std::string, std::size_t>;
 
-bool is_on_page(const CheckInput& input, std::string_view vm) {
+bool is_on_page(const check::Evaluation& input, std::string_view vm) {
     return input.ns.empty() || vm.substr(0, vm.find('/')) == input.ns;
 }
 
 /// The VMs with the fewest targets are explained first.
-std::set<std::string_view> explained_vms(const CheckInput& input) {
+std::set<std::string_view> explained_vms(const check::Evaluation& input) {
     std::set<std::string_view> out;
     std::size_t refusals = 0;
-    for (const auto& vm : input.reach.vms) {
+    for (const auto& vm : input.reach().vms) {
         if (is_on_page(input, vm.vmi) && refusals < max_explained_refusals) {
             out.insert(vm.vmi);
             refusals += input.dump.objects.nodes.size() - vm.can;
@@ -69,11 +68,10 @@ json::array verdict_runs(const cluster::VmTargets& vm, PagePool& pool) {
     return out;
 }
 
-PageColumn targets_column(const CheckInput& input, PagePool& pool) {
-    const auto completeness = target_input(input.dump);
+PageColumn targets_column(const check::Evaluation& input, PagePool& pool) {
     std::unordered_map<std::string_view, const cluster::VmReach*> settled;
-    for (const auto& vm : input.reach.vms) {
-        if (is_on_page(input, vm.vmi) && is_settled(vm, completeness)) {
+    for (const auto& vm : input.reach().vms) {
+        if (is_on_page(input, vm.vmi) && fleet::is_settled(vm, input.target_input())) {
             settled.emplace(vm.vmi, &vm);
         }
     }
@@ -94,10 +92,10 @@ PageColumn targets_column(const CheckInput& input, PagePool& pool) {
     return out;
 }
 
-PageColumn protection_column(const CheckInput& input, PagePool& pool) {
+PageColumn protection_column(const check::Evaluation& input, PagePool& pool) {
     PageColumn out;
-    const cluster::Adviser adviser(input.dump.objects, input.commands, input.map);
-    for (const auto& vm : input.protection.vms) {
+    const auto& adviser = input.adviser();
+    for (const auto& vm : input.protection().vms) {
         if (is_on_page(input, vm.vmi)) {
             const auto advice = adviser.advise(cluster::protection_remedy(vm));
             out[vm.vmi] = pool.index(json::object{{"verdict", to_string(vm.answer.verdict)},
@@ -110,7 +108,7 @@ PageColumn protection_column(const CheckInput& input, PagePool& pool) {
     return out;
 }
 
-PageColumn policy_column(const CheckInput& input, PagePool& pool) {
+PageColumn policy_column(const check::Evaluation& input, PagePool& pool) {
     const auto& objects = input.dump.objects;
     PageColumn out;
     if (!has_policies(input.dump)) {
@@ -126,7 +124,7 @@ PageColumn policy_column(const CheckInput& input, PagePool& pool) {
     return out;
 }
 
-PageColumn history_column(const CheckInput& input, PagePool& pool) {
+PageColumn history_column(const check::Evaluation& input, PagePool& pool) {
     PageColumn out;
     const auto selects = [&input](std::string_view vm) { return is_on_page(input, vm); };
     for (const auto& [vm, history] : vm_histories(input.dump.records, selects)) {
@@ -141,11 +139,11 @@ PageColumn history_column(const CheckInput& input, PagePool& pool) {
 
 }  // namespace
 
-json::array page_vms(const CheckInput& input, PagePool& pool) {
+json::array page_vms(const check::Evaluation& input, PagePool& pool) {
     const auto columns = {targets_column(input, pool), protection_column(input, pool),
                           policy_column(input, pool), history_column(input, pool)};
     json::array out;
-    for (const auto& vm : input.assessment.subjects) {
+    for (const auto& vm : input.assessment().subjects) {
         if (vm.kind != assess::Kind::vm || !is_on_page(input, vm.name())) {
             continue;
         }

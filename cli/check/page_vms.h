@@ -9,6 +9,6 @@
 namespace scout::cli {
 
 /// What `describe` and `where` say about each VM, in the order that decodeVm() in state.js reads.
-[[nodiscard]] boost::json::array page_vms(const CheckInput& input, PagePool& pool);
+[[nodiscard]] boost::json::array page_vms(const check::Evaluation& input, PagePool& pool);
 
 }  // namespace scout::cli

@@ -25,11 +25,11 @@ struct UiOptions {
 
 /// Reads with a copy of the session, so that the kubeconfig and the gaps are read again too.
 Result<std::string> gather_page_data(Session session, const rehearsal::Choices& choices) {
-    const auto input = read_check_input(session, choices, false, CheckUse::page);
+    const auto input = read_check_input(session, choices, false, check::Use::page);
     if (!input) {
         return fail(input.error());
     }
-    const auto data = page_data(session, *input, check::examine(*input), false);
+    const auto data = page_data(session, **input, check::examine(**input), false);
     const auto* wording = session.plugin_wording();
     return wording == nullptr ? data : wording->apply(data);
 }

@@ -106,7 +106,7 @@ json::array json_guests(const std::vector<GuestLine>& guests) {
 }
 
 std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style,
-                       const Overview* overview) {
+                       const check::Evaluation* overview) {
     std::vector<std::string> headers{"NAME",     "NODE",   "STATE",   "SINCE", "UUID",
                                      "FOUND-BY", "MEMORY", "MACHINE", "CPU"};
     std::vector<std::vector<Cell>> rows;

@@ -9,13 +9,15 @@
 #include "cli/output/answers.h"
 #include "cli/output/style.h"
 
-namespace scout::cli {
+namespace scout::check {
+class Evaluation;
+}  // namespace scout::check
 
-struct Overview;
+namespace scout::cli {
 
 [[nodiscard]] boost::json::array json_guests(const std::vector<GuestLine>& guests);
 /// With an overview, the table also has each VM's health, targets and protection.
 [[nodiscard]] std::string guest_rows(const std::vector<GuestLine>& guests, const TableStyle& style,
-                                     const Overview* overview = nullptr);
+                                     const check::Evaluation* overview = nullptr);
 
 }  // namespace scout::cli

@@ -31,7 +31,7 @@ struct GuestsOptions {
 
 /// What the list has besides the running guests. It is empty if an aggregator answers alone.
 struct GuestExtras {
-    const Overview* overview = nullptr;
+    const check::Evaluation* overview = nullptr;
     std::vector<GuestLine> others;  ///< VMs that have no guest; `state` is their status
 };
 
@@ -219,14 +219,14 @@ GuestsAnswer guests_of_objects(const cluster::Objects& objects, const std::strin
     return answer;
 }
 
-std::vector<GuestLine> vms_without_guest(const Overview& overview, const GuestsAnswer& answer,
-                                         const std::string& node) {
+std::vector<GuestLine> vms_without_guest(const check::Evaluation& overview,
+                                         const GuestsAnswer& answer, const std::string& node) {
     NameSet listed;
     for (const auto& guest : answer.guests) {
         listed.insert(guest.name);
     }
     std::vector<GuestLine> others;
-    for (const auto& vm : overview.assessment.subjects) {
+    for (const auto& vm : overview.assessment().subjects) {
         if (vm.kind == assess::Kind::vm && !listed.contains(vm.name()) &&
             (node.empty() || vm.node == node)) {
             auto& line = others.emplace_back();
@@ -251,19 +251,18 @@ int list_from_objects(Session& session, cluster::Dump dump, const std::vector<st
     if (!selection) {
         return session.fail_with(selection.error());
     }
-    const OverviewScope scope{.ns = selection->filter.ns, .node = node};
+    const check::Scope scope{.ns = selection->filter.ns, .node = node};
+    auto reported = reported_guests(session, scope);
     if (session.format() == Format::name) {
-        auto reported = reported_guests(session, scope);
         return show_guests(session,
                            reported ? std::move(*reported) : guests_of_objects(dump.objects, node),
                            {}, *selection, node);
     }
-    auto overview = make_overview(session, std::move(dump), scope);
-    if (overview.reported) {
+    const auto overview = make_overview(session, std::move(dump), scope, reported);
+    if (reported) {
         session.ignore_gaps();  // The aggregator knows every VMI.
     }
-    auto answer = overview.reported ? std::move(*overview.reported)
-                                    : guests_of_objects(overview.dump.objects, node);
+    auto answer = reported ? std::move(*reported) : guests_of_objects(overview.dump.objects, node);
     GuestExtras extras{.overview = &overview, .others = vms_without_guest(overview, answer, node)};
     return show_guests(session, std::move(answer), std::move(extras), *selection, node);
 }

@@ -15,7 +15,6 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/needs.h"
-#include "cli/session/printed_commands.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
 
@@ -63,26 +62,26 @@ Result<std::string> find_described_vm(const cluster::Dump& dump, const std::stri
     return fail(Errc::not_found, fmt::format("no VM '{}'{}", name, hint));
 }
 
-Result<OverviewScope> described_scope(const Session& session, const cluster::Dump& dump,
-                                      const std::string& text, const std::string& node) {
+Result<check::Scope> described_scope(const Session& session, const cluster::Dump& dump,
+                                     const std::string& text, const std::string& node) {
     if (node.empty()) {
         return session.vm(text)
             .and_then([&dump](const std::string& name) { return find_described_vm(dump, name); })
             .map([](const std::string& vm) {
-                return OverviewScope{.ns = vm.substr(0, vm.find('/')), .vm = vm};
+                return check::Scope{.ns = vm.substr(0, vm.find('/')), .vm = vm};
             });
     }
     if (dump.objects.nodes.empty() && session.asks_live()) {
         return fail(Errc::refused, "describe: no nodes were read; you need the right to list them");
     }
     return cluster::find_node(dump.objects, node).map([&node](const auto* /*found*/) {
-        return OverviewScope{.node = node};
+        return check::Scope{.node = node};
     });
 }
 
-Description make_description(const Overview& overview, const OverviewScope& scope) {
+Description make_description(const check::Evaluation& overview, const check::Scope& scope) {
     const auto kind = scope.node.empty() ? assess::Kind::vm : assess::Kind::node;
-    const auto* subject = overview.assessment.find(kind, scope.vm + scope.node);
+    const auto* subject = overview.assessment().find(kind, scope.vm + scope.node);
     Description out{.overview = &overview,
                     .subject = {.kind = kind,
                                 .id = scope.node.empty() ? "vm/" + scope.vm : "node/" + scope.node,
@@ -90,7 +89,7 @@ Description make_description(const Overview& overview, const OverviewScope& scop
     if (subject != nullptr) {
         out.subject = *subject;
     }
-    for (const auto& each : overview.assessment.subjects) {
+    for (const auto& each : overview.assessment().subjects) {
         if (each.kind == assess::Kind::vm &&
             (scope.node.empty() ? &each == subject : each.node == scope.node)) {
             out.vms.push_back(&each);
@@ -142,11 +141,9 @@ int run_describe(Session& session, const DescribeOptions& options) {
     if (!scope) {
         return session.fail_with(scope.error());
     }
-    const auto overview = make_overview(session, std::move(*dump), *scope);
-    auto answer = make_description(overview, *scope);
-    const cluster::Adviser adviser(overview.dump.objects, printed_commands(session.input()),
-                                   session.map().value_or(nullptr));
-    answer.adviser = &adviser;
+    const auto overview =
+        make_overview(session, std::move(*dump), *scope, reported_guests(session, *scope));
+    const auto answer = make_description(overview, *scope);
     return session.show(answer, &description_json, &description_text,
                         described_exit_code(answer.subject.state));
 }
@@ -154,17 +151,8 @@ int run_describe(Session& session, const DescribeOptions& options) {
 }  // namespace
 
 std::vector<const assess::Subject*> Description::roots() const {
-    const auto& all = overview->assessment.subjects;
     std::vector<const assess::Subject*> chain{&subject};
-    for (std::size_t i = 0; i < chain.size(); ++i) {
-        for (const auto& problem : chain[i]->problems) {
-            const auto root = std::ranges::find(all, problem.root, &assess::Subject::id);
-            if (root != all.end() && !root->problems.empty() &&
-                std::ranges::count(chain, root->id, &assess::Subject::id) == 0) {
-                chain.push_back(&*root);
-            }
-        }
-    }
+    overview->assessment().add_roots(chain);
     return {chain.begin() + 1, chain.end()};
 }
 

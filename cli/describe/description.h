@@ -13,7 +13,6 @@
 #include "base/clock.h"
 #include "cli/describe/overview.h"
 #include "cli/output/style.h"
-#include "cluster/advice/adviser.h"
 #include "cluster/placement/vm_reach.h"
 #include "cluster/policy/policy_answer.h"
 #include "cluster/source/records.h"
@@ -46,13 +45,12 @@ using VmHistories = std::map<std::string, std::vector<HistoryEntry>>;
 
 /// The answer of `describe`. Refers to the overview.
 struct Description {
-    const Overview* overview = nullptr;
+    const check::Evaluation* overview = nullptr;
     assess::Subject subject;
     std::vector<const assess::Subject*> vms = {};      ///< the VM itself, or those on the node
     NameSet running = {};                              ///< those of them that run
     std::vector<cluster::PolicyAnswer> policies = {};  ///< of those that run; empty if not checked
     std::vector<HistoryEntry> history = {};
-    const cluster::Adviser* adviser = nullptr;
 
     /// The subjects whose problems cause those of this one, the nearest first.
     [[nodiscard]] std::vector<const assess::Subject*> roots() const;
@@ -64,6 +62,7 @@ struct Description {
 [[nodiscard]] std::string description_text(const Description& answer, const TableStyle& style);
 
 /// Adds the keys that `vms` and `describe` show for each VM. They are null without an overview.
-void add_vm_summary(boost::json::object& object, const Overview* overview, const std::string& vm);
+void add_vm_summary(boost::json::object& object, const check::Evaluation* overview,
+                    const std::string& vm);
 
 }  // namespace scout::cli

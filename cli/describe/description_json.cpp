@@ -20,7 +20,7 @@ namespace {
 
 namespace json = boost::json;
 
-json::value described_targets(const Overview& overview, const cluster::VmReach* reach) {
+json::value described_targets(const check::Evaluation& overview, const cluster::VmReach* reach) {
     if (reach == nullptr) {
         return nullptr;
     }
@@ -43,9 +43,9 @@ json::object described_vm(const Description& answer, const assess::Subject& vm) 
     out["protectionWhy"] =
         json_text_or_null(protection == nullptr ? "" : shortened(protection->answer.why));
     out["protectionFix"] = json_text_or_null(
-        protection == nullptr
-            ? ""
-            : fix_with_command(answer.adviser->advise(cluster::protection_remedy(*protection))));
+        protection == nullptr ? ""
+                              : fix_with_command(answer.overview->adviser().advise(
+                                    cluster::protection_remedy(*protection))));
     const auto policy = std::ranges::find(answer.policies, name, &cluster::PolicyAnswer::vmi);
     out["policy"] = nullptr;
     if (policy != answer.policies.end()) {
@@ -81,12 +81,14 @@ json::object history_json(const HistoryEntry& entry) {
             {"warning", entry.warning}};
 }
 
-void add_vm_summary(json::object& object, const Overview* overview, const std::string& vm) {
-    for (const auto* key : {"health", "status", "problemCodes", "targets", "protection"}) {
+void add_vm_summary(json::object& object, const check::Evaluation* overview,
+                    const std::string& vm) {
+    for (const auto* key :
+         {"health", "status", "problemCodes", "targets", "protection", "notAgainst"}) {
         object[key] = nullptr;
     }
     const auto* subject =
-        overview == nullptr ? nullptr : overview->assessment.find(assess::Kind::vm, vm);
+        overview == nullptr ? nullptr : overview->assessment().find(assess::Kind::vm, vm);
     if (subject == nullptr) {
         return;
     }
@@ -102,6 +104,10 @@ void add_vm_summary(json::object& object, const Overview* overview, const std::s
     }
     if (const auto* protection = overview->protection_of(vm)) {
         object["protection"] = json_text(to_string(protection->answer.verdict));
+        auto& causes = object["notAgainst"].emplace_array();
+        for (const auto cause : protection->answer.not_against) {
+            causes.push_back(json_text(names_of(cause).code));
+        }
     }
 }
 

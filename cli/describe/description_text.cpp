@@ -85,7 +85,7 @@ std::string described_problem_lines(const Description& answer, const TableStyle&
     return out;
 }
 
-std::string described_reach(const Overview& overview, std::string_view vm,
+std::string described_reach(const check::Evaluation& overview, std::string_view vm,
                             const TableStyle& style) {
     const auto* reach = overview.targets_of(vm);
     if (reach == nullptr) {
@@ -103,7 +103,7 @@ std::string described_reach(const Overview& overview, std::string_view vm,
                            some_names(names, style, described_names));
     }
     text += reach->unknown > 0 ? "; unknown: " + count_of(reach->unknown, "node") : "";
-    text += reach->cannot.empty() ? "" : "; refused: " + refusals_text(*reach);
+    text += reach->cannot.empty() ? "" : "; refused: " + fleet::refusals_text(*reach);
     return reach->gaps == 0 ? text
                             : fmt::format("{}; KubeVirt may choose {} where the migration fails",
                                           text, count_of(reach->gaps, "node"));
@@ -114,10 +114,11 @@ std::string running_vm_lines(const Description& answer, const TableStyle& style)
     const auto name = answer.subject.name();
     auto out = prose_field("Targets", described_reach(*answer.overview, name, style), style);
     if (const auto* vm = answer.overview->protection_of(name)) {
-        const auto advice = answer.adviser->advise(cluster::protection_remedy(*vm));
-        out += prose_field("Protection",
-                           fmt::format("{}: {}", to_string(vm->answer.verdict), vm->answer.why),
-                           style) +
+        const auto advice = answer.overview->adviser().advise(cluster::protection_remedy(*vm));
+        out += prose_field(
+                   "Protection",
+                   fmt::format("{}: {}", migration::protection_label(vm->answer), vm->answer.why),
+                   style) +
                command_field("  Fix", fix_with_command(advice), style) +
                prose_field("  Cost", cost_text(advice), style);
     } else {
@@ -160,7 +161,8 @@ std::string node_vm_lines(const Description& answer, const TableStyle& style) {
             const auto* verb = verdict == migration::Verdict::unknown ? "" : " migrate";
             targets[fmt::format("{}{}", to_string(verdict), verb)].push_back(name);
             const auto* found = answer.overview->protection_of(name);
-            protection[std::string{found == nullptr ? "unknown" : to_string(found->answer.verdict)}]
+            protection[std::string{found == nullptr ? "unknown"
+                                                    : migration::protection_label(found->answer)}]
                 .push_back(name);
         }
     }

@@ -25,8 +25,11 @@ Cell protection_cell(const cluster::VmProtection* vm) {
         return {};
     }
     const auto verdict = vm->answer.verdict;
-    return {.text = std::string{to_string(verdict)},
-            .tone = verdict == migration::ProtectionVerdict::guarded ? Tone::good : Tone::doubtful};
+    return {
+        .text = std::string{migration::protection_label(vm->answer)},
+        .tone = verdict == migration::ProtectionVerdict::guarded && vm->answer.not_against.empty()
+                    ? Tone::good
+                    : Tone::doubtful};
 }
 
 std::string health_detail(const assess::Subject& vm) {
@@ -45,8 +48,8 @@ std::vector<std::string> health_headers() {
     return {"HEALTH", "TARGETS", "PROTECTION", "DETAIL"};
 }
 
-std::vector<Cell> health_cells(const Overview& overview, const std::string& vm) {
-    const auto* subject = overview.assessment.find(assess::Kind::vm, vm);
+std::vector<Cell> health_cells(const check::Evaluation& overview, const std::string& vm) {
+    const auto* subject = overview.assessment().find(assess::Kind::vm, vm);
     if (subject == nullptr) {
         return {};
     }
@@ -56,16 +59,17 @@ std::vector<Cell> health_cells(const Overview& overview, const std::string& vm) 
             {.text = health_detail(*subject)}};
 }
 
-std::string unchecked_columns_text(const Overview& overview, const std::vector<GuestLine>& guests) {
+std::string unchecked_columns_text(const check::Evaluation& overview,
+                                   const std::vector<GuestLine>& guests) {
     const auto any_running_without = [&guests, &overview](auto lookup) {
         return std::ranges::any_of(guests, [&overview, lookup](const GuestLine& guest) {
             return guest.state == "Running" && (overview.*lookup)(guest.name) == nullptr;
         });
     };
-    const bool targets = overview.target_input != TargetInput::complete &&
-                         any_running_without(&Overview::targets_of);
+    const bool targets = overview.target_input() != fleet::TargetInput::complete &&
+                         any_running_without(&check::Evaluation::targets_of);
     const bool protection =
-        overview.protection.vms.empty() && any_running_without(&Overview::protection_of);
+        overview.protection().vms.empty() && any_running_without(&check::Evaluation::protection_of);
     if (!targets && !protection) {
         return {};
     }

@@ -14,7 +14,7 @@
 
 #include "assess/assessment.h"
 #include "assess/stuck.h"
-#include "cli/diagnosis/migrations_read.h"
+#include "check/evaluation.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/time_option.h"
 #include "cli/output/advice_parts.h"
@@ -24,8 +24,6 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
-#include "cluster/advice/adviser.h"
-#include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/model/find_vmi.h"
 
 namespace scout::cli {
@@ -264,14 +262,18 @@ int show_stuck_names(Session& session, const StuckList& list, const NameFilter& 
     return session.show_names("virtualmachineinstance.kubevirt.io", names);
 }
 
-std::vector<StuckRow> find_stuck_rows(const cluster::Dump& dump, WallTime at,
-                                      const migration::PrintedCommands& commands) {
-    const cluster::Adviser adviser(dump.objects, commands);
+/// A VM whose state is unknown may be stuck, so it is a gap of the answer.
+std::vector<StuckRow> find_stuck_rows(Session& session, const check::Evaluation& evaluation,
+                                      const NameFilter& filter) {
+    for (const auto& each : evaluation.assessment().subjects) {
+        if (each.kind == assess::Kind::vm && each.state == assess::State::unknown &&
+            filter.includes(std::string{each.name()})) {
+            session.add_gap(each.gap());
+        }
+    }
     std::vector<StuckRow> rows;
-    for (const auto& each : assess::with_assessed_rows(
-             cluster::stuck_moves(dump.records, at, migrations_were_read(dump), commands),
-             assess::assess(dump, at, commands))) {
-        rows.push_back({each, adviser.advise(each.remedy)});
+    for (const auto& each : assess::all_stuck(evaluation.assessment())) {
+        rows.push_back({each, evaluation.adviser().advise(each.remedy)});
     }
     return rows;
 }
@@ -283,15 +285,16 @@ int run_stuck(Session& session, const StuckOptions& options) {
     if (!asked) {
         return session.fail_with(asked.error());
     }
-    const auto dump = session.records(cluster::health_parts.with(cluster::guard_parts));
+    auto dump = session.records(assess::assessed_parts);
     const auto filter = dump ? session.vm_filter() : fail(dump.error());
     if (!filter) {
         return session.fail_with(Error{filter.error()}.within("stuck"));
     }
-    const auto at = asked->value_or(dump->latest);
+    const check::Evaluation evaluation(
+        {.dump = std::move(*dump), .commands = printed_commands(session.input()), .at = *asked});
     const auto& selector = session.input().selection.selector;
-    StuckList list{.rows = find_stuck_rows(*dump, at, printed_commands(session.input())),
-                   .at = at,
+    StuckList list{.rows = find_stuck_rows(session, evaluation, *filter),
+                   .at = evaluation.now(),
                    .scope = (filter->ns.empty() ? "" : " in namespace " + filter->ns) +
                             (selector.empty() ? "" : " with labels " + selector)};
     // A held drain belongs to no namespace, so no filter hides it.
@@ -302,8 +305,8 @@ int run_stuck(Session& session, const StuckOptions& options) {
         return filter->includes(cluster::full_name(vm.meta));
     };
     list.selects_none = !list.scope.empty() && list.rows.empty() && !session.style().incomplete &&
-                        std::ranges::none_of(dump->records.vmis, selected) &&
-                        std::ranges::none_of(dump->records.vms, selected);
+                        std::ranges::none_of(evaluation.dump.records.vmis, selected) &&
+                        std::ranges::none_of(evaluation.dump.records.vms, selected);
     if (list.selects_none && !(session.for_people() && session.style().headers)) {
         session.tell(fmt::format("no VMs were found{}", list.scope));
     }

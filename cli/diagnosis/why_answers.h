@@ -7,7 +7,7 @@
 
 #include <boost/json/value.hpp>
 
-#include "cli/diagnosis/why_present.h"
+#include "check/vm_explanation.h"
 #include "cli/output/style.h"
 #include "cluster/diagnosis/move_story.h"
 #include "migration/diagnosis/causes.h"
@@ -20,12 +20,9 @@ namespace scout::cli {
 /// What `where` says about each node now; empty unless the cause is no-node-fits.
 using NodeReasons = std::vector<migration::NodeAnswer>;
 
-struct VmWhy {
-    cluster::CauseStory story;
-    std::optional<migration::MoveDiagnosis> not_started = std::nullopt;
+struct VmWhy : check::VmExplanation {
     NodeReasons nodes = {};
     migration::PrintedCommands commands = {};
-    std::optional<PresentState> present = std::nullopt;  ///< none if no objects were read
 
     [[nodiscard]] migration::CauseText cause_text() const;
     /// Whether the assessment says more about a start that fails than `not_started` does.

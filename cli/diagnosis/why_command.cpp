@@ -9,17 +9,17 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "check/evaluation.h"
+#include "check/vm_explanation.h"
 #include "cli/diagnosis/log_evidence.h"
 #include "cli/diagnosis/name_candidates.h"
 #include "cli/diagnosis/time_option.h"
 #include "cli/diagnosis/why_details.h"
 #include "cli/diagnosis/why_history.h"
-#include "cli/diagnosis/why_present.h"
 #include "cli/output/progress.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/printed_commands.h"
-#include "cluster/diagnosis/start_failure.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/parts.h"
 
@@ -110,17 +110,21 @@ void drop_vmi_commands(cluster::CauseStory& story) {
     }
 }
 
-int show_vm_why(Session& session, VmWhy answer, const cluster::Dump& dump = {}) {
+int show_vm_why(Session& session, check::VmExplanation explained, cluster::Dump dump = {}) {
+    VmWhy answer{std::move(explained)};
+    if (answer.present && answer.present->gap) {
+        session.add_gap(*answer.present->gap);
+    }
     if (answer.story.vmi_phase.empty() && !session.style().incomplete) {
         drop_vmi_commands(answer.story);
     }
     answer.commands = printed_commands(session.input());
-    return show_with_logs(session, with_node_reasons(session, std::move(answer)), dump);
+    return show_with_logs(session, with_node_reasons(session, dump, std::move(answer)), dump);
 }
 
-int show_migration_why(Session& session, cluster::MoveStory story, const cluster::Dump& dump = {}) {
-    return show_with_logs(session, with_node_reasons(session, MoveWhy{.story = std::move(story)}),
-                          dump);
+int show_migration_why(Session& session, cluster::MoveStory story, cluster::Dump dump = {}) {
+    return show_with_logs(
+        session, with_node_reasons(session, dump, MoveWhy{.story = std::move(story)}), dump);
 }
 
 /// The VM's name, or the launcher pod's if the user named the pod.
@@ -138,13 +142,14 @@ std::optional<WallTime> vmi_creation(const cluster::Records& records, const std:
     return std::nullopt;
 }
 
-Result<VmWhy> explain_vm(Session& session, const std::string& name, const cluster::Records& records,
-                         WallTime at, History& history) {
+Result<cluster::CauseStory> find_vm_story(Session& session, const std::string& name,
+                                          const check::Evaluation& evaluation, History& history) {
+    const auto& records = evaluation.dump.records;
     auto story = cluster::find_story(records, name);
     if (!story) {
         return fail(std::move(story.error()));
     }
-    cluster::diagnose_moves(*story, records, at, printed_commands(session.input()));
+    cluster::diagnose_moves(*story, records, evaluation.now(), evaluation.commands);
     if (const auto kept = history.find(history_key(name, *story))) {
         add_history(*story, *kept, vmi_creation(records, story->vmi));
         // The aggregator has seen the objects that this user cannot read.
@@ -153,14 +158,14 @@ Result<VmWhy> explain_vm(Session& session, const std::string& name, const cluste
             session.ignore_gaps();
         }
     }
-    auto not_started = cluster::diagnose_start(records, story->vmi);
-    return VmWhy{.story = std::move(*story), .not_started = std::move(not_started)};
+    return story;
 }
 
-int explain_migration(Session& session, const cluster::MoveName& name, const cluster::Dump& dump,
-                      WallTime at, History& history) {
-    const auto& records = dump.records;
-    const auto commands = printed_commands(session.input());
+int explain_migration(Session& session, const cluster::MoveName& name,
+                      check::Evaluation& evaluation, History& history) {
+    const auto& records = evaluation.dump.records;
+    const auto& commands = evaluation.commands;
+    const auto at = evaluation.now();
     const auto ns = name.ns.empty() ? preferred_namespace(session) : name.ns;
     auto story = cluster::find_move_story(records, {.ns = ns, .name = name.name}, at, commands);
     if (!story && ns != name.ns) {
@@ -180,7 +185,14 @@ int explain_migration(Session& session, const cluster::MoveName& name, const clu
     if (const auto kept = history.find(story->vmi)) {
         add_history(story->move, *kept);
     }
-    return show_migration_why(session, std::move(*story), dump);
+    const auto* assessed = evaluation.assessment().find(
+        assess::Kind::migration, story->vmi.substr(0, story->vmi.find('/') + 1) + story->move.name);
+    if (assessed != nullptr && assessed->state == assess::State::unknown) {
+        session.add_gap(assessed->gap());
+        story->move.diagnosis.reset();
+    }
+    check::explain_wait(evaluation, story->vmi, story->move);
+    return show_migration_why(session, std::move(*story), std::move(evaluation.dump));
 }
 
 /// Explains where else a VM that was not found may be known.
@@ -194,31 +206,21 @@ std::string history_hint(const Session& session, const History& history, const s
                                 : "";
 }
 
-/// The assessment knows more causes of a failed start, so its fix is the more exact one.
-void use_assessed_fix(VmWhy& answer) {
-    if (answer.not_started && answer.present && answer.present->down) {
-        const auto& problem = answer.present->problems.front().problem;
-        if (problem.cause != "unschedulable" && problem.cause != "no-pod") {
-            answer.not_started->next_step = problem.advice.fix;
-        }
-    }
-}
-
 int why_from_objects(Session& session, const WhySubject& subject, std::optional<WallTime> asked) {
     History history(session);
-    const auto dump = session.records(cluster::health_parts.with(cluster::guard_parts));
-    const auto at = dump ? asked.value_or(dump->latest) : WallTime{};
+    auto dump = session.records(assess::assessed_parts);
+    check::Evaluation evaluation({.dump = dump ? std::move(*dump) : cluster::Dump{},
+                                  .commands = printed_commands(session.input()),
+                                  .at = asked});
     auto error = dump ? Error{Errc::not_found, {}} : Error{dump.error()}.within("why");
     for (const auto& name : subject.vms) {
         if (dump) {
-            auto answer = explain_vm(session, name, dump->records, at, history);
-            if (answer) {
-                answer->present =
-                    present_state(*dump, answer->story, at, printed_commands(session.input()));
-                use_assessed_fix(*answer);
-                return show_vm_why(session, std::move(*answer), *dump);
+            auto story = find_vm_story(session, name, evaluation, history);
+            if (story) {
+                auto explained = check::explain_vm(evaluation, std::move(*story));
+                return show_vm_why(session, std::move(explained), std::move(evaluation.dump));
             }
-            error = std::move(answer.error());
+            error = std::move(story.error());
         }
         if (auto kept = history.find(name)) {
             // The aggregator's answer does not depend on objects that this user cannot read.
@@ -226,13 +228,12 @@ int why_from_objects(Session& session, const WhySubject& subject, std::optional<
             if (!dump) {
                 session.tell("only the aggregator's history is shown: " + dump.error().message);
             }
-            const cluster::Dump none;
             return show_vm_why(session, {.story = with_inferred_fate(std::move(*kept))},
-                               dump ? *dump : none);
+                               std::move(evaluation.dump));
         }
     }
     if (dump && subject.migration) {
-        return explain_migration(session, *subject.migration, *dump, at, history);
+        return explain_migration(session, *subject.migration, evaluation, history);
     }
     if (dump && error.code == Errc::not_found) {
         history.report_failure();

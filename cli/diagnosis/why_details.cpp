@@ -11,6 +11,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/node_state.h"
 #include "cluster/placement/vm_placement.h"
+#include "fleet/dump_fleet.h"
 #include "kube/client/decode_text.h"
 #include "kube/client/query.h"
 #include "kube/client/resource.h"
@@ -54,7 +55,8 @@ NodeReasons reasons_of_aggregator(Session& session, const std::string& vm) {
 }
 
 /// `move`: the name of the migration, whose addedNodeSelector counts; empty for a VM's start.
-NodeReasons reasons_by_node(Session& session, const std::string& vm, const std::string& move) {
+NodeReasons reasons_by_node(Session& session, cluster::Dump& dump, const std::string& vm,
+                            const std::string& move) {
     if (vm.empty()) {
         return {};
     }
@@ -62,34 +64,34 @@ NodeReasons reasons_by_node(Session& session, const std::string& vm, const std::
         return reasons_of_aggregator(session, vm);
     }
     const auto map = session.map();
-    const auto dump = session.objects_of_places();
-    if (!map || !dump) {
+    const auto vmi = cluster::find_vmi(dump.objects, vm);
+    if (!map || !vmi) {
         return {};
     }
-    const auto vmi = cluster::find_vmi(dump->objects, vm);
-    if (!vmi) {
-        return {};
+    if (const auto aggregator = session.cluster_aggregator(); aggregator && !(*vmi)->node.empty()) {
+        const auto reported = (*aggregator)->guests((*vmi)->node.str()).value_or(GuestsAnswer{});
+        fleet::add_running_cpus(dump, reported.guests, *map);
     }
     migration::MoveWish wish;
-    for (const auto& each : dump->objects.migrations) {
+    for (const auto& each : dump.objects.migrations) {
         if (each.meta.name == move && each.meta.space == (*vmi)->meta.space) {
             wish.added = cluster::plain_labels(each.added_node_selector);
         }
     }
-    return cluster::place_vmi(dump->objects, **vmi, *map, wish).nodes;
+    return cluster::place_vmi(dump.objects, **vmi, *map, wish).nodes;
 }
 
 /// A pending migration without a known cause gets the reasons of `where`, if no node takes the VM.
-NodeReasons reasons_for_move(Session& session, const std::string& vm,
+NodeReasons reasons_for_move(Session& session, cluster::Dump& dump, const std::string& vm,
                              const cluster::PastMove& move) {
     if (lacks_node(move.diagnosis)) {
-        return reasons_by_node(session, vm, move.name);
+        return reasons_by_node(session, dump, vm, move.name);
     }
     if (move.phase != "Pending" || !move.diagnosis ||
         move.diagnosis->cause != migration::MoveCause::unknown) {
         return {};
     }
-    auto nodes = reasons_by_node(session, vm, move.name);
+    auto nodes = reasons_by_node(session, dump, vm, move.name);
     const bool refused = std::ranges::all_of(nodes, [](const auto& each) {
         return each.comparison.verdict == migration::Verdict::cannot;
     });
@@ -124,18 +126,18 @@ Result<std::vector<kube::MoveRecord>> list_moves(Session& session, const cluster
 
 }  // namespace
 
-VmWhy with_node_reasons(Session& session, VmWhy answer) {
+VmWhy with_node_reasons(Session& session, cluster::Dump& dump, VmWhy answer) {
     const auto* move = answer.troubled_move();
     if (lacks_node(answer.not_started)) {
-        answer.nodes = for_first_launcher(reasons_by_node(session, answer.story.vmi, {}));
+        answer.nodes = for_first_launcher(reasons_by_node(session, dump, answer.story.vmi, {}));
     } else if (!answer.not_started && move != nullptr) {
-        answer.nodes = reasons_for_move(session, answer.story.vmi, *move);
+        answer.nodes = reasons_for_move(session, dump, answer.story.vmi, *move);
     }
     return answer;
 }
 
-MoveWhy with_node_reasons(Session& session, MoveWhy answer) {
-    answer.nodes = reasons_for_move(session, answer.story.vmi, answer.story.move);
+MoveWhy with_node_reasons(Session& session, cluster::Dump& dump, MoveWhy answer) {
+    answer.nodes = reasons_for_move(session, dump, answer.story.vmi, answer.story.move);
     return answer;
 }
 

@@ -11,8 +11,9 @@
 namespace scout::cli {
 
 /// Adds the reasons by node where no node fits. Leaves them out if they cannot be had.
-[[nodiscard]] VmWhy with_node_reasons(Session& session, VmWhy answer);
-[[nodiscard]] MoveWhy with_node_reasons(Session& session, MoveWhy answer);
+/// The dump, which may be empty, gains the CPUs of running guests.
+[[nodiscard]] VmWhy with_node_reasons(Session& session, cluster::Dump& dump, VmWhy answer);
+[[nodiscard]] MoveWhy with_node_reasons(Session& session, cluster::Dump& dump, MoveWhy answer);
 
 /// Asks the aggregator about a migration. The aggregator keeps migrations by VM, so this first
 /// reads the VM's name from the API server.

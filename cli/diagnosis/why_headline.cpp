@@ -3,14 +3,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include <fmt/format.h>
 
 #include "base/clock.h"
+#include "check/vm_explanation.h"
 #include "cli/diagnosis/why_answers.h"
-#include "cli/diagnosis/why_outcome.h"
 #include "cli/output/style.h"
 #include "cluster/diagnosis/cause_story.h"
 #include "cluster/diagnosis/own_acts.h"
@@ -21,6 +22,7 @@
 namespace scout::cli {
 namespace {
 
+using check::GuestOutcome;
 using cluster::CauseStory;
 using migration::Cause;
 
@@ -120,7 +122,7 @@ std::string down_text(const VmWhy& answer) {
     const auto& story = answer.story;
     const auto cause = story.answer.cause;
     const bool is_over = story.answer.ended || kube::is_final_phase(story.vmi_phase);
-    if (answer.present && answer.present->stopped) {
+    if (answer.has_status("stopped")) {
         return story.vmi + " is stopped." + end_sentences(answer) + first_problem_text(answer);
     }
     if (cause == Cause::node_unresponsive && !is_over) {
@@ -138,7 +140,7 @@ std::string down_text(const VmWhy& answer) {
         return story.vmi + " is down." + first_problem_text(answer);
     }
     const bool starts = story.replaced && !kube::is_final_phase(story.vmi_phase);
-    const bool hangs = answer.present && answer.present->stopping;
+    const bool hangs = answer.has_status("stopping");
     return story.vmi + (starts ? " is down, and is starting again." : " is down.") +
            end_sentences(answer) + (hangs ? first_problem_text(answer) : "");
 }
@@ -188,18 +190,52 @@ WhyHeadline open_headline(const VmWhy& answer) {
         .tone = Tone::doubtful};
 }
 
+/// For a VM whose present state matters more than its last end.
+std::optional<WhyHeadline> present_headline(const VmWhy& answer) {
+    const auto& story = answer.story;
+    const bool has_end =
+        story.answer.ended && !story.survived && !answer.cause_text().reason.empty();
+    const auto earlier = has_end ? fmt::format(" An earlier run ended{}{}.", end_time_clause(story),
+                                               because_clause(answer))
+                                 : "";
+    if (answer.present && answer.present->gap) {
+        const auto* detail =
+            answer.has_status(assess::not_created) ? " The input has only its manifest." : "";
+        return WhyHeadline{
+            .text = fmt::format("The state of {} is unknown.{}{}", story.vmi, detail, earlier),
+            .tone = Tone::doubtful};
+    }
+    if (answer.down_problem() != nullptr) {
+        return answer.not_started ? std::optional{WhyHeadline{.text = story.vmi + " is down." +
+                                                                      first_problem_text(answer)}}
+                                  : std::nullopt;
+    }
+    std::string state;
+    if (answer.not_started) {
+        state = "is starting, but so far " + answer.not_started->summary;
+    } else if (answer.has_status("provisioning")) {
+        state = "waits for its disks, which are being prepared";
+    } else if (answer.has_status("starting") && !answer.outcome()) {
+        state = "is starting";
+    } else if (answer.has_status("paused") &&
+               (story.answer.ended || answer.cause_text().reason.empty())) {
+        state = "is paused";
+    } else {
+        return std::nullopt;
+    }
+    return WhyHeadline{
+        .text = fmt::format("{} {}.{}{}", story.vmi, state, first_problem_text(answer), earlier),
+        .tone = Tone::strong};
+}
+
 }  // namespace
 
 WhyHeadline why_headline(const VmWhy& answer) {
     const auto& story = answer.story;
-    if (answer.is_start_explained_by_problem()) {
-        return {.text = story.vmi + " is down." + first_problem_text(answer)};
+    if (const auto headline = present_headline(answer)) {
+        return *headline;
     }
-    if (answer.not_started) {
-        return {.text =
-                    fmt::format("{} does not start: {}.", story.vmi, answer.not_started->summary)};
-    }
-    const auto outcome = outcome_of(answer);
+    const auto outcome = answer.outcome();
     if (outcome == GuestOutcome::survived) {
         return {.text = survival_text(answer) + first_problem_text(answer), .tone = Tone::strong};
     }
@@ -208,7 +244,7 @@ WhyHeadline why_headline(const VmWhy& answer) {
                         first_problem_text(answer)};
     }
     if (outcome == GuestOutcome::down) {
-        const bool is_wanted = answer.present && answer.present->stopped;
+        const bool is_wanted = answer.has_status("stopped");
         return {.text = down_text(answer), .tone = is_wanted ? Tone::strong : Tone::bad};
     }
     return story.answer.cause ? open_headline(answer) : state_headline(answer);

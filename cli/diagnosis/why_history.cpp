@@ -30,7 +30,8 @@ bool history_knows_better(const cluster::CauseStory& story, const cluster::Cause
     }
     if (story.pod == history.pod) {
         // The aggregator records what stopped the pod, which the guest may have left alive.
-        if (seen.cause == migration::Cause::migration_failure || seen.lost_at_handover) {
+        if (seen.cause == migration::Cause::migration_failure || seen.lost_at_handover ||
+            seen.by_neighbour) {
             return false;
         }
         // The aggregator saw the pod while it existed.

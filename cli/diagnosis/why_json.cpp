@@ -7,7 +7,6 @@
 
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
-#include "cli/diagnosis/why_outcome.h"
 #include "cli/output/advice_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
@@ -68,7 +67,7 @@ boost::json::object json_act(const cluster::OwnAct& act) {
     return object;
 }
 
-boost::json::value json_present_problems(const PresentState& present) {
+boost::json::value json_present_problems(const check::PresentState& present) {
     boost::json::array list;
     for (const auto& [subject, problem] : present.problems) {
         boost::json::object object;
@@ -121,9 +120,12 @@ boost::json::value to_json(const VmWhy& answer) {
         add_diagnosis_keys(object["notStarted"].emplace_object(), answer.not_started);
     }
     object["nodes"] = json_node_reasons(answer.nodes);
-    const auto outcome = outcome_of(answer);
+    const auto outcome = answer.outcome();
     object["outcome"] = json_text_or_null(outcome ? to_string(*outcome) : "");
     object["nextStep"] = json_text_or_null(answer.cause_text().next_step);
+    const auto state = answer.present ? answer.present->state : std::nullopt;
+    object["health"] = json_text_or_null(state ? to_string(*state) : "");
+    object["status"] = json_text_or_null(answer.present ? answer.present->status : "");
     object["problems"] = answer.present ? json_present_problems(*answer.present) : nullptr;
     return object;
 }

@@ -243,7 +243,11 @@ std::string present_problem_lines(const VmWhy& answer, const TableStyle& style) 
 
 std::string launcher_lines(const VmWhy& answer, const CauseText& cause, const TableStyle& style) {
     const auto& story = answer.story;
-    auto out = prose_field("Cause", cause_code_text(story.answer), style) +
+    // No end is known, and the problem below says why the VM is down.
+    const bool is_explained = answer.down_problem() != nullptr &&
+                              story.answer.cause == Cause::unknown && !story.ended &&
+                              story.pod.empty();
+    auto out = prose_field("Cause", is_explained ? "" : cause_code_text(story.answer), style) +
                prose_field("VMI", vmi_state_text(story, style), style) +
                prose_field("Launcher", launcher_text(story), style) +
                (style.wide ? full_history(story, style) : short_history(story, style));
@@ -261,9 +265,14 @@ std::string launcher_lines(const VmWhy& answer, const CauseText& cause, const Ta
 }  // namespace
 
 CauseText VmWhy::cause_text() const {
-    return migration::describe_cause(
+    auto text = migration::describe_cause(
         story.answer, {.vmi = story.vmi, .vmi_phase = story.vmi_phase, .node = story.node},
         commands);
+    if (const auto* problem = down_problem();
+        problem != nullptr && story.answer.cause == Cause::start_failure) {
+        text.next_step = problem->advice.fix;
+    }
+    return text;
 }
 
 bool VmWhy::is_start_explained_by_problem() const {
@@ -293,6 +302,9 @@ std::string to_table(const VmWhy& answer, const TableStyle& style) {
     const auto cause = answer.cause_text();
     const auto headline = why_headline(answer);
     auto out = prose(headline.text, style, 0, headline.tone) + "\n";
+    if (answer.has_status(assess::not_created)) {
+        return out;
+    }
     if (answer.not_started) {
         if (answer.is_start_explained_by_problem()) {
             out.pop_back();
@@ -335,6 +347,9 @@ std::string to_table(const MoveWhy& answer, const TableStyle& style) {
     }
     if (move.phase == "Failed") {
         return prose(subject + " failed for an unknown reason.", style, 0, Tone::bad) + details;
+    }
+    if (move.phase.empty() && !move.created) {
+        return prose(subject + " has no status in the input.", style, 0, Tone::doubtful);
     }
     const auto* state = move.phase == "Succeeded" ? "succeeded" : "is in progress and not overdue";
     return prose(fmt::format("{} {}.", subject, state), style, 0, Tone::good) + details;

@@ -14,6 +14,7 @@
 #include "cli/output/progress.h"
 #include "cli/output/text.h"
 #include "cluster/policy/policy_lint.h"
+#include "cluster/source/coverage.h"
 
 namespace scout::cli {
 namespace {
@@ -115,11 +116,22 @@ int lint_files(Session& session, const std::vector<std::string>& files) {
 }
 
 int lint_cluster(Session& session) {
-    const auto dump = session.objects();
+    const auto dump = session.objects_and_gaps();
     if (!dump) {
         return session.fail_with(Error{dump.error()}.within("policy lint"));
     }
-    return show_lint(session, cluster::lint_policies(*dump));
+    auto lint = cluster::lint_policies(dump->objects);
+    const cluster::Coverage coverage(*dump);
+    std::erase_if(lint.findings, [&session, &coverage](const PolicyFinding& finding) {
+        const auto missing = coverage.first_missing(finding.needs);
+        if (missing) {
+            const auto info = cluster::input_info(*missing);
+            session.add_gap({.kind = std::string{info.kind},
+                             .text = "the input lacks " + std::string{info.text}});
+        }
+        return missing.has_value();
+    });
+    return show_lint(session, std::move(lint));
 }
 
 }  // namespace

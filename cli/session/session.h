@@ -250,6 +250,8 @@ public:
 
     /// The objects that the answer needs and lacks.
     [[nodiscard]] Gaps input_gaps() const;
+    /// Adds a gap that a rule has found, unless there is one of its kind.
+    void add_gap(cluster::Gap gap);
     /// For an answer that holds whichever nodes there are.
     void ignore_missing_nodes();
     /// For an answer that no further object could change.

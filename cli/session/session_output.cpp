@@ -81,6 +81,12 @@ std::string Session::serialize(boost::json::value answer, const Gaps& gaps, Inco
     return format_ == Format::json ? to_json_text(answer) : to_yaml_text(answer);
 }
 
+void Session::add_gap(cluster::Gap gap) {
+    if (gaps_ && std::ranges::count(*gaps_, gap.kind, &cluster::Gap::kind) == 0) {
+        gaps_->push_back(std::move(gap));
+    }
+}
+
 void Session::ignore_missing_nodes() {
     if (gaps_) {
         std::erase_if(*gaps_, [](const cluster::Gap& gap) { return gap.kind == "Node"; });

@@ -9,8 +9,11 @@
 
 #include "assess/codes.h"
 #include "base/clock.h"
+#include "cluster/source/coverage.h"
 #include "cluster/source/dump.h"
+#include "cluster/source/gaps.h"
 #include "migration/diagnosis/printed_commands.h"
+#include "migration/diagnosis/stuck.h"
 #include "migration/remedy/advice.h"
 #include "migration/remedy/remedy.h"
 
@@ -39,6 +42,9 @@ struct Problem {
     /// The id of the subject whose problem causes this one. Output shows only the root.
     std::string root = {};
     remedy::Advice advice = {};  ///< the reviewed remedy, which is what output shows
+    /// What the rule concludes from. If the dump lacks one of these, the problem is dropped, and
+    /// the result names that input instead.
+    cluster::Inputs needs = {};
 };
 
 /// A VirtualMachine and its VMI are one subject.
@@ -54,23 +60,34 @@ struct Subject {
     std::string node = {};    ///< where a VM runs
     std::vector<Problem> problems = {};  ///< not empty in the state `problem`
     std::string missing = {};            ///< in the state `unknown`: what the input lacks
+    cluster::Input missing_input = cluster::Input::vmis;  ///< of a VM or a migration
 
     /// The id without its kind.
     [[nodiscard]] std::string_view name() const;
     /// Adds the problem and sets the state.
     void add(Problem problem);
+    /// What a VM or a migration in the state `unknown` lacks.
+    [[nodiscard]] cluster::Gap gap() const;
 };
 
+/// The status of a VM that is only a manifest.
+inline constexpr std::string_view not_created = "not-created";
+inline constexpr std::string_view controller_id = "component/virt-controller";
+
 struct Assessment {
-    std::vector<Subject> subjects;  ///< sorted by kind and name
+    std::vector<Subject> subjects;                   ///< sorted by kind and name
+    std::vector<migration::StuckAnswer> stuck = {};  ///< migrations and evacuations, by VM
 
     /// Null if there is no such subject.
     [[nodiscard]] const Subject* find(Kind kind, std::string_view name) const;
+    /// Appends the subjects that cause the problems of those in the list, the nearest first.
+    void add_roots(std::vector<const Subject*>& list) const;
 };
 
-/// The dump must have cluster::health_parts, and guard_parts for the cost of fixes. With
-/// placement_parts and Part::budgets, nodes are also checked for held drains and for launchers that
-/// the kubelet would reject.
+/// What the assessment reads. Commands agree on a state only if they all read these.
+inline constexpr cluster::Parts assessed_parts =
+    cluster::health_parts.with(cluster::guard_parts).with({cluster::Part::drains});
+
 [[nodiscard]] Assessment assess(const cluster::Dump& dump, WallTime now,
                                 const migration::PrintedCommands& commands = {});
 

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,6 +21,7 @@
 #include "base/text/shell_word.h"
 #include "cluster/model/objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "cluster/source/coverage.h"
 #include "kube/kubevirt/records.h"
 #include "migration/remedy/remedy.h"
 
@@ -204,6 +206,47 @@ std::optional<Subject> assess_component(const Facts& facts, const Roots& roots,
     return subject;
 }
 
+bool is_handler_problem(const Problem& problem) {
+    return problem.cause.starts_with("virt-handler-") || problem.cause == "not-schedulable";
+}
+
+/// If no node is left to start a VM on, a failing virt-handler is an error also on an empty node.
+/// Returns whether that is so.
+bool escalate_handler_outage(const Facts& facts, const Roots& roots, std::vector<Subject>& out) {
+    std::set<std::string_view> out_of_use;
+    std::vector<Problem*> failures;
+    for (auto& subject : out) {
+        const auto found = std::ranges::find_if(subject.problems, is_handler_problem);
+        if (subject.kind == Kind::node && found != subject.problems.end()) {
+            out_of_use.insert(subject.name());
+            failures.push_back(&*found);
+        }
+    }
+    const auto may_work = [&out_of_use, &roots](std::string_view node) {
+        return !node.empty() && !out_of_use.contains(node) && !roots.lost_nodes.contains(node);
+    };
+    const auto& records = facts.records();
+    if (failures.empty() ||
+        std::ranges::any_of(records.handlers, may_work,
+                            [](const auto& pod) { return pod.node.view(); }) ||
+        std::ranges::any_of(records.nodes,
+                            [&may_work](const auto& node) {
+                                return !node.schedulable.empty() && may_work(node.meta.name);
+                            }) ||
+        cluster::Coverage(facts.dump())
+            .first_missing({cluster::Input::nodes, cluster::Input::kubevirt})) {
+        return false;
+    }
+    for (auto* problem : failures) {
+        problem->code = Code::kubevirt_unhealthy;
+        problem->text += " No other node can start a VM either.";
+    }
+    for (auto& subject : out) {
+        std::ranges::stable_sort(subject.problems, {}, &Problem::code);
+    }
+    return true;
+}
+
 /// Sums up virt-handler's pods. Their problems are those of their nodes, if the input has them.
 void assess_handlers(const Facts& facts, const Roots& roots, std::vector<Subject>& out) {
     Subject subject{.kind = Kind::component,
@@ -217,9 +260,11 @@ void assess_handlers(const Facts& facts, const Roots& roots, std::vector<Subject
                                         roots.without_handler.size()),
                     .remedy = {.text = "repair virt-handler on those nodes"},
                     .evidence = workload_warnings(facts, "virt-handler")};
+    const bool is_down = escalate_handler_outage(facts, roots, out);
     const auto& handlers = facts.records().handlers;
     const auto is_unbound = [&facts](const kube::PodRecord& pod) {
-        return pod.node.empty() && health_of(facts, pod) == PodHealth::failing;
+        return (pod.node.empty() || facts.records().nodes.empty()) &&
+               health_of(facts, pod) == PodHealth::failing;
     };
     if (const auto pod = std::ranges::find_if(handlers, is_unbound); pod != handlers.end()) {
         problem = pod_problem(facts, "virt-handler", *pod);
@@ -232,7 +277,7 @@ void assess_handlers(const Facts& facts, const Roots& roots, std::vector<Subject
     } else if (problem.evidence.empty()) {
         problem.root = roots.without_handler.begin()->second;
     }
-    subject.status = "degraded";
+    subject.status = is_down ? "down" : "degraded";
     subject.add(std::move(problem));
     out.push_back(std::move(subject));
 }

@@ -21,6 +21,7 @@
 #include "base/text/shell_word.h"
 #include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/source/coverage.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 #include "migration/diagnosis/stuck.h"
@@ -123,41 +124,85 @@ void assess_unlisted_migration(const Facts& facts, const Roots& roots, const kub
     out.add(std::move(problem));
 }
 
+bool is_migration_manifest(const kube::MoveRecord& move) {
+    return move.meta.uid.empty() && !move.creation && move.phase.empty();
+}
+
+/// A node is gone only if the input has all nodes, and a manifest waits for nothing.
+void drop_unsupported_rows(const Facts& facts, std::vector<migration::StuckAnswer>& rows) {
+    const cluster::Coverage coverage(facts.dump());
+    std::erase_if(rows, [&coverage](const auto& row) {
+        return row.state == migration::StuckState::node_gone &&
+               coverage.first_missing({cluster::Input::nodes});
+    });
+    for (const auto& move : facts.records().moves) {
+        if (is_migration_manifest(move)) {
+            std::erase_if(rows, [&move](const auto& row) {
+                return row.mark.empty() && row.move == move.meta.name &&
+                       row.vmi == vm_of_migration(move);
+            });
+        }
+    }
+}
+
 /// By VM. A migration that merely carries out an evacuation is not stuck.
-std::map<std::string, migration::StuckAnswer> stuck_by_vm(
-    std::vector<migration::StuckAnswer> listed) {
-    std::map<std::string, migration::StuckAnswer> found;
-    for (auto& each : listed) {
+std::map<std::string_view, const migration::StuckAnswer*> stuck_by_vm(
+    const std::vector<migration::StuckAnswer>& listed) {
+    std::map<std::string_view, const migration::StuckAnswer*> found;
+    for (const auto& each : listed) {
         if (each.state != migration::StuckState::being_moved &&
             each.state != migration::StuckState::already_moved) {
-            auto name = each.vmi;
-            found.emplace(std::move(name), std::move(each));
+            found.emplace(each.vmi, &each);
         }
     }
     return found;
 }
 
+/// Gives the rows whose next step is virt-controller's the cause and remedy of its outage.
+void blame_controller(const Problem& outage, std::vector<migration::StuckAnswer>& listed) {
+    using enum migration::StuckState;
+    constexpr std::array steps{pending, stale_mark, no_migration, not_handed_over, deleting};
+    for (auto& row : listed) {
+        if (std::ranges::count(steps, row.state) > 0) {
+            row.waiting_for = "virt-controller, which is down because of " + outage.summary;
+            row.cause = outage.cause;
+            row.remedy = outage.remedy;
+            row.advice = outage.remedy.text;
+        }
+    }
+}
+
 }  // namespace
 
-void assess_migrations(const Facts& facts, const Roots& roots, std::vector<Subject>& out) {
+void assess_migrations(const Facts& facts, const Roots& roots, Assessment& out) {
     const bool are_known = !facts.records().moves.empty() ||
                            facts.dump().kinds.contains("VirtualMachineInstanceMigration");
-    auto listed = cluster::stuck_moves(facts.records(), facts.now(), are_known, facts.commands());
-    add_stuck_problems(listed, out);
-    const auto stuck = stuck_by_vm(std::move(listed));
+    out.stuck = cluster::stuck_moves(facts.records(), facts.now(), are_known, facts.commands());
+    drop_unsupported_rows(facts, out.stuck);
+    if (roots.controller == controller_id) {
+        blame_controller(
+            std::ranges::find(out.subjects, controller_id, &Subject::id)->problems.front(),
+            out.stuck);
+    }
+    add_stuck_problems(out.stuck, out.subjects);
+    const auto stuck = stuck_by_vm(out.stuck);
     for (const auto& move : facts.records().moves) {
         Subject subject{.kind = Kind::migration,
                         .id = "vmim/" + cluster::full_name(move.meta),
                         .state = State::changing,
                         .status = move.phase == "Running" ? "running" : "pending"};
-        if (move.is_final()) {
+        if (is_migration_manifest(move)) {
+            subject.state = State::unknown;
+            subject.missing = "the migration as the cluster has it, with its status";
+            subject.missing_input = cluster::Input::migrations;
+        } else if (move.is_final()) {
             assess_finished_migration(move, subject);
         } else if (const auto found = stuck.find(vm_of_migration(move)); found != stuck.end()) {
-            subject.add(stuck_migration(found->second));
+            subject.add(stuck_migration(*found->second));
         } else {
             assess_unlisted_migration(facts, roots, move, subject);
         }
-        out.push_back(std::move(subject));
+        out.subjects.push_back(std::move(subject));
     }
 }
 

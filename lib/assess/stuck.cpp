@@ -25,8 +25,8 @@ using migration::StuckState;
 
 std::optional<StuckState> stuck_state_of(const Subject& subject, const Problem& problem) {
     // The causes of a VM that is down, but whose start is not under way.
-    constexpr auto not_starting = std::to_array<std::string_view>(
-        {"crash-loop", "ended", "launcher-gone", "unexpected-status"});
+    constexpr auto not_starting =
+        std::to_array<std::string_view>({"ended", "launcher-gone", "unexpected-status"});
     if (problem.code == Code::drain_held) {
         return StuckState::drain_held;
     }
@@ -100,8 +100,8 @@ void merge_row(StuckAnswer assessed, StuckAnswer& row) {
 
 }  // namespace
 
-std::vector<StuckAnswer> with_assessed_rows(std::vector<StuckAnswer> rows,
-                                            const Assessment& assessment) {
+std::vector<StuckAnswer> all_stuck(const Assessment& assessment) {
+    auto rows = assessment.stuck;
     std::vector<StuckAnswer> added;
     for (const auto& subject : assessment.subjects) {
         for (const auto& problem : subject.problems) {

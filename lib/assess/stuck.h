@@ -8,9 +8,8 @@
 
 namespace scout::assess {
 
-/// Adds what hangs without a migration or a mark to the rows of cluster::stuck_moves. A VM keeps
-/// one row. Held drains have no VM, and come first.
-[[nodiscard]] std::vector<migration::StuckAnswer> with_assessed_rows(
-    std::vector<migration::StuckAnswer> rows, const Assessment& assessment);
+/// Assessment::stuck, and what hangs without a migration or a mark. A VM has one row. Held drains
+/// have no VM, and come first.
+[[nodiscard]] std::vector<migration::StuckAnswer> all_stuck(const Assessment& assessment);
 
 }  // namespace scout::assess

@@ -68,6 +68,11 @@ Problem stuck_problem(const migration::StuckAnswer& stuck) {
                                                    : stuck.remedy,
                     .since = stuck.since,
                     .evidence = {"it waits for " + stuck.waiting_for}};
+    if (stuck.cause.starts_with("virt-controller-")) {
+        problem.text += " It waits for virt-controller, which is down.";
+        problem.root = controller_id;
+        return problem;
+    }
     const bool only_marked = stuck.state == StuckState::stale_mark ||
                              stuck.state == StuckState::already_moved ||
                              stuck.state == StuckState::unwanted;

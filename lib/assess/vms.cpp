@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides which step of its life a VM is in. The good states are listed; any other is a problem.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "assess/vm_facts.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/collection.h"
+#include "cluster/source/coverage.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 #include "migration/remedy/remedy.h"
@@ -96,6 +98,58 @@ void assess_stopped_vm(const VmFacts& vm, Subject& out) {
     }
 }
 
+/// What could show that a start is well, when the VM's own objects report no error.
+cluster::Inputs silent_start_needs(const VmFacts& vm) {
+    const auto status = vm.vm == nullptr ? std::string_view{} : vm.vm->status.view();
+    if (status == "Provisioning" || kube::is_true(vm.condition("Provisioning"))) {
+        return {cluster::Input::data_volumes};
+    }
+    if (vm.vmi == nullptr && (status.empty() || status == "Starting")) {
+        return {cluster::Input::vmis};
+    }
+    return vm.vmi != nullptr && vm.vmi->phase.empty() ? cluster::Inputs{cluster::Input::pods}
+                                                      : cluster::Inputs{};
+}
+
+std::string_view start_step(const VmFacts& vm) {
+    if (vm.vmi == nullptr) {
+        return "no-vmi";
+    }
+    return vm.launcher() == nullptr && vm.vmi->phase != "Scheduling" ? "no-pod" : "not-started";
+}
+
+void assess_starting_vm(const VmFacts& vm, Subject& out) {
+    assess_start(vm, out);
+    // Until the VMI has a node, every step is virt-controller's, so waiting longer is of no use.
+    if (out.status == "starting" && vm.roots->controller == controller_id &&
+        (vm.vmi == nullptr || vm.vmi->node.empty())) {
+        out.status = "down";
+        out.add({.code = Code::vm_down,
+                 .cause = std::string{start_step(vm)},
+                 .summary = "a start that waits for virt-controller",
+                 .text = "The VM does not start.",
+                 .remedy = {.text = "repair virt-controller"},
+                 .since = vm.last_change(),
+                 .root = vm.roots->controller});
+    }
+    for (auto& problem : out.problems) {
+        if (problem.root == controller_id) {
+            problem.text += " It waits for virt-controller, which is down.";
+        }
+        if (problem.cause == start_step(vm) && problem.evidence.empty()) {
+            problem.needs = silent_start_needs(vm);
+        }
+    }
+}
+
+/// An API server gives every object a UID and a creation time.
+bool is_manifest(const VmFacts& vm) {
+    return (vm.vm == nullptr || (vm.vm->meta.uid.empty() && !vm.vm->creation &&
+                                 vm.vm->status.empty() && vm.vm->conditions.empty())) &&
+           (vm.vmi == nullptr || (vm.vmi->meta.uid.empty() && !vm.vmi->creation &&
+                                  vm.vmi->phase.empty() && vm.vmi->conditions.empty()));
+}
+
 void assess_without_vmi(const VmFacts& vm, Subject& out) {
     const auto& status = vm.vm->status;
     const bool had_vmi =
@@ -104,13 +158,13 @@ void assess_without_vmi(const VmFacts& vm, Subject& out) {
     const bool is_reported = status.view().starts_with("Err") ||
                              status.view().ends_with("BackOff") || status == "DataVolumeError";
     if ((had_vmi && (lacks_vmis || !cluster::has_whole_lists(vm.all->dump()))) ||
-        (status == "Starting" && lacks_vmis)) {
+        (lacks_vmis && (status == "Starting" || (status.empty() && vm.vm->conditions.empty())))) {
         out.status = "unknown";
         out.missing = "its VirtualMachineInstance";
     } else if (vm.vm->deletion) {
         assess_deleted_vm(vm, out);
     } else if (vm.should_run() || (is_reported && vm.vm->run_strategy != "Halted")) {
-        assess_start(vm, out);
+        assess_starting_vm(vm, out);
     } else {
         assess_stopped_vm(vm, out);
     }
@@ -225,7 +279,7 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
                                     "as out of service"},
                  .root = lost->second});
     } else if (has_start_failed(vm) || (starts && !vm.vmi->deletion)) {
-        assess_start(vm, out);
+        assess_starting_vm(vm, out);
     } else if (vm.vmi->deletion) {
         assess_deleted_vmi(vm, out);
     } else if (has_ended) {
@@ -246,6 +300,18 @@ void assess_with_vmi(const VmFacts& vm, Subject& out) {
     }
 }
 
+/// These causes name a step. A known message in their evidence gives a better fix.
+void refine_general_fixes(const VmFacts& vm, Subject& out) {
+    constexpr auto general = std::to_array<std::string_view>(
+        {"not-stopped", "not-deleted", "launcher-unhealthy", "launcher-terminating"});
+    for (auto& problem : out.problems) {
+        if (std::ranges::count(general, problem.cause) > 0 ||
+            (problem.cause == "condition" && vm.vmi == nullptr)) {
+            refine_fix(vm, problem);
+        }
+    }
+}
+
 }  // namespace
 
 void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& out) {
@@ -253,12 +319,17 @@ void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& ou
     VmIndex(facts).each_vm(roots, [&guard, &out](const VmFacts& vm) {
         Subject subject{.kind = Kind::vm,
                         .id = (vm.vmi == nullptr ? "vm/" : "vmi/") + cluster::full_name(vm.meta())};
-        if (vm.vmi == nullptr) {
+        if (is_manifest(vm)) {
+            subject.status = not_created;
+            subject.missing = "the VM as the cluster has it, with its status";
+            subject.missing_input = vm.vm == nullptr ? cluster::Input::vmis : cluster::Input::vms;
+        } else if (vm.vmi == nullptr) {
             assess_without_vmi(vm, subject);
         } else {
             subject.node = vm.vmi->node.str();
             assess_with_vmi(vm, subject);
         }
+        refine_general_fixes(vm, subject);
         assess_disk_change(vm, guard, subject);
         assess_history(vm, subject);
         out.push_back(std::move(subject));

@@ -20,7 +20,7 @@
 namespace scout::check {
 namespace {
 
-void find_policy_problems(const Input& input, Findings& out) {
+void find_policy_problems(const Evaluation& input, Findings& out) {
     const auto& objects = input.dump.objects;
     std::set<std::string_view> temporary;
     for (const auto& policy : objects.policies) {
@@ -42,7 +42,8 @@ void find_policy_problems(const Input& input, Findings& out) {
                      .remedy = {.text = "correct its selectors, or delete it",
                                 .actions = {remedy::Delete{.object = {.kind = "MigrationPolicy",
                                                                       .ns = {},
-                                                                      .name = finding.policy}}}}},
+                                                                      .name = finding.policy}}}},
+                     .needs = finding.needs},
                     "migrationpolicy/" + finding.policy);
             continue;
         }
@@ -67,6 +68,12 @@ std::string_view subject_noun(std::string_view subject) {
     if (kind == "vmi" || kind == "vm") {
         return "VM";
     }
+    if (kind == "pvc" || kind == "volumes.longhorn.io") {
+        return "volume";
+    }
+    if (kind == "pdb") {
+        return "budget";
+    }
     if (kind == "vmim") {
         return "migration";
     }
@@ -75,7 +82,7 @@ std::string_view subject_noun(std::string_view subject) {
 
 }  // namespace
 
-void find_missing_input(const Input& input, Findings& out) {
+void find_missing_input(const Evaluation& input, Findings& out) {
     for (const auto& text : input.missing) {
         out.add(with_complete_input(input,
                                     {.code = Code::missing_input,
@@ -85,7 +92,7 @@ void find_missing_input(const Input& input, Findings& out) {
     }
 }
 
-Report examine(const Input& input, const Options& options) {
+Report examine(const Evaluation& input, const Options& options) {
     Findings findings(input, options);
     find_missing_input(input, findings);
     find_assessed_problems(input, findings);
@@ -96,7 +103,7 @@ Report examine(const Input& input, const Options& options) {
     find_node_problems(input, findings);
     find_policy_problems(input, findings);
     auto report = findings.take_report();
-    report.platform = input.drain.platform;
+    report.platform = input.drain().platform;
     return report;
 }
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "assess/codes.h"
-#include "check/input.h"
+#include "check/evaluation.h"
 #include "check/report.h"
 
 namespace scout::check {
@@ -16,12 +16,12 @@ struct Options {
     // Empty selects all. Missing input is always reported, and so is a selected effect of a root
     // that is not selected.
     std::set<Code> codes = {};
-    std::string cause = {};
+    std::set<std::string> causes = {};
     bool with_details = true;  ///< false keeps one detail of each finding, without its fix
 };
 
 /// Turns the answers into problems, groups them by code and cause, and ranks them by harm. Pure.
-[[nodiscard]] Report examine(const Input& input, const Options& options = {});
+[[nodiscard]] Report examine(const Evaluation& input, const Options& options = {});
 
 /// "3 VMs and 1 node"
 [[nodiscard]] std::string count_subjects_text(const std::vector<std::string>& subjects);

@@ -16,6 +16,7 @@
 #include "assess/codes.h"
 #include "base/clock.h"
 #include "check/check.h"
+#include "check/needs.h"
 #include "check/report.h"
 #include "migration/remedy/advice.h"
 #include "rehearsal/causes.h"
@@ -73,10 +74,10 @@ remedy::Advice finding_advice(Code code, const Finding& finding, bool evicts_vms
 }  // namespace
 
 bool Findings::is_selected(const Problem& problem) const {
-    const auto& [codes, cause, with_details] = *options_;
+    const auto& [codes, causes, with_details] = *options_;
     return problem.code == Code::missing_input ||
            ((codes.empty() || codes.contains(problem.code)) &&
-            (cause.empty() || cause == problem.cause));
+            (causes.empty() || causes.contains(problem.cause)));
 }
 
 bool Findings::is_in_namespace(std::string_view subject) const {
@@ -91,6 +92,23 @@ void Findings::add(Problem problem, const std::string& subject) {
         return;
     }
     subjects_[problem.code].insert(subject);
+    const auto missing = coverage_.first_missing(needs_of(problem));
+    if (!missing) {
+        add_to_group(std::move(problem), subject);
+    } else if (input_->missing.empty()) {
+        add_to_group(
+            with_complete_input(
+                *input_, {.code = Code::not_checked,
+                          .cause = "incomplete",
+                          .summary = "a check that needs more input",
+                          .text = fmt::format(
+                              "The check for {} was left out, because the input lacks {}.",
+                              info_of(problem.code).name, cluster::input_info(*missing).text)}),
+            subject);
+    }
+}
+
+void Findings::add_to_group(Problem problem, const std::string& subject) {
     // A milder root must not hide its effect, or the exit code would change.
     const auto severity = info_of(problem.code).severity;
     const auto* root = roots_.problem_of(problem.root);
@@ -119,9 +137,10 @@ void Findings::add(Problem problem, const std::string& subject) {
          .since = problem.since ? std::optional{rfc3339(*problem.since)} : std::nullopt,
          .evidence = std::move(problem.evidence)});
     if (options_->with_details) {
-        remedy::set_advice(group.details.back(), problem.advice.fix.empty()
-                                                     ? adviser_.advise(std::move(problem.remedy))
-                                                     : std::move(problem.advice));
+        remedy::set_advice(group.details.back(),
+                           problem.advice.fix.empty()
+                               ? input_->adviser().advise(std::move(problem.remedy))
+                               : std::move(problem.advice));
     }
 }
 
@@ -142,7 +161,7 @@ Finding Findings::finding_of(Code code, const std::string& cause, Group group) c
     finding.details = std::move(group.details);
     std::ranges::stable_sort(finding.details, {}, &Detail::subject);
     finding.text = common_text(code, finding);
-    remedy::set_advice(finding, finding_advice(code, finding, input_->drain.evicts_vms));
+    remedy::set_advice(finding, finding_advice(code, finding, input_->drain().evicts_vms));
     return finding;
 }
 
@@ -163,7 +182,7 @@ Report Findings::take_report() {
     return report;
 }
 
-Problem with_complete_input(const Input& input, Problem problem) {
+Problem with_complete_input(const Evaluation& input, Problem problem) {
     if (input.dump.files == 0) {
         problem.remedy.text = "run the check as a user who may list these objects cluster-wide";
     } else {

@@ -11,10 +11,10 @@
 #include "assess/assessment.h"
 #include "assess/codes.h"
 #include "check/check.h"
-#include "check/input.h"
+#include "check/evaluation.h"
 #include "check/report.h"
 #include "check/roots.h"
-#include "cluster/advice/adviser.h"
+#include "cluster/source/coverage.h"
 
 namespace scout::check {
 
@@ -23,23 +23,21 @@ using assess::Problem;
 /// Groups problems by code and cause. Refers to its arguments.
 class Findings {
 public:
-    Findings(const Input& input, const Options& options)
-        : input_(&input),
-          options_(&options),
-          roots_(input),
-          adviser_(input.dump.objects, input.commands, input.map) {}
+    Findings(const Evaluation& input, const Options& options)
+        : input_(&input), options_(&options), roots_(input), coverage_(input.dump) {}
 
     [[nodiscard]] const Roots& roots() const { return roots_; }
 
-    /// An empty `subject` is the whole cluster. A namespaced one is skipped outside Input::ns. An
-    /// effect is only counted with its root. A problem without advice gets that of its remedy.
+    /// An empty `subject` is the whole cluster. A namespaced one is skipped outside Evaluation::ns.
+    /// An effect is only counted with its root. A problem without advice gets that of its remedy.
+    /// One whose inputs are missing is reported as not checked.
     void add(Problem problem, const std::string& subject = {});
     void add_vm(Problem problem, const std::string& vmi) { add(std::move(problem), "vmi/" + vmi); }
 
     /// Whether the VM has a problem with this code, shown or not.
     [[nodiscard]] bool has(Code code, const std::string& vmi) const;
 
-    /// Whether a subject passes Input::ns. One without a namespace always does.
+    /// Whether a subject passes Evaluation::ns. One without a namespace always does.
     [[nodiscard]] bool is_in_namespace(std::string_view subject) const;
 
     [[nodiscard]] Report take_report();
@@ -52,33 +50,34 @@ private:
         std::set<std::string> affected;
     };
 
+    void add_to_group(Problem problem, const std::string& subject);
     [[nodiscard]] bool is_selected(const Problem& problem) const;
     [[nodiscard]] Finding finding_of(Code code, const std::string& cause, Group group) const;
 
-    const Input* input_;
+    const Evaluation* input_;
     const Options* options_;
     Roots roots_;
-    cluster::Adviser adviser_;
+    cluster::Coverage coverage_;
     std::map<std::pair<Code, std::string>, Group> groups_;
     std::map<Code, std::set<std::string>> subjects_;
     bool hides_unknown_ = false;
 };
 
-void find_missing_input(const Input& input, Findings& out);
-void find_assessed_problems(const Input& input, Findings& out);
+void find_missing_input(const Evaluation& input, Findings& out);
+void find_assessed_problems(const Evaluation& input, Findings& out);
 /// Drains, targets and failover.
-void find_drain_problems(const Input& input, Findings& out);
+void find_drain_problems(const Evaluation& input, Findings& out);
 /// VMs whose migrations would time out.
-void find_not_converging(const Input& input, Findings& out);
+void find_not_converging(const Evaluation& input, Findings& out);
 /// What the rehearsals could not check, unless a failing migration explains it.
-void find_drain_unknowns(const Input& input, Findings& out);
+void find_drain_unknowns(const Evaluation& input, Findings& out);
 /// Failing migrations and protection. It skips the VMs that the two above explain.
-void find_vm_problems(const Input& input, Findings& out);
+void find_vm_problems(const Evaluation& input, Findings& out);
 /// Pressure, launchers' memory and labels.
-void find_node_problems(const Input& input, Findings& out);
+void find_node_problems(const Evaluation& input, Findings& out);
 
 /// Gives the problem the fix of reading more input.
-[[nodiscard]] Problem with_complete_input(const Input& input, Problem problem);
+[[nodiscard]] Problem with_complete_input(const Evaluation& input, Problem problem);
 
 /// Whether a finding already says that the VM does not leave its node by migration.
 [[nodiscard]] bool is_known_to_stay(const Findings& findings, const std::string& vmi);

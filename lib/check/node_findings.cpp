@@ -104,7 +104,7 @@ std::map<std::string_view, std::uint64_t> launcher_limits(const cluster::Records
 }
 
 /// Agents report the memory usage only of the launchers that the kubelet would evict first.
-void find_full_launchers(const Input& input, Findings& out) {
+void find_full_launchers(const Evaluation& input, Findings& out) {
     const auto limits = launcher_limits(input.dump.records);
     Problem problem{
         .code = Code::launcher_near_limit,
@@ -116,7 +116,7 @@ void find_full_launchers(const Input& input, Findings& out) {
         .remedy = {.text = "raise the VM's memory limit, or additionalGuestMemoryOverheadRatio in "
                            "the KubeVirt "
                            "object, and restart the VM"}};
-    for (const auto& node : input.pressure.nodes) {
+    for (const auto& node : input.pressure().nodes) {
         if (!node.told || node.told->freshness != "fresh") {
             continue;
         }
@@ -158,8 +158,8 @@ remedy::Remedy label_remedy(migration::FindingCode code, const std::string& node
     return out;
 }
 
-void find_label_problems(const Input& input, Findings& out) {
-    for (const auto& node : input.labels.nodes) {
+void find_label_problems(const Evaluation& input, Findings& out) {
+    for (const auto& node : input.labels()) {
         for (const auto& finding : node.findings) {
             if (finding.severity == migration::Severity::note) {
                 continue;
@@ -178,8 +178,8 @@ void find_label_problems(const Input& input, Findings& out) {
 
 }  // namespace
 
-void find_node_problems(const Input& input, Findings& out) {
-    for (const auto& node : input.pressure.nodes) {
+void find_node_problems(const Evaluation& input, Findings& out) {
+    for (const auto& node : input.pressure().nodes) {
         find_pressure(node, out);
     }
     find_full_launchers(input, out);

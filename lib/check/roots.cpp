@@ -9,13 +9,13 @@
 
 #include "assess/assessment.h"
 #include "assess/codes.h"
-#include "check/input.h"
+#include "check/evaluation.h"
 #include "cluster/scheduler/scheduling_objects.h"
 
 namespace scout::check {
 
-Roots::Roots(const Input& input) {
-    for (const auto& subject : input.assessment.subjects) {
+Roots::Roots(const Evaluation& input) {
+    for (const auto& subject : input.assessment().subjects) {
         for (const auto& problem : subject.problems) {
             troubled_.emplace(subject.id, &subject);
             first_.emplace(problem.code, subject.id);
@@ -88,7 +88,10 @@ std::string Roots::of_workload(const std::string& name) const {
             return effect->root;
         }
     }
-    return lost_node_of(name);
+    auto node = lost_node_of(name);
+    const auto* controller = find(assess::controller_id);
+    return node.empty() && controller != nullptr && controller->status == "down" ? controller->id
+                                                                                 : node;
 }
 
 std::string Roots::with_code(assess::Code code) const {

@@ -7,7 +7,7 @@
 
 #include "assess/assessment.h"
 #include "assess/codes.h"
-#include "check/input.h"
+#include "check/evaluation.h"
 
 namespace scout::check {
 
@@ -15,7 +15,7 @@ namespace scout::check {
 /// returns an empty one if there is none. Refers to the input.
 class Roots {
 public:
-    explicit Roots(const Input& input);
+    explicit Roots(const Evaluation& input);
 
     /// The most harmful problem of the subject, or of its own root. May be null.
     [[nodiscard]] const assess::Problem* problem_of(std::string_view subject) const;
@@ -26,7 +26,7 @@ public:
     [[nodiscard]] std::string of_node(std::string_view node) const;
     /// The lost node of a VM or a pod, which is named NAMESPACE/NAME.
     [[nodiscard]] std::string lost_node_of(const std::string& name) const;
-    /// The same, or else the root of one of the VM's problems.
+    /// The same, or else the root of one of the VM's problems, or a virt-controller that is down.
     [[nodiscard]] std::string of_workload(const std::string& name) const;
     /// The first subject that has a problem with this code.
     [[nodiscard]] std::string with_code(assess::Code code) const;

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/node_state.h"
 #include "migration/core/verdict.h"
 #include "migration/labels/labels.h"
@@ -45,11 +46,28 @@ void check_levels(const LabelledNodes& labelled, const std::vector<NodeLevel>& l
     }
 }
 
-}  // namespace
+/// Launcher pods select a machine type only since KubeVirt 1.6.
+void apply_machine_type_version(const std::optional<KubeVirtVersion>& version,
+                                std::vector<migration::LabelFinding>& findings) {
+    const auto found = std::ranges::find(findings, migration::FindingCode::missing_machine_type,
+                                         &migration::LabelFinding::code);
+    if (found == findings.end()) {
+        return;
+    }
+    if (version && *version < KubeVirtVersion{.major = 1, .minor = 6}) {
+        findings.erase(found);
+    } else if (!version && found->keys.front() == migration::label::machine_type) {
+        found->severity = migration::Severity::note;
+        found->text =
+            "no machine-type label, which only KubeVirt 1.6 and later require; the version is "
+            "unknown, so add the KubeVirt object with its status to the input";
+        std::ranges::stable_sort(findings, {}, &migration::LabelFinding::severity);
+    }
+}
 
-std::vector<migration::NodeFindings> check_labels(const Objects& objects, WallTime now,
-                                                  LevelOptions options) {
-    const auto labelled = labelled_nodes(objects.nodes);
+std::vector<migration::NodeFindings> check_labelled_nodes(const Objects& objects,
+                                                          const LabelledNodes& labelled,
+                                                          const migration::CpuMap* map) {
     const auto* kubevirt = kubevirt_in_force(objects.kubevirts);
     std::set<std::string, std::less<>> obsolete;
     migration::LabelOptions told;
@@ -59,7 +77,7 @@ std::vector<migration::NodeFindings> check_labels(const Objects& objects, WallTi
         }
         told.obsolete_models = &obsolete;
     }
-    migration::LabelCheckOptions check{.map = options.map,
+    migration::LabelCheckOptions check{.map = map,
                                        .kubevirt = kubevirt == nullptr ? nullptr : &told};
     if (kubevirt != nullptr) {
         for (const auto& node : labelled.nodes) {
@@ -72,6 +90,23 @@ std::vector<migration::NodeFindings> check_labels(const Objects& objects, WallTi
         }
     }
     auto findings = migration::check_labels(labelled.nodes, check);
+    for (auto& node : findings) {
+        apply_machine_type_version(installed_version(kubevirt), node.findings);
+    }
+    return findings;
+}
+
+}  // namespace
+
+std::vector<migration::NodeFindings> check_kubevirt_labels(const Objects& objects,
+                                                           const migration::CpuMap* map) {
+    return check_labelled_nodes(objects, labelled_nodes(objects.nodes), map);
+}
+
+std::vector<migration::NodeFindings> check_labels(const Objects& objects, WallTime now,
+                                                  LevelOptions options) {
+    const auto labelled = labelled_nodes(objects.nodes);
+    auto findings = check_labelled_nodes(objects, labelled, options.map);
     options.most_refusals = 0;
     options.names_destinations = false;
     check_levels(labelled, judge_levels(objects, now, options).nodes, options.layer, findings);

@@ -16,4 +16,8 @@ namespace scout::cluster {
 [[nodiscard]] std::vector<migration::NodeFindings> check_labels(const Objects& objects,
                                                                 WallTime now, LevelOptions options);
 
+/// The same without the level labels, which need every pair of nodes and give only notes.
+[[nodiscard]] std::vector<migration::NodeFindings> check_kubevirt_labels(
+    const Objects& objects, const migration::CpuMap* map);
+
 }  // namespace scout::cluster

@@ -332,6 +332,9 @@ PolicyLint lint_policies(const Objects& objects) {
             lint.findings.push_back(
                 place.finding("chooses-none", LintSeverity::warn,
                               "matches no existing VMI: " + to_text(*policy.selectors)));
+            lint.findings.back().needs = policy.selectors->space.empty()
+                                             ? Inputs{Input::vmis}
+                                             : Inputs{Input::vmis, Input::namespaces};
         }
         placed.push_back({.place = place, .selectors = *std::move(policy.selectors)});
     }

@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "cluster/model/objects.h"
+#include "cluster/source/coverage.h"
 #include "cluster/source/dump.h"
 #include "kube/kubevirt/migration_policy.h"
 
@@ -32,6 +33,7 @@ struct PolicyFinding {
     std::string_view code;
     LintSeverity severity = LintSeverity::warn;
     std::string text;
+    Inputs needs = {};  ///< without these, the finding does not hold
 };
 
 /// In the order of files and documents; what is about several policies comes last.

@@ -34,6 +34,23 @@ DumpReader::DumpReader(const DumpLimits& limits, Onlooker onlooker, Parts parts)
                 return decode(object, group, kind);
             }) {}
 
+void DumpReader::check_counts(Dump& dump) const {
+    for (const auto& each : collection().kinds) {
+        const auto* objects = builder_.find({}, each.kind);
+        const auto read = counts_.find(objects);
+        // Events expire, so their absence proves nothing anyway.
+        if (objects != nullptr && each.kind != "Event" && each.error.empty() &&
+            kube::display_name(objects->kind().resource) == each.resource &&
+            (read == counts_.end() ? 0 : read->second) < each.objects) {
+            dump.kinds.erase(std::string{collection_kind});
+            dump.left_out.push_back({.place = each.resource,
+                                     .reason = "the dump has fewer objects than were collected",
+                                     .kind = each.kind,
+                                     .loss = Loss::none});
+        }
+    }
+}
+
 Dump DumpReader::take() {
     for (auto& each : collection().losses()) {
         const auto* objects = builder_.find({}, each.kind);
@@ -48,10 +65,14 @@ Dump DumpReader::take() {
               .other_kinds = walk_.other_kinds(),
               .kinds = walk_.kinds(),
               .aggregator_status = std::move(aggregator_status_)};
+    check_counts(dump);
     const bool lists_vmis = dump.kinds.contains("VirtualMachineInstance") || has_whole_lists(dump);
     dump.partial_pods = walk_.coverage().has_partial_pods() ||
                         (!lists_vmis && walk_.coverage().may_lack_launchers());
-    builder_.move_to(dump, scope_of_networks(walk_, collection()));
+    builder_.move_to(
+        dump, scope_of_networks(walk_, dump.kinds.contains(collection_kind) || dump.files == 0
+                                           ? collection()
+                                           : Collection{}));
     dump.moment = std::max(dump.moment, collection().time);
     dump.latest = std::max(dump.latest, collection().time);
     dump.objects.moment = dump.moment;
@@ -73,6 +94,7 @@ Result<bool> DumpReader::decode(kube::JsonObject& object, std::string_view group
     if (objects == nullptr) {
         return false;
     }
+    ++counts_[objects];
     return objects->add(object).map([] { return true; });
 }
 

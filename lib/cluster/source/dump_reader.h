@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,10 @@ private:
     [[nodiscard]] Result<bool> decode(kube::JsonObject& object, std::string_view group,
                                       std::string_view kind);
 
+    /// A dump of `collect` from which objects were removed no longer has whole lists.
+    void check_counts(Dump& dump) const;
+
+    std::map<const KindObjects*, std::int64_t> counts_;
     DumpBuilder builder_;
     DumpWalk walk_;
     std::string aggregator_status_;

@@ -183,8 +183,9 @@ public:
         }
         const auto volumes = full_names(objects.scheduling->volumes);
         NameSet absent_volumes;
-        for (const auto& [meta, storage_class, claim] : objects.scheduling->claims) {
-            if (claims.erase(full_name(meta)) > 0 && !claim.volume.empty() && !claim.lost &&
+        for (const auto& each : objects.scheduling->claims) {
+            const auto& claim = each.claim;
+            if (claims.erase(full_name(each.meta)) > 0 && !claim.volume.empty() && !claim.lost &&
                 !volumes.contains(claim.volume)) {
                 absent_volumes.insert(claim.volume);
             }
@@ -288,6 +289,11 @@ void check_objects(const Dump& dump, GapFinder& finder) {
         finder.check_references(objects.vmis, objects.launchers, objects.nodes);
         finder.check_target_pods(objects.vmis, objects.launchers, objects.migrations);
     }
+    if (finder.checks_capacity() && has_only_some_nodes(dump)) {
+        finder.add_missing("Node",
+                           "the input does not show that it has all Node objects; add the output "
+                           "of 'kubectl get nodes,pods -A -o yaml'");
+    }
     if (objects.scheduling && !uses_claims(objects, finder)) {
         for (const auto* kind :
              {"PersistentVolumeClaim", "PersistentVolume", "CSINode", "VolumeAttachment"}) {
@@ -317,6 +323,23 @@ void check_records(const Records& records, GapFinder& finder) {
 }
 
 }  // namespace
+
+bool has_only_some_nodes(const Dump& dump) {
+    if (has_whole_lists(dump)) {
+        return false;
+    }
+    const auto nodes = full_names(dump.objects.nodes);
+    bool has_handler = false;
+    for (const auto& pod : dump.objects.components) {
+        if (pod.component == kube::Component::handler) {
+            has_handler = true;
+            if (pod.running && !pod.node.empty() && !nodes.contains(pod.node.view())) {
+                return true;
+            }
+        }
+    }
+    return nodes.size() == 1 && !has_handler;
+}
 
 std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs) {
     GapFinder finder(needs);

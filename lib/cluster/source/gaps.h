@@ -42,6 +42,10 @@ struct Gap {
 /// One gap for each kind and cause. An object also counts as missing if another one refers to it.
 [[nodiscard]] std::vector<Gap> find_gaps(const Dump& dump, const Needs& needs);
 
+/// Whether files have a ready virt-handler without its node, or a single node and no virt-handler
+/// that could show other nodes.
+[[nodiscard]] bool has_only_some_nodes(const Dump& dump);
+
 /// What an answer assumes about needed kinds that the input lacks, where that is not a gap.
 [[nodiscard]] std::vector<std::string> find_assumptions(const Dump& dump, const Needs& needs);
 

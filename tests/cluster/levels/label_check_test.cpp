@@ -107,7 +107,7 @@ TEST(RealLabelCheckTest, NodesOfARunningKubeVirt) {
 TEST(RealLabelCheckTest, NodesOfAnOldLabeller) {
     SCOUT_TEST_DATA_OR_SKIP(data);
     const auto folder = data / "kubernetes" / "nodes";
-    const std::string missing = ": warning missing-machine-type: machine-type.node.kubevirt.io/";
+    const std::string missing = ": note missing-machine-type: machine-type.node.kubevirt.io/";
 
     const auto old =
         read_dump({folder / "km-node01.json", folder / "km-node02.json", folder / "km-node03.json"})
@@ -120,9 +120,9 @@ TEST(RealLabelCheckTest, NodesOfAnOldLabeller) {
                 ElementsAre("node01" + missing, "node02" + missing, "node03" + missing));
     EXPECT_THAT(told(check_labels(mixed.objects, mixed.moment, {})),
                 ElementsAre("harvester-node-1: warning unschedulable: kubevirt.io/schedulable",
-                            "node01" + missing,
                             "node01: warning old-labeller: machine-type.node.kubevirt.io/, "
-                            "cpu-feature.node.kubevirt.io/vmx-"));
+                            "cpu-feature.node.kubevirt.io/vmx-",
+                            "node01" + missing));
 }
 
 }  // namespace
