@@ -3,6 +3,7 @@
 
 import unittest
 
+from api_server import ApiServer
 from cluster_builder import Cluster, ago, name_of, set_condition, set_containers, set_phase, terminated, uid_of
 from harness import AnswerTest
 
@@ -100,6 +101,11 @@ class StartTest(CausesCase):
         volume = self.cluster.add("longhorn.io/v1beta2", "Volume", "pvc-app-root", "longhorn-system", status={})
         set_condition(volume, "Scheduled", False, AGE, reason="ReplicaSchedulingFailure", message="tags not fulfilled")
         self.assert_down("volume", "diskSelector", "pvc-app-root")
+        server = self.enterContext(ApiServer(self.cluster.objects))
+        (self.folder / "config").write_text(server.kubeconfig())
+        self.scoutctl("collect", "-o", "collected.json", "--kubeconfig", "config", exit_code=0)
+        for source in (["--from", "collected.json"], ["--live", "--kubeconfig", "config"]):
+            self.assertIn("diskSelector", self.scoutctl("why", "prod/app", *source).stdout)
 
     def test_the_other_user_of_a_disk(self):
         self.other["spec"]["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "app-root"}})
