@@ -9,6 +9,7 @@
 #include "aggregator/runtime/policies.h"
 #include "base/text/shared_text.h"
 #include "cluster/evacuation/vm_protection.h"
+#include "cluster/history/forecasts.h"
 #include "cluster/model/evacuation_rules.h"
 #include "cluster/model/objects.h"
 #include "kube/kubevirt/launcher_pod.h"
@@ -30,9 +31,18 @@ migration::ProtectionAnswer protection_in_mode_act(const ClusterObjects& objects
     config.conditions.front().type = SharedText{"Protecting"};
     launcher.stop_hook = kube::StopHook::ours;
     launcher.holds_shares = true;
-    const cluster::ProtectionRules rules(kubevirt, &config, nullptr,
-                                         lasting_policies_of(objects.policies));
     const auto space = objects.namespaces.find({}, vmi.meta.space.view());
+    // This runs on the loop, so the forecast reads only the VMI's own status.
+    cluster::Objects own;
+    own.vmis = {vmi};
+    own.kubevirts = kubevirts_of(objects.kubevirts);
+    objects.policies.each([&own](const auto& each) { own.policies.push_back(*each); });
+    if (space) {
+        own.namespaces = {*space};
+    }
+    const cluster::Forecasts forecasts(own);
+    const cluster::ProtectionRules rules(kubevirt, &config, nullptr,
+                                         lasting_policies_of(objects.policies), true, &forecasts);
     return rules.judge(vmi, {.launcher = &launcher, .space = space ? &space->labels : nullptr})
         .answer;
 }

@@ -3,18 +3,17 @@
 
 #include <algorithm>
 #include <memory>
-#include <set>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <spdlog/spdlog.h>
 
+#include "aggregator/runtime/cached_forecasts.h"
 #include "aggregator/runtime/kubevirts.h"
 #include "aggregator/runtime/policies.h"
 #include "base/logging.h"
 #include "check/check.h"
-#include "cluster/evacuation/migration_overhead.h"
+#include "check/evaluation.h"
 #include "cluster/model/find_vmi.h"
 #include "fleet/pressure_status.h"
 
@@ -74,8 +73,9 @@ struct Moment {
     }
 
     [[nodiscard]] MomentCounts count() const;
-    [[nodiscard]] ProtectionCount::FindingCounts count_findings(check::Input input) const;
-    [[nodiscard]] std::vector<kube::Migration> migrations_of_failed_vms() const;
+    [[nodiscard]] cluster::Objects settings() const;
+    [[nodiscard]] ProtectionCount::FindingCounts count_findings(
+        cluster::Objects objects, fleet::ProtectionListing protection) const;
 
     WallTime now;
     bool has_migrations;
@@ -93,29 +93,11 @@ struct Moment {
     cluster::KubeletWords kubelets;
 };
 
-std::vector<kube::Migration> Moment::migrations_of_failed_vms() const {
-    std::set<std::pair<std::string_view, std::string_view>> failed;
-    for (const auto& each : migrations) {
-        if (each->phase == "Failed") {
-            failed.emplace(each->meta.space.view(), each->vmi_name.view());
-        }
-    }
-    std::vector<kube::Migration> out;
-    for (const auto& each : migrations) {
-        if (failed.contains({each->meta.space.view(), each->vmi_name.view()})) {
-            out.push_back(*each);
-        }
-    }
-    return out;
-}
-
-/// `input` has the protection of the VMs.
-ProtectionCount::FindingCounts Moment::count_findings(check::Input input) const {
-    using check::Code;
-    auto& objects = input.dump.objects;
-    input.dump.moment = now;
+/// The objects that are few enough to copy.
+cluster::Objects Moment::settings() const {
+    cluster::Objects objects;
+    objects.moment = now;
     objects.kubevirts = kubevirts;
-    objects.migrations = migrations_of_failed_vms();
     if (config != nullptr) {
         objects.configs.push_back(*config);
     }
@@ -123,17 +105,30 @@ ProtectionCount::FindingCounts Moment::count_findings(check::Input input) const 
     for (const auto& policy : policy_objects) {
         objects.policies.push_back(*policy);
     }
-    input.pressure.nodes.reserve(nodes.size());
+    objects.namespaces.reserve(namespaces.size());
+    for (const auto& each : namespaces) {
+        objects.namespaces.push_back(*each);
+    }
+    return objects;
+}
+
+ProtectionCount::FindingCounts Moment::count_findings(cluster::Objects objects,
+                                                      fleet::ProtectionListing protection) const {
+    using check::Code;
+    check::Sources sources{.use = check::Use::counts};
+    sources.dump.objects = std::move(objects);
+    sources.dump.moment = now;
+    fleet::PressureListing pressure;
+    pressure.nodes.reserve(nodes.size());
     for (const auto& node : nodes) {
-        input.pressure.nodes.push_back(fleet::pressure_node(*node));
+        pressure.nodes.push_back(fleet::pressure_node(*node));
     }
     ProtectionCount::FindingCounts counts{{Code::node_under_pressure, 0},
                                           {Code::protection_off, 0},
                                           {Code::vm_unprotected, 0},
                                           {Code::policy_ineffective, 0}};
-    if (has_migrations) {
-        counts.emplace(Code::migration_failing, 0);
-    }
+    const check::Evaluation input(
+        std::move(sources), {.pressure = std::move(pressure), .protection = std::move(protection)});
     const auto report = check::examine(input, {.with_details = false});
     for (auto& [code, count] : counts) {
         count = check::count_subjects(report, code);
@@ -142,14 +137,11 @@ ProtectionCount::FindingCounts Moment::count_findings(check::Input input) const 
 }
 
 MomentCounts Moment::count() const {
-    std::vector<const kube::Migration*> finished;
-    finished.reserve(migrations.size());
-    for (const auto& each : migrations) {
-        finished.push_back(each.get());
-    }
+    const auto objects = settings();
+    const auto forecasts = cached_forecasts(objects, vmis, migrations);
     const auto* const kubevirt = cluster::kubevirt_in_force(kubevirts);
     const cluster::ProtectionRules rules(kubevirt, config.get(), plugin.get(), policies, true,
-                                         cluster::learn_overhead(std::move(finished)));
+                                         &forecasts);
     cluster::VmNeighbours neighbours(&kubelets, {kubevirt, cluster::PodList::complete});
     for (const auto& vmi : vmis) {
         neighbours.add(*vmi);
@@ -167,16 +159,21 @@ MomentCounts Moment::count() const {
         neighbours.add(*node);
     }
     ProtectionCount::Counts counts{};
-    check::Input input;
-    input.protection.vms.reserve(vmis.size());
+    std::size_t failing = 0;
+    fleet::ProtectionListing protection;
+    protection.vms.reserve(vmis.size());
     for (const auto& vmi : vmis) {
         if (cluster::is_running(*vmi)) {
-            const auto& vm =
-                input.protection.vms.emplace_back(rules.judge(*vmi, neighbours.of(*vmi)));
+            const auto& vm = protection.vms.emplace_back(rules.judge(*vmi, neighbours.of(*vmi)));
             ++counts.at(static_cast<std::size_t>(vm.answer.verdict));
+            failing += forecasts.history().failures(vmi->meta).will_recur() ? 1U : 0U;
         }
     }
-    return {.verdicts = counts, .findings = count_findings(std::move(input))};
+    auto findings = count_findings(objects, std::move(protection));
+    if (has_migrations) {
+        findings.emplace(check::Code::migration_failing, failing);
+    }
+    return {.verdicts = counts, .findings = std::move(findings)};
 }
 
 }  // namespace

@@ -7,7 +7,8 @@
 
 #include "aggregator/query/query.h"
 #include "aggregator/query/query_inputs.h"
-#include "cluster/evacuation/migration_overhead.h"
+#include "aggregator/runtime/cached_forecasts.h"
+#include "fleet/protection.h"
 
 namespace scout::aggregator {
 namespace {
@@ -33,18 +34,18 @@ void collect_protection(const ClusterObjects& objects, const std::string& space,
     if (objects.components.readable()) {
         inputs.components = cached_objects(objects.components);
     }
-    std::vector<const kube::Migration*> migrations;
-    objects.migrations.each([&migrations](const auto& each) { migrations.push_back(each.get()); });
-    for (const auto* const sample : cluster::overhead_samples(std::move(migrations))) {
-        inputs.migrations.push_back(
-            objects.migrations.find(sample->meta.space.view(), sample->meta.name));
-    }
+    // Forecasts learn from the migrations of all VMs.
+    inputs.counted_vmis = cached_objects(objects.vmis);
+    inputs.counted_migrations = cached_objects(objects.migrations);
 }
 
 /// Protection depends on the real node names, so they are omitted afterwards and not numbered.
 Result<fleet::ProtectionListing> redacted_protection(const QueryInputs& inputs,
                                                      const fleet::ProtectionQuestion& wanted) {
-    auto answer = fleet_of(inputs).protection(wanted);
+    const auto dump = fleet_of(inputs).take_dump();
+    const auto forecasts =
+        cached_forecasts(dump.objects, inputs.counted_vmis, inputs.counted_migrations);
+    auto answer = fleet::protection_of(dump, wanted, inputs.pressures, &forecasts);
     if (answer && !inputs.question.may_see_nodes) {
         for (auto& vm : answer->vms) {
             vm.node.clear();

@@ -58,6 +58,10 @@ void collect_related(const ClusterObjects& objects, const kube::Vmi& vmi, QueryI
     const auto of_vmi = [&question = inputs.question](const auto& object) {
         return object.vmi_name == question.name && object.meta.space == question.space;
     };
+    inputs.policies = cached_objects(objects.policies);
+    if (auto ns = objects.namespaces.find({}, vmi.meta.space.view())) {
+        inputs.namespaces.push_back(std::move(ns));
+    }
     const Refusals refusals(objects);
     inputs.migrations = cached_objects(objects.migrations, [&of_vmi, &refusals](const auto& move) {
         return of_vmi(move) || cluster::takes_place(move.phase.view()) ||

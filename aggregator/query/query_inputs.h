@@ -49,6 +49,7 @@ struct QueryInputs {
     std::vector<std::shared_ptr<const kube::Vmi>> vmis;
     std::vector<std::shared_ptr<const kube::Vmi>> counted_vmis;  ///< not passed to fleet_of()
     std::vector<std::shared_ptr<const kube::Migration>> migrations;
+    std::vector<std::shared_ptr<const kube::Migration>> counted_migrations;  ///< nor are these
     std::vector<std::shared_ptr<const kube::LauncherPod>> launchers;
     std::vector<std::shared_ptr<const kube::ComponentPod>> components;
     std::vector<std::shared_ptr<const cluster::CpuProfile>> profiles;

@@ -41,10 +41,7 @@ std::vector<ProtectionCause> protection_causes(const std::vector<VmProtection>& 
             continue;
         }
         const auto reason = shared_reason(vm);
-        // The advice about targets stands for the reason that rules out most nodes.
-        const auto kind =
-            verdict == ProtectionVerdict::no_target ? std::string_view{vm.advice} : "";
-        auto& group = groups[{verdict, reason, kind}];
+        auto& group = groups[{verdict, reason, vm.target_cause}];
         const bool is_first = group.example == nullptr;
         group.reason = is_first || group.reason == vm.answer.why ? vm.answer.why : reason;
         if (is_first || (verdict == ProtectionVerdict::too_big &&

@@ -8,10 +8,10 @@
 
 #include <CLI/CLI.hpp>
 
+#include "check/evaluation.h"
 #include "cli/backend/objects_behind.h"
 #include "cli/evacuation/installation.h"
 #include "cli/evacuation/protection_report.h"
-#include "cli/evacuation/protection_targets.h"
 #include "cli/evacuation/source_webhook.h"
 #include "cli/listing/listing.h"
 #include "cli/output/advice_parts.h"
@@ -94,40 +94,33 @@ json::value protection_json(const ProtectionListing& answer, const cluster::Advi
     return object;
 }
 
-/// Corrects the verdicts by the VMs' targets. Takes the objects from the fleet.
-cluster::Objects add_targets(Session& session, Fleet& source,
-                             const fleet::ProtectionQuestion& question, ProtectionListing& answer) {
-    auto* objects = objects_behind(source);
-    if (objects == nullptr) {
-        return {};
+bool is_protected(const cluster::VmProtection& vm) {
+    return vm.answer.verdict == migration::ProtectionVerdict::guarded;
+}
+
+/// Takes the fleet's objects, if it has any, to check the targets of the VMs in its answer.
+check::Sources take_target_sources(Session& session, Fleet& source, const std::string& node,
+                                   const ProtectionListing& answer) {
+    check::Sources out{.map = session.map().value_or(nullptr),
+                       .commands = printed_commands(session.input())};
+    if (auto* objects = objects_behind(source)) {
+        out.dump = objects->take_dump();
     }
-    auto dump = objects->take_dump();
-    NameSet candidates;
-    for (const auto& vm : answer.vms) {
-        if (vm.answer.verdict == migration::ProtectionVerdict::guarded) {
-            candidates.insert(vm.vmi);
+    if (out.dump.objects.vmis.empty()) {
+        return out;
+    }
+    out.scope = {.vm = answer.vms.size() == 1 ? answer.vms.front().vmi : "", .node = node};
+    if (std::ranges::any_of(answer.vms, is_protected)) {
+        if (const auto aggregator = session.optional_aggregator(); aggregator && *aggregator) {
+            const auto reported = (*aggregator)->guests(node).value_or(GuestsAnswer{});
+            fleet::add_running_cpus(out.dump, reported.guests, out.map);
         }
     }
-    const auto input =
-        target_input(dump, answer.vms.size() == 1 ? answer.vms.front().vmi : "", question.node);
-    cluster::ClusterReach reach;
-    if (input != TargetInput::none && !candidates.empty()) {
-        const auto* map = session.map().value_or(nullptr);
-        const auto aggregator = session.optional_aggregator();
-        if (aggregator && *aggregator) {
-            const auto reported = (*aggregator)->guests(question.node).value_or(GuestsAnswer{});
-            fleet::add_running_cpus(dump, reported.guests, map);
-        }
-        reach = cluster::reach_of_all(dump.objects, map, [&candidates](std::string_view vm) {
-            return candidates.contains(vm);
-        });
-    }
-    check_targets(answer, dump, reach, input);
-    return std::move(dump.objects);
+    return out;
 }
 
 Result<ProtectionListing> read_protection(Session& session, const std::vector<std::string>& names,
-                                          const std::string& node, cluster::Objects& objects) {
+                                          const std::string& node, check::Sources& sources) {
     const auto opened = session.protected_fleet();
     if (!opened) {
         return fail(opened.error());
@@ -140,10 +133,10 @@ Result<ProtectionListing> read_protection(Session& session, const std::vector<st
         }
         question.vms.push_back(std::move(*vm));
     }
-    return query_fleet(session, opened, [&session, &question, &objects](Fleet& fleet) {
+    return query_fleet(session, opened, [&session, &question, &sources](Fleet& fleet) {
         auto answer = fleet.protection(question);
         if (answer) {
-            objects = add_targets(session, fleet, question, *answer);
+            sources = take_target_sources(session, fleet, question.node, *answer);
         }
         return answer;
     });
@@ -156,9 +149,6 @@ bool has_hook(const cluster::VmProtection& vm) {
 
 /// Only a protected VM depends on the webhook.
 void add_webhook_note(const Session& session, ProtectionListing& answer) {
-    const auto is_protected = [](const cluster::VmProtection& vm) {
-        return vm.answer.verdict == migration::ProtectionVerdict::guarded;
-    };
     if (session.format() != Format::name && std::ranges::any_of(answer.vms, is_protected) &&
         source_webhook_is_missing(session)) {
         answer.notes.insert(answer.notes.begin(),
@@ -169,9 +159,7 @@ void add_webhook_note(const Session& session, ProtectionListing& answer) {
 }
 
 int show_protection(Session& session, const ProtectionListing& answer, const NameFilter& filter,
-                    const std::string& node, const cluster::Objects& objects) {
-    const cluster::Adviser adviser(objects, printed_commands(session.input()),
-                                   session.map().value_or(nullptr));
+                    const std::string& node, const cluster::Adviser& adviser) {
     const auto scope = scope_text(session, filter, node);
     const ProtectionContext context{.scope = scope,
                                     .none_found = none_found("running VMs", scope, filter),
@@ -213,8 +201,8 @@ int run_protection(Session& session, const ProtectionOptions& options) {
     session.expect(needs::question(
         {needs::all_vmis, needs::all_pods, needs::kubevirt_object, needs::any_policies},
         options.vms.size() == 1 ? options.vms.front() : "", *node));
-    cluster::Objects objects;
-    auto answer = read_protection(session, options.vms, *node, objects);
+    check::Sources sources;
+    auto answer = read_protection(session, options.vms, *node, sources);
     if (!answer) {
         return session.fail_with(answer.error());
     }
@@ -227,8 +215,10 @@ int run_protection(Session& session, const ProtectionOptions& options) {
         return session.fail_with(filter.error());
     }
     std::erase_if(answer->vms, [&filter](const auto& vm) { return !filter->includes(vm.vmi); });
-    add_webhook_note(session, *answer);
-    return show_protection(session, *answer, *filter, *node, objects);
+    const check::Evaluation evaluation(std::move(sources), {.protection = std::move(*answer)});
+    auto listing = evaluation.protection();
+    add_webhook_note(session, listing);
+    return show_protection(session, listing, *filter, *node, evaluation.adviser());
 }
 
 }  // namespace

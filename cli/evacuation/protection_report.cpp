@@ -235,16 +235,17 @@ std::string vm_table(const std::vector<VmProtection>& vms, const TableStyle& sty
         {"NAME", "NODE", "VERDICT", "STRATEGY", "TIME-LIMIT", "MIGRATION", "HOOK", "REASON"});
     for (const auto& vm : vms) {
         const auto verdict = vm.answer.verdict;
-        table.add({{.text = vm.vmi},
-                   {.text = vm.node},
-                   {.text = std::string(to_string(verdict)), .tone = verdict_tone(verdict)},
-                   {.text = fmt::format("{}{}", to_string(vm.strategy),
-                                        vm.strategy_of_cluster ? " (cluster)" : "")},
-                   {.text = fmt::format("{} s", vm.answer.budget.ends.count())},
-                   {.text = forecast_text(vm.answer.forecast)},
-                   {.text = std::string(to_string(vm.mechanism))},
-                   {.text = vm.answer.why +
-                            (vm.with_others == false ? fmt::format("; {}", queue_caveat) : "")}});
+        table.add(
+            {{.text = vm.vmi},
+             {.text = vm.node},
+             {.text = std::string(protection_label(vm.answer)), .tone = verdict_tone(verdict)},
+             {.text = fmt::format("{}{}", to_string(vm.strategy),
+                                  vm.strategy_of_cluster ? " (cluster)" : "")},
+             {.text = fmt::format("{} s", vm.answer.budget.ends.count())},
+             {.text = forecast_text(vm.answer.forecast)},
+             {.text = std::string(to_string(vm.mechanism))},
+             {.text = vm.answer.why +
+                      (vm.with_others == false ? fmt::format("; {}", queue_caveat) : "")}});
     }
     return table.text(style);
 }

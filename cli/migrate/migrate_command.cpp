@@ -27,7 +27,6 @@
 #include "cluster/model/find_vmi.h"
 #include "migration/placement/selector_syntax.h"
 #include "migration/remedy/remedy.h"
-#include "rehearsal/forecasts.h"
 
 namespace scout::cli {
 namespace {
@@ -153,27 +152,6 @@ int forecast_exit_code(const cluster::MoveForecast& forecast) {
     return forecast.uncertain ? exit_code::unknown : exit_code::cannot;
 }
 
-/// A target does not help a migration that times out. It may still finish while the guest is quiet.
-void check_convergence(const cluster::Dump& dump, cluster::MoveForecast& forecast) {
-    const auto& objects = dump.objects;
-    const auto vmi = cluster::find_vmi(objects, forecast.vmi);
-    if (!vmi) {
-        return;
-    }
-    const auto expected = rehearsal::Forecasts(objects).of(**vmi);
-    if (expected.converges) {
-        return;
-    }
-    const bool is_certain = expected.certain && has_policies(dump);
-    auto text = fmt::format("the migration {} time out: {}; 'scoutctl check' shows the fix",
-                            is_certain ? "is expected to" : "may", expected.evidence);
-    if (is_certain) {
-        forecast.verdict = cluster::MoveVerdict::pending;
-        forecast.uncertain = forecast.may_be_forced = true;
-    }
-    forecast.reasons.push_back({.code = "will-not-converge", .text = std::move(text)});
-}
-
 /// The target pod mounts the claims that the VMI names, even if the guest writes to others.
 void check_claims(const cluster::Objects& objects, cluster::MoveForecast& forecast) {
     const cluster::Guard guard(objects);
@@ -195,7 +173,7 @@ void check_claims(const cluster::Objects& objects, cluster::MoveForecast& foreca
 
 /// Completes the request with its VMI, and evaluates it.
 Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOptions& options,
-                                               const cluster::Objects& objects,
+                                               cluster::Objects& objects,
                                                const migration::CpuMap* map, MoveRequest& request) {
     if (objects.nodes.empty() && objects.vmis.empty()) {
         return fail(
@@ -206,6 +184,11 @@ Result<cluster::MoveForecast> evaluate_request(Session& session, const MigrateOp
                                                : set_manifest_namespace(session, request);
     if (!named) {
         return fail(std::move(named.error()));
+    }
+    const auto vmi = cluster::find_vmi(
+        objects, (request.space.empty() ? "" : request.space + "/") + request.vmi);
+    if (vmi && cluster::is_running(**vmi)) {
+        std::ignore = add_dirty_rates(session, false, (*vmi)->node.str(), objects);
     }
     request.awaits_launchers = !options.dry_run;
     const Progress progress(session.waits_for(), session.progress());
@@ -253,10 +236,6 @@ int migrate_command(Session& session, const MigrateOptions& options) {
         return session.fail_with(Error{forecast.error()}.within("migrate"));
     }
     check_claims(dump->objects, *forecast);
-    if (forecast->verdict == cluster::MoveVerdict::ok) {
-        std::ignore = add_dirty_rates(session, false, forecast->source, dump->objects);
-        check_convergence(*dump, *forecast);
-    }
     session.warn_if_other_namespace(typed, forecast->vmi);
     drop_settled_notes(session, forecast->notes, forecast->note_kinds);
     const int code = forecast_exit_code(*forecast);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/source/gaps.h"
+#include "fleet/protection.h"
 
 namespace scout::cli {
 
@@ -47,19 +48,7 @@ inline CommandNeeds listing(std::vector<NeededKind> kinds, std::string node = {}
     return {.objects = {.kinds = std::move(kinds), .vm = {}, .node = std::move(node)}};
 }
 
-/// What KubeVirt and the scheduler decide a migration's target by.
-inline std::vector<NeededKind> placement_kinds(const NeededKind& nodes) {
-    return {nodes,
-            all_vmis,
-            all_pods,
-            kubevirt_object,
-            any_migrations,
-            {.kind = "PersistentVolumeClaim"},
-            {.kind = "PersistentVolume"},
-            {.kind = "CSINode"},
-            {.kind = "VolumeAttachment"},
-            {.kind = "ResourceQuota"}};
-}
+using fleet::placement_kinds;
 
 /// Whether the command checks capacity and volumes, as those that need placement_kinds() do.
 inline bool checks_scheduling(const CommandNeeds& needs) {

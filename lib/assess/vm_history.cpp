@@ -2,7 +2,6 @@
 // What has recently happened to a VM, whatever its state is now.
 #include <algorithm>
 #include <chrono>
-#include <functional>
 #include <iterator>
 #include <optional>
 #include <string>
@@ -15,7 +14,9 @@
 #include "assess/codes.h"
 #include "assess/facts.h"
 #include "assess/vm_facts.h"
+#include "assess/vm_migrations.h"
 #include "base/clock.h"
+#include "cluster/history/migration_history.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 
@@ -108,39 +109,15 @@ void assess_eviction(const VmFacts& vm, Subject& out) {
     }
 }
 
-/// Only a single failure: `check` reports repeated ones with the VM's targets.
-void assess_last_migration(const VmFacts& vm, Subject& out) {
-    auto migrations = vm.migrations;
-    std::ranges::sort(migrations, std::greater{}, &kube::MoveRecord::creation);
-    if (migrations.empty() || migrations[0]->phase != "Failed" ||
-        (migrations.size() > 1 && migrations[1]->phase == "Failed" &&
-         !vm.all->is_overdue(migrations[1]->creation, std::chrono::days{1}))) {
-        return;
-    }
-    const auto& last = *migrations[0];
-    const auto end = std::max(last.creation, kube::final_time(last.phases));
-    const auto& state = last.state && !last.state->failure.empty() ? last.state : vm.vmi->move;
-    const bool was_cancelled =
-        last.deletion ||
-        kube::is_true(kube::find_condition(last.conditions, "migrationAbortRequested")) ||
-        (state && state->abort_requested);
-    if (was_cancelled || vm.all->is_overdue(end, recent) || end < vm.vmi->creation) {
-        return;
-    }
-    Problem problem{
-        .code = Code::vm_unhealthy,
-        .cause = "migration-failed",
-        .summary = "a recent failed migration",
-        .text = fmt::format("The VM's last migration, {}, failed. The guest kept running.",
-                            last.meta.name),
-        .remedy = {.text = "find the cause before the next drain", .actions = {vm.query("why")}},
-        .since = end};
-    if (state && !state->failure.empty()) {
-        problem.evidence.push_back(fmt::format("failureReason: {}", state->failure.view()));
-    }
-    vm.all->add_warnings("VirtualMachineInstanceMigration", last.meta, std::nullopt,
-                         problem.evidence);
-    out.add(std::move(problem));
+/// virt-handler loses its connection to the source launcher at the end of many good migrations.
+bool ends_good_migration(const VmFacts& vm, const kube::SeenEvent& event) {
+    const auto succeeded_then = [&event](const cluster::Attempt& each) {
+        return each.outcome == cluster::Attempt::Outcome::succeeded &&
+               std::chrono::abs(event.at - each.ended) <= std::chrono::seconds{30};
+    };
+    return event.reason == "SyncFailed" &&
+           (mentions(event.message.view(), "the client connection is closing") ||
+            std::ranges::any_of(vm.all->history().of(vm.meta()), succeeded_then));
 }
 
 /// Warnings about migrations and webhooks belong to those subjects.
@@ -149,7 +126,7 @@ bool is_lasting_warning(const VmFacts& vm, const kube::SeenEvent& event) {
     return event.warning && !mentions(reason, "Migrat") && !mentions(reason, "Evacuation") &&
            !mentions(event.message.view(), "failed calling webhook") &&
            !vm.all->is_overdue(event.at, usual::readiness) &&
-           event.at - event.first > usual::readiness;
+           event.at - event.first > usual::readiness && !ends_good_migration(vm, event);
 }
 
 void assess_warnings(const VmFacts& vm, Subject& out) {
@@ -185,13 +162,14 @@ void assess_history(const VmFacts& vm, Subject& out) {
     const auto is_error = [](const Problem& each) {
         return info_of(each.code).severity == Severity::error;
     };
-    if (out.state == State::unknown || std::ranges::any_of(out.problems, is_error)) {
-        return;
+    const bool has_no_error =
+        out.state != State::unknown && std::ranges::none_of(out.problems, is_error);
+    if (has_no_error) {
+        assess_crashes(vm, out);
+        assess_eviction(vm, out);
     }
-    assess_crashes(vm, out);
-    assess_eviction(vm, out);
-    if (vm.vmi != nullptr && vm.vmi->phase == "Running") {
-        assess_last_migration(vm, out);
+    if (vm.vmi != nullptr && vm.vmi->phase == "Running" && !vm.vmi->deletion) {
+        assess_failed_migrations(vm, has_no_error, out);
     }
     if (out.state == State::healthy) {
         assess_warnings(vm, out);

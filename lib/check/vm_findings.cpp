@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <chrono>
-#include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,52 +18,23 @@ namespace {
 
 using migration::ProtectionVerdict;
 
-constexpr std::size_t repeated_failures = 2;
-constexpr std::chrono::hours failure_window{24};
-
-/// How many of each VM's latest migrations failed. Cancelled ones do not count.
-std::map<std::string, std::size_t> recent_failures(const cluster::Dump& dump) {
-    std::multimap<WallTime, const kube::Migration*> by_age;
-    for (const auto& each : dump.objects.migrations) {
-        const auto created = each.creation.value_or(dump.moment);
-        const bool cancelled = each.deletion || (each.state && each.state->abort_requested);
-        if (created + failure_window >= dump.moment &&
-            (each.phase == "Succeeded" || (each.phase == "Failed" && !cancelled))) {
-            by_age.emplace(created, &each);
+/// Unless another finding already says why the VM does not move.
+void find_failing_migrations(const Evaluation& input, Findings& out) {
+    for (const auto& subject : input.assessment().subjects) {
+        const auto problem =
+            std::ranges::find(subject.problems, Code::migration_failing, &Problem::code);
+        if (subject.kind != assess::Kind::vm || problem == subject.problems.end()) {
+            continue;
         }
-    }
-    std::map<std::string, std::size_t> failures;
-    for (const auto& [created, each] : by_age) {
-        auto& count =
-            failures[fmt::format("{}/{}", each->meta.space.view(), each->vmi_name.view())];
-        count = each->phase == "Failed" ? count + 1 : 0;
-    }
-    return failures;
-}
-
-void find_failing_migrations(const Input& input, Findings& out) {
-    const auto failures = recent_failures(input.dump);
-    // The protection answer lists every running VM.
-    for (const auto& vm : input.protection.vms) {
-        const auto found = failures.find(vm.vmi);
-        if (found != failures.end() && found->second >= repeated_failures &&
-            !out.has(Code::migration_stuck, vm.vmi) && !out.has(Code::drain_blocked, vm.vmi) &&
-            !out.has(Code::platform_stops_vm, vm.vmi)) {
-            out.add_vm(
-                {.code = Code::migration_failing,
-                 .cause = "repeated-failures",
-                 .summary = "migrations that keep failing",
-                 .text = fmt::format("The VM's last {} migrations failed.", found->second),
-                 .remedy =
-                     {.text = "find the cause of the failures, and remove it before the next drain",
-                      .actions = {remedy::scoutctl("why " + shell_word(vm.vmi))}},
-                 .root = out.roots().lost_node_of(vm.vmi)},
-                vm.vmi);
+        const std::string vm{subject.name()};
+        if (!out.has(Code::migration_stuck, vm) && !out.has(Code::drain_blocked, vm) &&
+            !out.has(Code::platform_stops_vm, vm)) {
+            out.add(*problem, subject.id);
         }
     }
 }
 
-bool is_protection_off(const Input& input) {
+bool is_protection_off(const Evaluation& input) {
     const auto& objects = input.dump.objects;
     const auto lacks_hook = [](const cluster::VmProtection& vm) {
         return vm.mechanism == cluster::Mechanism::none;
@@ -73,8 +43,8 @@ bool is_protection_off(const Input& input) {
     const auto rules =
         cluster::evacuation_rules(cluster::config_in_force(objects.configs),
                                   cluster::kubevirt_in_force(objects.kubevirts), errors);
-    return rules.mode != cluster::EvacuationMode::act && !input.protection.vms.empty() &&
-           std::ranges::all_of(input.protection.vms, lacks_hook);
+    return rules.mode != cluster::EvacuationMode::act && !input.protection().vms.empty() &&
+           std::ranges::all_of(input.protection().vms, lacks_hook);
 }
 
 std::string protection_summary(ProtectionVerdict verdict) {
@@ -120,6 +90,15 @@ Problem protection_problem(const cluster::VmProtection& vm) {
     return problem;
 }
 
+Problem partial_protection(const cluster::VmProtection& vm) {
+    return {.code = Code::vm_partly_protected,
+            .cause = "stop-causes",
+            .summary = "protection against only some causes of a stop",
+            .text = fmt::format("The VM is protected, but not against {}.",
+                                migration::causes_text(vm.answer.not_against)),
+            .remedy = {.text = vm.advice}};
+}
+
 std::string protection_root(const cluster::VmProtection& vm, const Roots& roots) {
     auto root = roots.lost_node_of(vm.vmi);
     const auto verdict = vm.answer.verdict;
@@ -132,7 +111,12 @@ std::string protection_root(const cluster::VmProtection& vm, const Roots& roots)
     return root.empty() && needs_scout ? roots.with_code(Code::scout_down) : root;
 }
 
-void find_unprotected_vms(const Input& input, Findings& out) {
+bool lacks_node(const cluster::Objects& objects, std::string_view name) {
+    const auto name_of = [](const auto& node) { return std::string_view{node.meta.name}; };
+    return !objects.nodes.empty() && !std::ranges::binary_search(objects.nodes, name, {}, name_of);
+}
+
+void find_unprotected_vms(const Evaluation& input, Findings& out) {
     if (is_protection_off(input)) {
         out.add({.code = Code::protection_off,
                  .cause = "off",
@@ -143,18 +127,24 @@ void find_unprotected_vms(const Input& input, Findings& out) {
                             .actions = {remedy::scoutctl("doctor")}}});
         return;
     }
-    for (const auto& vm : input.protection.vms) {
+    for (const auto& vm : input.protection().vms) {
         const auto verdict = vm.answer.verdict;
         const bool same_cause = verdict == ProtectionVerdict::not_migratable ||
                                 verdict == ProtectionVerdict::strategy ||
                                 verdict == ProtectionVerdict::no_target;
         const bool times_out =
-            verdict == ProtectionVerdict::too_big && out.has(Code::will_not_converge, vm.vmi);
+            (verdict == ProtectionVerdict::too_big || verdict == ProtectionVerdict::unknown) &&
+            out.has(Code::will_not_converge, vm.vmi);
         const bool keeps_failing =
             verdict == ProtectionVerdict::unknown && out.has(Code::migration_failing, vm.vmi);
-        if (verdict != ProtectionVerdict::guarded && !times_out && !keeps_failing &&
-            !(same_cause && is_known_to_stay(out, vm.vmi))) {
+        if (vm.answer.is_partial()) {
+            out.add_vm(partial_protection(vm), vm.vmi);
+        } else if (verdict != ProtectionVerdict::guarded && !times_out && !keeps_failing &&
+                   !(same_cause && is_known_to_stay(out, vm.vmi))) {
             auto problem = protection_problem(vm);
+            if (verdict == ProtectionVerdict::no_hook && lacks_node(input.dump.objects, vm.node)) {
+                problem.needs = {cluster::Input::nodes};
+            }
             problem.root = protection_root(vm, out.roots());
             out.add_vm(std::move(problem), vm.vmi);
         }
@@ -163,7 +153,7 @@ void find_unprotected_vms(const Input& input, Findings& out) {
 
 }  // namespace
 
-void find_vm_problems(const Input& input, Findings& out) {
+void find_vm_problems(const Evaluation& input, Findings& out) {
     find_failing_migrations(input, out);
     find_unprotected_vms(input, out);
 }

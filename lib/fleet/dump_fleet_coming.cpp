@@ -12,6 +12,7 @@
 #include "fleet/collected_kubelets.h"
 #include "fleet/dump_fleet.h"
 #include "fleet/pressure_status.h"
+#include "fleet/protection.h"
 
 namespace scout::fleet {
 namespace {
@@ -71,10 +72,13 @@ void add_logind_advice(std::vector<cluster::VmProtection>& vms, const ToldPressu
 
 }  // namespace
 
-Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& question) {
+Result<ProtectionListing> protection_of(const cluster::Dump& dump,
+                                        const ProtectionQuestion& question,
+                                        const std::optional<ToldPressures>& reported,
+                                        const cluster::Forecasts* forecasts) {
     std::set<std::string, std::less<>> wanted;
     for (const auto& name : question.vms) {
-        const auto vmi = cluster::find_vmi(dump_.objects, name);
+        const auto vmi = cluster::find_vmi(dump.objects, name);
         if (!vmi) {
             return fail(vmi.error());
         }
@@ -86,17 +90,22 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
         wanted.insert(cluster::full_name((*vmi)->meta));
     }
     if (!question.node.empty()) {
-        if (const auto node = cluster::find_node(dump_.objects, question.node); !node) {
+        if (const auto node = cluster::find_node(dump.objects, question.node); !node) {
             return fail(node.error());
         }
     }
-    const auto pressures = options_.pressures ? *options_.pressures : collected_kubelets(dump_);
+    const auto pressures = reported ? *reported : collected_kubelets(dump);
     const auto kubelets = kubelet_words(pressures);
     const auto pods =
-        cluster::has_all_pods(dump_) ? cluster::PodList::complete : cluster::PodList::partial;
-    const bool plugins_known = cluster::has_whole_lists(dump_) || !dump_.objects.plugins.empty();
+        cluster::has_all_pods(dump) ? cluster::PodList::complete : cluster::PodList::partial;
+    const bool lost_config = std::ranges::any_of(dump.left_out, [](const cluster::LeftOut& each) {
+        return each.kind == "ScoutConfig" && each.loss == cluster::Loss::unreadable;
+    });
+    const bool plugins_known =
+        !lost_config && (cluster::has_whole_lists(dump) || !dump.objects.plugins.empty());
     ProtectionListing answer{
-        .vms = cluster::vm_protections(dump_.objects, kubelets, plugins_known, pods), .notes = {}};
+        .vms = cluster::vm_protections(dump.objects, kubelets, plugins_known, pods, forecasts),
+        .notes = {}};
     add_note(answer, migration::NoteKind::background, std::string{forecast_note_code},
              forecast_note);
     add_note(answer, migration::NoteKind::background, std::string{target_note_code}, target_note);
@@ -117,6 +126,10 @@ Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& questi
         }
     }
     return answer;
+}
+
+Result<ProtectionListing> DumpFleet::protection(const ProtectionQuestion& question) {
+    return protection_of(dump_, question, options_.pressures);
 }
 
 Result<PressureListing> DumpFleet::pressure(const std::vector<std::string>& names) {

@@ -26,6 +26,12 @@ class HealthyCluster(Cluster):
         set_condition(self.config, "Protecting", True, 60, reason="PreStopHook")
         self.web = self.vm("web", "n1")
 
+    def node(self, name, *arguments, **options):
+        node = super().node(name, *arguments, **options)
+        outlasts_vms = {"priority": 2000001000, "tolerations": [{"operator": "Exists"}]}
+        self.get("Pod", f"virt-handler-{name}")["spec"] |= outlasts_vms
+        return node
+
     def vm(self, name, node, gib=1, **options):
         vmi = super().vm(name, node, gib, **options)
         self.launcher(vmi)["spec"]["containers"][0]["lifecycle"] = HOOK

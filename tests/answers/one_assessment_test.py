@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`vms`, `describe`, `protection`, `where` and `check` agree on random clusters with some broken VMs.
+"""`vms`, `describe`, `protection`, `where` and `check` agree on random clusters with some broken VMs and random histories.
 
 AGREEMENT_CLUSTERS sets the number of clusters, and AGREEMENT_SEED the first seed.
 """
@@ -11,6 +11,7 @@ import unittest
 
 from cluster_builder import CASCADE_LAKE, end_pod, name_of, set_condition, set_phase
 from describe_test import DumpTest, MixedCluster
+from histories import FAILURES, SUCCESSES, add_attempt, add_history
 
 FIRST_SEED = int(os.environ.get("AGREEMENT_SEED", "0"))
 CLUSTERS = int(os.environ.get("AGREEMENT_CLUSTERS", "8"))
@@ -19,7 +20,7 @@ WHERE_HEADLINES = {0: r"\S+ can migrate", 1: r"\S+ cannot migrate", 3: ".*unknow
 HEALTH_EXIT_CODES = {"healthy": 0, "changing": 0, "problem": 1, "unknown": 3}
 # The codes that describe a VM's present state. The others predict a drain or a failure.
 STATE_CODES = {"vm-runs-twice", "vm-down", "vm-stuck", "vm-unhealthy", "vm-needs-restart", "vm-outdated"}
-STATE_CODES |= {"migration-stuck", "migration-waiting"}
+STATE_CODES |= {"migration-stuck", "migration-waiting", "migration-failing"}
 
 
 def crashed(cluster, name, node):
@@ -40,6 +41,13 @@ KINDS = (
     lambda cluster, name, node: set_condition(cluster.vm(name, node), "Ready", False, 3600, reason="GuestNotRunning"),
     crashed,
 )
+
+
+def add_random_histories(cluster, rng):
+    """Returns each running VMI with its migrations."""
+    vmis = [o for o in cluster.objects if o["kind"] == "VirtualMachineInstance" and o["status"]["phase"] == "Running"]
+    kinds = (*SUCCESSES, "fast", "fast", *FAILURES, "cancelled")
+    return [(vmi, add_history(cluster, vmi, rng.choices(kinds, k=rng.randint(0, 3)))) for vmi in vmis]
 
 
 def random_cluster(seed):
@@ -75,6 +83,8 @@ class CommandsAgreeTest(DumpTest):
         reported = {(each["code"], subject) for each in findings for subject in each["subjects"]}
         own = {problem["code"] for problem in described["problems"] if not problem["root"]}
         in_check = {code for code, subject in reported if subject == described["subject"]} & STATE_CODES
+        if ("drain-blocked", described["subject"]) in reported:
+            own.discard("migration-failing")  # The blocker stands for it.
         self.assertLessEqual(own, in_check)
         self.assertLessEqual(in_check, set(vm["problemCodes"]))
         if roots := {root["subject"] for root in described["roots"]}:
@@ -113,9 +123,67 @@ class CommandsAgreeTest(DumpTest):
         for seed in range(FIRST_SEED, FIRST_SEED + CLUSTERS):
             with self.subTest(seed=seed):
                 self.cluster = random_cluster(seed)
+                if seed % 2:
+                    add_random_histories(self.cluster, random.Random(seed))
                 seen |= self.check_cluster()
         if CLUSTERS >= 8:
             self.assertLessEqual({"healthy", "changing", "problem", "protected", "no-target"}, seen)
+
+
+class HistoriesTest(DumpTest):
+    def snapshot(self):
+        """Each running VM's health, number of targets and protection, and the findings of `check`."""
+        vms = {vm["name"]: (vm["health"], vm["targets"], vm["protection"]) for vm in self.ask("vms")["guests"]}
+        findings = self.ask("check", exit_code=None)["findings"]
+        return vms, {(each["severity"], each["code"], name) for each in findings for name in each["subjects"] or [""]}
+
+    def check_forecasts(self):
+        for vm in self.ask("protection")["vms"]:
+            name = vm["vmi"]
+            where = self.run_on_dump("where", name, exit_code=None).returncode
+            self.run_on_dump("migrate", name, "--dry-run", exit_code=where)
+            if vm["verdict"] == "protected":
+                self.assertEqual(where, 0, name)
+                planned = {each["vmi"]: each for each in self.ask("drain-plan", vm["node"], exit_code=None)["vms"]}
+                self.assertLessEqual(planned[name]["seconds"], vm["budgetSeconds"], name)
+
+    def check_neutral_changes(self, histories, before):
+        objects = self.cluster.objects
+        repeated = [migrations[-1] for _, migrations in histories if migrations]
+        self.cluster.objects = [each for each in objects if each not in repeated]
+        self.assertEqual(self.snapshot(), before, "without the objects that a status repeats")
+        self.cluster.objects = objects
+        for vmi, _ in histories:
+            add_attempt(self.cluster, vmi, "cancelled", 800)
+        self.assertEqual(self.snapshot(), before, "after cancelled migrations")
+
+    def check_nothing_improved(self, before):
+        vms, findings = self.snapshot()
+        for name, (health, targets, protection) in vms.items():
+            old_health, old_targets, old_protection = before[0][name]
+            self.assertTrue(health == "problem" or old_health != "problem", name)
+            self.assertLessEqual(targets or 0, old_targets or 0, name)
+            self.assertTrue(protection != "protected" or old_protection == "protected", name)
+        old, new = ({name for severity, _, name in each if severity == "error"} for each in (before[1], findings))
+        self.assertLessEqual(old, new)
+
+    def test_random_histories(self):
+        seen = set()
+        for seed in range(FIRST_SEED, FIRST_SEED + CLUSTERS):
+            with self.subTest(seed=seed):
+                rng = random.Random(seed)
+                self.cluster = random_cluster(seed)
+                self.cluster.vm("twin", "n3")
+                histories = add_random_histories(self.cluster, rng)
+                before = self.snapshot()
+                self.check_forecasts()
+                self.check_neutral_changes(histories, before)
+                for vmi, _ in rng.sample(histories, 2):
+                    add_attempt(self.cluster, vmi, rng.choice(FAILURES), 300)
+                self.check_nothing_improved(before)
+                seen |= {vm[2] for vm in before[0].values()} | {code for _, code, _ in before[1]}
+        if CLUSTERS >= 8:
+            self.assertLessEqual({"protected", "too-big", "migration-failing", "will-not-converge"}, seen)
 
 
 if __name__ == "__main__":

@@ -177,9 +177,12 @@ class FailedMigrationsTest(PlacementTest):
         self.configuration()["migrations"] = {"unsafeMigrationOverride": True}
         self.assertEqual(self.verdicts(), {"n2": "can", "n3": "can"})
 
+    def test_a_timeout_leaves_no_node_certain(self):
+        self.fail_with("Live migration is not completed after 2400 seconds and has been aborted")
+        self.assertEqual(self.verdicts(), {"n2": "unknown", "n3": "unknown"})
+
     def test_other_failures_are_only_noted(self):
         for message in [
-            "Live migration is not completed after 2400 seconds and has been aborted",
             "internal error: client socket is closed",
             "warning: TSC frequency mismatch between VM (1 kHz) and host (2 kHz), and TSC scaling unavailable",
             "error while loading state for instance 0x0 of device 'ram'",

@@ -6,29 +6,24 @@
 #include "base/text/shell_word.h"
 #include "cluster/evacuation/stop_holders.h"
 #include "cluster/evacuation/vm_protection.h"
+#include "migration/diagnosis/causes.h"
 #include "migration/diagnosis/move_diagnosis.h"
 #include "migration/evacuation/vm_protection.h"
+#include "migration/remedy/causes.h"
 #include "migration/remedy/remedy.h"
 
 namespace scout::cluster {
 namespace {
 
-/// By the reason of KubeVirt's condition LiveMigratable.
+/// The verdict's reason begins with that of KubeVirt's condition LiveMigratable, if there is one.
 remedy::Remedy migratable_remedy(const VmProtection& vm) {
-    const auto& why = vm.answer.why;
-    if (why.starts_with("DisksNotLiveMigratable")) {
-        return {.text = "move the VM's disks to ReadWriteMany storage",
-                .actions = {remedy::Manual{.vm = vm.vmi}}};
+    for (const auto& row : remedy::drain_causes()) {
+        if (!row.kubevirt_reason.empty() && vm.answer.why.starts_with(row.kubevirt_reason)) {
+            return remedy::remedy_of(row, vm.vmi, std::string{row.fix});
+        }
     }
-    remedy::Remedy out{
-        .text = "correct the cause above in the VM's spec or volumes, then restart the VM",
-        .actions = remedy::change_and_restart(vm.vmi)};
-    if (why.starts_with("HostDeviceNotLiveMigratable")) {
-        out.text = "remove the host device or GPU and restart the VM, or plan for its downtime";
-    } else if (why.starts_with("InterfaceNotLiveMigratable")) {
-        out.text = "use the masquerade binding for the VM's pod network, then restart the VM";
-    }
-    return out;
+    return {.text = "correct the cause above in the VM's spec or volumes, then restart the VM",
+            .actions = remedy::change_and_restart(vm.vmi)};
 }
 
 }  // namespace
@@ -41,20 +36,17 @@ remedy::Remedy hook_remedy(const std::string& vm) {
 remedy::Remedy protection_remedy(const VmProtection& vm) {
     using migration::ProtectionVerdict;
     if (vm.advises_hook) {
-        // The advice may begin with an earlier step, such as repairing virt-scout.
         auto hook = hook_remedy(vm.vmi);
-        if (vm.advice.ends_with(get_hook_advice)) {
-            hook.text.insert(0, vm.advice, 0, vm.advice.size() - get_hook_advice.size());
+        if (vm.repair_first) {
+            hook.text.insert(0, std::string{down_advice} + ", and then ");
         }
         return hook;
     }
     const auto verdict = vm.answer.verdict;
     const auto where = remedy::scoutctl("where " + shell_word(vm.vmi));
     remedy::Remedy out{.text = vm.advice};
-    if (vm.advises_restart) {
-        out.actions = remedy::change_and_restart(vm.vmi);
-    }
-    if (verdict == ProtectionVerdict::no_target) {
+    if (const auto* row = remedy::cause_row(remedy::Situation::drain, vm.target_cause)) {
+        out = remedy::remedy_of(*row, vm.vmi, vm.advice);
         out.actions.emplace_back(where);
     } else if (verdict == ProtectionVerdict::node_not_ready) {
         out.actions.emplace_back(remedy::scoutctl("describe " + shell_word("node/" + vm.node)));
@@ -73,26 +65,12 @@ remedy::Remedy protection_remedy(const VmProtection& vm) {
 }
 
 remedy::Remedy migration_remedy(const migration::MoveDiagnosis& diagnosis, const std::string& vm) {
-    using migration::MoveCause;
-    const auto with_restart = [&diagnosis, &vm](const char* if_refused) {
-        return remedy::Remedy{.text = diagnosis.next_step,
-                              .actions = remedy::change_and_restart(vm),
-                              .if_refused = if_refused};
-    };
-    switch (diagnosis.cause) {
-        case MoveCause::cpu_refused:
-            return with_restart("find or add a node with the source's CPU");
-        case MoveCause::device_refused:
-            return with_restart("compare the launcher images, kernels and devices of both nodes");
-        case MoveCause::post_copy_failed:
-            return with_restart("repair the migration network, or turn allowPostCopy off");
-        case MoveCause::timeout:
-            return {.text = diagnosis.next_step,
-                    .actions = {remedy::Tune{.vm = vm, .post_copy = true}},
-                    .named_risk = "post-copy"};
-        default:
-            return {.text = diagnosis.next_step};
+    if (diagnosis.cause == migration::MoveCause::timeout && !diagnosis.stalled) {
+        return {.text = diagnosis.next_step,
+                .actions = {remedy::Tune{.vm = vm, .post_copy = true}},
+                .named_risk = "post-copy"};
     }
+    return remedy::remedy_of(*migration::row_of(diagnosis).cause, vm, diagnosis.next_step);
 }
 
 }  // namespace scout::cluster

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "cluster/evacuation/vm_protection.h"
+#include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/evacuation/eviction.h"
 
@@ -23,16 +23,24 @@ std::string_view to_string(InDrain in_drain) noexcept {
     return "shut-down";
 }
 
-InDrain in_drain(const kube::Vmi& vmi, const VmProtection& protection, bool kubevirt_known) {
-    if (protection.strategy_of_cluster && !kubevirt_known) {
+migration::EvictionStrategy eviction_strategy(const kube::Vmi& vmi,
+                                              const kube::KubeVirt* kubevirt) {
+    return migration::effective_strategy(
+        vmi.eviction_strategy.view(),
+        kubevirt == nullptr ? std::string_view{} : kubevirt->eviction_strategy.view());
+}
+
+InDrain in_drain(const kube::Vmi& vmi, const kube::KubeVirt* kubevirt) {
+    const auto strategy = eviction_strategy(vmi, kubevirt);
+    if (vmi.eviction_strategy.empty() && kubevirt == nullptr) {
         return InDrain::unknown;
     }
-    if (protection.strategy == migration::EvictionStrategy::external) {
+    if (strategy == migration::EvictionStrategy::external) {
         return InDrain::awaited;
     }
     const auto* said = kube::find_condition(vmi.conditions, "LiveMigratable");
     const bool migratable = said != nullptr && said->status == "True";
-    const auto outcome = migration::eviction_outcome(protection.strategy, migratable);
+    const auto outcome = migration::eviction_outcome(strategy, migratable);
     return outcome == migration::EvictionOutcome::evicted ? InDrain::shut_down : InDrain::moved;
 }
 

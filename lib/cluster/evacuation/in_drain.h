@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <string_view>
 
+#include "kube/kubevirt/kubevirt.h"
 #include "kube/kubevirt/vmi.h"
+#include "migration/evacuation/eviction.h"
 
 namespace scout::cluster {
 
@@ -17,8 +19,9 @@ enum class InDrain : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(InDrain in_drain) noexcept;  // "moved", "shut-down", …
 
-struct VmProtection;
-[[nodiscard]] InDrain in_drain(const kube::Vmi& vmi, const VmProtection& protection,
-                               bool kubevirt_known);
+// `kubevirt` is null if it is not known.
+[[nodiscard]] migration::EvictionStrategy eviction_strategy(const kube::Vmi& vmi,
+                                                            const kube::KubeVirt* kubevirt);
+[[nodiscard]] InDrain in_drain(const kube::Vmi& vmi, const kube::KubeVirt* kubevirt);
 
 }  // namespace scout::cluster

@@ -21,7 +21,6 @@ constexpr const char* mode_advice =
     R"(kubectl patch scoutconfig default --type merge -p '{"spec":{"evacuation":{"mode":"act"}}}')";
 constexpr const char* install_advice =
     "run 'scoutctl doctor', which prints the commands that install virt-scout or turn it on";
-constexpr const char* down_advice = "run 'scoutctl doctor' to see why virt-scout is down";
 constexpr const char* agent_advice = "check virt-scout's agent on its node";
 constexpr const char* upgrade_advice =
     "finish the upgrade of virt-scout; scoutctl doctor lists the old agents";
@@ -112,7 +111,8 @@ StopHolder without_any_hook(const kube::LauncherPod& launcher, bool is_down) {
                 "act, or while the aggregator was down",
             .advice = (is_down ? std::string{down_advice} + ", and then " : "") +
                       std::string{get_hook_advice},
-            .needs_hook = true};
+            .needs_hook = true,
+            .repair_first = is_down};
 }
 
 }  // namespace

@@ -20,6 +20,7 @@ enum class Mechanism : std::uint8_t { unknown, none, prestop, plugin };
 /// Returns unknown for any other word.
 [[nodiscard]] Mechanism mechanism_named(std::string_view word) noexcept;
 
+inline constexpr const char* down_advice = "run 'scoutctl doctor' to see why virt-scout is down";
 inline constexpr std::string_view get_hook_advice =
     "migrate it once (scoutctl migrate NAMESPACE/VM) or restart it, so that its new launcher gets "
     "the preStop hook";
@@ -30,6 +31,7 @@ struct StopHolder {
     std::string advice = {};  ///< empty: nothing helps
     bool needs_hook = false;  ///< a new launcher would get the preStop hook that this one lacks
     bool hook_unanswered = false;  ///< it has the preStop hook, but its agent may be too old for it
+    bool repair_first = false;     ///< virt-scout is down, and adds no hook until it is repaired
 };
 
 /// Finds the mechanism that holds the stop of a launcher.

@@ -8,14 +8,11 @@
 
 #include "cluster/evacuation/evacuation_facts.h"
 #include "cluster/evacuation/launcher_grace.h"
-#include "cluster/evacuation/migration_overhead.h"
 #include "cluster/evacuation/protection_advice.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/node_state.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/policy/move_policy.h"
-#include "cluster/policy/past_migration.h"
-#include "cluster/policy/tune_advice.h"
 #include "kube/kubevirt/new_pod.h"
 
 namespace scout::cluster {
@@ -112,23 +109,16 @@ void look_at_needed_pods(const kube::Vmi& vmi, const VmSurroundings& around,
     }
 }
 
-/// Lowers the assumptions to what the VM's last migration showed. A fast one never raises them,
-/// because the guest may have been idle. Returns a clause for the answer if anything has changed.
-std::string learn_from(const PastMigration& last, migration::MoveSubject& subject,
-                       migration::MoveAssumptions& assumed) {
-    if (last.timed_out) {
-        subject.dirty_rate = dirty_rate_of_timeout(assumed.bandwidth, subject.settings);
-        return "; its last migration timed out, and no setting has been relaxed since";
+/// Ends the reason of a verdict whose forecast is slower than the default.
+std::string basis_clause(const Forecast& next) {
+    if (!next.converges) {
+        return "; " + next.evidence;
     }
-    const auto copy = last.transfer - qemu_start_time;
-    const auto bytes = subject.memory + subject.disks.bytes.likely;
-    // The expected case has half of the link.
-    const auto link = copy > seconds{0} ? 2 * bytes / static_cast<std::uint64_t>(copy.count()) : 0;
-    if (link == 0 || link >= assumed.bandwidth) {
-        return {};
+    if (next.basis == Basis::measured) {
+        return "; the forecast is based on its dirty rate";
     }
-    assumed.bandwidth = link;
-    return "; the forecast is based on its last migration";
+    return next.basis == Basis::own ? "; the forecast is based on its earlier migrations"
+                                    : "; the forecast is based on the migrations of other VMs";
 }
 
 const kube::Plugin* our_plugin(const Objects& objects) {
@@ -143,13 +133,13 @@ const kube::Plugin* our_plugin(const Objects& objects) {
 ProtectionRules::ProtectionRules(const kube::KubeVirt* kubevirt, const kube::ScoutConfig* config,
                                  const kube::Plugin* plugin,
                                  std::vector<migration::MigrationPolicy> policies,
-                                 bool plugins_known, migration::MigrationOverhead overhead)
+                                 bool plugins_known, const Forecasts* forecasts)
     : kubevirt_(kubevirt),
       rules_(rules_in_force(config, kubevirt)),
       holders_(rules_, config, plugin, plugins_known),
       policies_(std::move(policies)),
       by_namespaces_(migration::go_by_namespaces(policies_)),
-      overhead_(overhead) {}
+      forecasts_(forecasts) {}
 
 /// Where kinds that decide were not read.
 std::string ProtectionRules::what_to_read(const VmSurroundings& around) const {
@@ -241,7 +231,9 @@ migration::ProtectionFacts ProtectionRules::facts_of(const kube::Vmi& vmi,
         facts.kubelet = *around.kubelet;
     }
     facts.reserve = rules_.reserve;
-    facts.overhead = overhead_;
+    if (forecasts_ != nullptr) {
+        facts.overhead = forecasts_->history().overhead();
+    }
     look_at_needed_pods(vmi, around, facts);
     return facts;
 }
@@ -273,10 +265,13 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
     const auto holder = holder_of(vmi, around);
     auto facts = facts_of(vmi, around, holder);
     migration::MoveAssumptions assumed;
-    const auto last = vmi.migration && vmi.migration->settings
-                          ? comparable_migration(*vmi.migration, facts.subject.settings, {})
-                          : std::nullopt;
-    const auto basis = last ? learn_from(*last, facts.subject, assumed) : std::string{};
+    const auto next =
+        forecasts_ != nullptr && forecasts_->has_evidence(vmi) ? forecasts_->of(vmi) : Forecast{};
+    // The expected case has half of the link. A fast past does not count: the guest may have idled.
+    const bool is_slower = next.speed > 0 && next.speed < assumed.bandwidth / 2;
+    assumed.bandwidth = is_slower ? 2 * next.speed : assumed.bandwidth;
+    facts.subject.dirty_rate = next.dirty_rate;
+    const auto basis = is_slower || next.dirty_rate > 0 ? basis_clause(next) : std::string{};
     auto answer = migration::judge_protection(facts, assumed);
     if (answer.verdict == ProtectionVerdict::guarded && answer.escalated) {
         look_at_policies(vmi, around, facts);
@@ -300,6 +295,7 @@ VmProtection ProtectionRules::judge(const kube::Vmi& vmi, const VmSurroundings& 
         case ProtectionVerdict::no_hook:
             out.advice = holder.advice;
             out.advises_hook = holder.needs_hook;
+            out.repair_first = holder.repair_first;
             break;
         case ProtectionVerdict::unknown:
             out.advice = holder.mechanism == Mechanism::unknown && !holder.advice.empty() &&
@@ -370,11 +366,13 @@ VmSurroundings VmNeighbours::of(const kube::Vmi& vmi) const {
 }
 
 std::vector<VmProtection> vm_protections(const Objects& objects, const KubeletWords& kubelets,
-                                         bool plugins_known, PodList pods) {
+                                         bool plugins_known, PodList pods,
+                                         const Forecasts* forecasts) {
+    std::optional<Forecasts> own;
     const auto* const kubevirt = kubevirt_in_force(objects.kubevirts);
     const ProtectionRules rules(kubevirt, config_in_force(objects.configs), our_plugin(objects),
                                 lasting_policies(objects.policies), plugins_known,
-                                learn_overhead(objects.migrations));
+                                forecasts == nullptr ? &own.emplace(objects) : forecasts);
     VmNeighbours neighbours(&kubelets, {kubevirt, pods});
     const auto add_all = [&neighbours](const auto& all) {
         for (const auto& each : all) {

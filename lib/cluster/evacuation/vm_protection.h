@@ -14,6 +14,7 @@
 
 #include "cluster/evacuation/hook_plugin.h"
 #include "cluster/evacuation/stop_holders.h"
+#include "cluster/history/forecasts.h"
 #include "cluster/model/evacuation_rules.h"
 #include "cluster/model/kubevirt_components.h"
 #include "cluster/model/objects.h"
@@ -44,7 +45,8 @@ struct VmProtection {
     bool kubevirt_checked = false;  ///< KubeVirt's own pods were among the objects
     bool kubelet_checked = false;   ///< the settings of its node's kubelet were known
     bool advises_hook = false;      ///< `advice` is only to get the preStop hook
-    bool advises_restart = false;   ///< `advice` ends in a restart; never set by an aggregator
+    bool repair_first = false;      ///< virt-scout is down, and adds no hook until it is repaired
+    std::string_view target_cause = {};  ///< with no_target: a key in the table of causes
 };
 
 /// What is known around a VMI. What is null is not known.
@@ -57,14 +59,14 @@ struct VmSurroundings {
     const KubeVirtComponents* components = nullptr;
 };
 
-/// What is the same for all VMs of a cluster, read once. Refers to the KubeVirt object; any thread.
+/// What is the same for all VMs of a cluster, read once. Refers to its arguments; any thread.
 class ProtectionRules {
 public:
     /// Each may be null. `plugin`: that of virt-scout. `policies`: none made for a single move
     /// (is_move_policy()). `plugins_known`: where `plugin` is null there is none.
     ProtectionRules(const kube::KubeVirt* kubevirt, const kube::ScoutConfig* config,
                     const kube::Plugin* plugin, std::vector<migration::MigrationPolicy> policies,
-                    bool plugins_known = true, migration::MigrationOverhead overhead = {});
+                    bool plugins_known = true, const Forecasts* forecasts = nullptr);
 
     /// All but `with_others`.
     [[nodiscard]] VmProtection judge(const kube::Vmi& vmi, const VmSurroundings& around) const;
@@ -85,7 +87,7 @@ private:
     StopHolders holders_;
     std::vector<migration::MigrationPolicy> policies_;
     bool by_namespaces_;  ///< one of them
-    migration::MigrationOverhead overhead_;
+    const Forecasts* forecasts_;
 };
 
 /// Finds the surroundings of VMIs among the objects of a cluster. Refers to them.
@@ -117,10 +119,11 @@ private:
 };
 
 /// All VMIs that run, in the order of the objects. `plugins_known`: Plugins are among what was
-/// read, also where there is none.
+/// read, also where there is none. Without `forecasts`, they are made from the objects.
 [[nodiscard]] std::vector<VmProtection> vm_protections(const Objects& objects,
                                                        const KubeletWords& kubelets = {},
                                                        bool plugins_known = true,
-                                                       PodList pods = PodList::partial);
+                                                       PodList pods = PodList::partial,
+                                                       const Forecasts* forecasts = nullptr);
 
 }  // namespace scout::cluster

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text/edit_distance.h"
+#include "cluster/history/forecasts.h"
 #include "cluster/levels/same_cpu.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
@@ -356,9 +357,11 @@ private:
             return;
         }
         if (!out_.candidates.empty()) {
-            out_.verdict = MoveVerdict::ok;
+            out_.verdict = times_out_ ? MoveVerdict::pending : MoveVerdict::ok;
+            out_.uncertain = out_.may_be_forced = times_out_;
             gaps_.tell(out_);
             unknown_.tell(out_);
+            tell_timeout();
             return;
         }
         out_.may_be_forced = unknown_nodes_ > 0 || may_be_repaired_;
@@ -370,6 +373,15 @@ private:
             out_.give_up_seconds = request_.give_up_seconds;
         }
         tell_no_candidate(met);
+    }
+
+    /// Also names a timeout that rests on assumptions, which does not change the verdict.
+    void tell_timeout() {
+        if (const auto next = Forecasts(objects_).of(vmi_); !next.converges) {
+            tell(timeout_rule,
+                 std::string{"the migration "} + (times_out_ ? "is expected to" : "may") +
+                     " time out: " + next.evidence + "; 'scoutctl check' shows the fix");
+        }
     }
 
     /// The scheduler may choose any matching node, so one dangerous node is enough.
@@ -422,7 +434,8 @@ private:
         }
         may_be_repaired_ =
             may_be_repaired_ || (found.verdict == Verdict::cannot && is_refused_by_history(found));
-        if (found.verdict == Verdict::can) {
+        if (found.verdict == Verdict::can || only_times_out(found)) {
+            times_out_ = found.verdict != Verdict::can;
             out_.candidates.push_back(answer.node);
         } else if (found.verdict == Verdict::unknown) {
             ++unknown_nodes_;
@@ -466,6 +479,7 @@ private:
     std::size_t unknown_nodes_ = 0;
     std::vector<std::string> dangerous_;
     bool may_be_repaired_ = false;
+    bool times_out_ = false;
 };
 
 }  // namespace

@@ -16,9 +16,6 @@ using migration::Verdict;
 using Finding = FailureEvidence::Finding;
 using RefusalKind = migration::LibvirtRefusal::Kind;
 
-/// libvirt on the source says so, for example if it does not know a file system as shared.
-constexpr std::string_view unsafe_migration = "Unsafe migration";
-
 ReasonCode code_of_refusal(RefusalKind kind) {
     switch (kind) {
         case RefusalKind::model:
@@ -47,8 +44,8 @@ migration::FeatureSet lacking_features(const migration::LibvirtRefusal& refusal)
                : migration::FeatureSet{};
 }
 
-std::string migration_title(const EndedMigration& move) {
-    return move.name.empty() ? "its last migration" : "migration " + std::string{move.name};
+std::string migration_title(const Attempt& move) {
+    return move.object == nullptr ? "its last migration" : "migration " + move.object->meta.name;
 }
 
 Finding failure_doubt(std::string text, std::vector<std::string> keys) {
@@ -65,12 +62,33 @@ void add_finding(std::size_t node, Finding finding, FailureEvidence& out) {
     }
 }
 
+bool has_arrived(const Attempt& move) {
+    return move.outcome == Attempt::Outcome::succeeded;
+}
+
+std::string quoted_line(std::string_view text) {
+    constexpr std::size_t longest = 300;
+    return std::string{text.substr(0, std::min(text.find('\n'), longest))};
+}
+
+std::string repeats_text(const RecentFailures& failures) {
+    const auto cause =
+        failures.last == nullptr ? "" : quoted_line(failures.last->state->failure.view());
+    if (failures.count > 1) {
+        return "the VM's last " + std::to_string(failures.count) + " migrations failed" +
+               (cause.empty() ? "" : ", most recently with: " + cause);
+    }
+    // Cloned nodes share their system UUID, so the next attempt is likely to fail too.
+    return !failures.by_the_vm && cause.find("migrate guest to the same host") == std::string::npos
+               ? ""
+               : "the VM's last migration failed with: " + cause;
+}
+
 }  // namespace
 
-bool is_lasting_failure(const kube::MigrationState& state) {
-    const auto text = state.failure.view();
-    return state.failed && (migration::find_libvirt_refusal(text) ||
-                            text.find(unsafe_migration) != std::string_view::npos);
+bool only_times_out(const migration::Comparison& answer) {
+    return answer.verdict == Verdict::unknown && answer.reasons.size() == 1 &&
+           answer.reasons.front().rule == timeout_rule;
 }
 
 void FailureEvidence::judge(std::size_t node, migration::Comparison& answer) const {
@@ -89,22 +107,17 @@ void FailureEvidence::judge(std::size_t node, migration::Comparison& answer) con
     answer.missing = migration::unite(answer.missing, missing);
 }
 
-FailedMigrations::FailedMigrations(const Objects& objects)
-    : objects_(objects), ended_(ended_migrations(objects)) {
-    for (std::size_t i = 0; i < ended_.size(); ++i) {
-        if (ended_[i].vmi != nullptr && !ended_[i].restarted) {
-            by_vmi_[ended_[i].vmi].push_back(i);
-            vmis_[{ended_[i].space, ended_[i].vmi->meta.name}] = ended_[i].vmi;
-        }
-    }
-    for (std::size_t i = 0; !ended_.empty() && i < objects.nodes.size(); ++i) {
+FailedMigrations::FailedMigrations(const Objects& objects) : objects_(objects) {
+    const auto& ended = forecasts_.history().all();
+    for (std::size_t i = 0; !ended.empty() && i < objects.nodes.size(); ++i) {
         nodes_.emplace(objects.nodes[i].meta.name, i);
     }
     std::set<std::pair<const kube::Vmi*, std::string_view>> seen;
-    for (auto move = ended_.rbegin(); move != ended_.rend(); ++move) {
+    for (auto move = ended.rbegin(); move != ended.rend(); ++move) {
         const auto& state = *move->state;
-        auto what = migration::find_libvirt_refusal(state.failure.view());
-        if (state.failed && what && nodes_.contains(state.target_node.view()) &&
+        auto what =
+            state.failed ? migration::find_libvirt_refusal(state.failure.view()) : std::nullopt;
+        if (what && nodes_.contains(state.target_node.view()) &&
             !has_succeeded(move->vmi, state.target_node.view(), move->ended) &&
             (move->vmi == nullptr || seen.emplace(move->vmi, state.target_node.view()).second)) {
             add_refusal(*move, std::move(*what));
@@ -112,7 +125,7 @@ FailedMigrations::FailedMigrations(const Objects& objects)
     }
 }
 
-void FailedMigrations::add_refusal(const EndedMigration& move, migration::LibvirtRefusal what) {
+void FailedMigrations::add_refusal(const Attempt& move, migration::LibvirtRefusal what) {
     const auto& state = *move.state;
     const auto node = nodes_.at(state.target_node.view());
     Refusal refusal{.move = move,
@@ -122,19 +135,18 @@ void FailedMigrations::add_refusal(const EndedMigration& move, migration::Libvir
     const auto kind = refusal.what.kind;
     refusal.likeness = likeness(move.vmi, state.source_node.view(), kind);
     // A guest that has moved before may have the CPU of another node, so its success says nothing.
-    const auto is_like_success = [this, &refusal, &state, kind](const EndedMigration& other) {
+    const auto is_like_success = [this, &refusal, &state, kind](const Attempt& other) {
         const auto& route = *other.state;
-        const auto own = by_vmi_.find(other.vmi);
-        const auto succeeded = [this](std::size_t at) { return !ended_[at].state->failed; };
-        return !route.failed && !other.restarted && other.ended > refusal.move.ended &&
-               own != by_vmi_.end() && route.target_node == state.target_node &&
+        return has_arrived(other) && !other.restarted && other.ended > refusal.move.ended &&
+               other.vmi != nullptr && route.target_node == state.target_node &&
                route.source_node == state.source_node &&
-               ended_[*std::ranges::find_if(own->second, succeeded)].state == other.state &&
+               std::ranges::find_if(forecasts_.history().of(other.vmi->meta), has_arrived)->state ==
+                   other.state &&
                likeness(other.vmi, route.source_node.view(), kind) == refusal.likeness;
     };
     const auto& change = refusal.change;
     if (!(change && change->certain) && !refusal.likeness.empty() &&
-        std::ranges::any_of(ended_, is_like_success)) {
+        std::ranges::any_of(forecasts_.history().all(), is_like_success)) {
         refusal.change = TargetChange{false, "a similar VM has migrated there from the same node"};
         refusal.likeness.clear();
     }
@@ -174,13 +186,12 @@ std::string FailedMigrations::likeness(const kube::Vmi* vmi, std::string_view no
 /// Whether the VMI has since moved to the node, or anywhere if `node` is empty.
 bool FailedMigrations::has_succeeded(const kube::Vmi* vmi, std::string_view node,
                                      WallTime since) const {
-    const auto own = by_vmi_.find(vmi);
-    return own != by_vmi_.end() &&
-           std::ranges::any_of(own->second, [this, node, since](std::size_t at) {
-               const auto& move = ended_[at];
-               return !move.state->failed && move.ended > since &&
-                      (node.empty() || move.state->target_node == node);
-           });
+    return vmi != nullptr &&
+           std::ranges::any_of(forecasts_.history().of(vmi->meta),
+                               [node, since](const Attempt& move) {
+                                   return has_arrived(move) && move.ended > since &&
+                                          (node.empty() || move.state->target_node == node);
+                               });
 }
 
 void FailedMigrations::add_own(const Refusal& refusal, FailureEvidence& out) const {
@@ -249,18 +260,16 @@ void FailedMigrations::add_others(const kube::Vmi& vmi, const migration::GuestCp
 
 /// A last failure that is no refusal by the target.
 void FailedMigrations::add_last_failure(const kube::Vmi& vmi, FailureEvidence& out) const {
-    const auto own = by_vmi_.find(&vmi);
-    if (own == by_vmi_.end()) {
+    const auto own = forecasts_.history().of(vmi.meta);
+    if (own.empty()) {
         return;
     }
     // An unsafe migration stays unsafe, whatever ended the attempts after it.
-    const auto decisive = std::find_if(own->second.rbegin(), own->second.rend(), [this](auto at) {
-        const auto& state = *ended_[at].state;
-        return !state.failed ||
-               state.failure.view().find(unsafe_migration) != std::string_view::npos;
+    const auto decisive = std::find_if(own.rbegin(), own.rend(), [](const Attempt& each) {
+        return has_arrived(each) ||
+               each.state->failure.view().find(unsafe_migration) != std::string_view::npos;
     });
-    const bool was_unsafe = decisive != own->second.rend() && ended_[*decisive].state->failed;
-    const auto& move = ended_[was_unsafe ? *decisive : own->second.back()];
+    const auto& move = decisive != own.rend() && !has_arrived(*decisive) ? *decisive : own.back();
     const auto text = move.state->failure.view();
     if (!move.state->failed || migration::find_libvirt_refusal(text)) {
         return;
@@ -277,30 +286,36 @@ void FailedMigrations::add_last_failure(const kube::Vmi& vmi, FailureEvidence& o
                                  {"unsafeMigrationOverride"}}};
         return;
     }
-    if (!out.repeated.empty()) {
+    if (!out.repeated.empty() || !out.timeout.empty() || move.state->target_node.empty()) {
         return;
     }
-    constexpr std::size_t longest = 200;
-    out.notes.push_back(
-        (move.name.empty() ? "the last migration of " + vmi.meta.name : migration_title(move)) +
-        " to " + move.state->target_node.str() + " failed, which does not count against the node" +
-        (text.empty() ? ""
-                      : ": " + std::string{text.substr(0, std::min(text.find('\n'), longest))}));
+    out.notes.push_back((move.object == nullptr ? "the last migration of " + vmi.meta.name
+                                                : migration_title(move)) +
+                        " to " + move.state->target_node.str() +
+                        " failed, which does not count against the node" +
+                        (text.empty() ? "" : ": " + quoted_line(text)));
 }
 
 FailureEvidence FailedMigrations::against(const kube::Vmi& subject,
                                           const migration::GuestCpu& cpu) const {
     FailureEvidence out;
-    const auto same = vmis_.find({subject.meta.space.view(), subject.meta.name});
-    const auto& vmi = same == vmis_.end() ? subject : *same->second;  // `subject` may be a copy
+    const auto& history = forecasts_.history();
+    const auto own = history.of(subject.meta);
+    const auto& vmi = own.empty() ? subject : *own.front().vmi;  // `subject` may be a copy
     for (const auto& refusal : refusals_) {
         if (refusal.move.vmi == &vmi && !refusal.move.restarted) {
             add_own(refusal, out);
         }
     }
     add_others(vmi, cpu, out);
-    out.repeated = attempts_.repeated_failures(vmi);
-    out.refused = attempts_.refusal(vmi);
+    out.repeated = repeats_text(history.failures(vmi.meta));
+    if (const auto* event = events_.latest(vmi, history)) {
+        out.refused = "KubeVirt's last attempt to migrate the VM was refused: " +
+                      quoted_line(event->message.view());
+    }
+    if (const auto evidence = forecasts_.certain_timeout(vmi); !evidence.empty()) {
+        out.timeout = "the migration is expected to time out: " + evidence;
+    }
     add_last_failure(vmi, out);
     return out;
 }

@@ -7,12 +7,13 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
+#include "cluster/history/forecasts.h"
+#include "cluster/history/migration_history.h"
 #include "cluster/model/objects.h"
-#include "cluster/placement/migration_history.h"
-#include "cluster/placement/recent_attempts.h"
+#include "cluster/placement/refusal_events.h"
+#include "cluster/placement/target_change.h"
 #include "migration/cpu/guest.h"
 #include "migration/cpu/libvirt_refusal.h"
 #include "migration/placement/comparison.h"
@@ -21,9 +22,10 @@
 namespace scout::cluster {
 
 inline constexpr std::string_view past_failure_rule = "past-failure";
+inline constexpr std::string_view timeout_rule = "will-not-converge";
 
-/// Whether the migration failed in a way that a retry would repeat.
-[[nodiscard]] bool is_lasting_failure(const kube::MigrationState& state);
+/// Whether the node would take the VM if its migration were not expected to time out.
+[[nodiscard]] bool only_times_out(const migration::Comparison& answer);
 
 /// What is known against the next migration of one VMI. Nodes are places in Objects::nodes.
 struct FailureEvidence {
@@ -36,8 +38,10 @@ struct FailureEvidence {
     std::map<std::size_t, Finding> by_node;
     std::optional<Finding> elsewhere;  ///< for all other nodes
     std::vector<std::string> notes;
-    std::string repeated = {};  ///< RecentAttempts::repeated_failures()
-    std::string refused = {};   ///< RecentAttempts::refusal()
+    // Doubts that hold for every node. Each is one clause, or empty.
+    std::string repeated = {};  ///< several migrations have failed since the last success
+    std::string refused = {};   ///< see RefusalEvents
+    std::string timeout = {};   ///< see Forecasts::certain_timeout()
 
     /// Takes it into the truth layer of the node's answer.
     void judge(std::size_t node, migration::Comparison& answer) const;
@@ -49,6 +53,7 @@ public:
     explicit FailedMigrations(const Objects& objects);
     explicit FailedMigrations(const Objects&& objects) = delete;
 
+    [[nodiscard]] const Forecasts& forecasts() const { return forecasts_; }
     /// `cpu` is what the guest is taken to have.
     [[nodiscard]] FailureEvidence against(const kube::Vmi& vmi,
                                           const migration::GuestCpu& cpu) const;
@@ -56,14 +61,14 @@ public:
 private:
     /// The last refusal of one VMI by one node, if no later migration of it there succeeded.
     struct Refusal {
-        EndedMigration move;
+        Attempt move;
         migration::LibvirtRefusal what;
         std::size_t node = 0;
         std::optional<TargetChange> change;
         std::string likeness;  ///< what other guests must share for it to concern them
     };
 
-    void add_refusal(const EndedMigration& move, migration::LibvirtRefusal what);
+    void add_refusal(const Attempt& move, migration::LibvirtRefusal what);
     [[nodiscard]] std::string likeness(const kube::Vmi* vmi, std::string_view node,
                                        migration::LibvirtRefusal::Kind kind) const;
     [[nodiscard]] bool has_succeeded(const kube::Vmi* vmi, std::string_view node,
@@ -74,10 +79,8 @@ private:
     void add_last_failure(const kube::Vmi& vmi, FailureEvidence& out) const;
 
     const Objects& objects_;
-    RecentAttempts attempts_{objects_};
-    std::vector<EndedMigration> ended_;
-    std::unordered_map<const kube::Vmi*, std::vector<std::size_t>> by_vmi_;  ///< in ended_
-    std::map<std::pair<std::string_view, std::string_view>, const kube::Vmi*> vmis_;
+    Forecasts forecasts_{objects_};
+    RefusalEvents events_{objects_};
     std::unordered_map<std::string_view, std::size_t> nodes_;
     std::vector<Refusal> refusals_;  ///< the newest first
 };

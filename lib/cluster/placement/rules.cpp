@@ -357,26 +357,17 @@ void failures_key(const Pod& pod, RuleKey& key) {
     }
 }
 
-void check_repeats(const Pod& pod, const NodeToCheck& /*node*/, Comparison& answer) {
-    if (pod.failures != nullptr && !pod.failures->repeated.empty() &&
+template <std::string FailureEvidence::* Text>
+void check_history(const Pod& pod, const NodeToCheck& /*node*/, Comparison& answer) {
+    if (pod.failures != nullptr && !(pod.failures->*Text).empty() &&
         answer.verdict != Verdict::cannot) {
-        doubt(answer, pod.failures->repeated);
+        doubt(answer, pod.failures->*Text);
     }
 }
 
-void repeats_key(const Pod& pod, RuleKey& key) {
-    key.shape += pod.failures == nullptr || pod.failures->repeated.empty() ? 'n' : 'y';
-}
-
-void check_refusal(const Pod& pod, const NodeToCheck& /*node*/, Comparison& answer) {
-    if (pod.failures != nullptr && !pod.failures->refused.empty() &&
-        answer.verdict != Verdict::cannot) {
-        doubt(answer, pod.failures->refused);
-    }
-}
-
-void refusal_key(const Pod& pod, RuleKey& key) {
-    key.shape += pod.failures == nullptr || pod.failures->refused.empty() ? 'n' : 'y';
+template <std::string FailureEvidence::* Text>
+void history_key(const Pod& pod, RuleKey& key) {
+    key.shape += pod.failures == nullptr || (pod.failures->*Text).empty() ? 'n' : 'y';
 }
 
 constexpr unsigned cases(std::initializer_list<Case> list) {
@@ -436,9 +427,15 @@ constexpr auto list = std::to_array<Rule>({
     {.id = "node-pressure", .cases = vms, .node = check_pressure, .key = pressure_key},
     {.id = "unchecked", .cases = migrations, .node = check_fields, .key = fields_key},
     {.id = past_failure_rule, .cases = migrations, .node = check_failures, .key = failures_key},
-    {.id = "repeated-failures", .cases = local_migrations, .node = check_repeats,
-     .key = repeats_key},
-    {.id = "refusal-event", .cases = local_migrations, .node = check_refusal, .key = refusal_key},
+    {.id = "repeated-failures", .cases = local_migrations,
+     .node = check_history<&FailureEvidence::repeated>,
+     .key = history_key<&FailureEvidence::repeated>},
+    {.id = "refusal-event", .cases = local_migrations,
+     .node = check_history<&FailureEvidence::refused>,
+     .key = history_key<&FailureEvidence::refused>},
+    {.id = timeout_rule, .cases = local_migrations,
+     .node = check_history<&FailureEvidence::timeout>,
+     .key = history_key<&FailureEvidence::timeout>},
 });
 // clang-format on
 

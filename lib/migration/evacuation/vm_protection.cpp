@@ -345,4 +345,27 @@ ProtectionAnswer judge_protection(const ProtectionFacts& facts, const MoveAssump
     return answer;
 }
 
+bool judge_targets(const TargetFacts& facts, ProtectionAnswer& answer) {
+    const bool guarded = answer.verdict == ProtectionVerdict::guarded;
+    if (facts.node_down) {
+        answer.verdict = ProtectionVerdict::node_not_ready;
+        answer.why = "its node is not ready";
+    } else if (guarded && facts.has_target == Verdict::cannot) {
+        answer.verdict = ProtectionVerdict::no_target;
+        answer.why = "no other node can take it" +
+                     (facts.refusals.empty() ? "" : " (" + facts.refusals + ")");
+    } else if (guarded && facts.has_target == Verdict::unknown) {
+        answer.verdict = ProtectionVerdict::unknown;
+        answer.why = "it is not known whether another node can take it";
+    } else {
+        return false;
+    }
+    answer.timing_size = 0;
+    return true;
+}
+
+std::string_view protection_label(const ProtectionAnswer& answer) noexcept {
+    return answer.is_partial() ? "partly-protected" : to_string(answer.verdict);
+}
+
 }  // namespace scout::migration

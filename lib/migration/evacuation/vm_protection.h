@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "migration/core/verdict.h"
 #include "migration/evacuation/evacuation_outlook.h"
 #include "migration/evacuation/eviction.h"
 #include "migration/evacuation/stop_cause.h"
@@ -111,6 +112,10 @@ struct ProtectionAnswer {
                : forecast ? forecast->expected.duration
                           : std::chrono::milliseconds{0};
     }
+    /// It is protected, but not against every cause of a stop.
+    [[nodiscard]] bool is_partial() const noexcept {
+        return verdict == ProtectionVerdict::guarded && !not_against.empty();
+    }
     /// Until a move of it must have ended.
     [[nodiscard]] std::chrono::milliseconds left() const noexcept { return budget.ends - kept; }
 };
@@ -120,5 +125,18 @@ struct ProtectionAnswer {
 /// necessary. The agent also tries migrations that fit only the optimistic forecast.
 [[nodiscard]] ProtectionAnswer judge_protection(const ProtectionFacts& facts,
                                                 const MoveAssumptions& assumed);
+
+/// The facts that need all of the cluster's objects, which an aggregator does not have.
+struct TargetFacts {
+    bool node_down = false;                  ///< the VM's own node is known not to be ready
+    std::optional<Verdict> has_target = {};  ///< none: the input does not show it
+    std::string refusals = {};               ///< the other nodes, by reason
+};
+
+/// Completes an answer of judge_protection(). Returns whether these facts decide its verdict.
+bool judge_targets(const TargetFacts& facts, ProtectionAnswer& answer);
+
+/// The verdict for people, which may also be "partly-protected".
+[[nodiscard]] std::string_view protection_label(const ProtectionAnswer& answer) noexcept;
 
 }  // namespace scout::migration

@@ -11,13 +11,13 @@
 #include <utility>
 
 #include "cluster/advice/adviser.h"
+#include "cluster/history/forecasts.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/policy/tune_advice.h"
 #include "kube/kubevirt/vmi.h"
 #include "migration/diagnosis/printed_commands.h"
 #include "migration/remedy/advice.h"
 #include "rehearsal/durations.h"
-#include "rehearsal/forecasts.h"
 #include "rehearsal/model/model.h"
 #include "rehearsal/model/vm_stops.h"
 #include "rehearsal/rehearsal.h"
@@ -52,8 +52,7 @@ std::unordered_set<const Step*> steps_with_guest_nodes(const Rehearsal& result) 
     return out;
 }
 
-void add_ranges(const Model& model, const Forecasts& forecasts, const cluster::MoveLimits& limits,
-                Rehearsal& result) {
+void add_ranges(const Model& model, const cluster::MoveLimits& limits, Rehearsal& result) {
     std::unordered_map<std::string_view, const kube::Vmi*> vmis;
     for (const auto& each : model.workloads()) {
         if (each.vmi != nullptr) {
@@ -66,7 +65,7 @@ void add_ranges(const Model& model, const Forecasts& forecasts, const cluster::M
     bool has_end = true;
     for (auto& step : result.steps) {
         for (auto& each : step.migrations) {
-            const auto forecast = forecasts.of(*vmis.at(each.vmi));
+            const auto forecast = model.forecasts().of(*vmis.at(each.vmi));
             each.seconds = forecast.seconds;
             each.range = forecast.range;
             each.basis = forecast.basis;
@@ -83,8 +82,8 @@ void add_ranges(const Model& model, const Forecasts& forecasts, const cluster::M
                     .max_seconds = has_end ? std::optional{most} : std::nullopt};
 }
 
-void add_not_converging(const Model& model, const Forecasts& forecasts,
-                        const migration::PrintedCommands& commands, Rehearsal& result) {
+void add_not_converging(const Model& model, const migration::PrintedCommands& commands,
+                        Rehearsal& result) {
     std::unordered_set<std::size_t> drained;
     for (const auto& step : result.steps) {
         for (const auto& node : step.nodes) {
@@ -99,7 +98,7 @@ void add_not_converging(const Model& model, const Forecasts& forecasts,
         if (vm.converges || !vm.migrates() || !vm.obstacles.empty() || !drained.contains(vm.home)) {
             continue;
         }
-        const auto forecast = forecasts.of(*vm.vmi);
+        const auto forecast = model.forecasts().of(*vm.vmi);
         const auto& writer = tunes ? *tunes : tunes.emplace(model.objects().vmis);
         result.not_converging.push_back({.vmi = vm.name,
                                          .basis = forecast.basis,
@@ -114,9 +113,8 @@ void add_not_converging(const Model& model, const Forecasts& forecasts,
 
 void add_forecasts(const Model& model, const cluster::MoveLimits& limits,
                    const migration::PrintedCommands& commands, Rehearsal& result) {
-    const Forecasts forecasts(model.objects());
-    add_ranges(model, forecasts, limits, result);
-    add_not_converging(model, forecasts, commands, result);
+    add_ranges(model, limits, result);
+    add_not_converging(model, commands, result);
 }
 
 }  // namespace scout::rehearsal

@@ -95,6 +95,10 @@ void take_texts(const v1::ProtectionResponse::Vm& message, cluster::VmProtection
     // 0.7.0 and earlier send only the text.
     vm.advises_hook =
         message.has_advises_hook() ? message.advises_hook() : vm.advice == cluster::get_hook_advice;
+    // So does 0.8.0 for this one.
+    vm.repair_first = message.has_repair_first()
+                          ? message.repair_first()
+                          : vm.advises_hook && vm.advice.starts_with(cluster::down_advice);
 }
 
 void take_notes(const v1::ProtectionResponse& response, fleet::ProtectionListing& answer) {
@@ -136,6 +140,9 @@ v1::ProtectionResponse::Vm protection_message_of(const cluster::VmProtection& vm
     out.set_timing_size(static_cast<std::uint32_t>(vm.answer.timing_size));
     out.set_advice(vm.advice);
     out.set_advises_hook(vm.advises_hook);
+    if (vm.advises_hook) {
+        out.set_repair_first(vm.repair_first);
+    }
     out.set_mechanism(std::string{to_string(vm.mechanism)});
     out.set_needs_hook(vm.needs_hook);
     add_limits(vm, out);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/placement/migration_history.h"
-
 #include <chrono>
 #include <string>
 
 #include <gtest/gtest.h>
+
+#include "cluster/placement/target_change.h"
 
 namespace scout::cluster::migration_history_test {
 namespace {
@@ -15,7 +15,7 @@ TEST(MigrationHistoryTest, OnlyAProfileThatIsNewerThanTheFailureIsACertainChange
     const auto present = "cpu-" + std::string(40, 'a');
     const auto former = "cpu-" + std::string(40, 'b');
     const kube::MigrationState state{.uid = "m"};
-    const EndedMigration move{.state = &state, .ended = WallTime{2h}};
+    const Attempt move{.state = &state, .ended = WallTime{2h}};
     kube::Node node;
     Objects objects;
     objects.profiles = {{.meta = {.name = present}, .creation = WallTime{3h}},

@@ -16,7 +16,8 @@ TEST(ProtectionMessagesTest, FieldsDoNotDependOnTheWording) {
     sent.vms = {{.vmi = "a/b",
                  .answer = {.why = "one; two; three", .timing_size = 8},
                  .advice = "anything",
-                 .advises_hook = true}};
+                 .advises_hook = true,
+                 .repair_first = true}};
     migration::add_note(sent, migration::NoteKind::background, "some-code", "first");
     sent.notes.emplace_back("target nodes are not checked");
 
@@ -24,6 +25,7 @@ TEST(ProtectionMessagesTest, FieldsDoNotDependOnTheWording) {
 
     EXPECT_EQ(received.vms.at(0).answer.timing_size, 8U);
     EXPECT_TRUE(received.vms.at(0).advises_hook);
+    EXPECT_TRUE(received.vms.at(0).repair_first);
     EXPECT_EQ(received.notes, sent.notes);
     EXPECT_EQ(migration::code_of_note(received.note_kinds, sent.notes.at(0)), "some-code");
     EXPECT_EQ(migration::code_of_note(received.note_kinds, sent.notes.at(1)), "");
@@ -40,6 +42,7 @@ TEST(ProtectionMessagesTest, AnOlderPeersTextGivesTheFields) {
     const auto received = from_wire(response).value();
 
     EXPECT_EQ(received.vms.at(0).answer.timing_size, timing.size());
+    EXPECT_FALSE(received.vms.at(0).repair_first);
     EXPECT_TRUE(received.vms.at(0).advises_hook);
     EXPECT_EQ(migration::code_of_note(received.note_kinds, received.notes.at(0)),
               fleet::target_note_code);

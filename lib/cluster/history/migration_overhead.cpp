@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/evacuation/migration_overhead.h"
+#include "cluster/history/migration_overhead.h"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <functional>
 #include <optional>
-#include <utility>
-
-#include "cluster/policy/past_migration.h"
 
 namespace scout::cluster {
 namespace {
@@ -39,17 +36,13 @@ std::optional<std::chrono::seconds> overhead_of(const kube::Migration& migration
 
 }  // namespace
 
-std::vector<const kube::Migration*> overhead_samples(
-    std::vector<const kube::Migration*> migrations) {
+migration::MigrationOverhead learn_overhead(std::vector<const kube::Migration*> migrations) {
     std::erase_if(migrations, [](const auto* each) { return !overhead_of(*each); });
     std::ranges::stable_sort(migrations, std::greater{}, &kube::Migration::creation);
     migrations.resize(std::min(migrations.size(), most_overhead_samples));
-    return migrations;
-}
-
-migration::MigrationOverhead learn_overhead(std::vector<const kube::Migration*> migrations) {
     std::vector<std::chrono::seconds> times;
-    for (const auto* const each : overhead_samples(std::move(migrations))) {
+    times.reserve(migrations.size());
+    for (const auto* const each : migrations) {
         times.push_back(overhead_of(*each).value_or(longest_overhead));
     }
     if (times.empty()) {
@@ -60,15 +53,6 @@ migration::MigrationOverhead learn_overhead(std::vector<const kube::Migration*> 
     // Evacuations happen on busy nodes, which the samples may not include.
     return {
         .typical = median, .worst = std::max(times.back(), 2 * median), .samples = times.size()};
-}
-
-migration::MigrationOverhead learn_overhead(const std::vector<kube::Migration>& migrations) {
-    std::vector<const kube::Migration*> pointers;
-    pointers.reserve(migrations.size());
-    for (const auto& each : migrations) {
-        pointers.push_back(&each);
-    }
-    return learn_overhead(std::move(pointers));
 }
 
 }  // namespace scout::cluster
