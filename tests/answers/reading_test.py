@@ -61,7 +61,7 @@ class ApiServerTest(ReadingCase):
         self.assertEqual(set(self.lists("nodes")), BASE | {"cpuprofiles", "scoutconfigs"})
         # The cost of a fix depends on where the VM could start.
         placement = set(self.lists("where", "prod/web"))
-        self.assertEqual(set(self.lists("stuck")), placement | HEALTH)
+        self.assertEqual(set(self.lists("stuck")), placement | HEALTH | {"volumes", "replicas", "settings"})
         self.server.requests.clear()
         self.assertFalse({"plugins", "poddisruptionbudgets"} & set(self.lists("where", "prod/web")))
         selectors = {query.get("fieldSelector") for resource, query in self.server.requests if resource == "events"}

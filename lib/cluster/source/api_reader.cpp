@@ -118,7 +118,10 @@ public:
           builder_(parts),
           transport_(loop_.get_executor(), access_, source.clock) {
         for (const auto& kind : builder_.kinds()) {
-            listers_.emplace_back(*kind, transport_, source).start(*scope_);
+            // Longhorn keeps its objects in its own namespace, not in that of a VM.
+            if (ns_.empty() || kind->kind().resource.group != "longhorn.io") {
+                listers_.emplace_back(*kind, transport_, source).start(*scope_);
+            }
         }
     }
     ApiLists(const ApiLists&) = delete;
