@@ -38,8 +38,9 @@ def index_of(objects):
     return index | {"time": ago(0), "kinds": kinds}
 
 
-def manifest_of(item, name="new"):
-    return {key: item[key] for key in ("apiVersion", "kind", "spec")} | {"metadata": {"name": name, "namespace": "prod"}}
+def manifest_of(item):
+    metadata = {"name": "new", "namespace": "prod"}
+    return {key: item[key] for key in ("apiVersion", "kind", "spec")} | {"metadata": metadata}
 
 
 class AbsentInputTest(AnswerTest):
@@ -55,8 +56,8 @@ class AbsentInputTest(AnswerTest):
         return {(each["code"], each["cause"]) for each in self.ask(objects, "check", exit_code=exit_code)["findings"]}
 
     def errors(self, objects):
-        findings = self.ask(objects, "check")["findings"]
-        return {(f["code"], s.split("/")[-1]) for f in findings if f["severity"] == "error" for s in f["subjects"] or [""]}
+        errors = [each for each in self.ask(objects, "check")["findings"] if each["severity"] == "error"]
+        return {(f["code"], s.split("/")[-1]) for f in errors for s in f["subjects"] or [""]}
 
     def excerpts(self):
         for kind in sorted({each["kind"] for each in self.objects}):
