@@ -16,7 +16,8 @@ class FleetSampleTest(unittest.TestCase):
         self.assertTrue(gzip.decompress(SAMPLE.read_bytes()).decode() == fleet_text(), "run fleet_sample.py")
 
     def test_the_guide_names_every_cause(self):
-        causes = set(re.findall(r'\.key = "([\w-]+)"', (ROOT / "lib/rehearsal/causes.cpp").read_text()))
+        table = (ROOT / "lib/migration/remedy/drain_causes.cpp").read_text()
+        causes = set(re.findall(r'\.key = "([\w-]+)"', table))
         self.assertIn("rwo-disk", causes)
         named = re.findall(r"(?:`|--cause )([\w-]+)", (ROOT / "docs/guide/blockers.md").read_text())
         self.assertEqual(causes - set(named), set())
