@@ -319,7 +319,8 @@ TEST_F(FleetCommandsTest, GuestsNamesNodesThatAreNotKnown) {
         "state":"paused","since":null,"foundBy":"event","node":"n1","memoryKib":2048,
         "cpu":{"mode":"custom","arch":null,"domain":null,"vendor":null,"model":"EPYC",
         "require":[],"disable":[],"machine":null,"tscHz":null,"vcpus":null,"ties":null},"cpuError":"too many features",
-        "health":null,"status":null,"problemCodes":null,"targets":null,"protection":null}],
+        "health":null,"status":null,"problemCodes":null,"targets":null,"protection":null,
+        "notAgainst":null}],
         "errors":["n2: libvirt is away"],"otherVms":null})"));
     ASSERT_EQ(run_with({"guests"}), exit_code::can);
     EXPECT_NE(out.find("n2: libvirt is away"), std::string::npos);
