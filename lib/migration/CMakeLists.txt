@@ -3,13 +3,12 @@ scout_library(migration
     SOURCES
         core/feature_set.cpp core/interner.cpp core/label_syntax.cpp core/quantity.cpp core/verdict.cpp
         cpu/baseline.cpp cpu/cpu_map.cpp cpu/cpu_truth.cpp cpu/effective_set.cpp cpu/guest.cpp cpu/profile.cpp
-        cpu/feature_fit.cpp cpu/model_order.cpp cpu/upgrade_impact.cpp
-        cpu/libvirt_refusal.cpp
-        diagnosis/cause_deletion.cpp diagnosis/cause_guest.cpp
-        diagnosis/cause.cpp diagnosis/cause_order.cpp diagnosis/cause_votes.cpp diagnosis/causes.cpp
-        diagnosis/requester.cpp diagnosis/stuck.cpp diagnosis/stuck_back_off.cpp diagnosis/stuck_marks.cpp
-        diagnosis/stuck_twice.cpp diagnosis/stuck_words.cpp diagnosis/stuck_drains.cpp diagnosis/stuck_hangs.cpp
-        diagnosis/evidence.cpp diagnosis/move_diagnosis.cpp diagnosis/signatures.cpp
+        cpu/feature_fit.cpp cpu/model_order.cpp cpu/upgrade_impact.cpp cpu/libvirt_refusal.cpp
+        diagnosis/cause_deletion.cpp diagnosis/cause_guest.cpp diagnosis/cause.cpp diagnosis/cause_order.cpp
+        diagnosis/cause_votes.cpp diagnosis/causes.cpp diagnosis/requester.cpp diagnosis/stuck.cpp
+        diagnosis/stuck_back_off.cpp diagnosis/stuck_marks.cpp diagnosis/stuck_twice.cpp diagnosis/stuck_words.cpp
+        diagnosis/stuck_drains.cpp diagnosis/stuck_hangs.cpp diagnosis/evidence.cpp diagnosis/move_diagnosis.cpp
+        diagnosis/signatures.cpp diagnosis/action_commands.cpp diagnosis/cause_timeline.cpp diagnosis/transfer_end.cpp
         evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_moves.cpp
         evacuation/evacuation_outlook.cpp evacuation/evacuation_reasons.cpp evacuation/evacuation_release.cpp
         evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/queue_turns.cpp
@@ -22,12 +21,12 @@ scout_library(migration
         policy/convergence.cpp policy/copy_speed.cpp policy/escalation.cpp policy/migration_policy.cpp
         policy/migration_settings.cpp policy/move_job.cpp
         pressure/eviction_order.cpp pressure/eviction_thresholds.cpp pressure/node_pressure.cpp
-        pressure/image_cleanup.cpp
-        pressure/node_shutdown.cpp pressure/pressure_relief.cpp pressure/pressure_report.cpp
+        pressure/image_cleanup.cpp pressure/node_shutdown.cpp pressure/pressure_relief.cpp pressure/pressure_report.cpp
         pressure/pressure_trend.cpp
-        remedy/advice.cpp diagnosis/action_commands.cpp
+        remedy/advice.cpp remedy/causes.cpp remedy/drain_causes.cpp remedy/end_causes.cpp remedy/known_messages.cpp
+        remedy/messages.cpp remedy/migration_causes.cpp remedy/start_causes.cpp
         scheduler/filters.cpp scheduler/label_selector.cpp scheduler/node_filters.cpp scheduler/node_use.cpp
-        scheduler/free_resources.cpp
-        scheduler/packing.cpp scheduler/pod_affinity.cpp scheduler/pod_index.cpp scheduler/requests.cpp
-        scheduler/node_marks.cpp scheduler/topologies.cpp scheduler/topology_spread.cpp scheduler/volumes.cpp
+        scheduler/free_resources.cpp scheduler/packing.cpp scheduler/pod_affinity.cpp scheduler/pod_index.cpp
+        scheduler/requests.cpp scheduler/node_marks.cpp scheduler/topologies.cpp scheduler/topology_spread.cpp
+        scheduler/volumes.cpp
     PUBLIC scout::base)
