@@ -145,7 +145,7 @@ UpgradeHolds budget_waits(const Objects& objects) {
         };
         const bool is_in_use =
             std::ranges::any_of(objects.vmis, is_migrating) ||
-            std::ranges::any_of(objects.migrations, [&](const auto& each) {
+            std::ranges::any_of(objects.migrations, [&meta, &objects](const auto& each) {
                 return each.meta.space == meta.space && meta.name.ends_with(each.meta.name) &&
                        (!each.is_final() ||
                         is_younger(objects, std::max(each.failed_at, each.succeeded_at),
@@ -187,7 +187,7 @@ UpgradeHolds present_wait(const Objects& objects, const std::string& name) {
         (read.knows_replicas && read.longhorn_volumes.empty() == read.longhorn_replicas.empty());
     for (const auto wait : waits) {
         auto holds = wait(objects);
-        std::erase_if(holds, [&](const UpgradeHold& each) {
+        std::erase_if(holds, [&name, vms_are_due](const UpgradeHold& each) {
             return (!each.node.empty() && each.node != name) ||
                    (each.cause == remaining_vm_cause && !vms_are_due);
         });

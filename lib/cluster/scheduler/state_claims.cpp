@@ -73,7 +73,7 @@ bool has_narrower_volume(const SchedulingObjects& objects, const scheduling::Clu
         return each.volume.node_terms && names.contains(each.meta.name);
     });
     return sample != objects.volumes.end() &&
-           std::ranges::any_of(cluster.nodes, [&](const scheduling::Node& node) {
+           std::ranges::any_of(cluster.nodes, [&next, &sample](const scheduling::Node& node) {
                return node.labels.contains("kubevirt.io/schedulable") && reaches(next, node) &&
                       !reaches(sample->volume, node);
            });

@@ -237,7 +237,8 @@ void note_maintenance_refusals(const Model& model, const Steps& steps, Rehearsal
     if (procedure.is_upgrade || procedure.platform->maintenance_label.empty()) {
         return;
     }
-    const auto note = [&](std::size_t node, const std::string& why, std::vector<std::string> vms) {
+    const auto note = [&result, &procedure, &model](std::size_t node, const std::string& why,
+                                                    std::vector<std::string> vms) {
         result.warnings.push_back(
             {.code = "maintenance-refused",
              .subjects = std::move(vms),
