@@ -67,11 +67,32 @@ void explain_crash(const kube::PodRecord& pod, const kube::ContainerRecord& cont
     problem.remedy.text =
         is_killed ? "raise the container's memory limit, or free memory on its node"
                   : "read the log of the container's last run, and correct what it names";
+    if (!is_killed && pod.role == "virt-handler" && container.name == "virt-launcher") {
+        problem.remedy.text +=
+            "; it runs libvirt and QEMU to probe the node, so check /dev/kvm, and that no AppArmor "
+            "profile of the host's libvirt (usr.sbin.libvirtd) forbids /usr/libexec/qemu-kvm";
+    } else if (!is_killed && pod.role == "virt-controller") {
+        problem.remedy.text +=
+            "; a panic in every replica usually comes from one object, so look for the VM or "
+            "migration in the lines before it";
+    }
     problem.remedy.actions = {remedy::kubectl(fmt::format(
         "logs {} -c {} --previous", kubectl_name(pod.meta), shell_word(container.name.view())))};
     problem.evidence.push_back(fmt::format(
         "container {} has restarted {} times{}", container.name.view(), container.restarts,
         container.last_reason.empty() ? "" : ", last after " + container.last_reason.str()));
+}
+
+std::string placement_fix(std::string_view component) {
+    std::string fix = "make a node available that meets what the scheduler's message names";
+    if (component == "virt-api" || component == "virt-controller") {
+        fix +=
+            ", or set spec.infra.nodePlacement of the KubeVirt object; without it the pod needs a "
+            "control-plane node, and {} allows any node";
+    } else if (component.starts_with("cdi-") && component != "cdi-operator") {
+        fix += ", or change spec.infra of the CDI object";
+    }
+    return fix;
 }
 
 }  // namespace
@@ -129,7 +150,7 @@ Problem pod_problem(const Facts& facts, std::string_view component, const kube::
     } else if (pod.node.empty()) {
         problem.cause += "-unschedulable";
         problem.summary += " that no node accepts";
-        problem.remedy.text = "make a node available that meets what the scheduler's message names";
+        problem.remedy.text = placement_fix(component);
     } else {
         problem.cause += "-not-ready";
         problem.summary += " that is not ready";

@@ -15,6 +15,7 @@
 #include "assess/facts.h"
 #include "assess/vm_facts.h"
 #include "base/clock.h"
+#include "base/text/shell_word.h"
 #include "cluster/model/objects.h"
 #include "cluster/source/collection.h"
 #include "kube/kubevirt/kubevirt.h"
@@ -104,6 +105,18 @@ void blame_failing_pod(const Facts& facts, Problem& problem) {
     }
 }
 
+/// virt-operator also waits for a ready pod whose annotations are not those of its target.
+void suggest_outdated_pod(const kube::StatusRecord& status, Problem& problem) {
+    problem.remedy.text +=
+        "; if it waits for out-of-date pods, replace those whose kubevirt.io/install-strategy "
+        "annotations are missing or differ from the others'";
+    problem.remedy.actions.emplace_back(
+        remedy::kubectl(fmt::format("get pods -n {} -l kubevirt.io -o "
+                                    "'custom-columns=NAME:.metadata.name,ID:.metadata.annotations."
+                                    "kubevirt\\.io/install-strategy-identifier'",
+                                    shell_word(status.meta.space.view()))));
+}
+
 void assess_status(const Facts& facts, const kube::KubeVirt& kubevirt,
                    const kube::StatusRecord& status, const std::string& root, Subject& out) {
     const auto* progressing = kube::find_condition(status.conditions, "Progressing");
@@ -130,6 +143,9 @@ void assess_status(const Facts& facts, const kube::KubeVirt& kubevirt,
         problem.root = root;  // virt-operator waits for every pod to be ready.
     }
     facts.add_warnings("KubeVirt", status.meta, problem.since, problem.evidence);
+    if (rolls_out) {
+        suggest_outdated_pod(status, problem);
+    }
     blame_failing_pod(facts, problem);
     out.add(std::move(problem));
 }

@@ -12,11 +12,13 @@
 
 #include "assess/assessment.h"
 #include "assess/codes.h"
+#include "assess/component_pods.h"
 #include "assess/facts.h"
 #include "assess/node_facts.h"
 #include "assess/vm_facts.h"
 #include "base/clock.h"
 #include "base/text/shell_word.h"
+#include "cluster/guard/by_name.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/operators.h"
 #include "cluster/platform/upgrade_waits.h"
@@ -51,6 +53,33 @@ bool refuses_eviction(const cluster::DisruptionBudget& budget, const cluster::Sc
            migration::scheduling::matches(*budget.pods, pod.pod.labels);
 }
 
+/// A budget is often used up by another of its pods. More replicas would then fail in the same way.
+void blame_unready_replica(const NodeFacts& node, const cluster::DisruptionBudget& budget,
+                           Problem& problem) {
+    const auto ns = budget.meta.space.view();
+    for (const auto& each :
+         cluster::guarding::in_namespace(node.all->dump().objects.scheduling->pods, ns)) {
+        if (each.ready || each.final || each.deletion || each.pod.node == node.name ||
+            !budget.pods || !migration::scheduling::matches(*budget.pods, each.pod.labels)) {
+            continue;
+        }
+        const bool has_node = !each.pod.node.empty();
+        problem.evidence.front() += fmt::format(" while its pod {} {}", each.meta.name,
+                                                has_node ? "is not ready" : "has no node");
+        problem.remedy = {
+            .text = fmt::format("{} the pod {}", has_node ? "repair" : "find a node for",
+                                each.meta.name),
+            .actions = {remedy::kubectl("describe pod " + kubectl_name(each.meta))}};
+        const auto* record =
+            cluster::guarding::named(node.all->records().system_pods, ns, each.meta.name);
+        if (record != nullptr && !record->role.empty()) {
+            problem.remedy.text +=
+                ": " + pod_problem(*node.all, record->role.view(), *record).remedy.text;
+        }
+        return;
+    }
+}
+
 std::optional<Problem> held_by_budget(const NodeFacts& node, const cluster::ScheduledPod& pod,
                                       const cluster::DisruptionBudget& budget) {
     Problem problem{
@@ -62,6 +91,9 @@ std::optional<Problem> held_by_budget(const NodeFacts& node, const cluster::Sche
                                  cluster::full_name(pod.meta), budget.meta.name)}};
     const auto* known = cluster::operator_budget(budget);
     if (known == nullptr) {
+        if (pod.ready) {
+            blame_unready_replica(node, budget, problem);
+        }
         return problem;
     }
     auto command =

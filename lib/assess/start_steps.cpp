@@ -12,6 +12,7 @@
 
 #include "assess/facts.h"
 #include "cluster/guard/by_name.h"
+#include "cluster/model/find_vmi.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 
@@ -145,19 +146,35 @@ void blame_init_container(const VmFacts& vm, const kube::PodRecord& pod,
     }
 }
 
+/// The Events of one second have no order, and the kubelet drops some. It starts no container of
+/// the pod during a pull.
+bool is_pull_over(const kube::SeenEvent& pull, const std::vector<const kube::SeenEvent*>& events,
+                  const kube::PodRecord& pod) {
+    const auto image = pull.message.view().substr(pull.message.view().rfind(' ') + 1);
+    const auto ends_it = [&pull, image](const kube::SeenEvent* each) {
+        return each->at == pull.at
+                   ? each->reason == "Pulled" && mentions(each->message.view(), image)
+                   : each->at > pull.at && step_of_event(*each) == StartStep::containers;
+    };
+    return std::ranges::any_of(events, ends_it) ||
+           std::ranges::any_of(pod.init_containers,
+                               [&pull](const auto& each) { return each.started > pull.at; });
+}
+
 /// For a pod that has a node, and no known message.
 void blame_silent_step(const VmFacts& vm, const kube::PodRecord& pod, StartStep reached,
                        UnmetStep& step) {
     const auto events = vm.all->events_of("Pod", pod.meta);
-    const auto pull = std::ranges::find_if(
-        events, [](const auto* each) { return step_of_event(*each) == StartStep::containers; });
+    const auto pull = std::ranges::find_if(events, [&events, &pod](const auto* each) {
+        return each->reason == "Pulling" && !is_pull_over(*each, events, pod);
+    });
     const auto failed = std::ranges::find_if(pod.containers, has_container_failed);
     if (failed != pod.containers.end()) {
         step.cause = start_cause("not-started/container", failed->name.str());
     } else if (reached == StartStep::domain) {
         step.cause = start_cause("not-started/domain");
         step.container = "compute";
-    } else if (pull != events.end() && (*pull)->reason == "Pulling") {
+    } else if (pull != events.end()) {
         step.cause = start_cause("not-started/pulling");
         step.evidence.insert(step.evidence.begin(), quote(**pull));
         step.is_pulling = true;
@@ -174,6 +191,35 @@ void match_step(UnmetStep& step) {
         step.cause = std::move(*match);
         step.is_reported = true;
     }
+}
+
+/// From the kubelet's Events, or from "Successfully assigned POD to NODE". May be empty.
+std::string_view node_of_last_attempt(const VmFacts& vm) {
+    for (const auto* event : vm.index->launcher_events(vm)) {
+        if (event->reason == "Scheduled") {
+            return event->message.view().substr(event->message.view().rfind(' ') + 1);
+        }
+        if (!event->host.empty()) {
+            return event->host.view();
+        }
+    }
+    return {};
+}
+
+/// For attempts that left no message. Another guest on their node would show that the node works.
+void suspect_node(const VmFacts& vm, UnmetStep& step) {
+    const auto name = node_of_last_attempt(vm);
+    const auto node = cluster::find_node(vm.all->dump().objects, std::string{name});
+    if (!node || std::ranges::any_of(vm.all->records().vmis, [name](const auto& each) {
+            return each.phase == "Running" && each.node.view() == name;
+        })) {
+        return;
+    }
+    const auto& labels = (*node)->labels;
+    const bool is_elsewhere =
+        labels.contains("microk8s.io/cluster") || labels.contains("node.k0sproject.io/role");
+    step.cause = start_cause(is_elsewhere ? "crash-loop/kubelet-directory" : "crash-loop/node",
+                             std::string{name});
 }
 
 }  // namespace
@@ -199,6 +245,10 @@ UnmetStep first_unmet_step(const VmFacts& vm) {
     match_step(step);
     if (step.is_reported) {
         name_unmet_demand(vm, step);
+        // libvirt cannot tell a node without VFIO from a cgroup that hides it.
+        if (step.cause.cause->key == "domain-error/host-device" && !vm.vmi->hotplugged.empty()) {
+            step.cause.cause = start_cause("domain-error/host-device-hotplug").cause;
+        }
     } else if (reached > StartStep::scheduling) {
         blame_silent_step(vm, *pod, reached, step);
     }
@@ -240,6 +290,9 @@ UnmetStep step_of_earlier_attempts(const VmFacts& vm) {
     }
     drop_passed_warnings(vm, reached, step.evidence);
     match_step(step);
+    if (!step.is_reported && !since) {
+        suspect_node(vm, step);
+    }
     return step;
 }
 

@@ -91,6 +91,15 @@ std::string root_of_start(const VmFacts& vm) {
     return vm.roots->controller;
 }
 
+/// Empty if virt-handler works on some node.
+std::string root_of_handler_outage(const VmFacts& vm) {
+    const auto& broken = vm.roots->without_handler;
+    const auto is_broken = [&broken](const auto& pod) { return broken.contains(pod.node.view()); };
+    return !broken.empty() && std::ranges::all_of(vm.all->records().handlers, is_broken)
+               ? broken.begin()->second
+               : std::string{};
+}
+
 bool waits_for_scheduler(const VmFacts& vm) {
     const auto* pod = vm.launcher();
     return pod != nullptr ? pod->node.empty() : vm.vmi != nullptr && vm.vmi->phase == "Scheduling";
@@ -128,6 +137,9 @@ Problem start_problem(const VmFacts& vm, const UnmetStep& step) {
     }
     if (!is_crash_looping(vm) && (!step.is_reported || problem.cause == "webhook")) {
         problem.root = root_of_start(vm);
+    }
+    if (step.cause.cause->key == "unschedulable/handler") {
+        problem.root = root_of_handler_outage(vm);
     }
     add_start_commands(vm, step, problem);
     return problem;

@@ -34,7 +34,9 @@ std::vector<List> longhorn_lists() {
     return {
         {.resource = longhorn_resource("volumes", "Volume"),
          .fields = under("spec", "dataLocality accessMode migratable numberOfReplicas") +
-                   under("status", "currentNodeID robustness state conditions remountRequestedAt") +
+                   under("status",
+                         "currentNodeID currentMigrationNodeID robustness state conditions "
+                         "remountRequestedAt") +
                    under("status.kubernetesStatus",
                          "namespace pvcName lastPVCRefAt lastPodRefAt workloadsStatus.podName"),
          .is_optional = true},

@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "cluster/guard/by_name.h"
+#include "cluster/platform/longhorn_objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
@@ -129,7 +130,12 @@ void add_storage_reports(const SchedulingObjects& objects, const VolumeClaim& cl
         out.push_back(fmt::format("Longhorn's volume {} is faulted", volume->meta.name));
     } else if (volume != nullptr) {
         for (const auto& each : volume->conditions) {
-            if (each.status == (each.type == "Scheduled" ? "False" : "True")) {
+            if (each.type == leftover_migration) {
+                out.push_back(
+                    fmt::format("Longhorn's volume {} is not attached, but its "
+                                "status.currentMigrationNodeID is {}",
+                                volume->meta.name, each.message.view()));
+            } else if (each.status == (each.type == "Scheduled" ? "False" : "True")) {
                 out.push_back(fmt::format("Longhorn's volume {} has the condition {}={}{}{}",
                                           volume->meta.name, each.type.view(), each.status.view(),
                                           each.reason.empty() ? "" : " (" + each.reason.str() + ")",

@@ -62,6 +62,16 @@ Status read_json(kube::JsonValue value, VolumeConditions& target) {
     return {};
 }
 
+/// The volume's engine does not run, although its status may still name nodes.
+void mark_detached(const kube::SharedText& migration_node, LonghornVolume& volume) {
+    volume.node = {};
+    if (!migration_node.empty()) {
+        auto& condition = volume.conditions.emplace_back();
+        condition.type = kube::SharedText{leftover_migration};
+        condition.message = migration_node;
+    }
+}
+
 }  // namespace
 
 std::string volume_title(const LonghornVolume& volume) {
@@ -81,6 +91,8 @@ Result<LonghornVolume> decode_longhorn_volume(kube::JsonObject& object) {
     VolumeUse use;
     std::string locality;
     std::string access;
+    std::string state;
+    kube::SharedText migration_node;
     VolumeConditions conditions;
     bool is_migratable = false;
     auto status = object.read(
@@ -89,12 +101,16 @@ Result<LonghornVolume> decode_longhorn_volume(kube::JsonObject& object) {
                      Field{"migratable", is_migratable}, Field{"numberOfReplicas", out.replicas}},
         kube::Nested{"status", Field{"currentNodeID", out.node},
                      Field{"robustness", out.robustness}, Field{"conditions", conditions},
+                     Field{"state", state}, Field{"currentMigrationNodeID", migration_node},
                      Field{"kubernetesStatus", use}});
     if (!use.claim.empty() && use.claim_gone_at.empty()) {
         out.claim = use.ns + "/" + use.claim;
     }
     for (auto& each : conditions.all) {
         out.conditions.push_back(std::move(each.condition));
+    }
+    if (state == "detaching" || state == "detached") {
+        mark_detached(migration_node, out);
     }
     out.has_workload = !use.workloads.empty() && use.pods_gone_at.empty();
     out.is_degraded = out.robustness == "degraded";

@@ -14,6 +14,10 @@ namespace scout::cluster {
 /// The only Setting that is read.
 inline constexpr std::string_view drain_policy_setting = "node-drain-policy";
 
+/// The type of a condition that the decoder adds to a volume that is not attached, but still has
+/// the target node of a migration. Its message is that node.
+inline constexpr const char* leftover_migration = "LeftoverMigration";
+
 [[nodiscard]] kube::Resource longhorn_resource(std::string plural, std::string kind);
 
 /// "pvc-1 (claim prod/db)"

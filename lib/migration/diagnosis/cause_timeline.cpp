@@ -29,6 +29,7 @@ enum Symptom : std::uint8_t {
     deletion = 1U << 2U,   ///< somebody stopped or deleted something
     clean_up = 1U << 3U,   ///< Kubernetes removed or rejected the pod, as it does after an outage
     lost = 1U << 4U,       ///< the runtime found the container dead, and does not know why
+    shut_down = 1U << 5U,  ///< virt-handler shut the guest down, and nothing had asked for that
 };
 
 struct Rule {
@@ -53,7 +54,7 @@ constexpr auto rules = std::to_array<Rule>({
     {Happening::volume_failed, failure | own_error | deletion, 5min, clocks_differ, Cause::volume_failure},
     {Happening::migration_lost_guest, failure | deletion, 5min, clocks_differ, Cause::migration_failure},
     {Happening::migration_lost_guest, own_error, 5min, -1s, Cause::migration_failure},
-    {Happening::handler_started, failure, 2min, 0s, Cause::handler_restart},
+    {Happening::handler_started, failure | shut_down, 2min, 0s, Cause::handler_restart},
     // A guest's crash fails its migration too, so that failure must clearly come first.
     {Happening::migration_failed, failure, 30s, -clocks_differ, Cause::migration_failure},
 });
@@ -123,7 +124,10 @@ unsigned symptom_of_cause(const CauseFacts& facts, const Testimony& said,
     const bool stopped = launcher_stop(facts) != nullptr || is_pod_deleted_first(facts);
     switch (answer.cause.value_or(Cause::unknown)) {
         case Cause::unknown:
-            return stopped || said.guest_ended ? deletion : failure;
+            if (said.guest_ended && !stopped) {
+                return unsigned{deletion} | shut_down;
+            }
+            return stopped ? deletion : failure;
         case Cause::guest_crash:
             return said.told.empty() ? failure : explained;
         case Cause::launcher_crash:
@@ -235,6 +239,22 @@ bool blame_neighbour(const CauseFacts& facts, unsigned seen, WallTime end, Cause
     return false;
 }
 
+/// virtiofsd is the back end of one of QEMU's devices, and nothing restarts it.
+void blame_virtiofs(const CauseFacts& facts, WallTime end, CauseAnswer& answer) {
+    const auto killed = std::ranges::find_if(facts.ends, [end](const ContainerEnd& each) {
+        return each.name.starts_with("virtiofs-") && each.reason == "OOMKilled" &&
+               each.memory_limit && each.at >= end - 2min && each.at <= end;
+    });
+    if (killed != facts.ends.end()) {
+        std::erase_if(answer.evidence, [&killed](const std::string& each) {
+            return each.starts_with("container " + killed->name + " ");
+        });
+        set_cause(answer, Cause::own_limit, {}, cite_exit(*killed));
+        answer.resource = "memory";
+        answer.advice = variant_fix(Cause::own_limit, "virtiofs", killed->name);
+    }
+}
+
 void add_evidence(const CauseFacts& facts, WallTime end, std::vector<std::string>& evidence) {
     constexpr std::size_t max_entries = 8;
     const auto from = std::max(end - 5min, facts.guest_started);
@@ -268,6 +288,8 @@ void weigh_timeline(const CauseFacts& facts, const Testimony& said, CauseAnswer&
     if (!blamed && (seen & timeline::own_error) != 0 && error != nullptr) {
         timeline::set_cause(answer, Cause::launcher_crash, facts.pod, cite_exit(*error));
         answer.evidence.front() += error->exit_code == 2 ? ", which is that of a Go panic" : "";
+    } else if (!blamed && (seen & timeline::failure) != 0 && is_dated(end)) {
+        timeline::blame_virtiofs(facts, end, answer);
     }
     if (is_dated(end)) {
         timeline::add_evidence(facts, end, answer.evidence);

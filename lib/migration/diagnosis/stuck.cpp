@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text/shell_word.h"
+#include "migration/diagnosis/causes.h"
 #include "migration/diagnosis/stuck_judge.h"
 
 namespace scout::migration {
@@ -17,6 +18,15 @@ bool is_synchronizing(const StuckMoveFacts& move) {
 /// The virt-handlers have it: its deletion is not delivered before it starts (dossier §16).
 bool is_handed_off(const StuckMoveFacts& move) {
     return move.phase == "PreparingTarget" || move.phase == "TargetReady";
+}
+
+/// Whether the cause is known, and its fix changes nothing that the guard would have to review.
+bool has_plain_fix(const MoveDiagnosis& found) {
+    if (found.cause == MoveCause::unknown || found.next_step.empty()) {
+        return false;
+    }
+    const auto* row = row_of(found).cause;
+    return !row->restarts && !row->is_own;
 }
 
 }  // namespace
@@ -210,8 +220,10 @@ bool StuckJudge::judge_pod() {
         StuckState::unschedulable,
         "a node for its target pod" +
             (move_->scheduler.empty() ? std::string{} : ": " + move_->scheduler),
-        "KubeVirt gives up on the pod after 300 s (or the timeout in the VMIM's annotation); see " +
-            around_.commands.query("where " + shell_word(vm_.vmi)));
+        "KubeVirt gives up on the pod after 300 s (or the timeout in the VMIM's annotation); " +
+            (move_->diagnosis.cause == MoveCause::no_node_fits && has_plain_fix(move_->diagnosis)
+                 ? move_->diagnosis.next_step
+                 : "see " + around_.commands.query("where " + shell_word(vm_.vmi))));
 }
 
 bool StuckJudge::judge_handed_off() {
@@ -232,7 +244,7 @@ bool StuckJudge::judge_handed_off() {
     const auto whose = handler_waited_for(preparing);
     const bool sends = move_->crosses && !move_->receives;
     auto advice =
-        "see the log of " + whose +
+        (has_plain_fix(move_->diagnosis) ? move_->diagnosis.next_step : "see the log of " + whose) +
         "; KubeVirt has no timeout in this phase. To end the migration, delete its target pod" +
         (move_->target_pod.empty() ? "" : " " + move_->target_pod) +
         (sends ? ", which is in the other cluster" : "");

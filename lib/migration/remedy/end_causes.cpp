@@ -32,6 +32,10 @@ constexpr auto end_rows = std::to_array<Cause>({
             "spec.configuration.additionalGuestMemoryOverheadRatio of the KubeVirt object (on "
             "Harvester, the setting additional-guest-memory-overhead-ratio or the VM's reserved "
             "memory), or raise the VM's memory limit above memory.guest"},
+    {.key = "own-limit/virtiofs",
+     .fix = "raise the memory limit of [the container {name}|that container] with the type "
+            "virtiofs in supportContainerResources of the KubeVirt object; more memory for the "
+            "guest does not help"},
     {.key = "own-limit/ephemeral-storage",
      .fix =
          "raise the ephemeral-storage limit in the VM's resources or the namespace's LimitRange, "
@@ -99,15 +103,17 @@ constexpr auto end_rows = std::to_array<Cause>({
      .summary = "virt-handler restarted on [node {node}|its node]",
      .fix =
          "read the log of [{name}|virt-handler]; a new virt-handler can fail a healthy VM, above "
-         "all one that has just migrated, so drain a node before you replace its virt-handler"},
+         "all one that has just migrated, so drain a node before you replace its virt-handler, and "
+         "leave workloadUpdateMethods empty until an update has replaced all of them"},
     {.key = "volume-failure",
      .summary = "one of its volumes failed",
      .fix = "repair the storage behind [the claim {name}|that volume], then check the guest's "
             "filesystems"},
     {.key = "volume-failure/remount",
      .fix = "Longhorn deletes the pod to remount [the claim {name}|the volume]; find out why its "
-            "engine, instance manager or CSI plugin restarted, and turn off its setting "
-            "auto-delete-pod-when-volume-detached-unexpectedly if VMs must not restart for that"},
+            "engine, instance manager or CSI plugin restarted. With its setting "
+            "auto-delete-pod-when-volume-detached-unexpectedly off, the guest would run on without "
+            "its disk"},
     {.key = "io-error",
      .summary = "a disk reported an I/O error",
      .fix = "check the volume's storage and free space, then unpause the VM"},

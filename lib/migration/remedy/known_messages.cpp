@@ -26,11 +26,10 @@ constexpr auto migration_messages = std::to_array<Message>({
     {.key = "device-refused/differs", .phrases = "does not match source"},
     {.key = "volume/io-error", .phrases = "domain with I/O error|failed due to I/O error"},
     {.key = "device-refused/virtiofs",
-     .phrases = "virtiofs device is not supported|vhost-user-fs|virtiofsd does not "
-                "support|VHOST_USER_PROTOCOL_F_LOG_SHMFD"},
+     .phrases = "virtiofs device is not supported|vhost-user-fs|VHOST_USER_PROTOCOL_F_LOG_SHMFD"},
     {.key = "device-refused/host-device",
      .phrases = "cannot migrate a domain with <|vDPA devices cannot|VFIO migration is not "
-                "supported|VFIO device doesn|vGPU live migration currently"},
+                "supported in|VFIO device doesn|vGPU live migration currently"},
     {.key = "device-refused/feature-gate",
      .phrases = "live migration requires",
      .with = "feature gate",
@@ -46,8 +45,7 @@ constexpr auto migration_messages = std::to_array<Message>({
     {.key = "another-migration/lock",
      .phrases = "cannot acquire state change lock|migration process in progress"},
     {.key = "volume/too-small", .phrases = "destination volume is smaller|No space left on device"},
-    {.key = "volume/size",
-     .phrases = "have different sizes|different size than|must be the same size"},
+    {.key = "volume/size", .phrases = "have different sizes"},
     {.key = "volume/locked",
      .phrases = "\" lock|Failed to lock byte|another process using the image"},
     {.key = "volume/access",
@@ -60,6 +58,7 @@ constexpr auto migration_messages = std::to_array<Message>({
     {.key = "volume/not-prepared",
      .phrases =
          "pre-creation of storage target|cannot precreate storage|no storage pool with matching"},
+    {.key = "volume/hotplug-image", .phrases = "disk.img: no such file", .with = "hotplug volume"},
     {.key = "volume/copy",
      .phrases = "Volume migration cannot be performed|migration of disk "
                 "|blockdev-mirror|drive-mirror|nbd-server-|block-export-add"},
@@ -69,12 +68,14 @@ constexpr auto migration_messages = std::to_array<Message>({
     {.key = "volume/utility", .phrases = "utility volumes"},
     {.key = "target-pod-died/memory",
      .phrases = "unable to map backing store|cannot set up guest memory|cannot limit locked "
-                "memory|Insufficient free host memory pages|failed to adjust resources on "
-                "migration target"},
+                "memory|Insufficient free host memory pages"},
     {.key = "post-copy-unsupported/combination",
-     .phrases = "Postcopy is not yet compatible|Postcopy is not compatible|post-copy migration is "
-                "not supported with"},
-    {.key = "network/tls", .phrases = "TLS handshake|x509:|tls: "},
+     .phrases = "Postcopy is not yet compatible|Postcopy is not compatible|not supported with "
+                "postcopy|post-copy migration is not supported with"},
+    {.key = "network/stale-state",
+     .phrases = "vif-cache-|interface-cache-",
+     .with = "no such file"},
+    {.key = "network/tls", .phrases = "TLS handshake failed|x509:|tls: "},
     {.key = "network/unreachable",
      .phrases = "no route to host|i/o timeout|connection timed out|network is unreachable",
      .with = "failureReason|dial tcp"},
@@ -114,14 +115,16 @@ constexpr auto start_messages = std::to_array<Message>({
      .phrases =
          "Bridge on pod network configuration is not enabled|bridge interface is not enabled"},
     {.key = "refused/limit-range",
-     .phrases = "usage per Container|usage per Pod|limit to request ratio|must be less than or "
-                "equal to cpu limit|must be less than or equal to memory limit"},
+     .phrases = "usage per Container|usage per Pod|limit to request ratio"},
+    {.key = "refused/above-limit",
+     .phrases = "must be less than or equal to",
+     .with = "resources.requests|cpu limit|memory limit"},
     {.key = "refused/clone",
      .phrases = "UnauthorizedDataVolumeCreate|insufficient permissions in clone source|not "
                 "authorized to create DataVolume"},
     {.key = "refused", .phrases = "denied the request|denied request", .name_after = "webhook "},
-    {.key = "pod-security",
-     .phrases = "violates PodSecurity|security context constraint|needs a privileged namespace"},
+    {.key = "pod-security/scc", .phrases = "security context constraint"},
+    {.key = "pod-security", .phrases = "violates PodSecurity|needs a privileged namespace"},
     {.key = "no-pod/reference",
      .phrases = "no PriorityClass with name|error looking up service account|RuntimeClass \"",
      .name_after = "with name |service account |RuntimeClass "},
@@ -134,16 +137,17 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "no-vmi/instancetype",
      .phrases =
          "apply instancetype|FailedFindInstancetype|FailedFindPreference|instancetype.kubevirt.io "
-         "\"|Instancetype ControllerRevision|applying device preferences|conflicts with selected "
-         "instance"},
+         "\"|instancetype.kubevirt.io controllerRevisions|preference requires|applying device "
+         "preferences|conflicts with selected instance"},
+    {.key = "no-pod/state-lost", .phrases = "backend storage PVC lost"},
     {.key = "no-pod/state-class",
-     .phrases = "FailedBackendStorage|no default storage class found|backend storage class|backend "
-                "storage PVC lost"},
+     .phrases = "FailedBackendStorage|no default storage class found|backend storage class"},
     {.key = "no-pod/state-class",
      .phrases = "persistent-state-for-",
      .with = "ProvisioningFailed|FailedBinding"},
 
     // Volumes
+    {.key = "volume", .phrases = "with incompatible parameters", .name_after = "for volume "},
     {.key = "volume-in-use",
      .phrases = "Multi-Attach error|already attached to|attached to different node|is still being "
                 "used|ReadWriteOncePod access mode"},
@@ -163,13 +167,16 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "volume/replicas",
      .phrases = "ReplicaSchedulingFailure|disks are unavailable|replica scheduling failed|not "
                 "scheduled, "},
-    {.key = "volume/backing-image", .phrases = "WaitForBackingImage|backing image "},
+    {.key = "volume/backing-image",
+     .phrases = "WaitForBackingImage|backing image ",
+     .with = "WaitForBackingImage|Longhorn|Attach|FailedMount|FailedMapVolume|ProvisioningFailed"},
+    {.key = "volume/leftover-migration", .phrases = "status.currentMigrationNodeID"},
     {.key = "volume/faulted", .phrases = "is faulted|became faulted|(Faulted)"},
     {.key = "volume/multipath",
      .phrases = "already mounted or mount point busy|apparently in use by the system"},
     {.key = "volume/client",
      .phrases =
-         "iscsiadm|helper program|modprobe|unknown filesystem type|nfs: Protocol not supported"},
+         "iscsiadm|mount.<type>|modprobe|unknown filesystem type|nfs: Protocol not supported"},
     {.key = "volume/nfs", .phrases = "mount.nfs|share-manager|share manager|share endpoint"},
     {.key = "volume/filesystem",
      .phrases = "UNEXPECTED INCONSISTENCY|bad superblock|Structure needs cleaning"},
@@ -178,11 +185,11 @@ constexpr auto start_messages = std::to_array<Message>({
      .phrases = "hostPath type check failed|NewMounter initialization failed"},
     {.key = "volume/stale-mount", .phrases = "not a device node"},
     {.key = "disk-not-ready/mode",
-     .phrases = "multi node access modes|Only support ReadWriteOnce|only supports "
-                "ReadWriteOnce|not support block|block volume not supported|unsupported access "
-                "mode|access mode not supported|volume capabilities not "
-                "supported|MULTI_NODE_MULTI_WRITER|incompatible accessMode|incompatible "
-                "volumeMode|cannot have block volumeMode|has volumeMode |invalid frontend"},
+     .phrases =
+         "multi node access modes|Only support ReadWriteOnce|only supports ReadWriteOnce|not "
+         "support block|block volume not supported|unsupported access mode|access mode not "
+         "supported|volume capabilities not supported|MULTI_NODE_MULTI_WRITER|incompatible "
+         "accessMode|incompatible volumeMode|cannot have block volumeMode|has volumeMode "},
     {.key = "volume",
      .phrases = "FailedAttachVolume|FailedMount|FailedMapVolume",
      .name_after = "for volume "},
@@ -199,6 +206,9 @@ constexpr auto start_messages = std::to_array<Message>({
      .with = "FailedCreatePodSandBox",
      .name_after = "to network "},
     {.key = "pod-network/token", .phrases = "Unauthorized", .with = "FailedCreatePodSandBox"},
+    {.key = "pod-network/ovn",
+     .phrases = "ovs interface|OVS port binding",
+     .with = "not ready|timed out"},
     {.key = "pod-network/dhcp", .phrases = "dhcp.sock|DHCP.Allocate"},
     {.key = "pod-network/sriov",
      .phrases = "VF pci addr is required|SR-IOV hostdevices|for SR-IOV network|SR-IOV PCI "
@@ -206,6 +216,7 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "missing-network",
      .phrases = "network-attachment-definition|NetworkAttachmentDefinition|failed to locate "
                 "network attachment",
+     .with = "not found|not exist|could not find|failed to locate",
      .name_after = "attachment definition |definition (|cncf.io \""},
     {.key = "out-of-memory/runtime",
      .phrases = "memory limit too low|container init was OOM-killed|memory limit could be too low"},
@@ -217,12 +228,12 @@ constexpr auto start_messages = std::to_array<Message>({
     // Images
     {.key = "image-pull/credentials",
      .phrases = "unauthorized|access denied|authentication required|403 Forbidden|toomanyrequests",
-     .with = "ErrImagePull|ImagePullBackOff|to pull image|off pulling image"},
+     .with = "ErrImagePull|ImagePullBackOff|to pull image \"|off pulling image"},
     {.key = "image-pull/tls",
      .phrases = "x509:|HTTP response to HTTPS",
-     .with = "ErrImagePull|ImagePullBackOff|to pull image|off pulling image"},
+     .with = "ErrImagePull|ImagePullBackOff|to pull image \"|off pulling image"},
     {.key = "image-pull",
-     .phrases = "ErrImagePull|ImagePullBackOff|to pull image|off pulling "
+     .phrases = "ErrImagePull|ImagePullBackOff|to pull image \"|off pulling "
                 "image|InvalidImageName|ErrImageNeverPull",
      .name_after = "image \""},
 
@@ -281,8 +292,9 @@ constexpr auto start_messages = std::to_array<Message>({
      .phrases =
          "unbound immediate PersistentVolumeClaims|find available persistent volumes to bind"},
     {.key = "no-kvm",
-     .phrases = "Insufficient devices.kubevirt.io/kvm|Insufficient devices.kubevirt.io/|kvm not "
-                "present|/dev/kvm' not present"},
+     .phrases =
+         "Insufficient devices.kubevirt.io/kvm|Insufficient devices.kubevirt.io/tun|Insufficient "
+         "devices.kubevirt.io/vhost-net|kvm not present|/dev/kvm' not present"},
     {.key = "no-hugepages",
      .phrases = "Insufficient hugepages",
      .name_after = "Insufficient hugepages-"},
@@ -335,6 +347,7 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "disk-full/image",
      .phrases = "is larger than the reported available|A larger PVC is required|too small to "
                 "contain image|is larger than available size"},
+    {.key = "condition/live-update", .phrases = "total space for memory devices"},
     {.key = "disk-full", .phrases = "no space left on device|not enough space|disk quota exceeded"},
     {.key = "disk-not-ready/device-owner",
      .phrases = "cdi-block-volume|blockdev: cannot open",
@@ -346,7 +359,8 @@ constexpr auto start_messages = std::to_array<Message>({
      .phrases = "x509:|HTTP response to HTTPS|SSL certificate",
      .with = "DataVolume |importer|ImportFailed|cdi-upload|cdi-clone"},
     {.key = "disk-not-ready/credentials",
-     .phrases = "got 401|got 403|unauthorized|authentication required|AccessDenied",
+     .phrases =
+         "got 401|got 403|unauthorized|authentication required|AccessDenied|resource is denied",
      .with = "DataVolume |importer|ImportFailed|cdi-upload|cdi-clone"},
     {.key = "disk-not-ready/url",
      .phrases = "got 404|manifest unknown|unable to parse endpoint|bad URL in data source|Could "
@@ -361,6 +375,7 @@ constexpr auto start_messages = std::to_array<Message>({
          "Invalid format |invalid backing file|find VM disk image file|image directory|bootc image "
          "detected|checksum validation failed|validating architecture|unable to untar",
      .with = "DataVolume |importer|ImportFailed|cdi-upload|cdi-clone"},
+    {.key = "image-pull", .phrases = "to pull image"},
     {.key = "disk-not-ready/scratch", .phrases = "scratch space required"},
     {.key = "disk-not-ready/in-use",
      .phrases = "CloneSourceInUse|ImportTargetInUse|UploadTargetInUse",
@@ -385,7 +400,9 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "domain-error/iommu-group", .phrases = "is not viable|used in multiple address spaces"},
     {.key = "domain-error/memory-lock",
      .phrases = "VFIO_MAP_DMA|vfio_dma_map|vfio_container_dma_map|cannot limit locked "
-                "memory|memory listener initialization failed|failed to adjust resources"},
+                "memory|memory listener initialization failed"},
+    {.key = "domain-error/host-device",
+     .phrases = "pci backend driver|VFIO PCI device assignment is not"},
     {.key = "domain-error/host-device",
      .phrases =
          "/dev/vfio|vfio 0000|passthrough of host PCI|do not match the number of devices|no more "
@@ -396,7 +413,7 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "domain-error/machine", .phrases = "support machine type|unsupported machine type"},
     {.key = "domain-error/cpu",
      .phrases = "provide required features|guest CPU doesn|Unknown CPU |failed to set MSR|not "
-                "supported by hypervisor|incompatible with host CPU|support requested feature"},
+                "supported by hypervisor|incompatible with host CPU|support requested features"},
     {.key = "domain-error/hyperv", .phrases = "Hyper-V |support hyperv"},
     {.key = "domain-error/old-cpu", .phrases = "does not support x86-64-v|exec format error"},
     {.key = "domain-error/pinning",
@@ -445,13 +462,16 @@ constexpr auto start_messages = std::to_array<Message>({
     {.key = "domain-error/network",
      .phrases = "configure vmi network|preparing the pod network failed|Critical network error"},
     {.key = "domain-error/cloud-init",
-     .phrases = "ReadCloudInitVolumeDataSource|cloud-init data|no cloud-init"},
+     .phrases = "ReadCloudInitVolumeDataSource|cloud-init data source|no cloud-init"},
     {.key = "domain-error/sysprep",
      .phrases = "Sysprep drive should contain|creating sysprep disks"},
     {.key = "domain-error/hook",
-     .phrases =
-         "sidecar hook sockets|Hook sidecar does not|hooks failed|Iso hook failed|OnDefineDomain"},
+     .phrases = "sidecar hook sockets|Hook sidecar does not|preStart hooks failed|Iso hook "
+                "failed|OnDefineDomain"},
     {.key = "domain-error/cgroup", .phrases = "/sys/fs/cgroup|cgroup manager"},
+    {.key = "domain-error/device-filter",
+     .phrases = "Operation not permitted",
+     .with = "storage file '/dev/|Could not open '/dev/"},
     {.key = "domain-error/permission",
      .phrases = "Permission denied|operation not permitted|read-only file system",
      .with = ".img|Could not open '|host-disks|chown |vmi-disks|storage file"},

@@ -126,7 +126,8 @@ constexpr auto migration_rows = std::to_array<Cause>({
      .restarts = true},
     {.key = "device-refused/feature-gate",
      .summary = "the migration needs a feature gate",
-     .fix = "add [{name}|the gate] to developerConfiguration.featureGates of the KubeVirt object"},
+     .fix = "add [{name}|the gate] to developerConfiguration.featureGates of the KubeVirt object, "
+            "and take it out of disabledFeatureGates"},
     {.key = "device-refused/blocker",
      .summary = "QEMU or libvirt cannot migrate a device of the VM",
      .fix = "remove the device that the message names from the VM or from its hook sidecar, and "
@@ -159,8 +160,9 @@ constexpr auto migration_rows = std::to_array<Cause>({
          "cloud-init, ConfigMap or Secret disk or a containerDisk, undo the change of its content"},
     {.key = "volume/locked",
      .summary = "another process holds the lock of a disk",
-     .fix = "end the other use of the disk, or set shareable on it in every VM that shares it; on "
-            "NFS, use version 4 with working locks",
+     .fix = "end the other use of the disk, or set shareable on it in every VM that shares it, "
+            "which corrupts it unless the guests coordinate their writes; on NFS, use version 4 "
+            "with working locks",
      .lookup = Lookup::disk_users},
     {.key = "volume/access",
      .summary = "QEMU on the target could not open a disk",
@@ -187,6 +189,11 @@ constexpr auto migration_rows = std::to_array<Cause>({
      .fix = "eject or remove that CD-ROM or read-only disk, or keep it on a ReadWriteMany claim so "
             "that it needs no copy",
      .is_own = true},
+    {.key = "volume/hotplug-image",
+     .summary = "a hotplugged volume has no disk image on the target",
+     .fix = "if the disk moves to a new claim, KubeVirt has not created its image there: use a "
+            "blank DataVolume or a Block volume as the destination, or update KubeVirt; otherwise "
+            "check that both nodes mount the same filesystem"},
     {.key = "volume/not-prepared",
      .summary = "the target lacks a disk that libvirt is to copy",
      .fix = "keep the disk on a ReadWriteMany claim so that it needs no copy, or create its image "
@@ -211,6 +218,10 @@ constexpr auto migration_rows = std::to_array<Cause>({
     {.key = "post-copy-unsupported/combination",
      .summary = "QEMU cannot combine post-copy with the VM's other settings",
      .fix = "turn allowPostCopy off for this VM with a MigrationPolicy"},
+    {.key = "network/stale-state",
+     .summary = "virt-handler skipped the target pod's network setup",
+     .fix = "migrate to another node, because virt-handler keeps its network state by VMI, and "
+            "probably still has that of an earlier pod on [{node}|the target]"},
     {.key = "network/tls",
      .fix = "compare the clocks of both nodes, and check that both virt-handlers have current "
             "certificates from the same kubevirt-ca (certificateRotateStrategy of the KubeVirt "

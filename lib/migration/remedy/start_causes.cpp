@@ -33,7 +33,8 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "refused/feature-gate",
      .summary = "a feature that KubeVirt has switched off",
      .fix = "add the gate that the message names to developerConfiguration.featureGates of the "
-            "KubeVirt object, or remove the feature from the VM"},
+            "KubeVirt object and take it out of disabledFeatureGates, or remove the feature from "
+            "the VM"},
     {.key = "refused/mac",
      .summary = "a MAC address that is taken",
      .fix = "give the interface another macAddress or none, or remove the address from the VM that "
@@ -47,6 +48,11 @@ constexpr auto start_rows = std::to_array<Cause>({
      .fix = "widen the namespace's LimitRange, or fit the pod to it: domain.resources of the VM "
             "for compute, supportContainerResources of the KubeVirt object for helper containers "
             "and hotplug pods, and podResourceRequirements of the CDI object for CDI's pods"},
+    {.key = "refused/above-limit",
+     .summary = "a pod that requests more than its own limit",
+     .fix = "raise or remove that limit in the VM's domain.resources; if the VM has none, it is a "
+            "LimitRange's default or in supportContainerResources of the KubeVirt object. A "
+            "developerConfiguration.memoryOvercommit below 100 there raises the memory request"},
     {.key = "refused/clone",
      .summary = "a clone from another namespace that is not authorised",
      .fix = "let the VM's ServiceAccount (default, unless it has a serviceAccount volume) create "
@@ -56,6 +62,11 @@ constexpr auto start_rows = std::to_array<Cause>({
      .fix =
          "correct what the message of the webhook[ {name}] names, or exempt the VM from its policy",
      .is_general = true},
+    {.key = "pod-security/scc",
+     .summary = "a pod that no SecurityContextConstraints admit",
+     .fix = "let the ServiceAccount that creates the pod (for a launcher, kubevirt-controller in "
+            "KubeVirt's namespace) use an SCC that allows what the message lists, with oc adm "
+            "policy add-scc-to-user, or remove the feature that needs the privilege"},
     {.key = "pod-security",
      .summary = "a pod that the namespace's security policy refuses",
      .fix = "let the namespace admit the pod, with its label pod-security.kubernetes.io/enforce or "
@@ -86,7 +97,12 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "no-vmi/instancetype",
      .summary = "an instance type or preference that cannot be applied",
      .fix = "create the instance type or preference, or correct its name, kind and revisionName in "
-            "the VM; remove CPU and memory settings from the VM that the instance type sets"},
+            "the VM; remove CPU and memory settings from the VM that the instance type sets, and "
+            "meet the preference's requirements"},
+    {.key = "no-pod/state-lost",
+     .summary = "a lost volume with the VM's TPM or EFI state",
+     .fix = "restore the PersistentVolume of the claim persistent-state-for-…; a new claim lacks "
+            "the TPM's keys, so an encrypted guest would need its recovery key"},
     {.key = "no-pod/state-class",
      .summary = "no storage for the VM's TPM or EFI state",
      .fix = "set vmStateStorageClass of the KubeVirt object to a class that offers Filesystem "
@@ -120,13 +136,19 @@ constexpr auto start_rows = std::to_array<Cause>({
             "storage-minimal-available-percentage, and each disk's storageReserved"},
     {.key = "volume/replicas",
      .summary = "a Longhorn volume whose replicas cannot be placed",
-     .fix = "make enough of Longhorn's nodes and disks ready and schedulable, or lower the "
-            "volume's numberOfReplicas; see also its dataLocality, and the settings "
-            "replica-soft-anti-affinity and allow-volume-creation-with-degraded-availability"},
+     .fix =
+         "make enough of Longhorn's nodes and disks ready and schedulable, or lower the volume's "
+         "numberOfReplicas, which costs redundancy; see also its dataLocality, and the settings "
+         "replica-soft-anti-affinity and allow-volume-creation-with-degraded-availability"},
     {.key = "volume/backing-image",
      .summary = "a Longhorn backing image that is not ready",
      .fix = "let the BackingImage finish its download or copy; if all its copies have failed, "
             "repair its source or upload the image again"},
+    {.key = "volume/leftover-migration",
+     .summary = "a Longhorn volume with the remains of a migration",
+     .fix = "if the volume stays like this, make sure that no VM runs on it, then set "
+            "status.currentMigrationNodeID of Longhorn's Volume to an empty string (kubectl patch "
+            "with --subresource status)"},
     {.key = "volume/faulted",
      .summary = "a Longhorn volume without a healthy replica",
      .fix = "bring back a node or disk that has a replica, and salvage the volume in Longhorn (its "
@@ -138,20 +160,23 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "volume/client",
      .summary = "a storage client that does not work on the node",
      .fix = "install and start the client[ on {node}]: open-iscsi with iscsid, the NFS utilities, "
-            "or the kernel module that the message names"},
+            "or the kernel module that the message names; if it is installed, check iSCSI's route "
+            "to its target and its iface entries, or the kernel's support for the NFS version"},
     {.key = "volume/nfs",
      .summary = "an NFS server that refuses or does not answer",
      .fix = "let [{node}|the node] reach the NFS server and add it to the export; with Longhorn, "
             "check the volume's share-manager pod",
      .lookup = Lookup::volume_kind},
     {.key = "volume/filesystem",
-     .summary = "a damaged filesystem on a volume",
-     .fix = "take a snapshot of the volume, then repair it with fsck or xfs_repair while nothing "
-            "uses it"},
+     .summary = "a filesystem that is damaged or that the node cannot mount",
+     .fix = "read the kernel's log[ on {node}]; unknown features need a newer kernel. If it shows "
+            "damage, take a snapshot of the volume, then repair it with fsck or xfs_repair while "
+            "nothing uses it"},
     {.key = "volume/pending-operation",
      .summary = "a CSI operation that hangs",
      .fix = "check that [{node}|the node] reaches the storage system and that it is healthy, then "
-            "replace the CSI plugin's pod that holds the operation"},
+            "replace the CSI plugin's pod that holds the operation; with rbd-nbd or FUSE mounts, "
+            "that interrupts the node's other volumes"},
     {.key = "volume/host-path",
      .summary = "a path that the node lacks",
      .fix = "create the path[ on {node}], or keep the VM on the node that has it"},
@@ -191,6 +216,12 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "a CNI plugin that the API server rejects",
      .fix = "replace the pod of Multus or of the CNI plugin[ on {node}], so that it renews its "
             "token, and check its RBAC"},
+    {.key = "pod-network/ovn",
+     .summary = "a port that OVN does not bind to the node",
+     .fix =
+         "check ovn-controller[ on {node}] and its connection to OVN's databases; for a migration, "
+         "the CNI's controller must first allow the port on both nodes, and a Kube-OVN that skips "
+         "Pending migrations needs an update or a VM without hotplugged volumes"},
     {.key = "pod-network/dhcp",
      .summary = "a network whose DHCP does not answer",
      .fix = "run the CNI DHCP daemon[ on {node}], or remove ipam from the "
@@ -327,11 +358,12 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "nodes that offer no KVM or network device",
      .fix = "enable hardware virtualization on the nodes (nested, if they are VMs), load the "
             "modules kvm, tun and vhost_net, and make sure that virt-handler runs on them; without "
-            "KVM, set developerConfiguration.useEmulation of the KubeVirt object"},
+            "KVM, set developerConfiguration.useEmulation of the KubeVirt object, which makes "
+            "guests very slow"},
     {.key = "no-hugepages",
      .summary = "too few free huge pages",
-     .fix = "reserve more huge pages[ of {name}] on a node and restart its kubelet, or reduce the "
-            "VM's memory or change its hugepages.pageSize"},
+     .fix = "reserve more huge pages[ of {name}] on a drained node and restart its kubelet, or "
+            "reduce the VM's memory or change its hugepages.pageSize"},
     {.key = "no-capacity/memory",
      .summary = "too little free memory",
      .fix = "free memory on a node, add a node, or reduce the VM's memory; "
@@ -386,9 +418,9 @@ constexpr auto start_rows = std::to_array<Cause>({
             "obsoleteCPUModels of the KubeVirt object"},
     {.key = "unschedulable/cpu-manager",
      .summary = "dedicated CPUs without a node that has the CPU manager[ ({name})]",
-     .fix = "set the kubelet's cpuManagerPolicy to static on a node, and check that virt-handler "
-            "labels it (older versions need the feature gate CPUManager), or remove "
-            "dedicatedCpuPlacement from the VM"},
+     .fix = "set the kubelet's cpuManagerPolicy to static on a drained node and delete its file "
+            "cpu_manager_state, and enable KubeVirt's feature gate CPUManager so that virt-handler "
+            "labels it, or remove dedicatedCpuPlacement from the VM"},
     {.key = "unschedulable/machine",
      .summary = "a machine type or architecture that no suitable node offers[ ({name})]",
      .fix = "set the VM's architecture and domain.machine.type to what the nodes' labels offer, "
@@ -460,8 +492,8 @@ constexpr auto start_rows = std::to_array<Cause>({
     // Disk sizes, imports and clones
     {.key = "disk-full/overhead",
      .summary = "a filesystem with less space than its claim",
-     .fix = "enlarge the volume, or raise developerConfiguration.pvcTolerateLessSpaceUpToPercent "
-            "of the KubeVirt object"},
+     .fix = "free space in the volume's filesystem, request a smaller disk, or raise "
+            "developerConfiguration.pvcTolerateLessSpaceUpToPercent of the KubeVirt object"},
     {.key = "disk-full/image",
      .summary = "a volume that is too small for its image",
      .fix = "create the disk again with more than the image's virtual size; on a Filesystem "
@@ -498,7 +530,8 @@ constexpr auto start_rows = std::to_array<Cause>({
             "it as the only file in /disk, for the node's architecture"},
     {.key = "disk-not-ready/scratch",
      .summary = "scratch space that CDI does not get",
-     .fix = "set scratchSpaceStorageClass of the CDI object to a class that offers ReadWriteOnce "
+     .fix = "CDI adds scratch space by itself; if that claim does not bind, set "
+            "scratchSpaceStorageClass of the CDI object to a class that offers ReadWriteOnce "
             "Filesystem volumes"},
     {.key = "disk-not-ready/in-use",
      .summary = "a claim that another pod uses",
@@ -515,11 +548,13 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "disk-not-ready/exists",
      .summary = "a claim that its DataVolume does not own",
      .fix = "give the DataVolume another name, use the claim directly, or let CDI adopt it with "
-            "the annotation cdi.kubevirt.io/allowClaimAdoption"},
+            "the annotation cdi.kubevirt.io/allowClaimAdoption; an adopted claim is deleted with "
+            "its DataVolume"},
     {.key = "disk-not-ready/deleted",
      .summary = "a claim that is being deleted",
      .fix = "let the deletion finish, which waits for the pods that use the claim, or give the "
-            "disk another name",
+            "disk another name; to keep the data, first set its volume's "
+            "persistentVolumeReclaimPolicy to Retain",
      .lookup = Lookup::disk_users},
     {.key = "disk-not-ready/populator",
      .summary = "a volume populator that cannot work",
@@ -555,7 +590,8 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "domain-error/locked",
      .summary = "a disk that another process has locked",
      .fix = "give the VM a disk of its own or end the other use; a disk that is meant to be shared "
-            "needs shareable in every VM, and NFS needs working locks",
+            "needs shareable in every VM and guests that coordinate their writes, and NFS needs "
+            "working locks",
      .lookup = Lookup::disk_users},
     {.key = "domain-error/iommu-group",
      .summary = "a host device whose IOMMU group is not free",
@@ -564,12 +600,19 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "domain-error/memory-lock",
      .summary = "guest memory that QEMU cannot lock",
      .fix = "give the launcher more memory to lock: raise additionalGuestMemoryOverheadRatio of "
-            "the KubeVirt object, or the VM's memory request above memory.guest"},
+            "the KubeVirt object, or the VM's domain.memory.reservedOverhead.addedOverhead (the "
+            "feature gate ReservedOverheadMemlock)"},
     {.key = "domain-error/host-device",
      .summary = "a host device that cannot be passed through",
      .fix = "enable the IOMMU[ on {node}] (firmware, and intel_iommu=on), bind the device to "
             "vfio-pci, and check that no other VM holds it and that its deviceName matches "
             "permittedHostDevices of the KubeVirt object"},
+    {.key = "domain-error/host-device-hotplug",
+     .summary = "a host device that cannot be passed through beside hotplugged volumes",
+     .fix =
+         "if the VM starts without its hotplugged volumes, update KubeVirt, because a hotplug can "
+         "drop /dev/vfio from the devices that the launcher's cgroup allows; otherwise check the "
+         "IOMMU[ on {node}], the device's binding to vfio-pci, and permittedHostDevices"},
     {.key = "domain-error/kvm-access",
      .summary = "a KVM device that QEMU cannot use",
      .fix = "check the kvm module and the mode of /dev/kvm[ on {node}], and that no other "
@@ -604,11 +647,12 @@ constexpr auto start_rows = std::to_array<Cause>({
      .fix = "free memory or huge pages on each NUMA node[ of {node}], or reduce the VM's memory"},
     {.key = "domain-error/pci",
      .summary = "no free PCI address",
-     .fix = "put disks on the scsi bus, remove devices, or correct duplicate pciAddress values in "
-            "the VM"},
+     .fix = "put disks on the scsi bus if the guest has a virtio-scsi driver, remove devices, or "
+            "correct duplicate pciAddress values in the VM"},
     {.key = "domain-error/direct-io",
      .summary = "storage without direct I/O",
-     .fix = "set cache: writethrough on the disk, or use storage that supports O_DIRECT"},
+     .fix = "use storage that supports O_DIRECT, or set cache: writethrough on the disk, which "
+            "libvirt may refuse to migrate"},
     {.key = "domain-error/shareable",
      .summary = "a shared disk with a host cache",
      .fix = "set cache: none on the shareable disk"},
@@ -619,7 +663,8 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "domain-error/lun",
      .summary = "a LUN on a volume that is not a SCSI device",
      .fix = "attach the volume as a disk instead of a lun, or use an iSCSI or Fibre Channel Block "
-            "volume; reservations need KubeVirt's PersistentReservation"},
+            "volume; reservations need persistentReservationConfiguration.enabled of the KubeVirt "
+            "object (in older versions, the feature gate PersistentReservation)"},
     {.key = "domain-error/verification",
      .summary = "a containerDisk that cannot be inspected",
      .fix = "raise developerConfiguration.diskVerification.memoryLimit of the KubeVirt object, and "
@@ -630,9 +675,9 @@ constexpr auto start_rows = std::to_array<Cause>({
             "set the containerDisk's path"},
     {.key = "domain-error/stale-record",
      .summary = "leftovers of an earlier VMI on the node",
-     .fix =
-         "let the kubelet remove the earlier launcher's directory[ on {node}], which a stuck mount "
-         "can prevent; then replace virt-handler's pod there, so that it drops its record"},
+     .fix = "let the kubelet remove the earlier launcher's directory[ on {node}], which a stuck "
+            "mount can prevent; then drain the node and replace virt-handler's pod there, so that "
+            "it drops its record"},
     {.key = "domain-error/tpm",
      .summary = "a TPM that does not start",
      .fix = "check that the user 107 can write the claim persistent-state-for-…, whose class is "
@@ -689,9 +734,14 @@ constexpr auto start_rows = std::to_array<Cause>({
             "script in the annotation hooks.kubevirt.io/hookSidecars"},
     {.key = "domain-error/cgroup",
      .summary = "a cgroup that virt-handler cannot change",
-     .fix = "give the kubelet and the container runtime[ on {node}] the same cgroupDriver, with "
-            "the cpuset controller enabled, and check that this KubeVirt supports that cgroup "
-            "version and runtime"},
+     .fix = "drain [{node}|the node], give its kubelet and container runtime the same "
+            "cgroupDriver, with the cpuset controller enabled, and check that this KubeVirt "
+            "supports that cgroup version and runtime"},
+    {.key = "domain-error/device-filter",
+     .summary = "a device that the launcher's cgroup does not allow",
+     .fix = "start the VM without hotplugged volumes and update KubeVirt, because a hotplug "
+            "rewrites the list of allowed devices, and some releases drop disks and host devices "
+            "from it on cgroup v2; without a hotplug, check the container runtime[ on {node}]"},
     {.key = "domain-error/permission",
      .summary = "a disk that the launcher may not open",
      .fix = "let the user 107 own and write the disk: set fsGroupPolicy File in the CSIDriver, or "
@@ -699,8 +749,8 @@ constexpr auto start_rows = std::to_array<Cause>({
             "set device_ownership_from_security_context in the container runtime"},
     {.key = "domain-error/no-image",
      .summary = "a volume without a disk image",
-     .fix =
-         "put a raw image named disk.img at the root of the volume, for example with a DataVolume"},
+     .fix = "check that the right volume is mounted; if it is empty, put a raw image named "
+            "disk.img at its root, for example with a DataVolume"},
     {.key = "domain-error/hotplug",
      .summary = "a hotplugged volume that virt-handler cannot mount",
      .fix = "check that the volume's hp-volume pod runs[ on {node}], and read virt-handler's log "
@@ -778,6 +828,17 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "a VMI that KubeVirt does not create",
      .fix = "correct what the evidence names; without any, read virt-controller's log",
      .is_general = true},
+    {.key = "crash-loop/node",
+     .summary = "launchers that fail on a node where the input shows no running VM",
+     .fix = "read the launcher's log of the next attempt; if other VMs fail[ on {name}] too, check "
+            "that KubeVirt supports the node's container runtime and kernel, and look for AppArmor "
+            "or SELinux denials there",
+     .is_general = true},
+    {.key = "crash-loop/kubelet-directory",
+     .summary = "what is probably a kubelet directory that virt-handler does not see",
+     .fix = "MicroK8s and k0s keep the kubelet's directory elsewhere, so bind-mount it to "
+            "/var/lib/kubelet[ on {name}] with shared propagation; if that is done, read the "
+            "launcher's log of the next attempt"},
     {.key = "crash-loop",
      .summary = "repeated failures to start",
      .fix = "read the launcher's log of the next attempt, and correct what it names",

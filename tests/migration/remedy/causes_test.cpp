@@ -98,7 +98,7 @@ TEST(CauseTableTest, RowsAreUniqueCompleteAndInTheManual) {
 TEST(CauseTableTest, AStatedFailureDecidesTheCauseOfAMigration) {
     for (const auto& each : listed_reasons()) {
         const auto* row = cause_row(each.situation, each.key);
-        if (each.situation == Situation::migration && !row->summary.empty()) {
+        if (each.situation == Situation::migration && row != nullptr && !row->summary.empty()) {
             const auto found = diagnose_move({.vmi = "shop/web",
                                               .failed = true,
                                               .stage = MoveStage::transferring,

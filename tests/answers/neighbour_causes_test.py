@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Where a message is missing or ambiguous, a neighbouring object decides the fix."""
+
+import unittest
+
+from cluster_builder import terminated
+from end_timeline_test import END, EndTest, Scene
+from start_causes_test import AGE, NO_MATCH, CausesCase
+
+
+class StartTest(CausesCase):
+    def setUp(self):
+        super().setUp()
+        self.vmi = self.cluster.vm("app", None, age=AGE)
+        self.vm = self.cluster.get("VirtualMachine", "app")
+        self.pod = self.cluster.launcher(self.vmi)
+
+    def assert_down(self, cause, *names):
+        (finding,) = self.findings("vm-down")
+        self.assertEqual(finding["cause"], cause)
+        for name in names:
+            self.assertIn(name, finding["fix"])
+        return finding
+
+    def test_silent_attempts_point_at_a_node_without_guests(self):
+        event = self.cluster.event(self.pod, "Started", "Started container compute", 60, "kubelet", "Normal")
+        event["source"]["host"] = "n1"
+        self.cluster.objects.remove(self.pod)
+        self.cluster.objects.remove(self.vmi)
+        self.vm["status"] = {"printableStatus": "CrashLoopBackOff", "startFailure": {"consecutiveFailCount": 3}}
+        self.assert_down("crash-loop", "n1", "AppArmor")
+        self.cluster.get("Node", "n1")["metadata"]["labels"]["node.k0sproject.io/role"] = "control-plane"
+        self.assert_down("crash-loop", "n1", "/var/lib/kubelet")
+        self.cluster.vm("works", "n1")
+        self.assertNotIn("n1", self.assert_down("crash-loop")["fix"])
+
+    def test_a_host_device_beside_a_hotplugged_volume(self):
+        self.cluster.run(self.pod, "n1", AGE)
+        self.cluster.event(self.vmi, "SyncFailed", "failed to open /dev/vfio/7", 30, "virt-handler")
+        self.assertNotIn("cgroup", self.assert_down("domain-error", "vfio-pci")["fix"])
+        self.vmi["status"]["volumeStatus"] = [{"name": "data", "phase": "MountedToPod", "hotplugVolume": {}}]
+        self.assert_down("domain-error", "cgroup")
+
+    def test_the_remains_of_a_migration_in_longhorn(self):
+        self.cluster.bind(self.pod, "n1", AGE)
+        self.cluster.event(self.pod, "FailedAttachVolume", "volume pvc-app-root failed to attach", 60)
+        status = {"state": "detached", "currentMigrationNodeID": "n2"}
+        volume = self.cluster.add("longhorn.io/v1beta2", "Volume", "pvc-app-root", "longhorn-system", status=status)
+        self.assert_down("volume", "currentMigrationNodeID", "n2")
+        volume["status"]["state"] = "attached"
+        self.assertNotIn("currentMigrationNodeID", str(self.assert_down("volume")))
+
+    def test_no_virt_handler_gets_past_its_probe_of_the_node(self):
+        self.cluster.unschedulable(self.pod, NO_MATCH, AGE)
+        for node in ("n1", "n2"):
+            self.cluster.get("Node", node)["metadata"]["labels"]["kubevirt.io/schedulable"] = "false"
+            init = {"name": "virt-launcher", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}
+            self.cluster.get("Pod", f"virt-handler-{node}")["status"]["initContainerStatuses"] = [init]
+        self.assertIn("usr.sbin.libvirtd", str(self.ask("why", "prod/app")))
+
+
+class ComponentTest(CausesCase):
+    def test_a_budget_that_a_pending_replica_uses_up(self):
+        labels = {"kubevirt.io": "virt-api", "set": "a"}
+        pods = []
+        for name in ("virt-api-old", "virt-api-new"):
+            spec = {"containers": [{"name": "virt-api", "image": "virt-api"}]}
+            pods.append(self.cluster.add("v1", "Pod", name, "kubevirt", spec=spec, status={"phase": "Pending"}))
+            pods[-1]["metadata"]["labels"] = labels
+        self.cluster.run(pods[0], "n1", AGE)
+        self.cluster.unschedulable(pods[1], NO_MATCH, AGE)
+        status = {"observedGeneration": 1, "disruptionsAllowed": 0, "currentHealthy": 1, "desiredHealthy": 1}
+        budget = {"spec": {"selector": {"matchLabels": labels}, "minAvailable": 1}, "status": status}
+        self.cluster.add("policy/v1", "PodDisruptionBudget", "api", "kubevirt", **budget)
+        self.cluster.cordon("n1", 2 * AGE)
+        (finding,) = self.findings("drain-held")
+        self.assertRegex(finding["fix"], "virt-api-new.*spec.infra.nodePlacement")
+
+    def test_a_rollout_that_stalls_with_ready_pods(self):
+        self.cluster.get("KubeVirt", "kubevirt")["status"] |= {"phase": "Deploying", "conditions": []}
+        (finding,) = self.findings("kubevirt-unhealthy")
+        self.assertIn("install-strategy-identifier", str(finding["commands"]))
+
+
+class MigrationTest(CausesCase):
+    def test_a_target_pod_without_a_node_gets_the_fix_of_why(self):
+        message = "0/2 nodes are available: 1 Insufficient hugepages-1Gi."
+        self.cluster.wait_for_a_node(self.cluster.migration(self.other, "move", 200), message, 200)
+        (finding,) = self.findings("migration-stuck")
+        self.assertIn("hugepages-1Gi", finding["fix"])
+
+
+class SideContainerTest(EndTest):
+    def test_virtiofs_counts_if_it_was_killed_just_before_the_end(self):
+        for before, cause in ((10, "own-limit"), (3600, "guest-crash"), (-20, "guest-crash")):
+            with self.subTest(before):
+                scene = Scene().fail()
+                named = {"name": "virtiofs-data"}
+                scene.pod["spec"]["containers"].append(named | {"resources": {"limits": {"memory": "80M"}}})
+                state = terminated("OOMKilled", 137, END + before)
+                scene.pod["status"]["containerStatuses"].append(named | {"state": state})
+                self.expect(scene, cause)
+
+
+if __name__ == "__main__":
+    unittest.main()
