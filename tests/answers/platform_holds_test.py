@@ -350,6 +350,20 @@ class RoutineTest(HoldsCase):
         state["abortRequested"] = True
         self.expect("unknown")
 
+    def test_a_migration_that_hangs_is_not_assumed_to_succeed(self):
+        migration = self.cluster.migration(self.vmi, "move", HOUR)
+        self.cluster.run(self.cluster.target_pod(migration, HOUR), "n2", HOUR)
+        set_phase(migration, "PreparingTarget", HOUR)
+        state = self.vmi["status"]["migrationState"] = migration["status"]["migrationState"]
+        state |= {"migrationUid": uid_of(migration), "sourceNode": "n1", "targetNode": "n2"}
+        self.expect("unknown")
+        set_phase(migration, "Running", HOUR)
+        for mode in ("PostCopy", "PreCopy"):
+            state |= {"startTimestamp": ago(HOUR), "mode": mode}
+            self.expect("unknown")
+        state["migrationConfiguration"] = {"completionTimeoutPerGiB": 2 * HOUR}
+        self.expect("completes")
+
     def test_a_risk_to_many_vms_is_one_statement(self):
         for node in self.nodes[:2]:
             node["metadata"]["labels"]["disk"] = "ssd"

@@ -79,6 +79,16 @@ bool is_migration_pending(const cluster::ObjectIndex& index, const kube::Vmi& vm
            });
 }
 
+/// The completion timeout for the guest's memory. What outlasts it may hang, in any mode.
+std::chrono::seconds longest_routine_transfer(const kube::Vmi& vmi,
+                                              const kube::MigrationState& state) {
+    constexpr std::chrono::seconds most = std::chrono::hours{2};
+    const auto limit = migration::completion_limit(
+        cluster::settings_of(state.settings.value_or(kube::MigrationSettings{})),
+        cluster::memory_of(vmi));
+    return limit.count() > 0 ? std::min(limit, most) : most;
+}
+
 /// Whether the VM's migration is within the usual time for its phase, and its target accepts it.
 bool has_routine_migration(const cluster::ObjectIndex& index, const Workload& vm) {
     const bool has_target = vm.moving_to != no_node;
@@ -87,7 +97,12 @@ bool has_routine_migration(const cluster::ObjectIndex& index, const Workload& vm
         return false;
     }
     if (const auto& state = vm.vmi->migration; state && !state->completed) {
-        return has_target && !state->failed && !state->abort_requested;
+        if (!has_target || state->failed || state->abort_requested) {
+            return false;
+        }
+        if (const auto start = state->start) {
+            return index.objects().moment - *start <= longest_routine_transfer(*vm.vmi, *state);
+        }
     }
     const auto begun = index.objects().moment - std::chrono::minutes{has_target ? 5 : 1};
     return std::ranges::all_of(index.migrations_of(*vm.vmi), [begun](const auto* each) {
