@@ -20,17 +20,21 @@
 namespace scout::check {
 namespace {
 
-void find_policy_problems(const Evaluation& input, Findings& out) {
-    const auto& objects = input.dump.objects;
+std::set<std::string_view> move_policies(const cluster::Objects& objects) {
     std::set<std::string_view> temporary;
     for (const auto& policy : objects.policies) {
         if (cluster::is_move_policy(policy)) {
             temporary.insert(policy.meta.name);
         }
     }
+    return temporary;
+}
+
+void find_policy_problems(const Evaluation& input, Findings& out) {
+    const auto& objects = input.dump.objects;
+    const auto temporary = move_policies(objects);
     std::map<std::string, Problem> defects;  // The first defect of a policy is its cause.
     for (const auto& finding : cluster::lint_policies(objects).findings) {
-        const auto name = "migrationpolicy " + shell_word(finding.policy);
         if (temporary.contains(finding.policy)) {
             continue;
         }
@@ -53,7 +57,8 @@ void find_policy_problems(const Evaluation& input, Findings& out) {
             .summary = "an ineffective setting",
             .text = fmt::format("The policy does not do what it says: {}.", finding.text),
             .remedy = {.text = "correct the policy",
-                       .actions = {remedy::Run{.arguments = "edit " + name}}}};
+                       .actions = {remedy::Run{.arguments = "edit migrationpolicy " +
+                                                            shell_word(finding.policy)}}}};
         if (const auto [known, is_new] = defects.try_emplace(finding.policy, first); !is_new) {
             known->second.evidence.push_back(finding.text);
         }
