@@ -154,6 +154,8 @@ WhyHeadline state_headline(const VmWhy& answer) {
                            end_time_clause(story));
     } else if (story.vmi_phase == "Running") {
         text += " is running" + (story.node.empty() ? "" : " on " + story.node);
+    } else if (story.vmi_phase.empty() && story.pod_phase == "Running") {
+        text += " has a running launcher pod, but no VMI was found";
     } else {
         text +=
             " is not running" + (story.vmi_phase.empty() ? "" : "; its VMI is " + story.vmi_phase);
@@ -206,9 +208,11 @@ std::optional<WhyHeadline> present_headline(const VmWhy& answer) {
             .tone = Tone::doubtful};
     }
     if (answer.down_problem() != nullptr) {
-        return answer.not_started ? std::optional{WhyHeadline{.text = story.vmi + " is down." +
-                                                                      first_problem_text(answer)}}
-                                  : std::nullopt;
+        // The problem names the step at which the start failed.
+        const bool never_ran = answer.not_started || story.answer.cause == Cause::start_failure;
+        return never_ran ? std::optional{WhyHeadline{.text = story.vmi + " is down." +
+                                                             first_problem_text(answer)}}
+                         : std::nullopt;
     }
     std::string state;
     if (answer.not_started) {

@@ -268,8 +268,10 @@ CauseText VmWhy::cause_text() const {
     auto text = migration::describe_cause(
         story.answer, {.vmi = story.vmi, .vmi_phase = story.vmi_phase, .node = story.node},
         commands);
+    const bool has_no_trace = story.answer.cause == Cause::unknown && story.vmi_phase.empty() &&
+                              story.pod.empty() && !story.ended;
     if (const auto* problem = down_problem();
-        problem != nullptr && story.answer.cause == Cause::start_failure) {
+        problem != nullptr && (story.answer.cause == Cause::start_failure || has_no_trace)) {
         text.next_step = problem->advice.fix;
     }
     return text;

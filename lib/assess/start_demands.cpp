@@ -49,6 +49,29 @@ const LabelCause* cause_of_label(const migration::NodeRequirement& demand) {
     });
 }
 
+/// Adds the values with which other terms select the same label. Returns false if a term can match
+/// without the demand.
+bool widen_to_all_terms(const std::vector<migration::NodeSelectorTerm>& terms,
+                        migration::NodeRequirement& demand) {
+    for (const auto& term : terms) {
+        const auto same = std::ranges::find_if(term.expressions, [&demand](const auto& each) {
+            return each.key == demand.key && each.op == "In" && demand.op == "In";
+        });
+        if (std::ranges::count(term.expressions, demand) > 0) {
+            continue;
+        }
+        if (same == term.expressions.end()) {
+            return false;
+        }
+        for (const auto& value : same->values) {
+            if (std::ranges::count(demand.values, value) == 0) {
+                demand.values.push_back(value);
+            }
+        }
+    }
+    return true;
+}
+
 /// Those that hold whichever term matches. The user's come first, and narrow down the nodes for
 /// KubeVirt's.
 std::vector<migration::NodeRequirement> label_demands(const migration::scheduling::Pod& pod) {
@@ -58,11 +81,9 @@ std::vector<migration::NodeRequirement> label_demands(const migration::schedulin
     }
     const auto terms = pod.node_terms.value_or(std::vector<migration::NodeSelectorTerm>{});
     for (const auto& term : terms) {
-        for (const auto& demand : term.expressions) {
-            if (std::ranges::all_of(terms, [&demand](const auto& each) {
-                    return std::ranges::count(each.expressions, demand) > 0;
-                })) {
-                out.push_back(demand);
+        for (auto demand : term.expressions) {
+            if (widen_to_all_terms(terms, demand)) {
+                out.push_back(std::move(demand));
             }
         }
     }

@@ -12,6 +12,7 @@ VMI = "VirtualMachineInstance"
 RESOURCES = {"Node": "nodes", "Pod": "pods", "PersistentVolumeClaim": "persistentvolumeclaims"}
 RESOURCES |= {VMI: "virtualmachineinstances.kubevirt.io", "KubeVirt": "kubevirts.kubevirt.io"}
 RESOURCES |= {"PersistentVolume": "persistentvolumes", "Namespace": "namespaces"}
+RESOURCES |= {"DataVolume": "datavolumes.cdi.kubevirt.io"}
 
 
 def busy_cluster():
@@ -34,7 +35,7 @@ def index_of(objects):
     """The object with which `collect` says that its lists are whole."""
     counts = collections.Counter(each["kind"] for each in objects)
     kinds = [{"kind": k, "resource": r, "objects": counts[k], "served": True} for k, r in RESOURCES.items()]
-    index = {"apiVersion": "virt-scout.io/v1alpha1", "kind": "Collection", "metadata": {"name": "collection"}}
+    index = {"apiVersion": "virt-scout.io/v1alpha1", "kind": "ScoutCollection", "metadata": {"name": "collection"}}
     return index | {"time": ago(0), "kinds": kinds}
 
 
@@ -90,6 +91,10 @@ class AbsentInputTest(AnswerTest):
                 with self.subTest(kind=each["kind"], name=name_of(each)):
                     codes = {code for code, _ in self.findings([each], exit_code=3)}
                     self.assertEqual(codes - {"not-checked"}, {"missing-input"})
+
+    def test_a_running_launcher_alone_is_no_stopped_vm(self):
+        dump = self.dump([self.cluster.launcher(self.cluster.web)])
+        self.assertNotRegex(self.scoutctl("why", "prod/web", "--from", dump, exit_code=3).stdout, "not running|is down")
 
     def test_an_objects_own_status_counts(self):
         vm = self.cluster.get("VirtualMachine", "web")

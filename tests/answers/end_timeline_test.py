@@ -131,6 +131,16 @@ class NeighbourTest(EndTest):
         scene.vmi["metadata"]["deletionTimestamp"] = ago(END + 1)
         self.expect(scene, "owner-delete")
 
+    def test_a_new_handler_shuts_the_guest_down(self):
+        scene = Scene().new_handler(8)
+        end_pod(scene.pod, END, "Completed", 0)
+        set_phase(scene.vmi, "Succeeded", END)
+        scene.report(scene.vmi, "Stopped", "The VirtualMachineInstance was shut down.", 0, "Normal")
+        self.expect(scene, "guest-shutdown")
+        scene.report(scene.vmi, "ShuttingDown", "Signaled Graceful Shutdown", 5, "Normal")
+        self.expect(scene, "handler-restart", "virt-handler-n1")
+        self.expect(scene.restart_elsewhere(), "handler-restart", "virt-handler-n1")
+
     def test_a_reboot_outranks_its_effects(self):
         scene = Scene().reboot(30).new_handler(10).lose_engine(10).fail("Unknown", 255)
         self.assertIn("journalctl -b -1", self.expect(scene, "node-shutdown")["nextStep"])

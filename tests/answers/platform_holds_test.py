@@ -205,7 +205,8 @@ class PoolTest(HoldsCase):
     def start(self, nodes=NODES):
         super().start(nodes)
         for node in self.nodes:
-            node["metadata"]["annotations"] |= {f"{CONFIG}{k}Config": "rendered-worker-a" for k in ("current", "desired")}
+            configs = {f"{CONFIG}{k}Config": "rendered-worker-a" for k in ("current", "desired")}
+            node["metadata"]["annotations"] |= configs
         self.pool = self.cluster.add(f"{CONFIG}v1", "MachineConfigPool", "worker", None, spec={})
 
     def test_each_kind_of_unavailable_node_stalls_the_pool(self):

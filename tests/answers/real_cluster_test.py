@@ -94,6 +94,8 @@ class RealClusterTest(AnswerTest):
 
     def test_firewall_hanging(self):
         self.assertEqual(self.stuck(), {"web": "overdue", "wiki": "overdue"})
+        self.assertIn("firewall", self.found("migration-stuck")["web"]["fix"])
+        self.assertEqual(self.findings("drain-waits"), [])
         self.assert_migration("web-8", "network")
         self.assert_migration("wiki-1", "network")
         self.assert_no_faster_migration_is_advised()

@@ -69,6 +69,15 @@ class StartTest(CausesCase):
                 self.pod["spec"]["nodeSelector"] = usual | {label: "true"}
                 self.assertIn(f"{label}=true", str(self.assert_down("unschedulable", setting)))
 
+    def test_the_label_that_several_terms_select(self):
+        self.cluster.unschedulable(self.pod, NO_MATCH, AGE)
+        terms = [{"matchExpressions": [{"key": "zone", "operator": "In", "values": [zone]}]} for zone in "ab"]
+        required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}
+        self.pod["spec"]["affinity"] = {"nodeAffinity": required}
+        self.assertIn("zone=a,b", str(self.assert_down("unschedulable")))
+        self.cluster.get("Node", "n2")["metadata"]["labels"]["zone"] = "b"
+        self.assertNotIn("zone=", str(self.assert_down("unschedulable")))
+
     def test_the_only_matching_node_is_cordoned(self):
         self.cluster.unschedulable(self.pod, NO_MATCH, AGE)
         self.pod["spec"]["nodeSelector"]["kubernetes.io/hostname"] = "n1"
@@ -121,6 +130,10 @@ class StartTest(CausesCase):
         self.cluster.objects.remove(self.vmi)
         self.vm["status"] = {"printableStatus": "CrashLoopBackOff", "startFailure": {"consecutiveFailCount": 3}}
         self.assert_down("kubelet-admission", "full-pcpus-only")
+        why = self.scoutctl("why", "prod/app", "--from", "dump.json").stdout
+        self.assertIn(self.ask("why", "prod/app")["problems"][0]["text"], why.splitlines()[0])
+        del self.vm["status"]["startFailure"]
+        self.assertIn("full-pcpus-only", self.ask("why", "prod/app")["nextStep"])
         self.cluster.event(self.vmi, "Started", "VirtualMachineInstance started.", 50, kind="Normal")
         self.assert_down("crash-loop")
 
@@ -150,6 +163,18 @@ class StartTest(CausesCase):
         self.assertEqual(self.findings("vm-down"), [])
         self.vmi["metadata"]["creationTimestamp"] = ago(2 * AGE)
         self.assert_down("not-started", "serializeImagePulls")
+
+    def test_a_pull_that_is_over_hides_no_hung_container(self):
+        for reasons, started in ((["Pulled", "Pulling"], AGE), (["Pulling", "Pulled"], AGE), (["Pulling"], AGE - 5)):
+            with self.subTest(reasons):
+                self.setUp()
+                self.cluster.bind(self.pod, "n1", AGE)
+                self.pod["status"]["initContainerStatuses"][0]["state"] = {"running": {"startedAt": ago(started)}}
+                for reason in reasons:
+                    self.cluster.event(self.pod, reason, f'{reason} image "launcher"', AGE, "kubelet", "Normal")
+                self.assert_down("not-started", "disableSerialConsoleLog")
+                self.cluster.event(self.pod, "Pulling", 'Pulling image "windows"', started, "kubelet", "Normal")
+                self.assertEqual(self.findings("vm-down"), [])
 
     def test_a_failed_container_gets_the_command_for_its_log(self):
         self.cluster.run(self.pod, "n1", AGE)

@@ -167,8 +167,6 @@ private:
             is_abort_overdue(move)) {
             found.cause = MoveCause::network;
             found.summary = "KubeVirt's abort is overdue, so the connection probably hangs";
-            found.next_step = "check the migration network and the firewalls between both nodes; " +
-                              stuck->advice;
         }
         return found;
     }

@@ -63,7 +63,10 @@ bool StuckJudge::judge_running() {
     answer_.since = began;
     auto waits = "VMIM " + move_->name + ", which has been Running for " +
                  age_text(around_.now - began) + "; " + transfer.limit;
-    const std::string logs = "read the logs of the launcher and virt-handler on node " + vm_.node;
+    const std::string logs =
+        "check the migration network and the firewalls between both nodes, and read the logs of "
+        "the launcher and virt-handler on node " +
+        vm_.node;
     if (transfer.post_copy) {
         return set(StuckState::overdue, std::move(waits),
                    logs + "; delete neither pod: in post-copy that loses the VM");
