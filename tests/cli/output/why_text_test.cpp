@@ -41,7 +41,7 @@ std::ptrdiff_t lines(const std::string& text) {
 }
 
 std::string text_of(const cluster::CauseStory& story, const TableStyle& style = {}) {
-    return to_table(VmWhy{.story = story}, style);
+    return to_table(VmWhy{{.story = story}}, style);
 }
 
 TEST(WhyTextTest, StaysShortHoweverMuchIsKept) {
