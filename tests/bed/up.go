@@ -283,7 +283,24 @@ func freePorts(count int) ([]int, error) {
 			return nil, err
 		}
 		defer listener.Close()
+		if err := reserve(listener); err != nil {
+			return nil, err
+		}
 		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
 	}
 	return ports, nil
+}
+
+// reserve leaves the port in TIME_WAIT. For a minute, only a program that asks for it by number gets it.
+func reserve(listener net.Listener) error {
+	client, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	accepted, err := listener.Accept()
+	if err != nil {
+		return err
+	}
+	return accepted.Close()
 }
