@@ -88,6 +88,10 @@ Status expect_objects(const cluster::Dump& dump) {
         std::ranges::any_of(check_needs().objects.kinds, is_in_files)) {
         return {};
     }
+    if (dump.files > 0 && dump.kinds.empty() && !dump.left_out.empty()) {
+        const auto& first = dump.left_out.front();
+        return fail(Errc::invalid, "no object could be read: " + first.place + ": " + first.reason);
+    }
     return fail(Errc::invalid,
                 dump.files == 0
                     ? "found no usable Node objects"

@@ -115,6 +115,9 @@ int show_vm_why(Session& session, check::VmExplanation explained, cluster::Dump 
     if (answer.present && answer.present->gap) {
         session.add_gap(*answer.present->gap);
     }
+    if (answer.story.answer.unseen && dump.files > 0 && !dump.kinds.contains("Pod")) {
+        session.add_gap({.kind = "Pod", .text = "the input has no pods"});
+    }
     if (answer.story.vmi_phase.empty() && !session.style().incomplete) {
         drop_vmi_commands(answer.story);
     }

@@ -2,6 +2,7 @@
 // A node is healthy if it is ready, its other conditions are good, and virt-handler works on it.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include "assess/vm_facts.h"
 #include "base/text/shell_word.h"
 #include "cluster/placement/target_conditions.h"
+#include "cluster/platform/upgrade_failures.h"
 #include "cluster/source/collection.h"
 #include "cluster/source/dump.h"
 #include "kube/objects/meta.h"
@@ -221,6 +223,7 @@ struct NodeContext {
     bool has_all_nodes = false;
     bool has_all_handlers = false;
     Budgets exhausted_budgets;
+    std::optional<cluster::UpgradeHold> failed_job;
 };
 
 NodeContext node_context(const Facts& facts, const NodesByName& nodes) {
@@ -237,7 +240,20 @@ NodeContext node_context(const Facts& facts, const NodesByName& nodes) {
             .has_all_handlers = shows_all_components(facts) ||
                                 (has_api && std::ranges::any_of(nodes, has_handler) &&
                                  std::ranges::none_of(facts.dump().left_out, may_be_pod)),
-            .exhausted_budgets = exhausted_budgets(facts)};
+            .exhausted_budgets = exhausted_budgets(facts),
+            .failed_job = cluster::failed_upgrade_job(facts.dump().objects)};
+}
+
+Problem stopped_upgrade(const cluster::UpgradeHold& job) {
+    Problem problem{.cause = std::string{job.cause},
+                    .summary = "an upgrade job that has failed",
+                    .remedy = job.fix(),
+                    .evidence = {job.text}};
+    problem.code = Code::drain_held;
+    problem.text = fmt::format("Harvester's upgrade has stopped at {}.", job.text);
+    problem.remedy.text =
+        "read the job's log, and remove the cause of its error before the upgrade goes on";
+    return problem;
 }
 
 void assess_node(const NodeFacts& node, const NodeContext& context, Roots& roots, Subject& out) {
@@ -254,7 +270,11 @@ void assess_node(const NodeFacts& node, const NodeContext& context, Roots& roots
             roots.without_handler.emplace(node.name, out.id);
         }
         assess_selectors(node, out);
-        assess_drain(node, context.exhausted_budgets, out);
+        if (context.failed_job && context.failed_job->node == node.name) {
+            out.add(stopped_upgrade(*context.failed_job));
+        } else {
+            assess_drain(node, context.exhausted_budgets, out);
+        }
         if (ready == nullptr && out.problems.empty()) {
             out.state = State::unknown;
             out.status = "unknown";

@@ -396,6 +396,11 @@ Result<std::unique_ptr<DumpFleet>> open_dump(cluster::Dump dump, const DumpWishe
                                              const std::function<void(std::string_view)>& tell) {
     tell_left_out(dump.left_out, tell, wishes.tells_forbidden);
     if (dump.objects.nodes.empty() && (wishes.needs_nodes || dump.objects.vmis.empty())) {
+        if (dump.files > 0 && dump.kinds.empty() && !dump.left_out.empty()) {
+            const auto& first = dump.left_out.front();
+            return fail(Errc::invalid,
+                        "no object could be read: " + first.place + ": " + first.reason);
+        }
         return dump.files == 0
                    ? fail(Errc::invalid, "found no usable Node objects")
                    : fail(Errc::invalid,

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`why` finds the cause of a VM's end on its neighbours, or in its launcher's own error."""
 
+import json
 import unittest
 
 from api_server import ApiServer
@@ -162,6 +163,17 @@ class NeighbourTest(EndTest):
         scene = Scene().outage(200).fail()
         self.expect(scene.report(scene.get("Node", "n1"), "NodeReady", "ready", 180, "Normal"), "guest-crash")
 
+    def test_a_volume_that_is_faulted_without_a_time(self):
+        for scene, name, robustness, cause in (
+            (Scene().fail(), VOLUME, "faulted", "volume-failure"),
+            (Scene().fail(), VOLUME, "degraded", "guest-crash"),
+            (Scene().fail(), "other", "faulted", "guest-crash"),
+            (Scene().reboot(20).fail(), VOLUME, "faulted", "node-shutdown"),
+            (Scene().delete_pod(), VOLUME, "faulted", "pod-delete"),
+        ):
+            scene.longhorn("Volume", name, robustness=robustness)
+            self.assertNotIn("1970", str(self.expect(scene, cause)["evidence"]))
+
     def test_a_replica_is_only_evidence(self):
         scene = Scene().fail()
         scene.report(scene.longhorn("Replica", f"{VOLUME}-r-1f"), "Faulted", "it has failed", 10)
@@ -186,6 +198,27 @@ class NeighbourTest(EndTest):
                     self.assertRegex(answer["nextStep"], "db-root.*auto-delete-pod-when-volume-detached-unexpectedly")
                 server.failures["volumes"] = 403
                 self.scoutctl("why", "prod/db", "--kubeconfig", "config", exit_code=0)
+
+
+class InputTest(EndTest):
+    def test_a_lone_running_vmi(self):
+        scene = Scene()
+        self.answer("why", "prod/db", "--from", self.dump(scene.objects), exit_code=0)
+        answer = self.answer("why", "prod/db", "--from", self.dump([scene.vmi]), exit_code=3)
+        self.assertIn("Pod", str(answer["missing"]))
+
+    def test_comment_lines_in_json(self):
+        lines = json.dumps({"kind": "List", "items": Scene().fail().objects}, indent=1).splitlines()
+        for comment in ("// note", "  # note", "\t/* note */"):
+            for at in (0, 1, 6, len(lines)):
+                (self.folder / "noted.json").write_text("\n".join([*lines[:at], comment, *lines[at:]]))
+                answer = self.answer("why", "prod/db", "--from", "noted.json", exit_code=0)
+                self.assertEqual(answer["cause"], "guest-crash")
+
+    def test_the_error_names_the_unreadable_file(self):
+        (self.folder / "cut.json").write_text('{"kind": "List", "items": [')
+        for command in ("check", "matrix"):
+            self.assertIn("cut.json", self.scoutctl(command, "--from", "cut.json", exit_code=2).stderr.splitlines()[-1])
 
 
 class LauncherCrashTest(EndTest):

@@ -107,6 +107,41 @@ class WaitTest(HarvesterCase):
         self.volume("metrics")
         self.assertIn("may-hang", codes(self.expect_calm()))
 
+    def test_a_replica_that_had_no_room_before_the_step(self):
+        self.job(60)
+        condition = {"type": "Scheduled", "status": "False"}
+        self.volume("metrics")["conditions"] = [condition]
+        for since in ("", ago(30), ago(HOUR)):
+            condition["lastTransitionTime"] = since
+            self.expect_calm()
+        condition["lastTransitionTime"] = ago(DAY)
+        self.assertEqual(self.holds(), [("pvc/prod/metrics", "degraded-volume")])
+        self.assertIn(("drain-blocked", "degraded-volume"), self.check(1))
+
+    def test_a_failed_job(self):
+        for step in ("pre-drain", "post-drain"):
+            self.start()
+            end_pod(self.job(HOUR, step=step), 600, "Error", 1)
+            self.volume("metrics")
+            self.expect_stuck("n1", "pod/harvester-system/job", "upgrade-job")
+
+    def test_a_failed_job_is_read_live_and_collected(self):
+        end_pod(self.job(3000 * DAY), 600, "Error", 1)
+        for source in self.collected():
+            self.assertIn("upgrade-job", [each["cause"] for each in self.stuck_rows(*source)])
+
+    def test_an_ended_job_that_holds_nothing(self):
+        job = self.job(HOUR, "n3")
+        end_pod(job, 600)
+        self.assertEqual(self.stuck_rows(*self.source()), [])
+        end_pod(job, 600, "Error", 1)
+        self.cluster.cordon("n3", 60)
+        self.assertEqual(self.stuck_rows(*self.source()), [])
+        self.cluster.cordon("n3", HOUR)
+        retry = self.pod("harvester-system", "retry", "n3", job["metadata"]["labels"], "Job")
+        retry["metadata"]["creationTimestamp"] = ago(590)
+        self.expect_calm()
+
     def test_a_rebuild_gets_more_time(self):
         job = self.job(HOUR)
         self.volume("metrics", rebuilds=True)

@@ -150,6 +150,12 @@ void TimelineBuilder::add_volumes() {
             volumes_.emplace(volume.meta.name, volume.claim.str());
         }
         const auto own = volumes_.find(volume.meta.name);
+        // The phase of a Longhorn volume is its robustness, which has no time.
+        if (own != volumes_.end() && volume.phase == "faulted") {
+            entries_.push_back({.happening = Happening::volume_failed,
+                                .object = own->second,
+                                .what = "Longhorn's volume " + own->first + " is faulted now"});
+        }
         if (own != volumes_.end() && volume.remount_requested) {
             entries_.push_back({.happening = Happening::volume_remounted,
                                 .object = own->second,

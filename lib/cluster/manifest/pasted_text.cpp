@@ -90,13 +90,34 @@ bool is_notice(const PastedLine& line) {
             text.ends_with(" closed."));
 }
 
+/// A JSON string cannot span lines, so in JSON such a line is never data.
+bool is_comment_line(const PastedLine& line) {
+    const auto text =
+        line.text.substr(std::min(line.text.find_first_not_of(" \t"), line.text.size()));
+    return text.starts_with("//") || (text.starts_with('#') && !is_prompt(line)) ||
+           (text.starts_with("/*") && text.find("*/") == text.size() - 2);
+}
+
+/// Whether the text starts as JSON does after its comments, and has no YAML document.
+bool is_commented_json(std::string_view text) {
+    std::string start;
+    for (auto rest = text; !rest.empty() && start.size() < 2;) {
+        if (const auto line = take_line(rest); !is_comment_line(line)) {
+            start += line.text.substr(0, 80);
+            std::erase_if(start, [](char each) { return each == ' ' || each == '\t'; });
+        }
+    }
+    return starts_with_any(start, {"{\"", "[{"}) && !contains_any(text, {"\n---"});
+}
+
 /// Empty lines replace the notices, so that line numbers stay.
-std::string without_notices(std::string_view text) {
+std::string without_notices(std::string_view text, bool drops_comments) {
     std::string out;
     out.reserve(text.size());
     while (!text.empty()) {
         const auto before = text;
-        const bool notice = is_notice(take_line(text));
+        const auto line = take_line(text);
+        const bool notice = is_notice(line) || (drops_comments && is_comment_line(line));
         out += notice ? "\n" : before.substr(0, before.size() - text.size());
     }
     return out;
@@ -256,6 +277,7 @@ private:
 struct PasteMarks {
     bool separators = false;  ///< fences, prompts or quotes
     bool no_break_spaces = false;
+    bool comments = false;
     bool notices = false;
 };
 
@@ -266,6 +288,7 @@ void add_paste_marks(std::string_view text, bool in_object, PasteMarks& marks) {
         marks.separators = line.quotes > 0 || is_prompt(line) ||
                            (is_fence(line.text) && (line.indent == 0 || !in_object));
         marks.no_break_spaces = marks.no_break_spaces || line.blanks.size() > line.indent;
+        marks.comments = marks.comments || is_comment_line(line);
         marks.notices = marks.notices || is_notice(line);
         in_object = in_object || names_an_object(line.text);
     }
@@ -289,7 +312,9 @@ PasteMarks paste_marks(std::string_view text) {
 
 std::optional<std::vector<PastedBlock>> pasted_blocks(std::string_view text) {
     const auto marks = paste_marks(text);
-    auto output = marks.notices ? without_notices(text) : std::string{};
+    const bool drops_comments = marks.comments && !marks.separators && is_commented_json(text);
+    auto output =
+        marks.notices || drops_comments ? without_notices(text, drops_comments) : std::string{};
     const bool has_output = output.find_first_not_of(" \t\r\n") != nowhere;
     text = has_output ? std::string_view{output} : text;
     if (!marks.separators && !(marks.no_break_spaces && !parses_with_no_break_spaces(text))) {

@@ -250,6 +250,13 @@ void take_drain_facts(const std::vector<PodOwner>& owners, const Amounted& found
     out.ready = ready != nullptr && ready->status == "True";
 }
 
+/// The step of a Harvester upgrade job that has failed is still to be done. Only such a pod is both
+/// pending and final.
+bool is_work_pending(const ScheduledPod& pod, const std::string& phase) {
+    return phase == "Pending" ||
+           (phase == "Failed" && pod.pod.labels.contains("harvesterhci.io/upgradeJobType"));
+}
+
 /// Only that it is there counts.
 struct Something {};
 Status read_json(JsonValue /*value*/, Something& /*target*/) {
@@ -357,7 +364,7 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
                Field{"resources", amounted.whole_actual}, Field{"allocatedResources", allocated}});
     name_pod(out.meta, pod);
     pod.deleting = out.deletion.has_value();
-    out.pending = phase == "Pending";
+    out.pending = is_work_pending(out, phase);
     out.has_empty_dir = std::ranges::any_of(
         spec.volumes, [](const PodVolume& each) { return has_kind(each.kinds, "emptyDir"); });
     take_spec(spec, pod);

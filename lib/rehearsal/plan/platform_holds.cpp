@@ -19,6 +19,7 @@
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/model/name_list.h"
+#include "cluster/platform/upgrade_failures.h"
 #include "cluster/platform/upgrade_waits.h"
 #include "rehearsal/causes.h"
 #include "rehearsal/model/blockers.h"
@@ -145,13 +146,20 @@ void add_harvester_holds(const cluster::Objects& objects, bool is_whole, const R
             }
         }
     }
+    const auto failed = failed_upgrade_job(objects);
+    if (failed) {
+        out.add(*failed, fmt::format("has stopped on {}, at", failed->node));
+    }
     // Without the pods, a cordon or a degraded volume may be the upgrade's own doing.
     const bool may_have_begun =
-        read.pods.empty() || !read.all_pods || is_upgrade_under_way(objects);
+        failed || read.pods.empty() || !read.all_pods || is_upgrade_under_way(objects);
     if (is_whole && !may_have_begun) {
         for (const auto& hold : harvester_refusals(objects)) {
             out.add(hold, hold.may_pass ? "may be refused because of" : "is refused because of");
         }
+    }
+    for (const auto& hold : unschedulable_volume_waits(objects)) {
+        out.add(hold, "waits for");
     }
     for (auto& hold : upgrade_waits(objects)) {
         const bool is_volume = hold.cause == cluster::degraded_volume_cause;
