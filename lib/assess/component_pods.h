@@ -39,6 +39,8 @@ enum class PodHealth : std::uint8_t { ended, failing, changing, working };
 
 /// The KubeVirt object. `root` is the id of a subject that keeps KubeVirt's pods from being ready.
 void assess_kubevirt_status(const Facts& facts, const std::string& root, std::vector<Subject>& out);
+/// Failing DataVolumes that no VM uses, such as a golden image or the image of an upgrade.
+void assess_image_imports(const Facts& facts, std::vector<Subject>& out);
 /// The admission webhooks that the API server fails to call. `api` is the id of a failing virt-api.
 void assess_webhooks(const Facts& facts, const std::string& api, Roots& roots,
                      std::vector<Subject>& out);

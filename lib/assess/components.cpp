@@ -306,6 +306,7 @@ void assess_components(const Facts& facts, Roots& roots, std::vector<Subject>& o
     }
     assess_handlers(facts, roots, out);
     assess_kubevirt_status(facts, unready, out);
+    assess_image_imports(facts, out);
     assess_webhooks(facts, api, roots, out);
 }
 

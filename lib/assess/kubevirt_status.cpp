@@ -109,7 +109,8 @@ void blame_failing_pod(const Facts& facts, Problem& problem) {
 void suggest_outdated_pod(const kube::StatusRecord& status, Problem& problem) {
     problem.remedy.text +=
         "; if it waits for out-of-date pods, replace those whose kubevirt.io/install-strategy "
-        "annotations are missing or differ from the others'";
+        "annotations are missing or differ from the others', but a virt-handler only while no VM "
+        "migrates from or to its node";
     problem.remedy.actions.emplace_back(
         remedy::kubectl(fmt::format("get pods -n {} -l kubevirt.io -o "
                                     "'custom-columns=NAME:.metadata.name,ID:.metadata.annotations."

@@ -134,6 +134,39 @@ std::optional<Problem> held_by_pod(const NodeFacts& node, const cluster::Schedul
                                  node.all->duration_since(pod.deletion))}};
 }
 
+/// The drain has evicted KubeVirt's pods, and every node that could take them is down.
+std::optional<Problem> held_by_lost_nodes(const NodeFacts& node, WallTime cordoned) {
+    const auto& records = node.all->records();
+    const kube::NodeRecord* lost = nullptr;
+    for (const auto& each : records.nodes) {
+        const auto* ready = kube::find_condition(each.conditions, "Ready");
+        if (each.unschedulable) {
+            continue;
+        }
+        if (ready == nullptr || kube::is_true(ready) ||
+            !node.all->is_overdue(time_of(*ready), usual::reboot)) {
+            return std::nullopt;
+        }
+        lost = &each;
+    }
+    const auto waits = [cordoned](const kube::PodRecord& pod) {
+        return pod.role.view().starts_with("virt-") && pod.node.empty() && pod.creation >= cordoned;
+    };
+    if (lost == nullptr || std::ranges::none_of(records.system_pods, waits)) {
+        return std::nullopt;
+    }
+    return Problem{
+        .cause = "unavailable-node",
+        .summary = "evicted pods that no ready node can take",
+        .remedy = {.text = fmt::format(
+                       "bring the node {} back; if its host is up, check that its kubelet "
+                       "(rke2-agent or k3s-agent) runs and reaches the API server",
+                       lost->meta.name),
+                   .actions = {remedy::kubectl("describe node " + shell_word(lost->meta.name))}},
+        .evidence = {
+            fmt::format("a node for the evicted pods, but {} is not ready", lost->meta.name)}};
+}
+
 /// Adds one problem for each cause, with the evidence of all. `opening` ends with "waits for".
 void add_held(std::vector<Problem> problems, const std::string& opening,
               std::optional<WallTime> since, Subject& out) {
@@ -199,6 +232,9 @@ void assess_drain(const NodeFacts& node, const Budgets& exhausted, Subject& out)
         return;
     }
     std::vector<Problem> problems;
+    if (auto problem = held_by_lost_nodes(node, *since)) {
+        problems.push_back(std::move(*problem));
+    }
     for (const auto* pod : node.pods) {
         if (auto problem = held_by_pod(node, *pod, exhausted)) {
             problems.push_back(std::move(*problem));

@@ -3,7 +3,7 @@
 
 import unittest
 
-from cluster_builder import terminated
+from cluster_builder import ago, set_condition, set_phase, terminated, uid_of
 from end_timeline_test import END, EndTest, Scene
 from start_causes_test import AGE, NO_MATCH, CausesCase
 
@@ -59,6 +59,15 @@ class StartTest(CausesCase):
         self.assertIn("usr.sbin.libvirtd", str(self.ask("why", "prod/app")))
 
 
+class NameTest(CausesCase):
+    def test_the_name_of_a_vm_is_no_message(self):
+        for name in ("importer", "share-manager"):
+            vmi = self.cluster.vm(name, None, age=AGE)
+            self.cluster.run(self.cluster.launcher(vmi), "n1", AGE)
+            self.cluster.event(vmi, "SyncFailed", f"prod_{name[:8]}: chown disk.img: permission denied", 30)
+        self.assertEqual({each["cause"] for each in self.findings("vm-down")}, {"domain-error"})
+
+
 class ComponentTest(CausesCase):
     def test_a_budget_that_a_pending_replica_uses_up(self):
         labels = {"kubevirt.io": "virt-api", "set": "a"}
@@ -76,6 +85,40 @@ class ComponentTest(CausesCase):
         (finding,) = self.findings("drain-held")
         self.assertRegex(finding["fix"], "virt-api-new.*spec.infra.nodePlacement")
 
+    def pending_pod(self, name, namespace, labels, age):
+        spec = {"containers": [{"name": name, "image": name}]}
+        pod = self.cluster.add("v1", "Pod", name, namespace, age, spec=spec, status={"phase": "Pending"})
+        pod["metadata"]["labels"] = labels
+        return pod
+
+    def held_drains(self):
+        return [each["cause"] for each in self.ask("stuck", "-A") if each["state"] == "drain-held"]
+
+    def test_a_drain_whose_only_other_node_is_down(self):
+        self.cluster.cordon("n1", 2 * AGE)
+        self.pending_pod("virt-api-new", "kubevirt", {"kubevirt.io": "virt-api"}, AGE)
+        self.assertEqual(self.held_drains(), [])
+        set_condition(self.cluster.get("Node", "n2"), "Ready", False, AGE)
+        self.assertEqual(self.held_drains(), ["unavailable-node"])
+
+    def test_an_upgrade_whose_repository_does_not_start(self):
+        job = self.pending_pod("job", "harvester-system", {"harvesterhci.io/upgradeJobType": "post-drain"}, 2 * AGE)
+        self.cluster.run(job, "n1", 2 * AGE)
+        repo = self.pending_pod("repo", "harvester-system", {"harvesterhci.io/upgradeComponent": "repo"}, 2 * AGE)
+        self.assertEqual(self.held_drains(), ["upgrade-job"])
+        job["metadata"] |= {"name": "up-post-drain-n1", "labels": {"harvesterhci.io/upgradeComponent": "node"}}
+        self.assertEqual(self.held_drains(), ["upgrade-job"])
+        self.cluster.run(repo, "n2", AGE)
+        self.assertEqual(self.held_drains(), [])
+
+    def test_a_failing_import_that_no_vm_uses(self):
+        status = {"phase": "ImportInProgress", "restartCount": 5}
+        volume = self.cluster.add("cdi.kubevirt.io/v1beta1", "DataVolume", "golden", status=status)
+        set_condition(volume, "Running", False, 60, reason="Error", message="A larger PVC is required")
+        self.assertEqual([each["cause"] for each in self.findings("kubevirt-degraded")], ["disk-full"])
+        volume["status"]["phase"] = "Succeeded"
+        self.assertEqual(self.findings("kubevirt-degraded"), [])
+
     def test_a_rollout_that_stalls_with_ready_pods(self):
         self.cluster.get("KubeVirt", "kubevirt")["status"] |= {"phase": "Deploying", "conditions": []}
         (finding,) = self.findings("kubevirt-unhealthy")
@@ -83,6 +126,17 @@ class ComponentTest(CausesCase):
 
 
 class MigrationTest(CausesCase):
+    def test_a_migration_whose_guest_has_arrived_is_not_cancelled(self):
+        migration = self.cluster.migration(self.other, "move", 9000)
+        self.cluster.run(self.cluster.target_pod(migration, 9000), "n1", 9000)
+        set_phase(migration, "Running", 8990)
+        state = self.other["status"]["migrationState"] = migration["status"]["migrationState"]
+        state |= {"migrationUid": uid_of(migration), "startTimestamp": ago(8990), "mode": "PreCopy"}
+        self.assertIn("delete vmim", str(self.findings("migration-stuck")))
+        state["endTimestamp"] = ago(8900)
+        (finding,) = self.findings("migration-stuck")
+        self.assertNotIn("delete", str(finding["commands"]))
+
     def test_a_target_pod_without_a_node_gets_the_fix_of_why(self):
         message = "0/2 nodes are available: 1 Insufficient hugepages-1Gi."
         self.cluster.wait_for_a_node(self.cluster.migration(self.other, "move", 200), message, 200)

@@ -41,7 +41,8 @@ migration::StuckTransfer transfer_of(const kube::MoveRecord& move, const kube::V
     auto settings = migration::settings_in_force(overrides_of(kubevirt), nullptr);
     if (const auto* state = state_of_move(move, vmi)) {
         transfer.began = state->start;
-        transfer.ended = state->completed ? state->end : std::nullopt;
+        // The target sets the end when it has the guest, before anything sets `completed`.
+        transfer.ended = state->completed || !state->failed ? state->end : std::nullopt;
         transfer.post_copy = state->mode == "PostCopy";
         settings = state->settings ? settings_of(*state->settings) : settings;
     }

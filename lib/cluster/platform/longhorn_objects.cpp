@@ -9,6 +9,7 @@
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/client/resource.h"
 #include "kube/json/json.h"
+#include "kube/json/timestamps.h"
 #include "kube/objects/read_meta.h"
 
 namespace scout::cluster {
@@ -40,7 +41,7 @@ Status read_json(kube::JsonValue value, VolumeUse& target) {
                               Field{"workloadsStatus", target.workloads});
 }
 
-/// Longhorn leaves the times empty.
+/// Longhorn may leave the times empty.
 struct UntimedCondition {
     kube::Condition condition;
 };
@@ -48,8 +49,12 @@ struct UntimedCondition {
 Status read_json(kube::JsonValue value, UntimedCondition& target) {
     using kube::Field;
     auto& out = target.condition;
-    return kube::read_members(value, Field{"type", out.type}, Field{"status", out.status},
-                              Field{"reason", out.reason}, Field{"message", out.message});
+    std::string since;
+    auto status = kube::read_members(value, Field{"type", out.type}, Field{"status", out.status},
+                                     Field{"reason", out.reason}, Field{"message", out.message},
+                                     Field{"lastTransitionTime", since});
+    out.since = kube::parse_time(since).value_or(WallTime{});
+    return status;
 }
 
 struct VolumeConditions {

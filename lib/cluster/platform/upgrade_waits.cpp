@@ -172,6 +172,23 @@ bool has_upgrade_taint(const kube::Node& node) {
     });
 }
 
+/// The jobs download from the upgrade's repository, and wait until it is ready.
+UpgradeHolds repository_waits(const Objects& objects) {
+    UpgradeHolds out;
+    for (const auto& each : objects.scheduling->pods) {
+        if (each.pod.labels.find("harvesterhci.io/upgradeComponent") == "repo" && each.pending &&
+            !each.deletion && !is_younger(objects, each.creation, usual_step)) {
+            const auto name = full_name(each.meta);
+            out.push_back(
+                {.cause = "upgrade-job",
+                 .object = "pod/" + name,
+                 .text = fmt::format("the repository's pod {}, which has not started", name),
+                 .actions = {inspect_object("describe pod", each.meta)}});
+        }
+    }
+    return out;
+}
+
 constexpr std::array pre_drain_waits{&volume_waits, &vm_waits, &budget_waits};
 
 /// The first wait that is not over. Empty if the input does not show it.
@@ -243,6 +260,13 @@ UpgradeHolds upgrade_waits(const Objects& objects) {
 
 std::string_view upgrade_step_of(const ScheduledPod& pod) {
     const auto type = pod.pod.labels.find("harvesterhci.io/upgradeJobType").value_or("");
+    if (type.empty() && pod.pod.labels.find("harvesterhci.io/upgradeComponent") == "node") {
+        for (const std::string_view step : {"pre-drain", "post-drain"}) {
+            if (pod.meta.name.find(step) != std::string::npos) {
+                return step;
+            }
+        }
+    }
     return type == "restore-vm" ? "" : type;
 }
 
@@ -255,6 +279,8 @@ UpgradeHolds holds_of_stuck_step(const Objects& objects, const ScheduledPod& job
     UpgradeHolds holds;
     if (!job.pending && step != "post-drain") {
         holds = step == "pre-drain" ? present_wait(objects, job.pod.node) : vm_waits(objects);
+    } else if (!job.pending) {
+        holds = repository_waits(objects);
     }
     if (holds.empty()) {
         const auto name = full_name(job.meta);
@@ -286,7 +312,8 @@ bool is_upgrade_under_way(const Objects& objects) {
         return each.final ? !upgrade_step_of(each).empty() &&
                                 is_younger(objects, each.creation, usual_step)
                           : !upgrade_step_of(each).empty() ||
-                                each.pod.labels.contains("harvesterhci.io/upgrade");
+                                each.pod.labels.contains("harvesterhci.io/upgrade") ||
+                                each.pod.labels.find("harvesterhci.io/upgradeComponent") == "node";
     };
     const auto reboots = [](const NodeRoom& node) {
         return std::ranges::any_of(node.annotation_keys, [](const auto& key) {

@@ -239,6 +239,18 @@ bool blame_neighbour(const CauseFacts& facts, unsigned seen, WallTime end, Cause
     return false;
 }
 
+/// A volume's status does not say since when it is faulted, so every dated cause comes first.
+void blame_faulted_volume(const CauseFacts& facts, CauseAnswer& answer) {
+    const auto faulted = std::ranges::find_if(facts.timeline, [](const TimelineEntry& each) {
+        return each.happening == Happening::volume_failed && !is_dated(each.at);
+    });
+    if (faulted != facts.timeline.end() && answer.cause != Cause::owner_delete) {
+        set_cause(answer, Cause::volume_failure, faulted->object, text_of(*faulted));
+        answer.by_neighbour = true;
+        answer.advice = variant_fix(Cause::volume_failure, {}, faulted->object);
+    }
+}
+
 /// virtiofsd is the back end of one of QEMU's devices, and nothing restarts it.
 void blame_virtiofs(const CauseFacts& facts, WallTime end, CauseAnswer& answer) {
     const auto killed = std::ranges::find_if(facts.ends, [end](const ContainerEnd& each) {
@@ -289,6 +301,7 @@ void weigh_timeline(const CauseFacts& facts, const Testimony& said, CauseAnswer&
         timeline::set_cause(answer, Cause::launcher_crash, facts.pod, cite_exit(*error));
         answer.evidence.front() += error->exit_code == 2 ? ", which is that of a Go panic" : "";
     } else if (!blamed && (seen & timeline::failure) != 0 && is_dated(end)) {
+        timeline::blame_faulted_volume(facts, answer);
         timeline::blame_virtiofs(facts, end, answer);
     }
     if (is_dated(end)) {

@@ -39,6 +39,18 @@ void hide_minor_shortages(std::string& text) {
     }
 }
 
+/// A VM may be named like a phrase. The length stays.
+void hide_vm_names(std::string& text) {
+    for (const std::string_view lead :
+         {"event of virtualmachine ", "event of virtualmachineinstance ", "virt-launcher-"}) {
+        for (auto at = text.find(lead); at != std::string::npos; at = text.find(lead, at)) {
+            at += lead.size();
+            const auto size = std::min(text.find_first_of(" \"':/", at), text.size()) - at;
+            text.replace(at, size, size, '_');
+        }
+    }
+}
+
 struct PhraseHit {
     std::size_t item = 0;
     std::size_t end = 0;
@@ -87,6 +99,7 @@ std::optional<Match> match_messages(Situation situation, std::span<const std::st
     std::vector<std::string> items;
     for (const auto& each : evidence) {
         hide_minor_shortages(items.emplace_back(in_lower_case(each)));
+        hide_vm_names(items.back());
     }
     for (const auto& row : known_messages(situation)) {
         const auto hit = find_phrase(row.phrases, items, [&row](const std::string& item) {

@@ -148,7 +148,8 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "a Longhorn volume with the remains of a migration",
      .fix = "if the volume stays like this, make sure that no VM runs on it, then set "
             "status.currentMigrationNodeID of Longhorn's Volume to an empty string (kubectl patch "
-            "with --subresource status)"},
+            "with --subresource status); take a backup first if you can, because Longhorn does not "
+            "check this edit, and it can damage a volume that is still migrating"},
     {.key = "volume/faulted",
      .summary = "a Longhorn volume without a healthy replica",
      .fix = "bring back a node or disk that has a replica, and salvage the volume in Longhorn (its "
@@ -601,7 +602,8 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "guest memory that QEMU cannot lock",
      .fix = "give the launcher more memory to lock: raise additionalGuestMemoryOverheadRatio of "
             "the KubeVirt object, or the VM's domain.memory.reservedOverhead.addedOverhead (the "
-            "feature gate ReservedOverheadMemlock)"},
+            "feature gate ReservedOverheadMemlock); older releases also need a memory request of "
+            "at least memory.guest"},
     {.key = "domain-error/host-device",
      .summary = "a host device that cannot be passed through",
      .fix = "enable the IOMMU[ on {node}] (firmware, and intel_iommu=on), bind the device to "
@@ -687,6 +689,10 @@ constexpr auto start_rows = std::to_array<Cause>({
      .summary = "a security profile on the node that blocks libvirt",
      .fix = "remove libvirt's AppArmor profile (usr.sbin.libvirtd) from [{node}|the node], or let "
             "it run /usr/libexec/qemu-kvm"},
+    {.key = "domain-error/selinux-no-policy",
+     .summary = "a node that shows SELinux but gives processes no label",
+     .fix = "load an SELinux policy[ on {node}], or turn SELinux off there so that /sys/fs/selinux "
+            "is not mounted"},
     {.key = "domain-error/selinux",
      .summary = "an SELinux policy that blocks the launcher",
      .fix = "update container-selinux[ on {node}] and enable SELinux in its container runtime, or "

@@ -129,7 +129,8 @@ void add_quota_warning(const Model& model, Rehearsal& result) {
                      cluster::first_names(as_list(vms), 3),
              .cause = "quota-raised",
              .summary = "a full ResourceQuota that Harvester raises",
-             .fix = "nothing to do"});
+             .fix = "nothing to do, unless the quota still rejects a migration; then raise it, in "
+                    "Rancher if Rancher manages it"});
     }
 }
 
