@@ -167,6 +167,12 @@ class GuardTest(AnswerTest):
                 self.assertLessEqual(restarted(self.answer(*words.split(), "--from", dump)), set(HARMLESS))
                 self.assertLessEqual(restarted(self.scoutctl(*words.split(), "--from", dump).stdout), set(HARMLESS))
 
+    def test_removing_a_host_device_costs_a_restart(self):
+        dump = self.dump(cluster_of(["once", "plain"], ["host-device"]).objects)
+        for hazard, cost in (("once", "refused"), ("plain", "downtime")):
+            (vm,) = self.answer("protection", f"prod/{hazard}--host-device", "--from", dump)["vms"]
+            self.assertEqual(vm["cost"], cost)
+
     def test_no_answer_about_one_vm_advises_a_refused_restart(self):
         for hazard in (*HARMLESS, *HAZARDS):
             dump = self.dump(cluster_of([hazard]).objects)

@@ -19,7 +19,11 @@ namespace {
 remedy::Remedy migratable_remedy(const VmProtection& vm) {
     for (const auto& row : remedy::drain_causes()) {
         if (!row.kubevirt_reason.empty() && vm.answer.why.starts_with(row.kubevirt_reason)) {
-            return remedy::remedy_of(row, vm.vmi, std::string{row.fix});
+            // Removing a device takes a restart, which a drain's row leaves to the drain's advice.
+            const auto* device = remedy::cause_row(remedy::Situation::migration,
+                                                   "device-refused/" + std::string{row.key});
+            const auto& cause = device == nullptr ? row : *device;
+            return remedy::remedy_of(cause, vm.vmi, std::string{cause.fix});
         }
     }
     return {.text = "correct the cause above in the VM's spec or volumes, then restart the VM",
