@@ -24,6 +24,7 @@
 #include "cli/output/progress.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/advice/adviser.h"
+#include "cluster/advice/network_context.h"
 #include "cluster/advice/remedies.h"
 #include "cluster/advice/storage_context.h"
 #include "cluster/logs/log_causes.h"
@@ -200,6 +201,7 @@ void review_next_steps(const Session& session, const cluster::Dump& dump, const 
     for (auto& move : moves) {
         if (auto& diagnosis = move.diagnosis) {
             auto fix = cluster::migration_remedy(*diagnosis, vm);
+            cluster::qualify_network(dump.objects, vm, diagnosis->evidence, fix);
             cluster::StorageContext(dump).complete(vm, diagnosis->evidence, fix);
             diagnosis->next_step = adviser.advise(fix).fix;
         }

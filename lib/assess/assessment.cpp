@@ -14,6 +14,7 @@
 
 #include "assess/facts.h"
 #include "cluster/advice/adviser.h"
+#include "cluster/advice/network_context.h"
 #include "cluster/advice/storage_context.h"
 #include "cluster/source/coverage.h"
 
@@ -97,6 +98,8 @@ Assessment assess(const cluster::Dump& dump, WallTime now,
         drop_unsupported_problems(coverage, subject);
         for (auto& problem : subject.problems) {
             if (subject.kind == Kind::vm) {
+                cluster::qualify_network(dump.objects, subject.name(), problem.evidence,
+                                         problem.remedy);
                 storage.complete(subject.name(), problem.evidence, problem.remedy);
             }
             problem.advice = adviser.advise(problem.remedy);

@@ -2,7 +2,7 @@
 scout_library(cluster
     SOURCES
         settings_in_force.cpp
-        advice/adviser.cpp advice/remedies.cpp advice/storage_context.cpp
+        advice/adviser.cpp advice/remedies.cpp advice/storage_context.cpp advice/network_context.cpp
         diagnosis/cause_events.cpp diagnosis/cause_facts.cpp diagnosis/cause_story.cpp diagnosis/launcher_names.cpp
         diagnosis/move_requester.cpp diagnosis/own_acts.cpp diagnosis/stuck_moves.cpp diagnosis/migration_activity.cpp
         diagnosis/unseen_end.cpp diagnosis/watched_records.cpp diagnosis/move_evidence.cpp diagnosis/move_story.cpp
@@ -10,7 +10,7 @@ scout_library(cluster
         evacuation/in_drain.cpp evacuation/evacuation_acts.cpp evacuation/evacuation_facts.cpp
         evacuation/hook_plugin.cpp evacuation/kubelet_stop.cpp evacuation/launcher_grace.cpp
         evacuation/protection_advice.cpp evacuation/stop_hook_patch.cpp evacuation/source_pod.cpp
-        evacuation/stop_holders.cpp evacuation/vm_protection.cpp
+        evacuation/stop_holders.cpp evacuation/vm_protection.cpp evacuation/dump_protection.cpp
         guard/change_rules.cpp guard/disk_rules.cpp guard/disk_state.cpp guard/field_owner.cpp guard/guard.cpp
         guard/lookups.cpp guard/migration_rules.cpp guard/network_signs.cpp guard/next_launcher.cpp guard/patches.cpp
         guard/start_rules.cpp guard/stop_rules.cpp guard/subject.cpp guard/target_search.cpp
@@ -32,6 +32,7 @@ scout_library(cluster
         placement/failed_migrations.cpp placement/pending_vmi.cpp placement/rules.cpp placement/target_conditions.cpp
         placement/refusal_events.cpp placement/target_change.cpp
         platform/longhorn_objects.cpp platform/operators.cpp platform/platforms.cpp platform/upgrade_waits.cpp
+        platform/upgrade_failures.cpp
         policy/migration_numbers.cpp policy/move_policy.cpp policy/policy_answer.cpp policy/policy_body.cpp
         policy/policy_lint.cpp policy/policy_manifest.cpp policy/policy_review.cpp policy/tune_calls.cpp
         policy/tune_plan.cpp policy/tuned_policy.cpp policy/kustomizations.cpp policy/tune_advice.cpp
