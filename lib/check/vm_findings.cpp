@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -111,11 +110,6 @@ std::string protection_root(const cluster::VmProtection& vm, const Roots& roots)
     return root.empty() && needs_scout ? roots.with_code(Code::scout_down) : root;
 }
 
-bool lacks_node(const cluster::Objects& objects, std::string_view name) {
-    const auto name_of = [](const auto& node) { return std::string_view{node.meta.name}; };
-    return !objects.nodes.empty() && !std::ranges::binary_search(objects.nodes, name, {}, name_of);
-}
-
 void find_unprotected_vms(const Evaluation& input, Findings& out) {
     if (is_protection_off(input)) {
         out.add({.code = Code::protection_off,
@@ -142,9 +136,6 @@ void find_unprotected_vms(const Evaluation& input, Findings& out) {
         } else if (verdict != ProtectionVerdict::guarded && !times_out && !keeps_failing &&
                    !(same_cause && is_known_to_stay(out, vm.vmi))) {
             auto problem = protection_problem(vm);
-            if (verdict == ProtectionVerdict::no_hook && lacks_node(input.dump.objects, vm.node)) {
-                problem.needs = {cluster::Input::nodes};
-            }
             problem.root = protection_root(vm, out.roots());
             out.add_vm(std::move(problem), vm.vmi);
         }

@@ -8,6 +8,7 @@
 
 #include "base/text/shell_word.h"
 #include "cluster/advice/remedies.h"
+#include "cluster/evacuation/dump_protection.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/kubevirt_version.h"
@@ -229,7 +230,7 @@ void check_mechanism(const Installation& installation, Check& check) {
     if (check.has_read("VirtualMachineInstance")) {
         const auto& input = installation.input;
         for (const auto& vm :
-             cluster::vm_protections(input.dump.objects, {}, !input.why_unread("Plugin"))) {
+             cluster::dump_protections(input.dump, {}, !input.why_unread("Plugin"))) {
             // A VM that KubeVirt would not migrate gains nothing from a hook.
             if (vm.answer.verdict != migration::ProtectionVerdict::strategy &&
                 vm.answer.verdict != migration::ProtectionVerdict::not_migratable) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "cluster/evacuation/dump_protection.h"
 #include "cluster/evacuation/protection_advice.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/model/find_vmi.h"
@@ -104,7 +105,7 @@ Result<ProtectionListing> protection_of(const cluster::Dump& dump,
     const bool plugins_known =
         !lost_config && (cluster::has_whole_lists(dump) || !dump.objects.plugins.empty());
     ProtectionListing answer{
-        .vms = cluster::vm_protections(dump.objects, kubelets, plugins_known, pods, forecasts),
+        .vms = cluster::dump_protections(dump, kubelets, plugins_known, pods, forecasts),
         .notes = {}};
     add_note(answer, migration::NoteKind::background, std::string{forecast_note_code},
              forecast_note);

@@ -57,26 +57,33 @@ migration::NodeSelectorTerm with_driver_term(const SchedulingObjects& objects,
     return {.expressions = {others}, .fields = {}};
 }
 
-/// Whether a present volume of the class reaches fewer of KubeVirt's nodes than `next` would.
-bool has_narrower_volume(const SchedulingObjects& objects, const scheduling::Cluster& cluster,
-                         const StorageClass& storage, const scheduling::Volume& next) {
-    const auto reaches = [](const scheduling::Volume& volume, const scheduling::Node& node) {
-        return !volume.node_terms || migration::matches(*volume.node_terms, node.labels, {});
-    };
+std::set<std::string_view> volumes_of_class(const SchedulingObjects& objects,
+                                            const StorageClass& storage) {
     std::set<std::string_view> names;
     for (const auto& each : objects.claims) {
         if (each.storage_class == storage.meta.name) {
             names.insert(each.claim.volume);
         }
     }
+    return names;
+}
+
+/// Whether a present volume of the class reaches fewer of KubeVirt's nodes than `next` would.
+bool has_narrower_volume(const SchedulingObjects& objects, const scheduling::Cluster& cluster,
+                         const StorageClass& storage, const scheduling::Volume& next) {
+    const auto reaches = [](const scheduling::Volume& volume, const scheduling::Node& node) {
+        return !volume.node_terms || migration::matches(*volume.node_terms, node.labels, {});
+    };
+    const auto names = volumes_of_class(objects, storage);
     const auto sample = std::ranges::find_if(objects.volumes, [&names](const auto& each) {
         return each.volume.node_terms && names.contains(each.meta.name);
     });
     return sample != objects.volumes.end() &&
-           std::ranges::any_of(cluster.nodes, [&next, &sample](const scheduling::Node& node) {
-               return node.labels.contains("kubevirt.io/schedulable") && reaches(next, node) &&
-                      !reaches(sample->volume, node);
-           });
+           std::ranges::any_of(cluster.nodes,
+                               [&next, &sample, &reaches](const scheduling::Node& node) {
+                                   return node.labels.contains("kubevirt.io/schedulable") &&
+                                          reaches(next, node) && !reaches(sample->volume, node);
+                               });
 }
 
 /// None if the volume's nodes are decided without regard to the pod.
@@ -124,12 +131,26 @@ void add_next_state_claims(const SchedulingObjects& objects, scheduling::Cluster
     }
 }
 
+void forget_doubtful_state_class(SchedulingObjects& objects) {
+    for (const auto* storage : state_classes(objects)) {
+        const auto names = volumes_of_class(objects, *storage);
+        const auto is_own = [&names](const auto& each) { return names.contains(each.meta.name); };
+        const auto is_limited = [&is_own](const auto& each) {
+            return each.volume.node_terms && is_own(each);
+        };
+        if (storage->topologies.empty() && (std::ranges::none_of(objects.volumes, is_own) ||
+                                            std::ranges::any_of(objects.volumes, is_limited))) {
+            objects.state_storage.clear();
+        }
+    }
+}
+
 std::string next_state_claim_doubt(const SchedulingObjects& objects) {
     const auto classes = state_classes(objects);
     return "KubeVirt creates a new claim for the VM's persistent state, and " +
            (classes.empty()
-                ? "the input lacks its StorageClass, which is vmStateStorageClass of the KubeVirt "
-                  "object or else the default one"
+                ? "the input lacks its StorageClass (vmStateStorageClass of the KubeVirt object, "
+                  "or else the default one), or is an older dump without allowedTopologies"
                 : "it is not known which nodes can reach a new volume of the StorageClass " +
                       classes.front()->meta.name);
 }

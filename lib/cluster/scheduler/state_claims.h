@@ -22,6 +22,10 @@ inline constexpr std::string_view state_claim_prefix = "persistent-state-for";
 void add_next_state_claims(const SchedulingObjects& objects,
                            migration::scheduling::Cluster& cluster);
 
+/// For an input without allowedTopologies. The class of the successors stays known only if it has
+/// volumes, and none of them is limited to some nodes.
+void forget_doubtful_state_class(SchedulingObjects& objects);
+
 /// Why a successor was not added, as a clause.
 [[nodiscard]] std::string next_state_claim_doubt(const SchedulingObjects& objects);
 

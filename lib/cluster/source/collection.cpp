@@ -7,6 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "cluster/source/dump_format.h"
 #include "kube/json/json.h"
 #include "kube/json/timestamps.h"
 
@@ -67,6 +68,7 @@ std::string encode_collection(const Collection& collection) {
         boost::json::object{{"apiVersion", "virt-scout.io/v1alpha1"},
                             {"kind", collection_kind},
                             {"metadata", boost::json::object{{"name", "collection"}}},
+                            {"format", dump_format},
                             {"time", kube::micro_time(collection.time)},
                             {"kinds", std::move(kinds)}});
 }

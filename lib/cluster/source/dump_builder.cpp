@@ -13,8 +13,10 @@
 
 #include "cluster/model/find_vmi.h"
 #include "cluster/platform/platforms.h"
+#include "cluster/scheduler/state_claims.h"
 #include "cluster/source/collection.h"
 #include "cluster/source/decoded_objects.h"
+#include "cluster/source/dump_format.h"
 #include "kube/json/json.h"
 
 namespace scout::cluster {
@@ -84,7 +86,10 @@ void add_remarks(const DumpDraft& draft, std::vector<LeftOut>& left_out) {
     }
 }
 
-void share_scheduling(DumpDraft& draft) {
+void share_scheduling(DumpDraft& draft, const KindNames& kinds) {
+    if (kinds.contains(first_format_kind)) {
+        forget_doubtful_state_class(draft.scheduling);
+    }
     const auto scheduling = std::make_shared<SchedulingObjects>(std::move(draft.scheduling));
     draft.objects.scheduling = scheduling;
     if (!recognise_platform(draft.objects).raises_quotas) {
@@ -252,7 +257,7 @@ void DumpBuilder::finish(DumpDraft& draft, Dump& dump, ListScope networks) const
         draft.scheduling.knows_budgets =
             parts_.has(Part::budgets) && is_complete("PodDisruptionBudget");
         draft.scheduling.knows_replicas = is_complete("Replica") && !lost_objects_of(dump, "");
-        share_scheduling(draft);
+        share_scheduling(draft, dump.kinds);
     }
     if (parts_.has(Part::guard)) {
         draft.guard.all_claims = has_whole_lists(dump) && is_complete("PersistentVolumeClaim");

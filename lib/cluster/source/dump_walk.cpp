@@ -12,6 +12,7 @@
 #include "cluster/manifest/support_bundle.h"
 #include "cluster/manifest/yaml_json.h"
 #include "cluster/source/dump_files.h"
+#include "cluster/source/dump_format.h"
 #include "cluster/source/kinds.h"
 #include "kube/json/json.h"
 #include "kube/json/list_document.h"
@@ -291,6 +292,11 @@ void DumpWalk::keep_collection(const std::string& place) {
         return;
     }
     kinds_.emplace(collection_kind);
+    std::int64_t format = 1;
+    if (auto again = reader_->again();
+        !again || !again->read(kube::Field{"format", format}) || format <= 1) {
+        kinds_.emplace(first_format_kind);
+    }
     collection_.time = std::max(collection_.time, found->time);
     collection_.kinds.insert(collection_.kinds.end(), found->kinds.begin(), found->kinds.end());
 }
