@@ -8,7 +8,6 @@
 #include <set>
 #include <string_view>
 
-#include "cluster/model/kubevirt_version.h"
 #include "cluster/model/objects.h"
 #include "cluster/source/collection.h"
 #include "cluster/source/gaps.h"
@@ -38,9 +37,6 @@ bool vmis_refer_to_absent(const Objects& objects, Input input) {
 }
 
 bool is_input_covered(const Dump& dump, Input input) {
-    if (input == Input::version) {
-        return installed_version(kubevirt_in_force(dump.objects.kubevirts)).has_value();
-    }
     const auto kind = input_info(input).kind;
     const auto is_forbidden = [kind](const LeftOut& each) {
         return each.forbidden && each.kind == kind;
@@ -68,11 +64,9 @@ InputInfo input_info(Input input) {
         {.kind = "PersistentVolume", .text = "the list of PersistentVolumes"},
         {.kind = "DataVolume", .text = "the list of DataVolumes"},
         {.kind = "Namespace", .text = "the list of namespaces"},
-        {.kind = "Event", .text = "the list of Events"},
         {.kind = "KubeVirt", .text = "the KubeVirt object"},
-        {.kind = "KubeVirt", .text = "the version in the KubeVirt object's status"},
     });
-    static_assert(infos.size() == static_cast<std::size_t>(Input::version) + 1);
+    static_assert(infos.size() == static_cast<std::size_t>(Input::kubevirt) + 1);
     return infos.at(static_cast<std::size_t>(input));
 }
 

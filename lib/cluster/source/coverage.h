@@ -22,9 +22,7 @@ enum class Input : std::uint8_t {
     volumes,
     data_volumes,
     namespaces,
-    events,
     kubevirt,
-    version,  ///< KubeVirt's
 };
 using Inputs = std::vector<Input>;
 
