@@ -414,13 +414,19 @@ class ComponentsTest(AnswerTest):
         with self.assertRaises(subprocess.CalledProcessError):
             run_patch(run_patch(self.cluster.kubevirt, first), second)
 
-    def finish(self, name, age, queued, start_up):
-        """A migration that copied for 30 s, and succeeded 2 s later."""
+    def finish(self, name, age, queued, start_up, copy_time=5):
+        """A migration that succeeded 2 s after its transfer."""
         migration = self.cluster.migration(self.cluster.vmi, name, age)
         start = age - queued - start_up
         set_phase(migration, "Scheduling", age - queued)
-        set_phase(migration, "Succeeded", start - 32)
-        migration["status"]["migrationState"] |= {"startTimestamp": ago(start), "endTimestamp": ago(start - 30)}
+        end = start - copy_time
+        set_phase(migration, "Succeeded", end - 2)
+        migration["status"]["migrationState"] |= {"startTimestamp": ago(start), "endTimestamp": ago(end)}
+
+    def test_a_slow_transfer_counts_even_if_its_overhead_does_not(self):
+        self.finish("waited-for-a-node", 9000, 0, 250, copy_time=30)
+        forecast = self.vm()["forecast"]
+        self.assertEqual((forecast["overheadSamples"], forecast["expectedSeconds"]), (0, 38))
 
     def test_the_forecast_learns_from_finished_migrations(self):
         def overhead():

@@ -77,6 +77,14 @@ class HistoryTest(DumpTest):
         self.assertEqual((vm["verdict"], vm["forecast"]["expectedSeconds"]), ("too-big", planned["seconds"]))
         self.assertEqual(self.findings()["vm-unprotected"]["subjects"], ["vmi/prod/twin", "vmi/prod/web"])
 
+    def test_a_slow_neighbour_is_outweighed_by_two_fast_ones_or_by_the_vms_own_past(self):
+        for own, others in ((["fast"], ["slow"]), ([], ["slow", "fast", "fast"])):
+            self.history(*own)
+            for i, kind in enumerate(others):
+                add_history(self.cluster, self.cluster.vm(f"twin-{i}", "n2"), [kind])
+            unprotected = {vm for vm, verdict in self.verdicts().items() if verdict != "protected"}
+            self.assertEqual(unprotected, {"prod/twin-0"})
+
     def test_escalation_protects_a_vm_that_times_out_if_it_has_a_target(self):
         self.history("timeout")
         self.cluster.config["spec"]["evacuation"]["escalation"] = "pause"
