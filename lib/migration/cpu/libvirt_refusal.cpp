@@ -63,7 +63,7 @@ constexpr auto refusal_messages = std::to_array<RefusalMessage>({
     {"Unknown ramblock ", RefusalKind::device, RefusalTail::name},
     {"Length mismatch: ", RefusalKind::device, RefusalTail::name},
     {"Size mismatch: ", RefusalKind::device, RefusalTail::name},
-    {"VFIO migration is not supported", RefusalKind::device},
+    {"VFIO migration is not supported in", RefusalKind::device},
     {"t support migration", RefusalKind::device, RefusalTail::nothing, "VFIO device doesn"},
     {"savevm: unsupported version", RefusalKind::device},
     // A broken connection also fails to load a device, so these need the device's own complaint.
