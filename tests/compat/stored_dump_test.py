@@ -18,6 +18,8 @@ CODES = {"vmi", "node", "name", "source", "target", "verdict", "gate", "level", 
          "mechanism", "needsHook", "budgetSeconds", "memoryBytes", "installed", "installedNamespace", "kind"}
 # Wrong verdicts of a release, and the right ones. `where` knows no certain target of this VM.
 CORRECTED = {("0.7.0/dump.json", "protection"): {"story-2/moved": "unknown"}}
+# The causes of findings that a release missed, by their position. Its VMs are not protected against every stop.
+MISSED = {("0.8.0/dump.json", "check"): {7: "stop-causes"}}
 
 
 def codes(value):
@@ -55,6 +57,8 @@ class StoredDumpTest(unittest.TestCase):
                     for vmi, verdict in CORRECTED.get((releases.label(dump), question), {}).items():
                         (vm,) = [each for each in stored["codes"]["vms"] if each["vmi"] == vmi]
                         vm["verdict"] = verdict
+                    for position, cause in MISSED.get((releases.label(dump), question), {}).items():
+                        stored["codes"]["findings"].insert(position, {"cause": cause})
                     releases.assert_kept(stored, current)
 
 
