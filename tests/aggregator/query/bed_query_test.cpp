@@ -103,7 +103,9 @@ protected:
         return status == "True" ? "" : json::serialize(scout::test::at(service, "/status"));
     }
     [[nodiscard]] bool becomes_available() {
-        return run_until([this] { return availability().empty(); });
+        // The availability probe ignores the CA bundle, so it can pass before the proxy has that.
+        return run_until([this] { return availability().empty(); }) &&
+               run_until([this] { return ask(access, base).has_value(); });
     }
 
     /// An account of a namespace of its own, as its user.
