@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "cli/session/session.h"
-#include "drain/run/operations.h"
+#include "drain/operations.h"
 
 namespace scout::cli {
 

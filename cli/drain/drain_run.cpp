@@ -10,8 +10,8 @@
 
 #include "cli/drain/processes.h"
 #include "cli/drain/progress_meter.h"
+#include "drain/operations.h"
 #include "drain/run/controller.h"
-#include "drain/run/operations.h"
 
 namespace scout::cli {
 namespace {

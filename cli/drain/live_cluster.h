@@ -12,7 +12,7 @@
 #include "cli/session/session.h"
 #include "cluster/source/api_reader.h"
 #include "cluster/source/dump.h"
-#include "drain/run/operations.h"
+#include "drain/operations.h"
 #include "kube/client/api_error.h"
 #include "kube/client/resource.h"
 #include "kube/config/access.h"

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "cluster/source/dump_builder.h"
-#include "drain/run/operations.h"
+#include "drain/operations.h"
 
 namespace scout::drain::simulation {
 

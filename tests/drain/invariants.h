@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "drain/run/operations.h"
+#include "drain/operations.h"
 #include "tests/drain/world.h"
 
 /// What no upgrade may do. These read the world's truth, and none of the product's gates.

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "drain/run/operations.h"
+#include "drain/operations.h"
 #include "drain/settings.h"
 #include "tests/drain/api_model.h"
 #include "tests/drain/scenario.h"

@@ -7,11 +7,11 @@
 #include <string>
 
 #include "base/clock.h"
+#include "drain/operations.h"
 #include "drain/run/loss_watch.h"
 #include "drain/run/mover.h"
 #include "drain/run/node_drainer.h"
 #include "drain/run/node_upgrader.h"
-#include "drain/run/operations.h"
 #include "drain/run/record_store.h"
 #include "drain/run/run_state.h"
 #include "drain/run/step_chooser.h"

@@ -12,8 +12,8 @@
 
 #include "base/clock.h"
 #include "cluster/source/dump.h"
+#include "drain/operations.h"
 #include "drain/progress.h"
-#include "drain/run/operations.h"
 #include "drain/task.h"
 #include "migration/cpu/cpu_map.h"
 
