@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
 #include "base/clock.h"
@@ -32,6 +33,7 @@ struct Observation {
     std::map<std::string, int> exit_codes = {};  ///< of commands that have just ended, by node
     bool is_stale = false;                       ///< a watch has broken
     bool is_interrupted = false;
+    WallTime wall = {};
 };
 
 namespace op {
@@ -62,8 +64,8 @@ struct PatchNode {
 struct CreateMigration {
     kube::ObjectMeta vmi;
     std::string name;
-    std::string hostname;  ///< of the target
-    std::string drained;   ///< the node
+    std::string hostname;  ///< of the target; empty for any node
+    std::string drained;   ///< the node; empty outside a drain
 };
 
 /// It conflicts if the migration has changed.
@@ -87,6 +89,30 @@ struct RunCommand {
     std::string node;
 };
 
+/// Asks the API server itself, and no cache, for whole objects: the named one, or a list.
+struct ReadObjects {
+    std::string kind;
+    std::string ns;
+    std::string name = {};
+    std::string label_selector = {};
+    std::string field_selector = {};
+};
+
+/// It conflicts if the name is taken.
+struct CreateObject {
+    std::string kind;
+    std::string ns;
+    boost::json::object body;
+};
+
+/// A JSON merge patch. It conflicts unless the object has the body's metadata.resourceVersion.
+struct PatchObject {
+    std::string kind;
+    std::string ns;
+    std::string name;
+    boost::json::object body;
+};
+
 struct Exit {
     int code = 0;
 };
@@ -95,7 +121,8 @@ struct Exit {
 
 using Operation =
     std::variant<op::Wait, op::Sync, op::PatchNode, op::CreateMigration, op::DeleteMigration,
-                 op::StopVm, op::StartVm, op::EvictPod, op::RunCommand, op::Exit>;
+                 op::StopVm, op::StartVm, op::EvictPod, op::RunCommand, op::ReadObjects,
+                 op::CreateObject, op::PatchObject, op::Exit>;
 
 struct Outcome {
     enum class Code : std::uint8_t {
@@ -110,6 +137,7 @@ struct Outcome {
     std::string message = {};
     std::optional<kube::Node> node = std::nullopt;  ///< after a PatchNode or its conflict
     std::int64_t pid = 0;                           ///< of a RunCommand
+    boost::json::array objects = {};                ///< of a ReadObjects
 
     [[nodiscard]] bool is_ok() const { return code == Code::ok; }
 };

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cluster/model/disk_move_record.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <boost/describe/enum_from_string.hpp>
+#include <boost/describe/enum_to_string.hpp>
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
+
+#include "base/text/described_json.h"
+#include "kube/json/timestamps.h"
+
+namespace scout::cluster::disk_move {
+namespace {
+
+/// What decides whether the rest can be understood.
+struct RecordHead {
+    std::int64_t version = 0;
+    std::string phase;
+};
+BOOST_DESCRIBE_STRUCT(RecordHead, (), (version, phase))
+
+bool is_complete(const Record& record) {
+    return !record.disks.empty() &&
+           (record.phase != Phase::finishing || record.good != Side::unknown) &&
+           std::ranges::none_of(record.disks, [](const Disk& disk) {
+               return disk.volume.empty() || disk.old_claim.empty() || disk.new_claim.empty();
+           });
+}
+
+}  // namespace
+
+std::string_view to_string(Phase phase) noexcept {
+    return boost::describe::enum_to_string(phase, "");
+}
+
+std::string_view to_string(Side side) noexcept {
+    if (side == Side::unknown) {
+        return "unknown";
+    }
+    return side == Side::old_claims ? "old" : "new";
+}
+
+Result<Record> parse_record(std::string_view text) {
+    auto head = described::parse<RecordHead>(text);
+    if (!head) {
+        return fail(std::move(head.error()));
+    }
+    if (head->version != Record{}.version) {
+        return fail(Errc::invalid, fmt::format("expected version {}, found {}; a newer scoutctl "
+                                               "may have written it",
+                                               Record{}.version, head->version));
+    }
+    if (auto phase = Phase::holding;
+        !boost::describe::enum_from_string(head->phase.c_str(), phase)) {
+        return fail(Errc::invalid, fmt::format("the phase '{}' is not known", head->phase));
+    }
+    auto record = described::parse<Record>(text);
+    if (record && !is_complete(*record)) {
+        return fail(Errc::invalid, "it does not name the claims");
+    }
+    return record;
+}
+
+std::string record_text(const Record& record) {
+    return boost::json::serialize(described::write(record));
+}
+
+bool is_driven(const Record& record, WallTime now) {
+    const auto renewed = record.holder ? kube::parse_time(record.holder->renewed) : std::nullopt;
+    return renewed && now - *renewed < std::chrono::minutes{1};
+}
+
+std::vector<std::string> claims_of(const Record& record, Side side) {
+    std::vector<std::string> out;
+    for (const auto& disk : record.disks) {
+        if (side != Side::unknown) {
+            out.push_back(side == Side::old_claims ? disk.old_claim : disk.new_claim);
+        }
+    }
+    return out;
+}
+
+}  // namespace scout::cluster::disk_move
