@@ -56,10 +56,7 @@ std::vector<List> longhorn_lists() {
 /// What only pre-flight reads. Of most kinds it needs to know only which objects exist.
 std::vector<List> preflight_lists() {
     return {
-        {resource_of(Kind::capacity), "storageClassName capacity maximumVolumeSize"},
-        {resource_of(Kind::storage_profile), "status"},
         {resource_of(Kind::data_volume), "spec.pvc spec.storage status"},
-        {resource_of(Kind::limit_range), "spec"},
         {resource_of(Kind::network), "spec.config"},
         {resource_of(Kind::network_policy), "spec"},
         {resource_of(Kind::priority_class), ""},

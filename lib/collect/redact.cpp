@@ -9,6 +9,7 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
+#include "cluster/model/disk_move_record.h"
 #include "kube/kubevirt/launcher_grace.h"
 #include "kube/kubevirt/stop_hook.h"
 #include "kube/objects/meta.h"
@@ -43,6 +44,22 @@ void keep_members(json::value* value, Keep keep) {
     *object = std::move(kept);
 }
 
+/// The record of a disk move holds dataVolumeTemplates, whose sources may have credentials.
+void redact_disk_move(json::value& value) {
+    auto record =
+        cluster::disk_move::parse_record(value.is_string() ? value.get_string().subview() : "");
+    if (!record) {
+        value = redacted;
+        return;
+    }
+    for (auto& disk : record->disks) {
+        disk.old_template.clear();
+    }
+    // Afterwards, cutting a URL could break the JSON.
+    record->detail = without_url_credentials(record->detail);
+    value = record_text(*record);
+}
+
 bool keep_annotation(std::string_view key, json::value& value) {
     static constexpr auto with_value = std::to_array<std::string_view>({
         kube::evacuation_annotation,
@@ -50,6 +67,7 @@ bool keep_annotation(std::string_view key, json::value& value) {
         preflight::network_resource,
         "field.cattle.io/resourceQuota",
         "harvesterhci.io/skipResourceQuotaAutoScaling",
+        "helm.toolkit.fluxcd.io/driftDetection",
         "kubevirt.io/allow-pod-bridge-network-live-migration",
         "kubevirt.io/cluster-instancetype-name",
         "kubevirt.io/create-migration-target",
@@ -57,6 +75,7 @@ bool keep_annotation(std::string_view key, json::value& value) {
         "kubevirt.io/eviction-source",
         "kubevirt.io/heartbeat",
         "kubevirt.io/instancetype-name",
+        "kustomize.toolkit.fluxcd.io/reconcile",
         "machineconfiguration.openshift.io/currentConfig",
         "machineconfiguration.openshift.io/desiredConfig",
         "meta.helm.sh/release-name",
@@ -65,7 +84,11 @@ bool keep_annotation(std::string_view key, json::value& value) {
         "starved_resource",
         "storageclass.kubernetes.io/is-default-class",
         "storageclass.kubevirt.io/is-default-virt-class",
+        "volume.kubernetes.io/selected-node",
     });
+    if (key == cluster::disk_move::record_annotation) {
+        redact_disk_move(value);
+    }
     if (key.starts_with(kube::our_annotations) || std::ranges::count(with_value, key) > 0) {
         return true;
     }

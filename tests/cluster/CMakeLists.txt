@@ -29,6 +29,11 @@ scout_test(cluster_guard
         guard/change_test.cpp guard/disk_test.cpp guard/stop_test.cpp
     LINK scout::cluster Boost::json)
 
+scout_test(cluster_disks
+    SOURCES
+        disks/claims_test.cpp disks/preconditions_test.cpp
+    LINK scout::cluster scout::collect Boost::json)
+
 # On a real API server: tests/bed/README.md.
 scout_test(cluster_bed
     SOURCES

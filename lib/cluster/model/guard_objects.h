@@ -5,6 +5,7 @@
 
 #include "base/text/shared_map.h"
 #include "base/text/shared_text.h"
+#include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 
 namespace scout::cluster {
@@ -18,6 +19,7 @@ struct Excerpt {
     bool is_deleting = false;
     SharedMap conditions;  ///< messages by type, of a VM's true conditions that the guard reads
     SharedMap fields;      ///< JSON by JSON pointer; objects share equal values
+    SharedMap annotations = {};  ///< ours only
 };
 
 /// What only the guard reads. Each list is in the order of namespaces and names.
@@ -30,6 +32,8 @@ struct GuardObjects {
     std::vector<Excerpt> data_volumes;
     bool all_claims = false;  ///< a claim that is not in the input does not exist
     bool is_harvester = false;
+    /// With Part::records: when VMIs started, migrated and stopped.
+    std::vector<kube::SeenEvent> vmi_events = {};
 };
 
 }  // namespace scout::cluster

@@ -57,13 +57,37 @@ Status read_json(JsonValue value, Driver& target) {
 
 /// A volume has a member of the name of its kind.
 struct VolumeSpec {
-    scheduling::Volume& volume;
+    PersistentVolume& object;
     std::vector<std::string>& members;
     std::string reclaim_policy = {};
 };
+/// The members that decide which claims it can bind to.
+Status read_binding_member(std::string_view key, JsonValue item, PersistentVolume& volume) {
+    Status done;
+    if (item.is_null().value_or(false)) {
+        return done;
+    }
+    if (key == "storageClassName") {
+        done = read_json(item, volume.storage_class);
+    } else if (key == "accessModes") {
+        done = read_json(item, volume.properties.access_modes);
+    } else if (key == "volumeMode") {
+        volume.properties.is_block = item.text().value_or("") == "Block";
+    } else if (key == "capacity") {
+        ByteCount size;
+        done = read_members(item, Field{"storage", size});
+        volume.capacity = size.bytes;
+    } else if (key == "claimRef") {
+        std::string ns;
+        std::string name;
+        done = read_members(item, Field{"namespace", ns}, Field{"name", name});
+        volume.claim = scheduling::claim_key(ns, name);
+    }
+    return done;
+}
 Status read_json(JsonValue value, VolumeSpec& target) {
     return read_map(value, [&target](std::string_view key, JsonValue item) -> Status {
-        auto& volume = target.volume;
+        auto& volume = target.object.volume;
         target.members.emplace_back(key);
         if (key == "csi") {
             return read_members(item, Field{"driver", volume.driver},
@@ -76,8 +100,30 @@ Status read_json(JsonValue value, VolumeSpec& target) {
             NodeTerms terms{volume.node_terms};
             return read_members(item, Field{"required", terms});
         }
-        return {};
+        return read_binding_member(key, item, target.object);
     });
+}
+
+struct ClaimAnnotations {
+    VolumeClaim& claim;
+    bool is_bind_completed = false;
+};
+Status read_json(JsonValue value, ClaimAnnotations& target) {
+    return kube::read_annotations(
+        value, target.claim.annotations, [&target](std::string_view key, JsonValue item) {
+            target.is_bind_completed =
+                target.is_bind_completed || key == "pv.kubernetes.io/bind-completed";
+            return key == selected_node_annotation ? read_json(item, target.claim.selected_node)
+                                                   : Status{};
+        });
+}
+
+struct ClaimOwner {
+    kube::SharedText kind;
+    std::string name;
+};
+Status read_json(JsonValue value, ClaimOwner& target) {
+    return read_members(value, Field{"kind", target.kind}, Field{"name", target.name});
 }
 
 /// A quota's amounts, under names such as "requests.cpu" and "count/pods".
@@ -185,18 +231,35 @@ Result<CsiNode> decode_csi_node(JsonObject& object) {
 Result<VolumeClaim> decode_volume_claim(JsonObject& object) {
     VolumeClaim out;
     auto& claim = out.claim;
-    std::vector<std::string> modes;
+    auto& modes = out.access_modes;
     std::optional<WallTime> deletion;
-    std::optional<std::string> completed;
+    ClaimAnnotations annotations{out};
+    std::vector<ClaimOwner> owners;
+    LabelSelectorOf selector{out.selector};
+    ByteCount request;
+    ByteCount capacity;
+    std::string source;
     std::string mode;
     std::string phase;
     auto status = object.read(
         metadata(out.meta, Field{"deletionTimestamp", deletion},
-                 Nested{"annotations", Field{"pv.kubernetes.io/bind-completed", completed}}),
+                 Field{"creationTimestamp", out.creation}, Field{"labels", out.labels},
+                 Field{"annotations", annotations}, Field{"ownerReferences", owners}),
         Nested{"spec", Field{"volumeName", claim.volume}, Field{"accessModes", modes},
-               Field{"storageClassName", out.storage_class}, Field{"volumeMode", mode}},
-        Nested{"status", Field{"phase", phase}});
-    claim.bound = !claim.volume.empty() && completed.has_value();
+               Field{"storageClassName", out.storage_class}, Field{"volumeMode", mode},
+               Field{"selector", selector},
+               Nested{"resources", Nested{"requests", Field{"storage", request}}},
+               Nested{"dataSource", Field{"name", source}},
+               Nested{"dataSourceRef", Field{"name", source}}},
+        Nested{"status", Field{"phase", phase}, Nested{"capacity", Field{"storage", capacity}}});
+    out.request = request.bytes;
+    out.capacity = capacity.bytes;
+    out.has_source = !source.empty();
+    if (!owners.empty()) {
+        out.owner_kind = owners.front().kind;
+        out.owner_name = owners.front().name;
+    }
+    claim.bound = !claim.volume.empty() && annotations.is_bind_completed;
     claim.lost = phase == "Lost";
     out.is_block = mode == "Block";
     claim.deleting = deletion.has_value();
@@ -321,11 +384,11 @@ Result<PersistentVolume> decode_persistent_volume(JsonObject& object) {
     auto& volume = out.volume;
     PlainLabels labels{volume.labels};
     std::vector<std::string> members;
-    VolumeSpec spec{volume, members};
+    VolumeSpec spec{out, members};
     std::optional<WallTime> deletion;
     auto status = object.read(
         metadata(out.meta, Field{"labels", labels}, Field{"deletionTimestamp", deletion}),
-        Field{"spec", spec});
+        Field{"spec", spec}, Nested{"status", Field{"phase", out.phase}});
     out.is_retained = spec.reclaim_policy == "Retain";
     out.is_deleting = deletion.has_value();
     volume.translated = is_translated(members);

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "cluster/scheduler/guest_spec.h"
+#include "cluster/scheduler/storage_objects.h"
 #include "cluster/scheduler/upgrade_objects.h"
 #include "kube/objects/labelled.h"
 #include "kube/objects/meta.h"
@@ -61,6 +62,7 @@ struct ScheduledPod {
     kube::SharedText controller = {};  ///< the kind of its controller; "Node" for a mirror pod
     bool ready = false;
     bool pending = false;  ///< its phase
+    bool failed = false;   ///< its phase
     bool has_empty_dir = false;
     Preferences preferences = {};
     std::optional<WallTime> deletion = {};  ///< when its grace period ends
@@ -81,6 +83,7 @@ struct VmiWishes {
     std::vector<std::string> moved_away;  ///< claims that its volumes leave by the next migration
     GuestSpec guest = {};
     Preferences preferences = {};
+    std::vector<std::string> moved_to = {};  ///< the new claim for each of `moved_away`
 };
 [[nodiscard]] Result<VmiWishes> decode_vmi_wishes(kube::JsonObject& object);
 
@@ -109,6 +112,17 @@ struct VolumeClaim {
     std::string storage_class;  ///< its name; empty: none
     migration::scheduling::Claim claim;
     bool is_block = false;  ///< its volume mode
+    kube::Labels labels = {};
+    kube::Labels annotations = {};  ///< ours only
+    std::vector<kube::SharedText> access_modes = {};
+    std::int64_t request = 0;             ///< in bytes; 0 if it is not known
+    std::int64_t capacity = 0;            ///< likewise
+    kube::SharedText selected_node = {};  ///< for which its volume is provisioned
+    kube::SharedText owner_kind = {};     ///< of its first owner
+    std::string owner_name = {};
+    bool has_source = false;  ///< a dataSource or dataSourceRef fills it
+    std::optional<migration::scheduling::LabelSelector> selector = {};
+    std::optional<WallTime> creation = {};
 };
 [[nodiscard]] Result<VolumeClaim> decode_volume_claim(kube::JsonObject& object);
 
@@ -117,6 +131,11 @@ struct PersistentVolume {
     migration::scheduling::Volume volume;
     bool is_retained = false;  ///< its reclaim policy is Retain
     bool is_deleting = false;
+    kube::SharedText storage_class = {};
+    ClaimProperties properties = {};
+    std::int64_t capacity = 0;    ///< in bytes
+    kube::SharedText phase = {};  ///< a dump of format 1 lacks it, the volume mode and the claim
+    std::string claim = {};       ///< NAMESPACE/NAME of its claimRef; empty without one
 };
 [[nodiscard]] Result<PersistentVolume> decode_persistent_volume(kube::JsonObject& object);
 
@@ -243,6 +262,7 @@ struct SchedulingObjects {
     /// Without `all_networks`: the namespaces whose definitions were listed.
     std::set<std::string, std::less<>> network_namespaces = {};
     std::vector<StateStorage> state_storage = {};
+    StorageObjects storage = {};
 };
 
 /// The same as the scheduler's view. Its nodes are in the order of `nodes`. It shares the pods.

@@ -183,6 +183,7 @@ public:
         while (!responds) {
             loop_.run_one();
         }
+        std::ranges::for_each(listers_, &KindLister::expire_unwatched);
         return *responds && !builder_.has_recovered() &&
                std::ranges::all_of(listers_, &KindLister::is_current);
     }

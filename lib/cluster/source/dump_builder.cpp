@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <numeric>
 #include <ranges>
 #include <set>
@@ -89,6 +90,7 @@ void add_remarks(const DumpDraft& draft, std::vector<LeftOut>& left_out) {
 void share_scheduling(DumpDraft& draft, const KindNames& kinds) {
     if (kinds.contains(first_format_kind)) {
         forget_doubtful_state_class(draft.scheduling);
+        draft.scheduling.storage.is_first_format = true;
     }
     const auto scheduling = std::make_shared<SchedulingObjects>(std::move(draft.scheduling));
     draft.objects.scheduling = scheduling;
@@ -99,10 +101,24 @@ void share_scheduling(DumpDraft& draft, const KindNames& kinds) {
     }
 }
 
+bool is_lifecycle_event(const kube::SeenEvent& event) {
+    return event.kind == "VirtualMachineInstance" &&
+           (event.reason == "Migrated" || event.reason == "Migrating" ||
+            event.reason == "Started" || event.reason == "Stopped");
+}
+
 bool lost_objects_of(const Dump& dump, std::string_view kind) {
     return std::ranges::any_of(dump.left_out, [kind](const LeftOut& each) {
         return each.loss != Loss::none && each.kind == kind;
     });
+}
+
+KindNames complete_kinds(const Dump& dump, const DumpBuilder& builder) {
+    auto out = lost_objects_of(dump, "") ? KindNames{} : dump.kinds;
+    std::erase_if(out, [&dump, &builder](const std::string& kind) {
+        return builder.find("", kind) == nullptr || lost_objects_of(dump, kind);
+    });
+    return out;
 }
 
 }  // namespace
@@ -257,9 +273,12 @@ void DumpBuilder::finish(DumpDraft& draft, Dump& dump, ListScope networks) const
         draft.scheduling.knows_budgets =
             parts_.has(Part::budgets) && is_complete("PodDisruptionBudget");
         draft.scheduling.knows_replicas = is_complete("Replica") && !lost_objects_of(dump, "");
+        draft.scheduling.storage.listed = complete_kinds(dump, *this);
         share_scheduling(draft, dump.kinds);
     }
     if (parts_.has(Part::guard)) {
+        std::ranges::copy_if(draft.records.events, std::back_inserter(draft.guard.vmi_events),
+                             &is_lifecycle_event);
         draft.guard.all_claims = has_whole_lists(dump) && is_complete("PersistentVolumeClaim");
         draft.guard.is_harvester = recognise_platform(draft.objects).name == "harvester";
         draft.objects.guard = std::make_shared<GuardObjects>(std::move(draft.guard));

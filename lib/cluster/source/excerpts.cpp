@@ -25,6 +25,9 @@ namespace pointer = kube::pointer;
 
 // `collect` must keep these fields; see kept_fields.cpp.
 constexpr auto vm_fields = std::to_array<std::string_view>({
+    "/metadata/annotations/helm.toolkit.fluxcd.io~1driftDetection",
+    "/metadata/annotations/kustomize.toolkit.fluxcd.io~1reconcile",
+    "/metadata/labels/kustomize.toolkit.fluxcd.io~1name",
     "/spec/running",
     "/spec/runStrategy",
     "/spec/instancetype/name",
@@ -52,6 +55,10 @@ constexpr auto vm_fields = std::to_array<std::string_view>({
     "/spec/template/spec/tolerations",
     "/spec/template/spec/topologySpreadConstraints",
     "/spec/template/spec/volumes",
+    "/status/restoreInProgress",
+    "/status/snapshotInProgress",
+    "/status/stateChangeRequests",
+    "/status/volumeRequests",
     "/status/volumeUpdateState/volumeMigrationState/migratedVolumes",
 });
 
@@ -128,7 +135,26 @@ std::string_view manager_of(const json::value& metadata) {
             return manager;
         }
     }
+    // Before 3.0, Argo CD marks objects only with a label that Helm charts use too.
+    for (const auto& entry : pointer::items(metadata, "/managedFields")) {
+        if (pointer::text(entry, "/manager").starts_with("argocd-")) {
+            return "Argo CD";
+        }
+    }
     return {};
+}
+
+SharedMap pick_annotations(const json::value& root, kube::TextPool& texts) {
+    std::vector<SharedMap::Entry> ours;
+    if (const auto* all = pointer::at(root, "/metadata/annotations").if_object()) {
+        for (const auto& each : *all) {
+            if (each.key().starts_with(kube::our_annotations)) {
+                ours.emplace_back(texts.get(each.key()),
+                                  texts.get(pointer::text(each.value(), "")));
+            }
+        }
+    }
+    return SharedMap{std::move(ours)};
 }
 
 Result<Excerpt> decode(kube::JsonObject& object, std::span<const std::string_view> paths) {
@@ -156,6 +182,7 @@ Result<Excerpt> decode(kube::JsonObject& object, std::span<const std::string_vie
         out.conditions = pick_conditions(root, texts);
     }
     out.fields = pick_fields(root, paths, texts);
+    out.annotations = pick_annotations(root, texts);
     return out;
 }
 

@@ -28,7 +28,8 @@ std::string vmi_spec_fields() {
                  "name state model macAddress pciAddress bridge masquerade sriov passtBinding "
                  "binding") +
            under("volumes",
-                 "name *.name *.claimName *.secretName *.optional *.hotpluggable *.secretRef.name "
+                 "name *.name *.claimName *.secretName *.optional *.readOnly *.hotpluggable "
+                 "*.secretRef.name "
                  "*.networkDataSecretRef.name sysprep.*.name serviceAccount ephemeral emptyDisk "
                  "hostDisk.shared");
 }
@@ -51,7 +52,8 @@ std::string vm_fields() {
     return "spec.running spec.runStrategy spec.template.metadata.labels status.printableStatus "
            "status.conditions status.startFailure status.stateChangeRequests.action "
            "status.snapshotInProgress status.restoreInProgress status.volumeUpdateState "
-           "spec.updateVolumesStrategy spec.instancetype.name spec.instancetype.kind" +
+           "spec.updateVolumesStrategy spec.instancetype.name spec.instancetype.kind "
+           "status.volumeRequests.*.name metadata.managedFields.manager" +
            under("spec.dataVolumeTemplates", "metadata.name spec.pvc spec.storage") +
            under("spec.template.spec", vmi_spec_fields());
 }

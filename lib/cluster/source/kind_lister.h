@@ -22,10 +22,13 @@ namespace scout::cluster {
 /// How long a failing list is retried, because the server may be restarting.
 inline constexpr std::chrono::milliseconds list_retry_time{10'000};
 
-/// The namespace in which to list the kind. The KubeVirt object is not in a VM's namespace.
+/// The namespace in which to list the kind. Two kinds are not in a VM's namespace.
 [[nodiscard]] inline std::string list_namespace(const kube::Resource& resource,
                                                 const ApiSource& source) {
-    return resource.namespaced && resource.kind != "KubeVirt" ? source.ns : std::string{};
+    return resource.namespaced && resource.kind != "KubeVirt" &&
+                   resource.kind != "CSIStorageCapacity"
+               ? source.ns
+               : std::string{};
 }
 
 [[nodiscard]] inline bool is_vital(const KnownKind& kind, const ApiSource& source) {
@@ -106,12 +109,16 @@ public:
     [[nodiscard]] std::size_t changes() const noexcept { return changes_; }
     /// The objects are those of one list and an unbroken watch, or no list has ended yet.
     [[nodiscard]] bool is_current() const {
+        if (is_only_listed()) {
+            return true;
+        }
         const auto lists = reflector_.counters().lists;
         return unreadable_ == 0 && !is_listed_again_ &&
                (lists == 0 || (lists == 1 && reflector_.state() == kube::ReflectorState::watching));
     }
     [[nodiscard]] bool has_lost_watch() const {
-        return ended_ && (is_listed_again_ || reflector_.state() == kube::ReflectorState::failing);
+        return ended_ && !is_only_listed() &&
+               (is_listed_again_ || reflector_.state() == kube::ReflectorState::failing);
     }
     [[nodiscard]] const kube::Reflector& reflector() const noexcept { return reflector_; }
 
@@ -126,6 +133,9 @@ public:
         return reflector_.counters().lists > 0 &&
                (has_watched_ || reflector_.counters().forbidden == 0);
     }
+
+    /// Before the objects are read again. Those that may be stale then count as not read.
+    void expire_unwatched() { is_expired_ = is_only_listed(); }
 
     void note_state() {
         has_watched_ = has_watched_ || reflector_.state() == kube::ReflectorState::watching;
@@ -173,6 +183,9 @@ public:
 
     /// Adds the kind to the dump's complete kinds, or says why it is not complete.
     void report(Dump& dump) const {
+        if (is_expired_) {
+            return;
+        }
         LeftOut lost{.place = name_, .reason = {}, .kind = objects_->kind().resource.kind};
         const auto& counters = reflector_.counters();
         const bool is_empty =
@@ -196,6 +209,12 @@ public:
     }
 
 private:
+    /// The roles of 0.8.0 may list the kinds of Part::disks, but not watch them. That is no reason
+    /// to list the whole cluster again.
+    [[nodiscard]] bool is_only_listed() const {
+        return objects_->kind().decoders.front().part == Part::disks &&
+               reflector_.counters().lists > 0 && !is_watched();
+    }
     [[nodiscard]] bool is_forbidden() const {
         return !ended_ && reflector_.state() == kube::ReflectorState::forbidden;
     }
@@ -231,6 +250,7 @@ private:
     std::size_t unreadable_ = 0;
     std::string first_error_;
     bool has_watched_ = false;
+    bool is_expired_ = false;
     bool listing_ = false;
     bool is_listed_again_ = false;
     bool ended_ = false;  ///< a list is complete, or the kind is not served

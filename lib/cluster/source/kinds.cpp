@@ -97,6 +97,8 @@ Owner& member_of_draft(DumpDraft& draft) {
         return draft.objects;
     } else if constexpr (std::is_same_v<Owner, SchedulingObjects>) {
         return draft.scheduling;
+    } else if constexpr (std::is_same_v<Owner, StorageObjects>) {
+        return draft.scheduling.storage;
     } else if constexpr (std::is_same_v<Owner, Records>) {
         return draft.records;
     } else if constexpr (std::is_same_v<Owner, GuardObjects>) {
@@ -358,7 +360,27 @@ std::vector<KnownKind> table_of_kinds() {
          .fields =
              under("spec",
                    "*.driver csi.volumeHandle nodeAffinity accessModes capacity storageClassName "
-                   "persistentVolumeReclaimPolicy")},
+                   "persistentVolumeReclaimPolicy volumeMode claimRef.namespace claimRef.name") +
+             "status.phase"},
+        {.resource = v1_resource(storage, "csistoragecapacities", "CSIStorageCapacity", true),
+         .decoders = {decode_into(Part::disks, &StorageObjects::capacities,
+                                  &decode_storage_capacity)},
+         .fields = "storageClassName capacity maximumVolumeSize nodeTopology",
+         .absence = Absence::silent,
+         .is_empty_if_not_served = true},
+        {.resource = {.group = "cdi.kubevirt.io",
+                      .version = "v1beta1",
+                      .plural = "storageprofiles",
+                      .kind = "StorageProfile",
+                      .namespaced = false},
+         .decoders = {decode_into(Part::disks, &StorageObjects::profiles, &decode_storage_profile)},
+         .fields = "status",
+         .absence = Absence::silent,
+         .is_empty_if_not_served = true},
+        {.resource = v1_resource("", "limitranges", "LimitRange", true),
+         .decoders = {decode_into(Part::disks, &StorageObjects::limits, &decode_claim_limits)},
+         .fields = "spec",
+         .absence = Absence::silent},
         {.resource = v1_resource(storage, "storageclasses", "StorageClass", false),
          .decoders = {decode_into(Part::scheduling, &Scheduling::classes, &decode_storage_class)},
          .fields = "provisioner volumeBindingMode allowedTopologies"},

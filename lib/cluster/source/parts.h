@@ -23,6 +23,7 @@ enum class Part : std::uint8_t {
     refusals,  ///< Objects::refusals
     idle_vms,  ///< Objects::idle_vms
     guard,     ///< Objects::guard
+    disks,     ///< SchedulingObjects::storage
 };
 
 class Parts {
@@ -56,6 +57,8 @@ inline constexpr Parts placement_parts{Part::objects, Part::policies,   Part::co
 inline constexpr Parts health_parts{Part::records, Part::health};
 /// What Guard reads.
 inline constexpr Parts guard_parts = placement_parts.with({Part::budgets, Part::guard});
+/// What DiskPlanner reads.
+inline constexpr Parts disk_parts = guard_parts.with({Part::disks});
 /// Everything in Objects but `idle_vms` and `guard`.
 inline constexpr Parts object_parts = placement_parts.with({Part::plugins, Part::budgets});
 

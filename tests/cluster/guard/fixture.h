@@ -51,6 +51,7 @@ protected:
     void set_text(const std::string& path, std::string_view text) {
         set(path, fmt::format("\"{}\"", text));
     }
+    [[nodiscard]] boost::json::value& tree() { return objects_; }
     void erase(const std::string& path) { set(path, "null"); }
     void set_template(const std::string& path, std::string_view json) {
         set("vm/spec/template/spec/" + path, json);
