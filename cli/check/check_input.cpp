@@ -58,7 +58,7 @@ Status read_check_objects(Session& session, check::Sources& input, bool needs_pl
     input.map = *map;
     input.ns = session.input().selection.ns;
     input.commands = printed_commands(session.input());
-    auto parts = assess::assessed_parts.with({cluster::Part::pools});
+    auto parts = assess::assessed_parts.with({cluster::Part::pools, cluster::Part::disks});
     if (needs_plugins) {
         parts.add(cluster::Part::plugins);
     }

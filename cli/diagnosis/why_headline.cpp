@@ -15,6 +15,7 @@
 #include "cli/output/style.h"
 #include "cluster/diagnosis/cause_story.h"
 #include "cluster/diagnosis/own_acts.h"
+#include "cluster/guard/disk_text.h"
 #include "kube/objects/meta.h"
 #include "migration/diagnosis/cause.h"
 #include "migration/diagnosis/requester.h"
@@ -38,13 +39,17 @@ std::string end_time_clause(const CauseStory& story) {
     return story.ended && *story.ended != WallTime{} ? " at " + rfc3339(*story.ended) : "";
 }
 
-/// The text of the first present problem, after a space. May be empty.
+/// The text of the first present problem or of a disk move, after a space. May be empty.
 std::string first_problem_text(const VmWhy& answer) {
     if (answer.present) {
         for (const auto& each : answer.present->problems) {
             if (each.problem.cause != "crashed") {  // The headline tells of the crash itself.
                 return " " + each.problem.text;
             }
+        }
+        const auto& disks = answer.present->disks;
+        if (disks.state != cluster::DiskState::settled && disks.cause != cluster::DiskCause::none) {
+            return " " + disk_text(disks);
         }
     }
     return {};

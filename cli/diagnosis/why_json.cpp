@@ -8,6 +8,7 @@
 #include "cli/diagnosis/report_parts.h"
 #include "cli/diagnosis/why_answers.h"
 #include "cli/output/advice_parts.h"
+#include "cli/output/disk_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
 
@@ -126,6 +127,7 @@ boost::json::value to_json(const VmWhy& answer) {
     const auto state = answer.present ? answer.present->state : std::nullopt;
     object["health"] = json_text_or_null(state ? to_string(*state) : "");
     object["status"] = json_text_or_null(answer.present ? answer.present->status : "");
+    object["disks"] = answer.present ? json_disk_state(answer.present->disks) : nullptr;
     object["problems"] = answer.present ? json_present_problems(*answer.present) : nullptr;
     return object;
 }

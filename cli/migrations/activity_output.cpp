@@ -14,9 +14,11 @@
 #include "base/text/duration.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/migrate/move_output.h"
+#include "cli/output/disk_parts.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
+#include "cluster/guard/disk_text.h"
 #include "kube/objects/meta.h"
 
 namespace scout::cli {
@@ -135,6 +137,14 @@ boost::json::value activity_json(const ActivityReport& report) {
     object["time"] = json_text(rfc3339(report.at));
     object["migrations"] = std::move(migrations);
     object["drains"] = std::move(drains);
+    boost::json::array moves;
+    for (const auto& [vm, disks] : report.disk_moves) {
+        moves.emplace_back(
+            boost::json::object{{"vmi", json_text(vm)}, {"disks", json_disk_state(disks)}});
+    }
+    if (!moves.empty()) {
+        object["diskMoves"] = std::move(moves);
+    }
     return object;
 }
 
@@ -181,6 +191,11 @@ std::string activity_tables(const ActivityReport& report, const TableStyle& styl
     }
     if (!activity.migrations.empty()) {
         text += "\n" + active_migrations_table(report, style);
+    }
+    for (const auto& [vm, disks] : report.disk_moves) {
+        text +=
+            "\n" +
+            prose(fmt::format("{} ({}): {}", vm, to_string(disks.cause), disk_text(disks)), style);
     }
     return text;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
 #include <string>
 
 #include <boost/json/object.hpp>
@@ -9,6 +10,7 @@
 #include "base/clock.h"
 #include "cli/output/style.h"
 #include "cluster/diagnosis/migration_activity.h"
+#include "cluster/guard/disk_state.h"
 
 /// The tables and the JSON of `scoutctl migrations`.
 namespace scout::cli {
@@ -19,6 +21,8 @@ struct ActivityReport {
     std::string scope;           ///< " in namespace shop"; empty without a filter
     bool all_migrations = true;  ///< no migration in the scope can be missing
     bool all_vms = true;         ///< no VM on a drained node can be missing
+    /// The VMs whose disks are not settled, by NAMESPACE/NAME. A watch does not read them.
+    std::map<std::string, cluster::DiskComparison> disk_moves = {};
 };
 
 [[nodiscard]] boost::json::object migration_row_json(const cluster::MigrationRow& row);

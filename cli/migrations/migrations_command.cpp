@@ -12,6 +12,8 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cluster/diagnosis/migration_activity.h"
+#include "cluster/guard/guard.h"
+#include "cluster/model/find_vmi.h"
 
 namespace scout::cli {
 namespace {
@@ -36,11 +38,24 @@ int show_migration_names(Session& session, const std::vector<cluster::MigrationR
     return session.show_names("virtualmachineinstancemigration.kubevirt.io", names);
 }
 
+void add_disk_moves(const cluster::Dump& dump, const NameFilter& filter, ActivityReport& report) {
+    const cluster::Guard guard(dump.objects);
+    for (const auto& vmi : dump.objects.vmis) {
+        const auto name = cluster::full_name(vmi.meta);
+        const auto disks = guard.disks_of(name);
+        if (filter.includes(name) && disks.state != cluster::DiskState::settled &&
+            disks.cause != cluster::DiskCause::none &&
+            disks.cause != cluster::DiskCause::replaced) {
+            report.disk_moves.emplace(name, disks);
+        }
+    }
+}
+
 int list_migrations(Session& session) {
     constexpr cluster::NeededKind migrations{.kind = needs::any_migrations.kind, .required = true};
     session.expect(needs::question({needs::all_nodes, needs::all_vmis, migrations, needs::any_pods,
                                     needs::any_events, needs::any_kubevirt}));
-    const auto dump = session.records({cluster::Part::objects});
+    const auto dump = session.records(cluster::guard_parts);
     const auto filter = dump ? session.vm_filter() : fail(dump.error());
     if (!filter) {
         return session.fail_with(Error{filter.error()}.within("migrations"));
@@ -59,6 +74,7 @@ int list_migrations(Session& session) {
     if (session.format() == Format::name) {
         return show_migration_names(session, rows, *filter);
     }
+    add_disk_moves(*dump, *filter, report);
     add_aggregator_progress(session, rows);
     return session.show(report, &activity_json, &activity_tables);
 }

@@ -27,6 +27,7 @@ enum class Code : std::uint8_t {
     kubevirt_unhealthy,
     vm_runs_twice,
     vm_down,
+    wrong_disk,
     vm_stuck,
     node_under_pressure,
     scout_down,
@@ -64,6 +65,7 @@ enum class Code : std::uint8_t {
     policy_ineffective,
     drain_deletes_pod,
     drain_waits,
+    old_claim,
     policy_unused,
 };
 
@@ -78,6 +80,7 @@ inline constexpr auto code_infos = std::to_array<CodeInfo>({
     {.name = "kubevirt-unhealthy", .severity = Severity::error},
     {.name = "vm-runs-twice", .severity = Severity::error},
     {.name = "vm-down", .severity = Severity::error},
+    {.name = "wrong-disk", .severity = Severity::error},
     {.name = "vm-stuck", .severity = Severity::error},
     {.name = "node-under-pressure", .severity = Severity::error},
     {.name = "scout-down", .severity = Severity::error},
@@ -115,6 +118,7 @@ inline constexpr auto code_infos = std::to_array<CodeInfo>({
     {.name = "policy-ineffective", .severity = Severity::warning},
     {.name = "drain-deletes-pod", .severity = Severity::info},
     {.name = "drain-waits", .severity = Severity::info},
+    {.name = "old-claim", .severity = Severity::info},
     {.name = "policy-unused", .severity = Severity::info},
 });
 static_assert(code_infos.size() == static_cast<std::size_t>(Code::policy_unused) + 1);

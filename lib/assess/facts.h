@@ -86,8 +86,10 @@ void assess_nodes(const Facts& facts, Roots& roots, std::vector<Subject>& out);
 void assess_components(const Facts& facts, Roots& roots, std::vector<Subject>& out);
 void assess_vms(const Facts& facts, const Roots& roots, std::vector<Subject>& out);
 void assess_migrations(const Facts& facts, const Roots& roots, Assessment& out);
-/// Gives each listed VM its problem. assess_migrations() calls it.
-void add_stuck_problems(const std::vector<migration::StuckAnswer>& listed,
+/// Gives a row the cause of a disk move that cannot finish, and drops those that scoutctl expects.
+void blame_disk_moves(const Facts& facts, std::vector<migration::StuckAnswer>& rows);
+/// Gives each listed VM its problem, and a pending row the outage of its VM.
+void add_stuck_problems(std::vector<migration::StuckAnswer>& listed,
                         std::vector<Subject>& subjects);
 
 }  // namespace scout::assess

@@ -179,6 +179,7 @@ void assess_migrations(const Facts& facts, const Roots& roots, Assessment& out) 
                            facts.dump().kinds.contains("VirtualMachineInstanceMigration");
     out.stuck = cluster::stuck_moves(facts.records(), facts.now(), are_known, facts.commands());
     drop_unsupported_rows(facts, out.stuck);
+    blame_disk_moves(facts, out.stuck);
     if (roots.controller == controller_id) {
         blame_controller(
             std::ranges::find(out.subjects, controller_id, &Subject::id)->problems.front(),

@@ -30,7 +30,7 @@ std::optional<StuckState> stuck_state_of(const Subject& subject, const Problem& 
     if (problem.code == Code::drain_held) {
         return StuckState::drain_held;
     }
-    if (problem.code == Code::vm_stuck) {
+    if (problem.code == Code::vm_stuck || problem.code == Code::wrong_disk) {
         return StuckState::vm_stuck;
     }
     if (problem.code == Code::vm_down && problem.cause == "node-lost") {
@@ -56,10 +56,13 @@ std::string awaited(const Subject& subject, const Problem& problem, StuckState s
     if (state == StuckState::node_lost) {
         return fmt::format("its node {} to return or to be marked as out of service", subject.node);
     }
+    if (problem.code == Code::wrong_disk) {
+        return "a repair after " + problem.summary;
+    }
     // The summaries of these causes name the step itself, and not an obstacle.
     constexpr auto steps = std::to_array<std::string_view>(
         {"not-started", "not-restarted", "no-vmi", "no-pod", "not-stopped", "not-deleted",
-         "launcher-terminating", "change-not-applied"});
+         "launcher-terminating", "change-not-applied", "disk-copy-waits", "disk-move-abandoned"});
     auto text = std::ranges::count(steps, problem.cause) > 0
                     ? problem.summary
                     : fmt::format("{}, which is held up by {}",
@@ -72,7 +75,7 @@ StuckAnswer assessed_row(const Subject& subject, const Problem& problem, StuckSt
     const bool is_node = subject.kind == Kind::node;
     const std::string name{subject.name()};
     StuckAnswer row;
-    row.vmi = is_node ? "" : name;
+    row.vmi = state == StuckState::drain_held ? "" : name;
     row.node = is_node ? name : subject.node;
     row.state = state;
     row.since = problem.since;

@@ -87,12 +87,24 @@ Problem stuck_problem(const migration::StuckAnswer& stuck) {
     return problem;
 }
 
+/// A VM that is down needs its repair before its migration.
+void add_outage_of_vm(const Subject& vm, migration::StuckAnswer& row) {
+    const auto outage = std::ranges::find(vm.problems, Code::vm_down, &Problem::code);
+    if (row.state == StuckState::pending && row.cause.empty() && outage != vm.problems.end()) {
+        row.waiting_for =
+            fmt::format("the start of VMIM {}, whose VM is down. {}", row.move, outage->text);
+        row.cause = outage->cause;
+        row.remedy = outage->remedy;
+        row.advice = outage->remedy.text;
+    }
+}
+
 }  // namespace
 
-void add_stuck_problems(const std::vector<migration::StuckAnswer>& listed,
+void add_stuck_problems(std::vector<migration::StuckAnswer>& listed,
                         std::vector<Subject>& subjects) {
-    std::map<std::string, const migration::StuckAnswer*, std::less<>> open;
-    for (const auto& stuck : listed) {
+    std::map<std::string, migration::StuckAnswer*, std::less<>> open;
+    for (auto& stuck : listed) {
         if (stuck.state != StuckState::being_moved) {
             open.emplace(stuck.vmi, &stuck);
         }
@@ -102,13 +114,18 @@ void add_stuck_problems(const std::vector<migration::StuckAnswer>& listed,
         if (found == open.end()) {
             continue;
         }
+        add_outage_of_vm(subject, *found->second);
         auto problem = stuck_problem(*found->second);
         const auto effect = std::ranges::find_if(
             subject.problems, [](const Problem& each) { return !each.root.empty(); });
         if (effect != subject.problems.end() && found->second->state != StuckState::may_run_twice) {
             problem.root = effect->root;
         }
-        subject.add(std::move(problem));
+        const auto& cause = found->second->cause;
+        if (!cause.starts_with("disk-") ||
+            std::ranges::count(subject.problems, cause, &Problem::cause) == 0) {
+            subject.add(std::move(problem));
+        }
         open.erase(found);
     }
     for (const auto& [name, stuck] : open) {

@@ -107,6 +107,7 @@ Report examine(const Evaluation& input, const Options& options) {
     find_drain_unknowns(input, findings);
     find_node_problems(input, findings);
     find_policy_problems(input, findings);
+    find_old_claims(input, findings);
     auto report = findings.take_report();
     report.platform = input.drain().platform;
     return report;

@@ -75,6 +75,8 @@ void find_drain_unknowns(const Evaluation& input, Findings& out);
 void find_vm_problems(const Evaluation& input, Findings& out);
 /// Pressure, launchers' memory and labels.
 void find_node_problems(const Evaluation& input, Findings& out);
+/// The claims that disk moves have left behind.
+void find_old_claims(const Evaluation& input, Findings& out);
 
 /// Gives the problem the fix of reading more input.
 [[nodiscard]] Problem with_complete_input(const Evaluation& input, Problem problem);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/guard/disk_text.h"
 #include "migration/diagnosis/stuck.h"
 #include "migration/evacuation/vm_protection.h"
 #include "migration/labels/label_check.h"
@@ -18,13 +19,15 @@ constexpr const char* rule_causes =
     // Nodes and components
     "degraded disk label-removed memory network-unavailable node-mismatch not-available "
     "not-ready not-schedulable out-of-service pid pod-terminating pressure stale-heartbeat "
-    "unreachable update-stalled virt-handler-down virt-handler-tainted webhook-certificate "
+    "unreachable update-stalled upgrade-image virt-handler-down virt-handler-tainted "
+    "webhook-certificate "
     // VMs and migrations
-    "change-not-applied crashed disk-change disk-deleted ended failed hotplug incomplete "
+    "change-not-applied crashed disk-deleted ended failed hotplug incomplete "
     "launcher-gone launcher-left launcher-terminating launcher-unhealthy memory-limit "
     "migration-failed no-handler no-update-method not-created not-deleted not-finished "
     "not-restarted not-stopped off paused protection repeated-failures restart-required "
     "state stop-causes two-launchers unexpected-status warning-event "
+    "disk-move-abandoned disk-move-unreadable disk-moved disk-unused "
     // Drains
     "budget-ignored cordoned-target dirty-rate drain may-not-converge migrating no-controller "
     "other-choice paused-pool quota-raised replica-eviction targets terminating timed-out "
@@ -65,6 +68,8 @@ std::vector<std::string> known_causes() {
     add_names_up_to(migration::StuckState::node_lost, out);
     add_names_up_to(migration::ProtectionVerdict::node_not_ready, out);
     add_names_up_to(migration::FindingCode::level, out);
+    add_names_up_to(cluster::DiskCause::stale, out);
+    std::erase(out, "");
     return out;
 }
 

@@ -13,6 +13,8 @@
 #include "assess/codes.h"
 #include "base/text/shell_word.h"
 #include "cluster/diagnosis/start_failure.h"
+#include "cluster/guard/disk_text.h"
+#include "cluster/model/disk_move_record.h"
 #include "kube/objects/meta.h"
 #include "migration/diagnosis/cause.h"
 
@@ -40,6 +42,8 @@ PresentState present_state(const Evaluation& evaluation, const cluster::CauseSto
             std::ranges::count(vm->problems, assess::Code::vm_down, &assess::Problem::code) > 0;
         if (vm->state == assess::State::unknown) {
             out.gap = vm->gap();
+        } else {
+            out.disks = evaluation.adviser().guard().disks_of(story.vmi);
         }
     }
     const auto this_command = evaluation.commands.query("why " + shell_word(story.vmi));
@@ -141,6 +145,16 @@ void explain_wait(const Evaluation& evaluation, std::string_view vm, cluster::Pa
         return;
     }
     auto& diagnosis = *move.diagnosis;
+    const auto disks = evaluation.adviser().guard().disks_of(vm);
+    if (disks.has_record && move.name.starts_with(cluster::disk_move::fence_prefix)) {
+        move.diagnosis.reset();
+        return;
+    }
+    if (disks.cause == cluster::DiskCause::own_node) {
+        diagnosis.summary = "the only matching volume is on the VM's own node";
+        diagnosis.next_step = way_back(disks);
+        diagnosis.vmi_command_at = std::string::npos;
+    }
     for (const auto& row : assessment.stuck) {
         if (row.vmi == vm && row.move == move.name && row.cause.starts_with("virt-controller-")) {
             diagnosis = {

@@ -10,6 +10,7 @@
 #include "assess/assessment.h"
 #include "check/evaluation.h"
 #include "cluster/diagnosis/cause_story.h"
+#include "cluster/guard/disk_state.h"
 #include "cluster/source/gaps.h"
 #include "migration/diagnosis/move_diagnosis.h"
 
@@ -29,6 +30,7 @@ struct PresentState {
     /// The VM's own problems, the most harmful first. Those of its migrations, and of the nodes
     /// and components that cause them, follow.
     std::vector<PresentProblem> problems;
+    cluster::DiskComparison disks = {};
 };
 
 /// What became of a VM's guest.
@@ -51,7 +53,7 @@ struct VmExplanation {
 
 [[nodiscard]] VmExplanation explain_vm(const Evaluation& evaluation, cluster::CauseStory story);
 
-/// Completes the diagnosis of a migration that waits for a failing component.
+/// Completes the diagnosis of a migration that waits for a failing component or for a volume.
 void explain_wait(const Evaluation& evaluation, std::string_view vm, cluster::PastMove& move);
 
 }  // namespace scout::check

@@ -11,6 +11,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cluster/guard/disk_text.h"
+#include "cluster/guard/guard.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/placement/failed_migrations.h"
 #include "cluster/placement/vm_placement.h"
@@ -54,6 +56,27 @@ bool has_target_if_escalated(const cluster::VmProtection& vm, const cluster::Obj
     return vmi && std::ranges::any_of(
                       cluster::place_vmi(objects, **vmi, map, {}, view ? &*view : nullptr).nodes,
                       cluster::only_times_out, &migration::NodeAnswer::comparison);
+}
+
+/// KubeVirt calls such a VM migratable, but its evacuation would fail or lose writes.
+void check_disk_move(const cluster::Guard& guard, cluster::VmProtection& vm) {
+    using cluster::DiskCause;
+    const auto disks = guard.disks_of(vm.vmi);
+    const bool harms =
+        disks.cause == DiskCause::split ||
+        (disks.state == cluster::DiskState::copying && disks.cause != DiskCause::none &&
+         disks.cause != DiskCause::running && disks.cause != DiskCause::waiting);
+    if (harms) {
+        vm.answer.verdict = ProtectionVerdict::not_migratable;
+        vm.answer.why = fmt::format("it has {}", summary_of(disks.cause));
+        vm.answer.timing_size = 0;
+        vm.advises_hook = false;
+        vm.with_others.reset();
+    }
+    if (disks.state != cluster::DiskState::settled &&
+        vm.answer.verdict == ProtectionVerdict::not_migratable) {
+        vm.advice = "first finish or undo the change of its claims, as 'scoutctl why' shows";
+    }
 }
 
 std::set<std::string_view> nodes_not_ready(const cluster::Objects& objects) {
@@ -123,7 +146,9 @@ void complete_protection(ProtectionListing& listing, const cluster::Objects& obj
     const auto not_ready = nodes_not_ready(objects);
     std::optional<cluster::SchedulingView> view;
     bool all_checked = input == TargetInput::complete;
+    const cluster::Guard guard(objects);
     for (auto& vm : listing.vms) {
+        check_disk_move(guard, vm);
         const auto found = by_name.find(vm.vmi);
         const auto* own = found == by_name.end() ? nullptr : found->second;
         migration::TargetFacts facts{.node_down = not_ready.contains(vm.node)};

@@ -162,7 +162,10 @@ class RefusalTest(AdviceCase):
             self.assertRegex(self.text(cluster, "protection -A"), f"Fix.*{VM}.*\\n.*db-root")
 
     def test_another_claim_is_reported_at_once(self):
-        found = self.finding(cluster_with("vm", "blank_disk"), "vm-unhealthy")
+        cluster = cluster_with("vm", "blank_disk")
+        self.assertEqual(self.finding(cluster, "wrong-disk")["cause"], "disk-rejected")
+        del cluster.db["spec"]["updateVolumesStrategy"]
+        found = self.finding(cluster, "vm-unhealthy")
         self.assertEqual((found["cause"], found["commands"]), ("disk-change", []))
         for claim in ("db-root", "db-new"):
             self.assertIn(claim, found["fix"])
@@ -172,8 +175,8 @@ class RefusalTest(AdviceCase):
         cluster.disk("db-new", "ReadWriteOnce", "Block")
         volume = {"name": "root", "persistentVolumeClaim": {"claimName": "db-new"}}
         cluster.launcher(cluster.vmi)["spec"]["volumes"] = [volume]
-        for code in ("vm-stuck", "drain-blocked"):
-            self.assert_refused(self.finding(cluster, code), "disk-change")
+        self.assertEqual([each["type"] for each in self.finding(cluster, "wrong-disk")["actions"]], ["json-patch"])
+        self.assert_refused(self.finding(cluster, "drain-blocked"), "disk-change")
 
     def test_no_migration_to_a_stale_claim(self):
         cluster = cluster_with("vm")

@@ -55,11 +55,17 @@ class RealClusterTest(AnswerTest):
             with self.subTest(command):
                 self.assertNotRegex(self.text(command), FASTER)
 
-    def assert_wrong_disk(self, vm, *claims):
-        (problem,) = [each for each in self.ask(f"why shop/{vm}")["problems"] if each["cause"] == "disk-change"]
-        for claim in claims:
-            self.assertIn(claim, problem["fix"])
+    def assert_disks(self, vm, code, state, good, named):
+        answer = self.ask(f"why shop/{vm}")
+        (claims,) = answer["disks"]["claims"]
+        self.assertEqual((answer["disks"]["state"], claims["good"], claims["named"]), (state, good, named))
+        if code:
+            found = self.found(code)[vm]
+            self.assertEqual((found["cause"], found["severity"]), (state, "error"))
+            self.assertIn(good, found["fix"])
+            self.assertIn(vm, self.stuck())
         self.assertNotIn(f"restart {vm}", self.text("check -o wide"))
+        return answer
 
     def test_every_dump_has_a_test(self):
         self.assertEqual([name for name in DUMPS if not hasattr(self, f"test_{name}")], [])
@@ -149,39 +155,53 @@ class RealClusterTest(AnswerTest):
         self.assert_end("store", "node-pressure", "survived")
 
     def test_disk_waiting(self):
-        self.assert_wrong_disk("mail")
+        self.assert_disks("db", "vm-stuck", "disk-copy-waits", "db-a", "db-b")
+        self.assert_disks("mail", "vm-stuck", "disk-claim-missing", "mail-big", "mail-nope")
+        # It was restarted after the split of disk-split. No Event names the claim that it had moved to.
+        self.assertFalse(self.assert_disks("erp", None, "disk-stale", None, "erp-b")["disks"]["certain"])
 
     def test_disk_copying(self):
         self.assertNotIn("erp", self.stuck())
+        self.assertEqual(self.assert_disks("erp", None, "disk-copying", "erp-b", "erp-c")["problems"], [])
+        moves = {each["vmi"]: each["disks"]["state"] for each in self.ask("migrations -A")["diskMoves"]}
+        self.assertEqual((moves["shop/erp"], moves["shop/db"]), ("disk-copying", "disk-copy-waits"))
 
     def test_disk_too_small(self):
         self.assert_migration("mail-1", "volume")
+        self.assert_disks("mail", "vm-stuck", "disk-too-small", "mail-a", "mail-small")
+        self.assertEqual(self.found("drain-blocked")["mail"]["cause"], "disk-too-small")
 
     def test_disk_same_node(self):
         self.assertEqual(self.ask("why shop/mail")["migrations"][0]["cause"], "no-node-fits")
+        self.assert_disks("mail", "vm-stuck", "disk-own-node", "mail-big", "mail-same")
+        for command in ("why shop/mail", "why shop/vmim/mail-4", "stuck -A"):
+            self.assertNotIn("free capacity", self.text(command))
 
     def test_disk_target_killed(self):
         self.assert_migration("kubevirt-workload-update-qnzsl", "target-pod-died")
+        self.assert_disks("erp", None, "disk-copying", "erp-d", "erp-e")
 
     def test_disk_target_deleted(self):
-        self.assert_end("erp", "pod-delete", "restarted")
+        self.assertIsNone(self.assert_end("erp", "pod-delete", "restarted")["disks"])
+        self.assert_disks("hr", "wrong-disk", "disk-half-copied", "hr-a", "hr-b")
         self.assert_end("web", "guest-shutdown", "restarted")
 
     def test_disk_rejected(self):
-        self.assert_wrong_disk("crm", "crm-a", "crm-b")
+        self.assert_disks("crm", "wrong-disk", "disk-rejected", "crm-a", "crm-b")
 
     def test_disk_split(self):
-        self.assert_wrong_disk("erp", "erp-b", "erp-c")
-        self.assertEqual(self.found("vm-stuck")["erp"]["severity"], "error")
+        self.assert_disks("erp", "wrong-disk", "disk-split", "erp-c", "erp-b")
 
     def test_disk_needs_recovery(self):
-        pay = self.found("vm-down")["pay"]
-        self.assertEqual(pay["cause"], "disk-change")
+        pay = self.assert_disks("pay", "vm-down", "disk-copy-cut-off", "pay-a", "pay-b")
         self.assertIn("ManualRecoveryRequired", str(pay))
+        self.assertEqual(self.found("wrong-disk")["erp"]["cause"], "disk-reverted")
 
     def test_disk_four_ends(self):
-        self.assert_wrong_disk("sales", "sales-1", "sales-2")
-        self.assert_wrong_disk("payroll", "payroll-1")
+        self.assert_disks("sales", "wrong-disk", "disk-rejected", "sales-1", "sales-2")
+        self.assert_disks("payroll", "wrong-disk", "disk-copy-cut-off", "payroll-1", "payroll-2")
+        self.assert_disks("ledger", "wrong-disk", "disk-half-copied", "ledger-1", "ledger-2")
+        self.assertIsNone(self.ask("why shop/stock")["disks"])
         self.assert_end("ledger", "guest-crash", "restarted")
         self.assertNotIn("stock-1", str(self.assert_end("stock", "guest-crash", "restarted")["problems"]))
 

@@ -68,21 +68,32 @@ migration::GuestCpu present_cpu(const Step& step) {
     return migration::assumed_guest(vm, migration::target_pod(vm), step.lookups->cpu_map());
 }
 
-/// The name of a VM or pod that needs the claim; empty if there is none.
-std::string user_of_claim(const Objects& objects, std::string_view ns, std::string_view claim) {
-    for (const auto& pod : in_namespace(objects.scheduling->pods, ns)) {
-        if (!pod.final && std::ranges::count(pod.pod.claims, claim) > 0) {
-            return pod.meta.name;
-        }
+/// Why a claim that a disk move has labelled may have the only good data. Empty if it cannot.
+std::string doubt_about_old_claim(const Step& step) {
+    const auto* claim = named(step.objects().scheduling->claims, step.object.ns, step.object.name);
+    const auto role = claim == nullptr ? std::nullopt : claim->labels.find(disk_move::role_label);
+    if (!role) {
+        return {};
     }
-    for (const auto& each : in_namespace(objects.guard->vms, ns)) {
-        const auto vm = find_subject(objects, ns, each.meta.name);
-        if (has_claim(vm.next_volumes(), claim) || has_claim(vm.running_volumes(), claim) ||
-            std::ranges::count(compare_disks(vm).changes, claim, &ClaimChange::current) > 0) {
-            return vm.name;
-        }
+    const auto vm = step.lookups->subject(fmt::format(
+        "{}/{}", step.object.ns, claim->annotations.find(disk_move::vm_annotation).value_or("")));
+    const auto disks = compare_disks(vm);
+    if (disks.has_record || (role != disk_move::role_old && role != disk_move::role_unused)) {
+        return "its disk move has not ended";
     }
-    return {};
+    if (disks.state != DiskState::settled || disks.cause != DiskCause::none) {
+        return "a change of its VM's claims is not known to have finished";
+    }
+    const auto volume = claim->annotations.find(disk_move::volume_annotation);
+    const bool has_successor =
+        std::ranges::any_of(vm.next_volumes(), [&vm, volume](const GuestVolume& each) {
+            const auto* next = vm.claim(each.claim);
+            return each.name == volume && next != nullptr && !next->claim.volume.empty() &&
+                   !next->claim.lost && !next->claim.deleting;
+        });
+    return has_successor || role == disk_move::role_unused
+               ? ""
+               : "the input shows no VM with an intact claim in its place";
 }
 
 }  // namespace
@@ -224,9 +235,13 @@ void deletes_data(Step& step) {
     }
     if (!step.lookups->has_parts()) {
         step.add(Cost::unknown, "The input lacks the VMs and pods that may need the claim.");
-    } else if (const auto user = user_of_claim(step.objects(), ns, name); !user.empty()) {
+    } else if (const auto user = step.lookups->user_of_claim(ns, name); !user.empty()) {
         step.add(Cost::refused, fmt::format("{} needs the claim {}.", user, name),
                  "Move its data to another claim first.");
+    } else if (const auto doubt = doubt_about_old_claim(step); !doubt.empty()) {
+        step.add(Cost::refused,
+                 fmt::format("The claim {} may have the only good data, because {}.", name, doubt),
+                 "Keep it until you have verified the data elsewhere.");
     } else {
         step.add(
             Cost::loses_state,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <cctype>
 #include <map>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 
 #include "cluster/guard/by_name.h"
 #include "cluster/guard/disk_state.h"
+#include "cluster/guard/disk_text.h"
 #include "cluster/guard/step.h"
 #include "migration/core/feature_set.h"
 
@@ -54,26 +56,14 @@ bool is_created_at_start(const Subject& vm, std::string_view claim) {
         [claim](const auto& each) { return pointer::text(each, "/metadata/name") == claim; });
 }
 
-/// `otherwise` stands for claims that are not known.
-std::string claim_names(const DiskComparison& disks, std::string ClaimChange::* which,
-                        const char* otherwise) {
-    std::vector<std::string> names;
-    for (const auto& change : disks.changes) {
-        if (!(change.*which).empty()) {
-            names.push_back(change.*which);
-        }
+std::string way_out_of(const DiskComparison& disks) {
+    auto text = way_back(disks) + ".";
+    if (!disks.has_record &&
+        (disks.cause == DiskCause::running || disks.cause == DiskCause::waiting)) {
+        return "Let the copy finish, or " + text;
     }
-    return names.empty() ? otherwise
-                         : fmt::format("the claim{} {}", names.size() == 1 ? "" : "s",
-                                       migration::join(names));
-}
-
-std::string current_claims(const DiskComparison& disks) {
-    return claim_names(disks, &ClaimChange::current, "the old claim");
-}
-
-std::string next_claims(const DiskComparison& disks) {
-    return claim_names(disks, &ClaimChange::next, "another volume");
+    text.front() = static_cast<char>(std::toupper(text.front()));
+    return text;
 }
 
 /// Completes "the copy". Without a record of its direction, it names all claims that may take part.
@@ -150,31 +140,20 @@ void claim_missing(Step& step) {
 
 void disk_change(Step& step) {
     const auto disks = compare_disks(step.vm);
-    const auto current = current_claims(disks);
-    const auto next = next_claims(disks);
-    const auto about = disks.changes.empty() ? "" : step.ref("pvc", disks.changes.front().current);
-    if (disks.state == DiskState::copying) {
-        step.add(
-            Cost::refused,
-            fmt::format("The copy {} has not finished. After a stop, the VM would not start, or "
-                        "would boot the incomplete copy.",
-                        copied_claims(step.vm, disks)),
-            fmt::format("Let the copy finish, or name {} in the VM again while no migration runs.",
-                        current),
-            about);
-    } else if (disks.state == DiskState::needs_recovery) {
-        step.add(Cost::refused,
-                 fmt::format("The copy {} was cut off (ManualRecoveryRequired).",
-                             copied_claims(step.vm, disks)),
-                 fmt::format("Name {} in the VM again, and keep updateVolumesStrategy.", current),
-                 about);
-    } else if (!disks.changes.empty()) {
-        step.add(Cost::refused,
-                 fmt::format("The guest writes to {}, but the VM would start from {}, which may be "
-                             "blank or stale.",
-                             current, next),
-                 fmt::format("Name {} in the VM again.", current), about);
+    // The way back from a wrong start begins with a stop that lasts.
+    const bool halts = disks.state == DiskState::wrong_start && step.has(does::patch_vm);
+    if (disks.state == DiskState::settled || halts ||
+        (disks.state == DiskState::split && disks.changes.empty())) {
+        return;
     }
+    const auto good = disks.changes.empty() ? "" : disks.changes.front().current;
+    step.add(Cost::refused,
+             disks.state == DiskState::copying
+                 ? fmt::format("The copy {} has not finished. After a stop, the VM would not "
+                               "start, or would boot the incomplete copy.",
+                               copied_claims(step.vm, disks))
+                 : disk_text(disks),
+             way_out_of(disks), good.empty() ? "" : step.ref("pvc", good));
 }
 
 void temporary_disk(Step& step) {
@@ -218,8 +197,7 @@ void copies_disk(Step& step) {
         step.add(Cost::refused,
                  "The VMI does not name the claim that the guest writes to, so the target would "
                  "get a stale disk.",
-                 fmt::format("Name {} in the VM first.", claim_names(disks, &ClaimChange::current,
-                                                                     "the launcher pod's claims")));
+                 way_out_of(disks));
     }
 }
 
@@ -229,9 +207,9 @@ void patch_during_copy(Step& step) {
         return;
     }
     const auto* strategy = step.edits.find("updateVolumesStrategy");
-    const bool changes_template = std::ranges::any_of(step.edits.list, [&step](const Edit& edit) {
+    const bool changes_template = std::ranges::any_of(step.edits.list, [&before](const Edit& edit) {
         return is_within(edit.path, "/spec/template/spec/volumes")
-                   ? is_migrating(step.vm.vmi)
+                   ? before.has_migration || before.needs_restart
                    : is_within(edit.path, "/spec/template");
     });
     if ((strategy != nullptr && strategy->value != "Migration") ||
@@ -241,8 +219,27 @@ void patch_during_copy(Step& step) {
             fmt::format("This change can leave the VM on the wrong disk, because the copy {} has "
                         "not finished.",
                         copied_claims(step.vm, before)),
-            fmt::format("Let the copy finish, or name {} in the VM again while no migration runs.",
-                        current_claims(before)));
+            way_out_of(before));
+    }
+}
+
+void overwrites_disk(Step& step) {
+    const auto unpatched = step.lookups->subject(step.vm.ns + "/" + step.vm.name);
+    const auto before = compare_disks(unpatched);
+    const bool names_good_claim =
+        std::ranges::any_of(before.changes, [&step, &unpatched](const auto& each) {
+            return has_claim(step.vm.next_volumes(), each.current) &&
+                   !has_claim(unpatched.next_volumes(), each.current);
+        });
+    // Older dumps lack the strategy, so its absence proves nothing.
+    if ((before.state == DiskState::split || before.state == DiskState::wrong_start) &&
+        before.has_vmi && names_good_claim &&
+        pointer::text(step.vm.next, "/spec/updateVolumesStrategy") != "Replacement") {
+        step.add(
+            Cost::refused,
+            fmt::format("KubeVirt may begin a volume migration onto {}, which has the good data.",
+                        current_claims(before)),
+            way_out_of(before));
     }
 }
 

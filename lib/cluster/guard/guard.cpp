@@ -60,6 +60,7 @@ constexpr auto rule_list = std::to_array<Rule>({
     {.code = "handler-restart", .effects = does::patch | does::remove, .check = handler_restart},
     {.code = "workload-update", .effects = does::patch, .check = workload_update},
     {.code = "patch-during-copy", .effects = does::patch_vm, .check = patch_during_copy},
+    {.code = "overwrites-disk", .effects = does::patch_vm, .check = overwrites_disk},
     {.code = "cpu-features", .effects = does::patch_vm, .check = cpu_features},
     {.code = "stays-off", .effects = does::patch_vm, .check = stays_off},
 
@@ -204,7 +205,8 @@ void Guard::reuse(const ClusterReach& reach) const {
 }
 
 DiskComparison Guard::disks_of(std::string_view vm) const {
-    return compare_disks(lookups_->subject(vm));
+    return lookups_->may_have_disk_change(vm) ? compare_disks(lookups_->subject(vm))
+                                              : DiskComparison{};
 }
 
 std::string Guard::run_strategy_of(std::string_view vm) const {

@@ -90,6 +90,7 @@ void temporary_disk(Step& step);
 void disk_dropped(Step& step);
 void copies_disk(Step& step);
 void patch_during_copy(Step& step);
+void overwrites_disk(Step& step);
 
 // start_rules.cpp
 void no_node(Step& step);

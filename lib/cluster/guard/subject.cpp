@@ -46,6 +46,12 @@ std::vector<GuestVolume> volumes_in(const boost::json::value& spec) {
 
 }  // namespace
 
+const VolumeClaim* Subject::claim(std::string_view claim_name) const {
+    return objects == nullptr || objects->scheduling == nullptr
+               ? nullptr
+               : named(objects->scheduling->claims, ns, claim_name);
+}
+
 bool Subject::has_guest() const {
     return vmi != nullptr && (vmi->phase == "Running" || vmi->phase == "Unknown");
 }
@@ -92,7 +98,7 @@ std::vector<GuestVolume> Subject::running_volumes() const {
 }
 
 Subject find_subject(const Objects& objects, std::string_view ns, std::string_view name) {
-    Subject out{.ns = std::string{ns}, .name = std::string{name}};
+    Subject out{.ns = std::string{ns}, .name = std::string{name}, .objects = &objects};
     const auto* vmi = named(objects.vmis, ns, name);
     out.vmi = vmi == nullptr || kube::is_final_phase(vmi->phase.view()) ? nullptr : vmi;
     if (objects.guard != nullptr) {
@@ -102,6 +108,20 @@ Subject find_subject(const Objects& objects, std::string_view ns, std::string_vi
         out.running = tree_of(out.vmi_excerpt);
     }
     return out;
+}
+
+std::optional<Result<disk_move::Record>> open_move(const Excerpt* vm) {
+    const auto text =
+        vm == nullptr ? std::nullopt : vm->annotations.find(disk_move::record_annotation);
+    if (!text) {
+        return std::nullopt;
+    }
+    auto record = disk_move::parse_record(*text);
+    // A clone has the annotations of its original.
+    if (record && record->vm_uid != vm->meta.uid) {
+        return std::nullopt;
+    }
+    return record;
 }
 
 bool has_claim(const std::vector<GuestVolume>& volumes, std::string_view claim) {

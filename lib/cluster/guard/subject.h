@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <boost/json/value.hpp>
 
+#include "cluster/model/disk_move_record.h"
 #include "cluster/model/guard_objects.h"
 #include "cluster/model/objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
@@ -39,7 +42,13 @@ struct Subject {
     const ScheduledPod* target_pod = nullptr;
     boost::json::value next = nullptr;     ///< the VM after the remedy's patches
     boost::json::value running = nullptr;  ///< the VMI
+    const Objects* objects = nullptr;
+    // Lookups::subject() sets these too.
+    std::span<const kube::SeenEvent* const> events = {};  ///< also those of earlier VMIs
+    std::string_view unschedulable = {};  ///< the scheduler's message about a target pod
 
+    /// `claim_name` is in the VM's namespace.
+    [[nodiscard]] const VolumeClaim* claim(std::string_view claim_name) const;
     [[nodiscard]] bool has_guest() const;
     [[nodiscard]] bool has_template() const;
     /// Whether the condition is true in the VM or in its VMI.
@@ -54,6 +63,9 @@ struct Subject {
 
 [[nodiscard]] Subject find_subject(const Objects& objects, std::string_view ns,
                                    std::string_view name);
+
+/// The record of scoutctl's open disk move, or why it cannot be read. `vm` may be null.
+[[nodiscard]] std::optional<Result<disk_move::Record>> open_move(const Excerpt* vm);
 
 [[nodiscard]] bool has_claim(const std::vector<GuestVolume>& volumes, std::string_view claim);
 

@@ -17,6 +17,7 @@
 #include "cluster/placement/failed_migrations.h"
 #include "cluster/placement/launcher_upgrade.h"
 #include "cluster/placement/move_hindrances.h"
+#include "cluster/placement/pending_copy.h"
 #include "cluster/placement/vm_obstacles.h"
 #include "cluster/scheduler/target_quota.h"
 #include "cluster/scheduler/vm_networks.h"
@@ -400,6 +401,7 @@ struct Rule {
 constexpr auto list = std::to_array<Rule>({
     {.id = "not-migratable", .cases = local_migrations, .vm = check_migratable},
     {.id = "backup", .cases = local_migrations, .vm = check_backup},
+    {.id = "disk-too-small", .cases = local_migrations, .vm = check_pending_copy},
     {.id = "other-launcher", .cases = local_migrations, .vm = check_launchers},
     {.id = "target-pod", .cases = local_migrations, .vm = check_rendering},
     {.id = missing_network_rule, .cases = local_migrations, .vm = check_definitions},

@@ -116,6 +116,9 @@ struct ActionPrinter {
 
     PrintedAction operator()(const Run& action) const {
         const auto& words = action.arguments;
+        if (action.tool == Run::Tool::scoutctl) {
+            return {.type = "run", .command = commands->action(words)};
+        }
         if (action.tool == Run::Tool::shell) {
             return {.type = "run", .command = words};
         }

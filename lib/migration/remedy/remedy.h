@@ -59,7 +59,7 @@ struct Tune {
 
 /// Any other change, such as a label. No rule of the guard reads it.
 struct Run {
-    enum class Tool : std::uint8_t { kubectl, virtctl, shell };
+    enum class Tool : std::uint8_t { kubectl, virtctl, shell, scoutctl };
     Tool tool = Tool::kubectl;
     std::string arguments;  ///< quoted for a shell; with Tool::shell, the whole command
     bool ends_guests = false;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -18,7 +19,9 @@
 
 #include "base/text/shell_word.h"
 #include "cluster/advice/adviser.h"
+#include "cluster/advice/disk_remedy.h"
 #include "cluster/advice/remedies.h"
+#include "cluster/disks/disk_planner.h"
 #include "cluster/guard/disk_state.h"
 #include "cluster/model/node_state.h"
 #include "cluster/model/objects.h"
@@ -102,6 +105,7 @@ public:
     FixWriter(const Model& model, const migration::CpuMap* map,
               const migration::PrintedCommands& commands)
         : model_(&model),
+          map_(map),
           cpus_(model.objects(), map),
           adviser_(model.objects(), commands, map),
           kubevirt_(cluster::kubevirt_in_force(model.objects().kubevirts)) {
@@ -284,12 +288,37 @@ private:
         if (cause != "rwo-disk" || claims.empty()) {
             return general_remedy(cause, vm.name);
         }
+        const auto doubt = why_disks_stay(vm);
+        if (doubt.empty()) {
+            return {.text =
+                        "move its disks while it runs; with --storage-class and ReadWriteMany "
+                        "storage, once is enough",
+                    .actions = {cluster::move_disks_action(vm.name)}};
+        }
         // The size and the class are needed for the new claim.
-        return {.text = fmt::format("move the claim{} {} to ReadWriteMany storage",
-                                    claims.size() == 1 ? "" : "s", fmt::join(claims, ", ")),
+        return {.text = fmt::format("move the claim{} {} to ReadWriteMany storage ({})",
+                                    claims.size() == 1 ? "" : "s", fmt::join(claims, ", "), doubt),
                 .actions = {remedy::kubectl(fmt::format("get pvc {} -n {}", fmt::join(claims, " "),
                                                         shell_word(vm.vmi->meta.space.view()))),
                             remedy::Manual{.vm = vm.name}}};
+    }
+
+    /// Empty if the disks can move while the VM runs.
+    [[nodiscard]] std::string why_disks_stay(const Workload& vm) const {
+        const auto& planner = planner_ ? *planner_ : planner_.emplace(model_->objects(), map_);
+        const auto plan = planner.plan(vm.name);
+        const auto issues = plan.verdict() == migration::Verdict::can
+                                ? planner.best_target(plan).issues
+                                : plan.issues;
+        if (issues.empty() || issues.front().verdict == migration::Verdict::can) {
+            return {};
+        }
+        const auto& issue = issues.front();
+        return fmt::format("{} move while it runs, because {}{}{}",
+                           issue.verdict == migration::Verdict::cannot
+                               ? "its disks cannot"
+                               : "it is not known whether its disks can",
+                           issue.text, issue.way_out.empty() ? "" : "; ", issue.way_out);
     }
 
     /// A disk or a network can be changed. For a device, a shutdown is the usual answer.
@@ -426,6 +455,8 @@ private:
     }
 
     const Model* model_;
+    const migration::CpuMap* map_;
+    mutable std::optional<cluster::DiskPlanner> planner_;
     CommonCpus cpus_;
     cluster::Adviser adviser_;
     const kube::KubeVirt* kubevirt_;  ///< may be null

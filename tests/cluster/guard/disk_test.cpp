@@ -95,6 +95,23 @@ TEST_F(GuardTest, OnlyTheLauncherShowsASplit) {
     EXPECT_EQ(stop(), "downtime");
 }
 
+TEST_F(GuardTest, TheGoodClaimOfASplitMustNotBecomeTheTargetOfACopy) {
+    name_claim("pod", "new");
+    const auto good =
+        template_patch(R"({"volumes":[{"name":"root","dataVolume":{"name":"new"}}]})");
+    EXPECT_EQ(cost(good), "refused overwrites-disk");
+    EXPECT_EQ(cost(vm_patch(R"({"spec":{"updateVolumesStrategy":"Replacement"}})"), good), "none");
+}
+
+TEST_F(GuardTest, ACopyIsNotTakenBackUnderRestartRequired) {
+    start_copy();
+    const auto back =
+        template_patch(R"({"volumes":[{"name":"root","dataVolume":{"name":"old"}}]})");
+    EXPECT_EQ(cost(back), "none");
+    add_condition("vm", "RestartRequired");
+    EXPECT_EQ(cost(back), "refused patch-during-copy");
+}
+
 TEST_F(GuardTest, OnlyTheTargetShowsACopyThatWasTakenBack) {
     start_migration();
     EXPECT_EQ(stop(), "downtime");
