@@ -11,7 +11,7 @@ import re
 import subprocess
 from urllib.parse import urlsplit
 
-from cluster import ClusterTest
+from cluster import SPACE, ClusterTest
 from stories import run_stories
 
 NODE_LISTS = re.compile(r'^apiserver_request_total\{.*resource="nodes".*verb="(?:LIST|WATCH)".*\} (\d+)$', re.MULTILINE)
@@ -38,6 +38,19 @@ class UiTest(ClusterTest):
         self.assertEqual(response.status, 200, body)
         return json.loads(body)
 
+    def reader(self):
+        """The kubeconfig of a user who may list LimitRanges but not watch them, as with the role of 0.8.0."""
+        served = {name.partition(".")[0] for name in self.kubectl("api-resources", "-o", "name").split()}
+        rules = [
+            {"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]},
+            {"apiGroups": ["*"], "resources": sorted(served - {"limitranges"}), "verbs": ["watch"]},
+        ]
+        self.api.make("/apis/rbac.authorization.k8s.io/v1/clusterroles", {"metadata": {"name": "ui"}, "rules": rules})
+        self.kubectl("create", "clusterrolebinding", "ui", "--clusterrole=ui", f"--serviceaccount={SPACE}:ui")
+        self.kubectl("create", "namespace", SPACE)
+        self.kubectl("create", "serviceaccount", "ui", "-n", SPACE)
+        return self.kubeconfig_of("ui", "ui")
+
     def node_requests(self):
         """The lists and watches of nodes that have ended."""
         return sum(map(int, NODE_LISTS.findall(self.kubectl("get", "--raw", "/metrics"))))
@@ -45,7 +58,7 @@ class UiTest(ClusterTest):
     def test_the_page_follows_the_cluster_without_listing_again(self):
         for name in ("ui-1", "ui-2"):
             self.api.make("/api/v1/nodes", {"metadata": {"name": name, "labels": {"kubevirt.io/schedulable": "true"}}})
-        command = [self.bin / "scoutctl", "ui", "--live", "--kubeconfig", self.kubeconfig]
+        command = [self.bin / "scoutctl", "ui", "--live", "--kubeconfig", self.reader()]
         ui = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
         self.addCleanup(ui.terminate)
         self.url = urlsplit(ui.stdout.readline().strip())
