@@ -43,6 +43,7 @@ struct StuckList {
     std::string scope;          ///< " in namespace shop"; empty without a filter
     std::size_t filtered = 0;   ///< rows that the filter removed
     bool selects_none = false;  ///< no VM matches the filter
+    std::string outage = {};    ///< sentences about a KubeVirt that does not work
 };
 
 boost::json::object json_stuck(const StuckRow& stuck) {
@@ -153,6 +154,10 @@ std::string stuck_headline(const StuckList& list, const TableStyle& style) {
     const auto migrating = static_cast<std::size_t>(
         std::ranges::count(list.rows, migration::StuckState::being_moved, &StuckRow::state));
     auto text = fmt::format("{}{}.", stuck_counts(list, migrating), when);
+    if (list.rows.empty() && !list.outage.empty()) {
+        text = fmt::format("{} No VM{} waits for it{}. Run 'scoutctl check' for the fix.",
+                           list.outage, list.scope, when);
+    }
     if (list.selects_none) {
         text += fmt::format(" No VMs were found{}.", list.scope);
     }
@@ -217,7 +222,8 @@ std::string stuck_advice(const StuckList& list, const TableStyle& style) {
     };
     std::vector<Paragraph> paragraphs;
     for (const auto& row : list.rows) {
-        const auto name = row.vmi.empty() ? "node " + row.node : row.vmi;
+        const auto drain = row.node.empty() ? "the upgrade" : "node " + row.node;
+        const auto name = row.vmi.empty() ? drain : row.vmi;
         const auto same = std::ranges::find(paragraphs, row.reviewed.fix, &Paragraph::advice);
         if (same == paragraphs.end()) {
             paragraphs.push_back({row.reviewed.fix, name, cancel_lines(row, style),
@@ -278,6 +284,20 @@ std::vector<StuckRow> find_stuck_rows(Session& session, const check::Evaluation&
     return rows;
 }
 
+/// A migration that KubeVirt refuses to create leaves no row.
+std::string kubevirt_outage(const assess::Assessment& assessment) {
+    for (const auto& subject : assessment.subjects) {
+        for (const auto& problem : subject.problems) {
+            if (subject.kind == assess::Kind::component &&
+                (problem.code == assess::Code::kubevirt_unhealthy ||
+                 problem.cause == "update-stalled")) {
+                return problem.text;
+            }
+        }
+    }
+    return {};
+}
+
 int run_stuck(Session& session, const StuckOptions& options) {
     session.expect(needs::question({needs::all_nodes, needs::all_vmis, needs::any_migrations,
                                     needs::any_pods, needs::any_events, needs::any_kubevirt}));
@@ -296,7 +316,8 @@ int run_stuck(Session& session, const StuckOptions& options) {
     StuckList list{.rows = find_stuck_rows(session, evaluation, *filter),
                    .at = evaluation.now(),
                    .scope = (filter->ns.empty() ? "" : " in namespace " + filter->ns) +
-                            (selector.empty() ? "" : " with labels " + selector)};
+                            (selector.empty() ? "" : " with labels " + selector),
+                   .outage = kubevirt_outage(evaluation.assessment())};
     // A held drain belongs to no namespace, so no filter hides it.
     list.filtered = std::erase_if(list.rows, [&filter](const StuckRow& row) {
         return !row.vmi.empty() && !filter->includes(row.vmi);

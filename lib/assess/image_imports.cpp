@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A VM's disks are assessed with the VM. These are the other DataVolumes.
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -23,6 +24,22 @@ bool keeps_failing(const kube::StatusRecord& volume) {
            (volume.phase == "Failed" ||
             (volume.phase != "Succeeded" && volume.restarts >= repeated &&
              !kube::is_true(kube::find_condition(volume.conditions, "Running"))));
+}
+
+/// Harvester names the image after its Upgrade, and touches no node until it is imported.
+bool holds_upgrade(const Facts& facts, const kube::StatusRecord& volume) {
+    if (volume.meta.space != "harvester-system" || !volume.meta.name.starts_with("hvst-upgrade-") ||
+        volume.deletion || volume.phase == "Succeeded") {
+        return false;
+    }
+    const std::chrono::seconds limit =
+        kube::is_true(kube::find_condition(volume.conditions, "Running")) ? usual::disk_transfer
+                                                                          : usual::image_pull;
+    auto since = volume.creation;
+    for (const auto& each : volume.conditions) {
+        since = std::max(since, time_of(each));
+    }
+    return keeps_failing(volume) || (since && facts.is_overdue(since, limit));
 }
 
 bool is_disk_of_a_vm(const Facts& facts, const kube::ObjectMeta& volume) {
@@ -55,12 +72,36 @@ Problem image_import_problem(const Facts& facts, const kube::StatusRecord& volum
     return problem;
 }
 
+Problem upgrade_image_problem(const Facts& facts, const kube::StatusRecord& volume) {
+    auto problem = image_import_problem(facts, volume);
+    const auto awaited = fmt::format("the import of the upgrade's image into the DataVolume {}",
+                                     cluster::full_name(volume.meta));
+    // Harvester sizes this volume for the image.
+    if (problem.cause == "disk-full") {
+        problem.remedy.text =
+            fmt::format("an importer that was OOM-killed has probably left a partial image, so {}",
+                        start_cause("out-of-memory/cdi").cause->fix);
+    }
+    problem.remedy.text +=
+        "; if the import still fails, stop the upgrade, which deletes the volume, and start it "
+        "again";
+    problem.code = Code::drain_held;
+    problem.cause = "upgrade-image";
+    problem.summary = "an upgrade whose image is not imported";
+    problem.text = fmt::format("Harvester's upgrade waits for {}.", awaited);
+    problem.evidence = {problem.evidence.empty() ? awaited
+                                                 : awaited + "; " + problem.evidence.front()};
+    return problem;
+}
+
 }  // namespace
 
 void assess_image_imports(const Facts& facts, std::vector<Subject>& out) {
     Subject subject{.kind = Kind::component, .id = "component/cdi-importer", .status = "degraded"};
     for (const auto& volume : facts.records().data_volumes) {
-        if (keeps_failing(volume) && !is_disk_of_a_vm(facts, volume.meta)) {
+        if (holds_upgrade(facts, volume)) {
+            subject.add(upgrade_image_problem(facts, volume));
+        } else if (keeps_failing(volume) && !is_disk_of_a_vm(facts, volume.meta)) {
             subject.add(image_import_problem(facts, volume));
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What has recently happened to a VM, whatever its state is now.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <iterator>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "assess/vm_facts.h"
 #include "assess/vm_migrations.h"
 #include "base/clock.h"
+#include "cluster/diagnosis/cause_story.h"
 #include "cluster/history/migration_history.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
@@ -109,6 +111,40 @@ void assess_eviction(const VmFacts& vm, Subject& out) {
     }
 }
 
+/// A deletion of the pod, and a drain's eviction, leave only the kubelet's stop of the launcher.
+/// The owner's stop leaves that too, so the diagnosis of `why` decides.
+void assess_pod_removal(const VmFacts& vm, Subject& out) {
+    const auto is_stop = [](const kube::SeenEvent* each) {
+        return each->reason == "Killing" && mentions(each->message.view(), "container compute");
+    };
+    const auto is_deleted = [](const kube::PodRecord* each) { return each->deletion.has_value(); };
+    if (out.status != "stopped" || (vm.vm != nullptr && vm.vm->run_strategy == "Halted") ||
+        (std::ranges::none_of(vm.index->launcher_events(vm), is_stop) &&
+         std::ranges::none_of(vm.launchers, is_deleted))) {
+        return;
+    }
+    using enum migration::Cause;
+    constexpr std::array unasked{pod_delete, api_eviction, volume_failure, node_shutdown,
+                                 node_unresponsive};
+    const auto story = cluster::find_story(vm.all->records(), vm.name());
+    if (!story || story->survived || story->replaced ||
+        std::ranges::count(unasked, story->answer.cause.value_or(unknown)) == 0) {
+        return;
+    }
+    out.status = "down";
+    out.add({.code = Code::vm_down,
+             .cause = "ended",
+             .summary = "a stop that its owner did not ask for",
+             .text = fmt::format("The VM has been down{}. Its pod was stopped while it ran, and "
+                                 "its run strategy does not restart it.",
+                                 vm.all->duration_since(story->ended)),
+             .remedy = {.text = "find the cause",
+                        .actions = {vm.query("why")},
+                        .alternatives = {vm.then_start()}},
+             .since = story->ended,
+             .evidence = story->answer.evidence});
+}
+
 /// virt-handler loses its connection to the source launcher at the end of many good migrations.
 bool ends_good_migration(const VmFacts& vm, const kube::SeenEvent& event) {
     const auto succeeded_then = [&event](const cluster::Attempt& each) {
@@ -167,6 +203,7 @@ void assess_history(const VmFacts& vm, Subject& out) {
     if (has_no_error) {
         assess_crashes(vm, out);
         assess_eviction(vm, out);
+        assess_pod_removal(vm, out);
     }
     if (vm.vmi != nullptr && vm.vmi->phase == "Running" && !vm.vmi->deletion) {
         assess_failed_migrations(vm, has_no_error, out);

@@ -174,6 +174,15 @@ class NeighbourTest(EndTest):
             scene.longhorn("Volume", name, robustness=robustness)
             self.assertNotIn("1970", str(self.expect(scene, cause)["evidence"]))
 
+    def test_a_volume_that_faulted_after_the_end(self):
+        for after, cause in ((20, "volume-failure"), (200, "guest-crash")):
+            scene = Scene().fail().lose_engine(-after)
+            scene.get("Volume", VOLUME)["status"]["robustness"] = "faulted"
+            self.expect(scene, cause)
+        scene = Scene().fail().restart_elsewhere()
+        scene.longhorn("Volume", VOLUME, robustness="faulted")
+        self.expect(scene, "guest-crash")
+
     def test_a_replica_is_only_evidence(self):
         scene = Scene().fail()
         scene.report(scene.longhorn("Replica", f"{VOLUME}-r-1f"), "Faulted", "it has failed", 10)
@@ -198,6 +207,36 @@ class NeighbourTest(EndTest):
                     self.assertRegex(answer["nextStep"], "db-root.*auto-delete-pod-when-volume-detached-unexpectedly")
                 server.failures["volumes"] = 403
                 self.scoutctl("why", "prod/db", "--kubeconfig", "config", exit_code=0)
+
+
+class RemovedPodTest(EndTest):
+    def down(self, scene):
+        findings = self.answer("check", "--from", self.dump(scene.objects))["findings"]
+        return [each["cause"] for each in findings if each["code"] == "vm-down"]
+
+    def remove_vmi(self, scene, before):
+        vm = scene.get("VirtualMachine", "db")
+        vm["status"] = {"printableStatus": "Stopped", "runStrategy": vm["spec"]["runStrategy"]}
+        scene.objects.remove(scene.vmi)
+        scene.report(scene.vmi, "Stopped", "The VirtualMachineInstance was shut down.", -20, "Normal")
+        text = f"Stopped the virtual machine by deleting the virtual machine instance {uid_of(scene.vmi)}"
+        return scene.report(vm, "SuccessfulDelete", text, before, "Normal", "")
+
+    def test_a_vm_that_stays_off_is_down(self):
+        for strategy in ("RerunOnFailure", "Manual", "Once", "Halted"):
+            scene = Scene().delete_pod()
+            scene.get("VirtualMachine", "db")["spec"]["runStrategy"] = strategy
+            self.assertEqual(self.down(scene), [] if strategy == "Halted" else ["ended"])
+        self.assertEqual(self.down(Scene().lose_engine(10).delete_pod()), ["ended"])
+        self.assertEqual(self.down(self.remove_vmi(Scene().delete_pod(), -21)), ["ended"])
+
+    def test_a_stop_by_the_owner_or_the_guest_is_not(self):
+        for before in (0, 1):
+            self.assertEqual(self.down(self.remove_vmi(Scene().delete_pod(), before)), [])
+        scene = Scene()
+        scene.objects.remove(scene.pod)
+        set_phase(scene.vmi, "Succeeded", END)
+        self.assertEqual(self.down(scene.report(scene.pod, "Killing", "Stopping container compute", -1, "Normal")), [])
 
 
 class InputTest(EndTest):

@@ -119,9 +119,28 @@ class ComponentTest(CausesCase):
         volume["status"]["phase"] = "Succeeded"
         self.assertEqual(self.findings("kubevirt-degraded"), [])
 
+    def test_an_upgrade_whose_image_is_not_imported(self):
+        volume = self.cluster.add("cdi.kubevirt.io/v1beta1", "DataVolume", "hvst-upgrade-a", "harvester-system")
+        for message in ("A larger PVC is required", "OOMKilled"):
+            volume["status"] = {"phase": "ImportInProgress", "restartCount": 5}
+            set_condition(volume, "Running", False, 60, reason="Error", message=message)
+            (row,) = self.ask("stuck", "-n", "prod")
+            self.assertEqual((row["cause"], row["vmi"], row["node"]), ("upgrade-image", None, None))
+            self.assertIn("podResourceRequirements", self.findings("drain-held")[0]["fix"])
+        for phase, age, held in (
+            ("ImportScheduled", 60, False),
+            ("ImportScheduled", 3600, True),
+            ("ImportInProgress", 3600, False),
+            ("Succeeded", 3600, False),
+        ):
+            volume["status"] = {"phase": phase}
+            set_condition(volume, "Running", phase == "ImportInProgress", age)
+            self.assertEqual(self.held_drains(), ["upgrade-image"] * held)
+
     def test_a_rollout_that_stalls_with_ready_pods(self):
         self.cluster.get("KubeVirt", "kubevirt")["status"] |= {"phase": "Deploying", "conditions": []}
         (finding,) = self.findings("kubevirt-unhealthy")
+        self.assertIn("Deploying", self.scoutctl("stuck", "-A", "--from", "dump.json").stdout)
         self.assertIn("install-strategy-identifier", str(finding["commands"]))
 
 
@@ -137,6 +156,26 @@ class MigrationTest(CausesCase):
         (finding,) = self.findings("migration-stuck")
         self.assertNotIn("delete", str(finding["commands"]))
 
+    def test_a_target_on_the_source_node(self):
+        migration = self.cluster.migration(self.other, "move", 400)
+        state = migration["status"]["migrationState"]
+        state |= {"sourceNode": "n2", "targetNode": "n2"}
+        set_phase(migration, "PreparingTarget", 390)
+        self.assertIn("schedulerName", self.ask("stuck", "-A")[0]["advice"])
+        set_phase(migration, "Failed", 90)
+        state |= {"failed": True, "failureReason": "Target pod is down"}
+        self.assertEqual(self.ask("why", "vmim/move")["cause"], "same-host")
+        self.assertIn("schedulerName", self.findings("vm-unhealthy")[0]["fix"])
+        migration["spec"]["sendTo"] = {"migrationID": "a", "connectURL": "far.example:9185"}
+        self.assertEqual(self.ask("why", "vmim/move")["cause"], "target-pod-died")
+
+    def test_a_pending_migration_of_a_vm_that_is_down(self):
+        self.cluster.migration(self.other, "move", 400)
+        self.assertIsNone(self.ask("stuck", "-A")[0]["cause"])
+        set_condition(self.other, "Paused", True, 390, reason="PausedIOError")
+        (row,), (down,) = self.ask("stuck", "-A"), self.findings("vm-down")
+        self.assertEqual((row["state"], row["cause"], row["advice"]), ("pending", down["cause"], down["fix"]))
+
     def test_a_target_pod_without_a_node_gets_the_fix_of_why(self):
         message = "0/2 nodes are available: 1 Insufficient hugepages-1Gi."
         self.cluster.wait_for_a_node(self.cluster.migration(self.other, "move", 200), message, 200)
@@ -145,15 +184,22 @@ class MigrationTest(CausesCase):
 
 
 class SideContainerTest(EndTest):
-    def test_virtiofs_counts_if_it_was_killed_just_before_the_end(self):
-        for before, cause in ((10, "own-limit"), (3600, "guest-crash"), (-20, "guest-crash")):
-            with self.subTest(before):
-                scene = Scene().fail()
-                named = {"name": "virtiofs-data"}
-                scene.pod["spec"]["containers"].append(named | {"resources": {"limits": {"memory": "80M"}}})
-                state = terminated("OOMKilled", 137, END + before)
-                scene.pod["status"]["containerStatuses"].append(named | {"state": state})
-                self.expect(scene, cause)
+    def killed(self, name, before):
+        scene = Scene().fail()
+        scene.pod["spec"]["containers"].append({"name": name, "resources": {"limits": {"memory": "80M"}}})
+        state = terminated("OOMKilled", 137, END + before)
+        scene.pod["status"]["containerStatuses"].append({"name": name, "state": state})
+        return scene
+
+    def test_it_counts_if_it_was_killed_just_before_the_end(self):
+        for name, kind in (("virtiofs-a", "virtiofs"), ("volumeos", "container-disk"), ("hook-sidecar-0", "sidecar")):
+            with self.subTest(name):
+                self.assertIn(f"type {kind}", str(self.expect(self.killed(name, 10), "own-limit", name)))
+                self.expect(self.killed(name, 3600), "guest-crash")
+                self.expect(self.killed(name, -20), "guest-crash")
+
+    def test_a_container_that_the_guest_does_not_need(self):
+        self.expect(self.killed("log-shipper", 10), "guest-crash")
 
 
 if __name__ == "__main__":

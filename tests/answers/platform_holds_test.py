@@ -130,6 +130,13 @@ class WaitTest(HarvesterCase):
         for source in self.collected():
             self.assertIn("upgrade-job", [each["cause"] for each in self.stuck_rows(*source)])
 
+    def test_a_failed_job_and_a_cordon_without_a_time(self):
+        for age, tainted, held in ((HOUR, False, True), (20 * DAY, False, False), (20 * DAY, True, True)):
+            self.start()
+            end_pod(self.job(age, "n3", tainted), age - 60, "Error", 1)
+            del self.nodes[2]["spec"]["taints"][0]["timeAdded"]
+            self.assertEqual([each["cause"] for each in self.stuck_rows(*self.source())], ["upgrade-job"] * held)
+
     def test_an_ended_job_that_holds_nothing(self):
         job = self.job(HOUR, "n3")
         end_pod(job, 600)

@@ -57,6 +57,12 @@ private:
     [[nodiscard]] bool is_own(const kube::ObjectMeta& meta) const {
         return meta.space == launcher_->space && meta.name == launcher_->vmi_name;
     }
+    /// Whether a later VMI has started, which takes working volumes.
+    [[nodiscard]] bool has_run_again() const {
+        return !facts_->vmi_there && std::ranges::any_of(records_->vmis, [this](const auto& vmi) {
+            return is_own(vmi.meta) && vmi.phase == "Running";
+        });
+    }
     [[nodiscard]] bool names_launcher(const kube::SeenEvent& event) const {
         return !launcher_->name.empty() &&
                event.message.view().find(launcher_->name) != std::string_view::npos;
@@ -150,9 +156,8 @@ void TimelineBuilder::add_volumes() {
             volumes_.emplace(volume.meta.name, volume.claim.str());
         }
         const auto own = volumes_.find(volume.meta.name);
-        // The phase of a Longhorn volume is its robustness, which has no time.
-        if (own != volumes_.end() && volume.phase == "faulted") {
-            entries_.push_back({.happening = Happening::volume_failed,
+        if (own != volumes_.end() && volume.robustness == "faulted" && !has_run_again()) {
+            entries_.push_back({.happening = Happening::volume_faulted_now,
                                 .object = own->second,
                                 .what = "Longhorn's volume " + own->first + " is faulted now"});
         }

@@ -362,6 +362,9 @@ MoveInputs MoveEvidence::inputs(const kube::MoveRecord& move, const kube::VmiRec
     add_move_status(move, out);
     if (const auto* state = state_of_move(move, vmi)) {
         add_move_state(*state, out);
+        // Nodes of two clusters may have the same name.
+        out.targets_source = !move.send_to && !move.receives && !state->target_node.empty() &&
+                             state->target_node == state->source_node;
     }
     if (const auto target = targets_.find(move.meta.uid); target != targets_.end()) {
         add_target_status(*target->second, move, out);

@@ -41,12 +41,12 @@ Status read_json(kube::JsonValue value, VolumeUse& target) {
                               Field{"workloadsStatus", target.workloads});
 }
 
-/// Longhorn may leave the times empty.
-struct UntimedCondition {
+/// Longhorn may write an empty lastTransitionTime, which kube::Condition's reader rejects.
+struct LonghornCondition {
     kube::Condition condition;
 };
 
-Status read_json(kube::JsonValue value, UntimedCondition& target) {
+Status read_json(kube::JsonValue value, LonghornCondition& target) {
     using kube::Field;
     auto& out = target.condition;
     std::string since;
@@ -58,7 +58,7 @@ Status read_json(kube::JsonValue value, UntimedCondition& target) {
 }
 
 struct VolumeConditions {
-    std::vector<UntimedCondition> all;
+    std::vector<LonghornCondition> all;
 };
 
 /// v1beta1 has a map instead of the list, which is ignored.

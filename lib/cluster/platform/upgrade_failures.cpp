@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/platform/upgrade_failures.h"
 
-#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <set>
@@ -36,21 +35,26 @@ const ScheduledPod* latest_upgrade_job(const Objects& objects) {
 /// Failed pods outlive their upgrade, and a later cordon is somebody else's. The only node of a
 /// cluster is not cordoned.
 bool is_still_in_step(const Objects& objects, const kube::Node& node, WallTime began) {
+    const bool is_recent = objects.moment - began < std::chrono::days{1};
     if (objects.nodes.size() == 1) {
-        return objects.moment - began < std::chrono::days{1};
+        return is_recent;
     }
-    return node.unschedulable && std::ranges::none_of(node.taints, [began](const auto& each) {
-               return each.key == "node.kubernetes.io/unschedulable" &&
-                      each.added > began + job_retry;
-           });
+    if (!node.unschedulable) {
+        return false;
+    }
+    for (const auto& each : node.taints) {
+        if (each.key == "node.kubernetes.io/unschedulable" && each.added) {
+            return each.added <= began + job_retry;
+        }
+    }
+    return is_recent || is_upgrade_under_way(objects);
 }
 
 }  // namespace
 
 std::optional<UpgradeHold> failed_upgrade_job(const Objects& objects) {
     const auto* job = objects.scheduling ? latest_upgrade_job(objects) : nullptr;
-    // See is_work_pending() in scheduled_pod.cpp.
-    if (job == nullptr || !job->final || !job->pending) {
+    if (job == nullptr || !job->failed) {
         return std::nullopt;
     }
     const auto began = job->creation.value_or(objects.moment);

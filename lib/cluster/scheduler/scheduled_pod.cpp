@@ -250,13 +250,6 @@ void take_drain_facts(const std::vector<PodOwner>& owners, const Amounted& found
     out.ready = ready != nullptr && ready->status == "True";
 }
 
-/// The step of a Harvester upgrade job that has failed is still to be done. Only such a pod is both
-/// pending and final.
-bool is_work_pending(const ScheduledPod& pod, const std::string& phase) {
-    return phase == "Pending" ||
-           (phase == "Failed" && pod.pod.labels.contains("harvesterhci.io/upgradeJobType"));
-}
-
 /// Only that it is there counts.
 struct Something {};
 Status read_json(JsonValue /*value*/, Something& /*target*/) {
@@ -364,7 +357,8 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
                Field{"resources", amounted.whole_actual}, Field{"allocatedResources", allocated}});
     name_pod(out.meta, pod);
     pod.deleting = out.deletion.has_value();
-    out.pending = is_work_pending(out, phase);
+    out.pending = phase == "Pending";
+    out.failed = phase == "Failed";
     out.has_empty_dir = std::ranges::any_of(
         spec.volumes, [](const PodVolume& each) { return has_kind(each.kinds, "emptyDir"); });
     take_spec(spec, pod);
@@ -378,9 +372,11 @@ Result<ScheduledPod> decode_scheduled_pod(JsonObject& object) {
 /// One of status.migratedVolumes.
 struct MovedVolume {
     std::string source;
+    std::string destination;
 };
 Status read_json(JsonValue value, MovedVolume& target) {
-    return read_members(value, Nested{"sourcePVCInfo", Field{"claimName", target.source}});
+    return read_members(value, Nested{"sourcePVCInfo", Field{"claimName", target.source}},
+                        Nested{"destinationPVCInfo", Field{"claimName", target.destination}});
 }
 
 /// One of a VMI's spec.networks.
@@ -432,6 +428,7 @@ Result<VmiWishes> decode_vmi_wishes(JsonObject& object) {
     take_spec(spec, pod);
     for (auto& each : moved) {
         out.moved_away.push_back(std::move(each.source));
+        out.moved_to.push_back(std::move(each.destination));
     }
     return kube::decoded(std::move(out), std::move(status));
 }

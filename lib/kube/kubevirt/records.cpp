@@ -327,11 +327,12 @@ Result<StatusRecord> decode_status_record(JsonObject& object) {
 Result<StatusRecord> decode_storage_volume(JsonObject& object) {
     StatusRecord record;
     std::string remount;  // Longhorn writes an empty text for "never"
-    auto status = object.read(
-        metadata(record.meta),
-        Nested{"status", Field{"robustness", record.phase}, Field{"remountRequestedAt", remount},
-               Nested{"kubernetesStatus", Field{"namespace", record.claim_space},
-                      Field{"pvcName", record.claim}}});
+    auto status =
+        object.read(metadata(record.meta),
+                    Nested{"status", Field{"robustness", record.robustness},
+                           Field{"remountRequestedAt", remount},
+                           Nested{"kubernetesStatus", Field{"namespace", record.claim_space},
+                                  Field{"pvcName", record.claim}}});
     record.remount_requested = parse_time(remount);
     return decoded(std::move(record), std::move(status));
 }

@@ -208,6 +208,7 @@ struct StatusRecord {
     SharedText claim_space = {};
     SharedText claim = {};
     std::optional<WallTime> remount_requested = {};
+    SharedText robustness = {};
 
     bool operator==(const StatusRecord&) const = default;
 };

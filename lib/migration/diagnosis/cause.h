@@ -74,7 +74,8 @@ enum class Happening : std::uint8_t {
     node_returned,
     handler_started,
     volume_failed,
-    volume_remounted,  ///< the storage system deletes the pods that use it
+    volume_faulted_now,  ///< by its status, which has no time
+    volume_remounted,    ///< the storage system deletes the pods that use it
     migration_failed,
     migration_lost_guest,  ///< it failed after the guest had left its source
 };

@@ -68,8 +68,9 @@ const Evidence* launcher_stop(const CauseFacts& facts) noexcept {
     const bool probed =
         stop->at == ended && std::any_of(events.begin(), events.end(), is_probe_failure);
     // After a forced deletion, virt-controller may fail the VMI before the kubelet acts.
-    const bool forced = !facts.pod_there && facts.vmi_there && !facts.vmi_deleting &&
-                        stop->at <= ended + clocks_differ;
+    const bool forced =
+        !facts.pod_there && facts.vmi_there && !facts.vmi_deleting &&
+        stop->at <= (facts.vmi_phase == "Succeeded" ? ended : ended + clocks_differ);
     return !is_dated(ended) || stop->at < ended || probed || forced ? &*stop : nullptr;
 }
 

@@ -239,11 +239,27 @@ bool blame_neighbour(const CauseFacts& facts, unsigned seen, WallTime end, Cause
     return false;
 }
 
+/// Whether the volume's failure is reported only for a time well after the end. Longhorn takes a
+/// while to give a volume up.
+bool failed_later(const CauseFacts& facts, const std::string& claim, WallTime end) {
+    WallTime first;
+    for (const auto& each : facts.timeline) {
+        const bool is_failure = each.happening == Happening::volume_failed ||
+                                each.happening == Happening::volume_remounted;
+        if (is_failure && each.object == claim && each.at >= end) {
+            first = earliest({first, each.first, each.at});
+        }
+    }
+    return first > end + 30s;
+}
+
 /// A volume's status does not say since when it is faulted, so every dated cause comes first.
-void blame_faulted_volume(const CauseFacts& facts, CauseAnswer& answer) {
-    const auto faulted = std::ranges::find_if(facts.timeline, [](const TimelineEntry& each) {
-        return each.happening == Happening::volume_failed && !is_dated(each.at);
-    });
+void blame_faulted_volume(const CauseFacts& facts, WallTime end, CauseAnswer& answer) {
+    const auto faulted =
+        std::ranges::find_if(facts.timeline, [&facts, end](const TimelineEntry& each) {
+            return each.happening == Happening::volume_faulted_now &&
+                   !failed_later(facts, each.object, end);
+        });
     if (faulted != facts.timeline.end() && answer.cause != Cause::owner_delete) {
         set_cause(answer, Cause::volume_failure, faulted->object, text_of(*faulted));
         answer.by_neighbour = true;
@@ -251,10 +267,21 @@ void blame_faulted_volume(const CauseFacts& facts, CauseAnswer& answer) {
     }
 }
 
-/// virtiofsd is the back end of one of QEMU's devices, and nothing restarts it.
-void blame_virtiofs(const CauseFacts& facts, WallTime end, CauseAnswer& answer) {
+/// The type in supportContainerResources of a container that serves the guest, and that nothing
+/// restarts. Empty for others, such as the console log, which only reads.
+std::string_view support_type(std::string_view container) {
+    if (container.starts_with("virtiofs-")) {
+        return "virtiofs";
+    }
+    if (container.starts_with("volume")) {
+        return "container-disk";
+    }
+    return container.starts_with("hook-sidecar-") ? "sidecar" : "";
+}
+
+void blame_side_container(const CauseFacts& facts, WallTime end, CauseAnswer& answer) {
     const auto killed = std::ranges::find_if(facts.ends, [end](const ContainerEnd& each) {
-        return each.name.starts_with("virtiofs-") && each.reason == "OOMKilled" &&
+        return !support_type(each.name).empty() && each.reason == "OOMKilled" &&
                each.memory_limit && each.at >= end - 2min && each.at <= end;
     });
     if (killed != facts.ends.end()) {
@@ -263,7 +290,7 @@ void blame_virtiofs(const CauseFacts& facts, WallTime end, CauseAnswer& answer) 
         });
         set_cause(answer, Cause::own_limit, {}, cite_exit(*killed));
         answer.resource = "memory";
-        answer.advice = variant_fix(Cause::own_limit, "virtiofs", killed->name);
+        answer.advice = variant_fix(Cause::own_limit, "side-container", support_type(killed->name));
     }
 }
 
@@ -301,8 +328,8 @@ void weigh_timeline(const CauseFacts& facts, const Testimony& said, CauseAnswer&
         timeline::set_cause(answer, Cause::launcher_crash, facts.pod, cite_exit(*error));
         answer.evidence.front() += error->exit_code == 2 ? ", which is that of a Go panic" : "";
     } else if (!blamed && (seen & timeline::failure) != 0 && is_dated(end)) {
-        timeline::blame_faulted_volume(facts, answer);
-        timeline::blame_virtiofs(facts, end, answer);
+        timeline::blame_faulted_volume(facts, end, answer);
+        timeline::blame_side_container(facts, end, answer);
     }
     if (is_dated(end)) {
         timeline::add_evidence(facts, end, answer.evidence);

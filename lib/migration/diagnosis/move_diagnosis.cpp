@@ -117,6 +117,20 @@ MaybeDiagnosis interruption(const MoveInputs& move) {
     return by_role(move, MoveRole::interruption);
 }
 
+/// Such a migration never starts its transfer, and its target pod times out.
+MaybeDiagnosis target_on_source(const MoveInputs& move) {
+    if (!move.targets_source || move.stage == MoveStage::transferring) {
+        return std::nullopt;
+    }
+    auto found = diagnosis_of(MoveCause::same_host, "the target pod was placed on the source node",
+                              "migrationState.targetNode equals sourceNode");
+    found.next_step =
+        "find what overrides the target pod's anti-affinity, such as the VM's schedulerName, a "
+        "mutating webhook or a node without the label kubernetes.io/hostname; then migrate to "
+        "another node";
+    return found;
+}
+
 MaybeDiagnosis start_obstacle(const MoveInputs& move) {
     auto found = by_role(move, MoveRole::obstacle);
     const auto* expired = own_clue(move, "SuccessfulDelete", "timeout");
@@ -222,8 +236,8 @@ MaybeDiagnosis failure_cause(const MoveInputs& move) {
         return own_cancellation(move);
     }
     for (const auto step :
-         {&stated_failure, &cancellation, &interruption, &start_obstacle, &lost_target,
-          &stopped_target, &aborted_transfer, &lost_connection, &sync_failure}) {
+         {&stated_failure, &cancellation, &interruption, &target_on_source, &start_obstacle,
+          &lost_target, &stopped_target, &aborted_transfer, &lost_connection, &sync_failure}) {
         if (auto found = step(move)) {
             return found;
         }
@@ -232,7 +246,8 @@ MaybeDiagnosis failure_cause(const MoveInputs& move) {
 }
 
 MaybeDiagnosis hang_cause(const MoveInputs& move) {
-    auto found = start_obstacle(move);
+    auto found = target_on_source(move);
+    found = found ? found : start_obstacle(move);
     found = found ? found : by_role(move, MoveRole::retried);
     return found ? found : sync_failure(move);
 }

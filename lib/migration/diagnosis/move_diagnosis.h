@@ -92,6 +92,7 @@ struct MoveInputs {
     std::string target_stopped = {};
     /// Evidence that virt-handler, which relays the transfer, restarted during it; may be empty.
     std::string handler_restarted = {};
+    bool targets_source = false;  ///< the target node is the source node
 
     [[nodiscard]] Transfer transfer() const;
 

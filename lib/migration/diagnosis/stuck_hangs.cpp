@@ -54,7 +54,9 @@ bool StuckJudge::judge_running() {
         return lasts(*transfer.ended, patience_.overdue) &&
                set(StuckState::overdue,
                    "virt-controller to finish VMIM " + move_->name + ", whose transfer has ended",
-                   "read virt-controller's log, and look at the VMI's hotplug conditions");
+                   "delete neither pod, because the guest may run on the target; read the logs of "
+                   "virt-controller and both virt-handlers, compare their versions, and look at "
+                   "the VMI's hotplug conditions");
     }
     const auto began = transfer.began.value_or(waits_since());
     if (!transfer.expected || !lasts(began, *transfer.expected + patience_.overdue)) {

@@ -32,10 +32,10 @@ constexpr auto end_rows = std::to_array<Cause>({
             "spec.configuration.additionalGuestMemoryOverheadRatio of the KubeVirt object (on "
             "Harvester, the setting additional-guest-memory-overhead-ratio or the VM's reserved "
             "memory), or raise the VM's memory limit above memory.guest"},
-    {.key = "own-limit/virtiofs",
-     .fix = "raise the memory limit of [the container {name}|that container] with the type "
-            "virtiofs in supportContainerResources of the KubeVirt object; more memory for the "
-            "guest does not help"},
+    {.key = "own-limit/side-container",
+     .fix = "raise the memory limit of [the type {name}|that container's type] in "
+            "supportContainerResources of the KubeVirt object; more memory for the guest does not "
+            "help"},
     {.key = "own-limit/ephemeral-storage",
      .fix =
          "raise the ephemeral-storage limit in the VM's resources or the namespace's LimitRange, "

@@ -498,7 +498,9 @@ constexpr auto start_rows = std::to_array<Cause>({
     {.key = "disk-full/image",
      .summary = "a volume that is too small for its image",
      .fix = "create the disk again with more than the image's virtual size; on a Filesystem "
-            "volume, use spec.storage or raise filesystemOverhead of the CDI object"},
+            "volume, use spec.storage or raise filesystemOverhead of the CDI object. If the claim "
+            "is already large enough, a killed importer has probably left a partial image, so "
+            "first raise limits.memory in spec.config.podResourceRequirements there"},
     {.key = "disk-full",
      .summary = "a volume that is too small",
      .fix = "enlarge the claim, or free space in the storage system"},
@@ -691,7 +693,8 @@ constexpr auto start_rows = std::to_array<Cause>({
             "it run /usr/libexec/qemu-kvm"},
     {.key = "domain-error/selinux-no-policy",
      .summary = "a node that shows SELinux but gives processes no label",
-     .fix = "load an SELinux policy[ on {node}], or turn SELinux off there so that /sys/fs/selinux "
+     .fix = "load an SELinux policy on [{node}|the node], or turn SELinux off there so that "
+            "/sys/fs/selinux "
             "is not mounted"},
     {.key = "domain-error/selinux",
      .summary = "an SELinux policy that blocks the launcher",
@@ -748,11 +751,18 @@ constexpr auto start_rows = std::to_array<Cause>({
      .fix = "start the VM without hotplugged volumes and update KubeVirt, because a hotplug "
             "rewrites the list of allowed devices, and some releases drop disks and host devices "
             "from it on cgroup v2; without a hotplug, check the container runtime[ on {node}]"},
+    {.key = "domain-error/label",
+     .summary = "a volume that the launcher may not look into",
+     .fix = "with SELinux, check that the volume has free space beside disk.img, because the "
+            "runtime cannot label a full one, and enlarge the claim if not; otherwise let the user "
+            "107 enter the volume's directory, with fsGroupPolicy File in the CSIDriver or the "
+            "permissions of an NFS export"},
     {.key = "domain-error/permission",
      .summary = "a disk that the launcher may not open",
      .fix = "let the user 107 own and write the disk: set fsGroupPolicy File in the CSIDriver, or "
             "no_root_squash on an NFS export, or change a hostDisk's owner; for a Block volume, "
-            "set device_ownership_from_security_context in the container runtime"},
+            "set device_ownership_from_security_context in the container runtime. If the owner is "
+            "right, check the SELinux label, which cannot be set on a full volume"},
     {.key = "domain-error/no-image",
      .summary = "a volume without a disk image",
      .fix = "check that the right volume is mounted; if it is empty, put a raw image named "
