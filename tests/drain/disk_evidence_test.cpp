@@ -10,6 +10,7 @@
 #include "drain/disks/evidence.h"
 #include "drain/disks/reconciler.h"
 #include "drain/disks/writes.h"
+#include "migration/diagnosis/requester.h"
 
 namespace scout::drain::disks::disk_evidence_test {
 
@@ -96,6 +97,11 @@ TEST(DiskRecord, OneThatCannotBeUsedEndsTheRunWithoutAWrite) {
         EXPECT_EQ(reconciler.summary().value_or(Summary{}).reason, "bad-record") << value;
         EXPECT_TRUE(std::holds_alternative<op::Wait>(reconciler.step({}, {})));
     }
+}
+
+TEST(DiskRecord, AFenceIsNotTakenForAnEvacuation) {
+    EXPECT_EQ(migration::who_wanted({.name = std::string{stored::fence_prefix} + "a"}).requester,
+              migration::Requester::user);
 }
 
 }  // namespace scout::drain::disks::disk_evidence_test

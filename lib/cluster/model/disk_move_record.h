@@ -33,7 +33,7 @@ inline constexpr std::string_view drained_annotation = "virt-scout.io/drained-no
 
 /// Begins the name of a migration that fits no node. It keeps other migrations out while a move is
 /// reverted.
-inline constexpr std::string_view fence_prefix = "virt-scout-fence-";
+inline constexpr std::string_view fence_prefix = "scoutctl-fence-";
 
 enum class Phase : std::uint8_t {
     holding,     ///< the run strategy is Manual, and the VM still names the old claims

@@ -305,7 +305,7 @@ void Decider::start_attempt() {
                 fmt::format("the copy failed in each attempt{}{}", why.empty() ? "" : ": ", why));
     } else if (!view_.has_request("Stop") && run_strategy_of(view_.vm) != "Halted" &&
                (!is_in_use || has_waited("the last target", reaction_limit))) {
-        create_migration("virt-scout-disks-", record_.hostname);
+        create_migration("scoutctl-disks-", record_.hostname);
     }
 }
 

@@ -373,10 +373,12 @@ Operation Reconciler::Rounds::verify(Record last) {
         guest == Side::unknown &&
         (view().is_alive() || view().has_request("Start") || strategy == "Always" ||
          (strategy == "RerunOnFailure" && !has_powered_off_));
+    // The old claims tie the VM to a cordoned node.
+    const bool cannot_start = !last.drained.empty() && last.good == Side::old_claims;
     if (last.good == Side::unknown || (named != Side::unknown && named != last.good) ||
         (guest != Side::unknown && guest != last.good)) {
         give_up("edited", "the VM's claims were changed as the move ended; see `scoutctl check`");
-    } else if (!is_starting || memory_.now - since >= verification_limit) {
+    } else if (!is_starting || cannot_start || memory_.now - since >= verification_limit) {
         if (is_starting) {
             last.reason = "not-started";
             last.detail = "the guest ended, and KubeVirt has not started it again yet";
