@@ -11,6 +11,7 @@
 
 #include "cli/backend/labelled_objects.h"
 #include "cli/command_line.h"
+#include "cli/drain/live_cluster.h"
 #include "cli/session/selection.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/source/byte_source.h"
@@ -166,12 +167,13 @@ std::set<std::string> cluster_scoped_candidates(const TypedLine& line, NameKind 
     const bool nodes = kind == NameKind::node;
     const std::string prefix = nodes && current.starts_with("node/") ? "node/" : "";
     // A dump need not have Namespace objects.
-    const bool by_vmis = !nodes && line.values.contains("--from");
+    const bool by_vmis = kind == NameKind::ns && line.values.contains("--from");
     const auto& namespaces =
         by_vmis ? kube::resources::virtual_machine_instances() : kube::resources::namespaces();
+    const auto& others = kind == NameKind::ns ? namespaces : resource_of_kind("StorageClass");
     std::string ns;
     const auto objects =
-        completion_objects(line, nodes ? kube::resources::nodes() : namespaces, ns, false, clock);
+        completion_objects(line, nodes ? kube::resources::nodes() : others, ns, false, clock);
     std::set<std::string> names;
     for (const auto& object : objects.value_or(LabelledObjects{})) {
         names.insert(by_vmis ? object.meta.space.str() : prefix + object.meta.name);
@@ -197,6 +199,9 @@ NameKind name_kind(const CLI::Option& option) {
     }
     if (has("|NODE|")) {
         return NameKind::node;
+    }
+    if (has("|CLASS|")) {
+        return NameKind::storage_class;
     }
     return has("|NAMESPACE|") ? NameKind::ns : NameKind::none;
 }

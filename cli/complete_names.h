@@ -18,9 +18,9 @@ namespace scout::cli {
 /// Completion scripts run `scoutctl __complete CURRENT WORD...`, with the words before the cursor.
 inline constexpr std::string_view complete_names_command = "__complete";
 
-enum class NameKind : std::uint8_t { none, vm, node, ns };
+enum class NameKind : std::uint8_t { none, vm, node, ns, storage_class };
 
-/// By the option's type name, or else by its name: VM, NODE or NAMESPACE.
+/// By the option's type name, or else by its name: VM, NODE, NAMESPACE or CLASS.
 [[nodiscard]] NameKind name_kind(const CLI::Option& option);
 
 /// The names that `current` can become, one a line, from the cluster or dump that `words` address.

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
@@ -23,6 +24,7 @@
 #include "drain/plan_review.h"
 #include "kube/client/decode_text.h"
 #include "kube/client/query.h"
+#include "kube/json/json_pointer.h"
 #include "kube/kubevirt/launcher_pod.h"
 
 namespace scout::cli {
@@ -32,12 +34,8 @@ using OutcomeCode = drain::Outcome::Code;
 
 /// Short, because the holds are not renewed meanwhile.
 constexpr kube::CallOptions drain_call{.limit = std::chrono::seconds{5}};
-
-const kube::Resource& resource_of_kind(std::string_view kind) {
-    return std::ranges::find(cluster::known_kinds(), kind,
-                             [](const auto& each) { return std::string_view{each.resource.kind}; })
-        ->resource;
-}
+/// A webhook may take this long by default.
+constexpr std::chrono::seconds admission_limit{10};
 
 OutcomeCode outcome_code(const kube::ApiError& error) {
     static const std::map<unsigned, OutcomeCode> codes{{401, OutcomeCode::unauthorized},
@@ -79,9 +77,13 @@ std::map<std::string, std::string> sync_paths(const drain::op::Sync& sync) {
 
 std::string migration_body(const drain::op::CreateMigration& create) {
     boost::json::object metadata{{"name", create.name}};
-    metadata["annotations"].emplace_object()[drain::migration_annotation] = create.drained;
+    if (!create.drained.empty()) {
+        metadata["annotations"].emplace_object()[drain::migration_annotation] = create.drained;
+    }
     boost::json::object spec{{"vmiName", create.vmi.name}};
-    spec["addedNodeSelector"].emplace_object()["kubernetes.io/hostname"] = create.hostname;
+    if (!create.hostname.empty()) {
+        spec["addedNodeSelector"].emplace_object()["kubernetes.io/hostname"] = create.hostname;
+    }
     return boost::json::serialize(boost::json::object{{"apiVersion", "kubevirt.io/v1"},
                                                       {"kind", "VirtualMachineInstanceMigration"},
                                                       {"metadata", std::move(metadata)},
@@ -104,6 +106,19 @@ std::string node_patch_body(const drain::op::PatchNode& patch) {
     return boost::json::serialize(body);
 }
 
+/// Gives an Event of events.k8s.io the field names of the core group.
+void add_core_fields(boost::json::object& event) {
+    for (const auto& [core, own] : {std::pair{"involvedObject", "regarding"},
+                                    {"message", "note"},
+                                    {"source", "deprecatedSource"},
+                                    {"firstTimestamp", "deprecatedFirstTimestamp"},
+                                    {"lastTimestamp", "deprecatedLastTimestamp"},
+                                    {"count", "deprecatedCount"}}) {
+        auto value = std::move(event[own]);
+        event[core] = std::move(value);
+    }
+}
+
 /// The kinds on which the gates, the guard and the watch for losses depend.
 cluster::KindVersions deciding_kinds() {
     cluster::KindVersions out;
@@ -116,6 +131,12 @@ cluster::KindVersions deciding_kinds() {
 }
 
 }  // namespace
+
+const kube::Resource& resource_of_kind(std::string_view kind) {
+    return std::ranges::find(cluster::known_kinds(), kind,
+                             [](const auto& each) { return std::string_view{each.resource.kind}; })
+        ->resource;
+}
 
 kube::Resource vm_resource() {
     return resource_of_kind("VirtualMachine");
@@ -131,16 +152,21 @@ LiveCluster::LiveCluster(Session& session) : session_(&session) {
     session.follow(*watches_);
 }
 
-Status LiveCluster::connect(cluster::Dump first) {
+Status LiveCluster::connect() {
     auto access = access_to_change(session_->input().access);
     if (!access) {
         return fail(std::move(access.error()));
     }
     access_ = std::move(*access);
     server_ = std::make_unique<ApiServer>(access_, session_->clock());
+    return {};
+}
+
+Status LiveCluster::connect(cluster::Dump first, cluster::Parts parts) {
+    parts_ = parts;
     dump_ = std::make_shared<const cluster::Dump>(std::move(first));
     observe_vmis();
-    return {};
+    return connect();
 }
 
 void LiveCluster::observe_vmis() {
@@ -188,7 +214,8 @@ drain::Observation LiveCluster::observe() {
     return {.now = now(),
             .cluster = std::move(cluster),
             .vmi_changes = std::exchange(vmi_changes_, {}),
-            .is_stale = (is_incomplete_ || watches_->is_broken()) && now() >= next_list_};
+            .is_stale = (is_incomplete_ || watches_->is_broken()) && now() >= next_list_,
+            .wall = session_->clock().wall()};
 }
 
 /// The kubeconfig's current context may be another one by now.
@@ -219,8 +246,7 @@ drain::Outcome LiveCluster::list_again() {
     read_credentials();
     auto watches = std::make_unique<cluster::ClusterWatches>();
     auto dump = watches->read(
-        {.access = access_, .clock = session_->clock(), .limit = std::chrono::minutes{5}},
-        drain::drain_parts());
+        {.access = access_, .clock = session_->clock(), .limit = std::chrono::minutes{5}}, parts_);
     next_list_ = now() + std::chrono::seconds{5};
     if (!dump) {
         return {.code = dump.error().code == Errc::refused ? OutcomeCode::unauthorized
@@ -325,6 +351,87 @@ drain::Outcome LiveCluster::perform(const drain::op::EvictPod& evict) {
         return {.code = OutcomeCode::rejected, .message = done.error().text};
     }
     return done ? drain::Outcome{} : failure(done.error());
+}
+
+drain::Outcome LiveCluster::read_objects(const kube::Resource& resource,
+                                         const drain::op::ReadObjects& read) {
+    kube::Query query;
+    query.add("labelSelector", read.label_selector).add("fieldSelector", read.field_selector);
+    auto& client = server_->client;
+    const auto response = run_task(
+        server_->loop,
+        read.name.empty()
+            ? client.get_path(kube::collection_path(resource, read.ns) + query.text(), drain_call)
+            : client.get({.resource = resource, .object = {.space = read.ns, .name = read.name}},
+                         drain_call));
+    if (!response) {
+        return failure(response.error());
+    }
+    boost::json::parse_options options;
+    options.max_depth = 128;
+    boost::system::error_code ignored;
+    auto body = boost::json::parse(*response, ignored, {}, options);
+    const auto* items = kube::pointer::at(body, "/items").if_array();
+    drain::Outcome out;
+    if (read.name.empty() && items != nullptr &&
+        std::ranges::all_of(*items, &boost::json::value::is_object)) {
+        out.objects = *items;
+    } else if (!read.name.empty() && kube::pointer::text(body, "/metadata/name") == read.name) {
+        out.objects.push_back(std::move(body));
+    } else {
+        return {.code = OutcomeCode::unavailable,
+                .message = fmt::format("the response has no valid {}", resource.plural)};
+    }
+    return out;
+}
+
+/// Events have two API groups, and the user may have the right to either.
+drain::Outcome LiveCluster::perform(const drain::op::ReadObjects& read) {
+    auto resource = resource_of_kind(read.kind);
+    if (read.kind != "Event") {
+        return read_objects(resource, read);
+    }
+    constexpr std::string_view subject = "involvedObject";
+    auto renamed = read;
+    if (renamed.field_selector.starts_with(subject)) {
+        renamed.field_selector.replace(0, subject.size(), "regarding");
+    }
+    auto outcome = read_objects(resource, renamed);
+    for (auto& event : outcome.objects) {
+        add_core_fields(event.as_object());
+    }
+    resource.group.clear();
+    return outcome.code == OutcomeCode::unauthorized ? read_objects(resource, read) : outcome;
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::CreateObject& create, bool dry_run) {
+    const auto done = run_task(
+        server_->loop,
+        server_->client.create(
+            {.resource = resource_of_kind(create.kind), .object = {.space = create.ns}},
+            boost::json::serialize(create.body), {.limit = admission_limit, .dry_run = dry_run}));
+    return done ? drain::Outcome{} : failure(done.error());
+}
+
+drain::Outcome LiveCluster::perform(const drain::op::PatchObject& patch, bool dry_run) {
+    const auto repeated = server_->client.repeated();
+    const auto done =
+        run_task(server_->loop,
+                 server_->client.merge_patch({.resource = resource_of_kind(patch.kind),
+                                              .object = {.space = patch.ns, .name = patch.name}},
+                                             boost::json::serialize(patch.body),
+                                             {.limit = admission_limit, .dry_run = dry_run}));
+    if (!done && server_->client.repeated() != repeated) {
+        // It may conflict with its own first attempt.
+        return {.code = OutcomeCode::unavailable, .message = failure(done.error()).message};
+    }
+    return done ? drain::Outcome{} : failure(done.error());
+}
+
+boost::json::value LiveCluster::find(std::string kind, std::string ns, std::string name) {
+    auto outcome = perform(drain::op::ReadObjects{
+        .kind = std::move(kind), .ns = std::move(ns), .name = std::move(name)});
+    return outcome.objects.empty() ? boost::json::value() : std::move(outcome.objects.front());
 }
 
 }  // namespace scout::cli

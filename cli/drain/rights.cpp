@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@
 #include "base/result.h"
 #include "cli/backend/run_task.h"
 #include "cli/drain/live_cluster.h"
+#include "drain/disks/writes.h"
 #include "drain/lookup.h"
 #include "drain/plan.h"
 #include "kube/auth/reviews.h"
@@ -35,6 +37,22 @@ std::vector<kube::ObjectName> vm_objects(const drain::Names& vms) {
     return out;
 }
 
+std::vector<kube::ObjectName> namespaces_of(const drain::Names& vms) {
+    std::vector<kube::ObjectName> out;
+    for (const auto& vm : vm_objects(vms)) {
+        if (out.empty() || out.back().space != vm.space) {
+            out.push_back({.space = vm.space, .name = {}});
+        }
+    }
+    return out;
+}
+
+Right right(const char* verb, kube::Resource resource, std::vector<kube::ObjectName> objects,
+            const char* subresource = "") {
+    return {.question = {.verb = verb, .resource = std::move(resource), .subresource = subresource},
+            .objects = std::move(objects)};
+}
+
 std::vector<Right> rights_for(const Changes& changes) {
     namespace api = kube::resources;
     std::vector<kube::ObjectName> nodes;
@@ -42,26 +60,27 @@ std::vector<Right> rights_for(const Changes& changes) {
     for (const auto& node : changes.nodes) {
         nodes.push_back({.space = {}, .name = node});
     }
-    std::vector<kube::ObjectName> spaces;
-    for (const auto& vm : vm_objects(changes.migrated)) {
-        if (spaces.empty() || spaces.back().space != vm.space) {
-            spaces.push_back({.space = vm.space, .name = {}});
-        }
-    }
-    const auto right = [](const char* verb, kube::Resource resource,
-                          std::vector<kube::ObjectName> objects, const char* subresource = "") {
-        return Right{
-            .question = {.verb = verb, .resource = std::move(resource), .subresource = subresource},
-            .objects = std::move(objects)};
-    };
+    auto migrated = changes.migrated;
+    migrated.insert(changes.disks_moved.begin(), changes.disks_moved.end());
+    const auto spaces = namespaces_of(migrated);
+    const auto disk_spaces = namespaces_of(changes.disks_moved);
+    const auto& claims = resource_of_kind("PersistentVolumeClaim");
+    const std::vector<kube::ObjectName> watched(nodes.empty() ? 0 : 1);
     const auto started = vm_objects(changes.started);
     return {right("get", api::nodes(), nodes),
             right("patch", api::nodes(), nodes),
-            right("watch", api::virtual_machine_instances(), {{}}),
-            right("watch", api::migrations(), {{}}),
+            right("watch", api::virtual_machine_instances(), watched),
+            right("watch", api::migrations(), watched),
             right("get", api::virtual_machine_instances(), spaces),
             right("create", api::migrations(), spaces),
             right("delete", api::migrations(), spaces),
+            right("list", api::migrations(), disk_spaces),
+            right("list", api::pods(), disk_spaces),
+            right("get", claims, disk_spaces),
+            right("create", claims, disk_spaces),
+            right("patch", claims, disk_spaces),
+            right("get", vm_resource(), vm_objects(changes.disks_moved)),
+            right("patch", vm_resource(), vm_objects(changes.disks_moved)),
             right("get", vm_resource(), started),
             right("list", vm_resource(), std::vector<kube::ObjectName>(started.empty() ? 0 : 1)),
             right("create", api::pods(), vm_objects(changes.evicted), "eviction"),
@@ -104,6 +123,29 @@ Status check_rights(LiveCluster& cluster, const Changes& changes) {
                                                fmt::join(lacking, ", ")));
     }
     return {};
+}
+
+Status check_admission(LiveCluster& cluster, const drain::disks::Request& request) {
+    const auto [ns, name] = drain::object_name(request.vm);
+    auto outcome =
+        cluster.perform(drain::op::ReadObjects{.kind = "VirtualMachine", .ns = ns, .name = name});
+    auto writes = outcome.is_ok() ? drain::disks::trial_writes(request, outcome.objects.front())
+                                  : std::vector<drain::Operation>{};
+    for (auto write = writes.begin(); write != writes.end() && outcome.is_ok(); ++write) {
+        if (const auto* create = std::get_if<drain::op::CreateObject>(&*write)) {
+            outcome = cluster.perform(*create, true);
+        } else if (auto* patch = std::get_if<drain::op::PatchObject>(&*write)) {
+            // A conflict would say nothing about the patch.
+            patch->body.at("metadata").as_object().erase("resourceVersion");
+            outcome = cluster.perform(*patch, true);
+        }
+    }
+    if (outcome.is_ok()) {
+        return {};
+    }
+    return fail(
+        outcome.code == drain::Outcome::Code::unavailable ? Errc::unavailable : Errc::refused,
+        fmt::format("a dry run of the disk move failed: {}; nothing was changed", outcome.message));
 }
 
 }  // namespace scout::cli

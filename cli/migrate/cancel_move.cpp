@@ -8,15 +8,21 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "cli/backend/api_server.h"
 #include "cli/backend/labelled_objects.h"
 #include "cli/backend/run_task.h"
+#include "cli/drain/live_cluster.h"
+#include "cli/migrate/move_disks.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
+#include "cli/session/printed_commands.h"
 #include "cli/session/session.h"
 #include "cluster/migrate/move_calls.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
+#include "drain/disks/view.h"
+#include "drain/lookup.h"
 
 namespace scout::cli {
 namespace {
@@ -26,6 +32,7 @@ namespace json = boost::json;
 struct CancelledMoves {
     std::string vmi;
     cluster::MovesCancelled done;
+    bool volumes_pending = false;
 };
 
 json::value cancelled_json(const CancelledMoves& answer) {
@@ -34,6 +41,9 @@ json::value cancelled_json(const CancelledMoves& answer) {
     object["migrations"] = json_list(answer.done.moves);
     object["mark"] = answer.done.mark;
     object["targetPod"] = json_text_or_null(answer.done.target_pod);
+    if (answer.volumes_pending) {
+        object["volumesPending"] = true;
+    }
     return object;
 }
 
@@ -74,6 +84,21 @@ std::vector<std::string> vmis_meant_instead(ApiServer& server, const std::string
     return std::ranges::count(names, vm) > 0 ? std::vector<std::string>{} : names;
 }
 
+/// Deleting its migrations does not end a volume migration. Returns whether the VM has one.
+bool warn_of_volume_migration(const Session& session, const std::string& vm,
+                              const json::value& object) {
+    const bool is_pending = drain::disks::has_condition(object, "VolumesChange") ||
+                            drain::disks::has_condition(object, "ManualRecoveryRequired");
+    if (is_pending) {
+        session.tell(
+            fmt::format("warning: {} has a volume migration that this command does not take back. "
+                        "Its new claims are incomplete, and KubeVirt may begin the copy again. "
+                        "Before you restart the VM or change its claims, run: {}",
+                        vm, printed_commands(session.input()).query("why " + shell_word(vm))));
+    }
+    return is_pending;
+}
+
 }  // namespace
 
 int cancel_moves(Session& session, const std::string& vm) {
@@ -92,18 +117,25 @@ int cancel_moves(Session& session, const std::string& vm) {
         return fail_with(
             {Errc::invalid, fmt::format("expected NAME or NAMESPACE/NAME, found '{}'", vm)});
     }
-    const auto access = access_to_change(session.input().access);
-    if (!access) {
-        return session.fail_with(access.error());
+    LiveCluster live(session);
+    if (const auto connected = live.connect(); !connected) {
+        return session.fail_with(connected.error());
     }
-    ApiServer server(*access, session.clock());
+    const auto [ns, own] = drain::object_name(*name);
+    const auto object = live.find("VirtualMachine", ns, own);
+    if (const auto code =
+            cancel_disk_move(session, live, object, cancelled_json({.vmi = *name, .done = {}}))) {
+        return *code;
+    }
+    // The right to read the VM is optional.
+    const bool is_pending = warn_of_volume_migration(
+        session, *name, object.is_null() ? live.find("VirtualMachineInstance", ns, own) : object);
+    auto& server = live.server();
     cluster::MoveCalls calls(server.client);
-    auto done =
-        run_task(server.loop, calls.cancel(name->substr(0, slash), name->substr(slash + 1)));
+    auto done = run_task(server.loop, calls.cancel(ns, own));
     const bool any = done && (done->mark || !done->moves.empty());
     if (!any && !vm.ends_with(*name) && (done || done.error().error.code == Errc::not_found)) {
-        if (const auto meant = vmis_meant_instead(server, *name, name->substr(slash + 1));
-            !meant.empty()) {
+        if (const auto meant = vmis_meant_instead(server, *name, own); !meant.empty()) {
             return fail_with({Errc::not_found, fmt::format("no VMI {}; did you mean {}?", *name,
                                                            cluster::first_names(meant))});
         }
@@ -111,8 +143,9 @@ int cancel_moves(Session& session, const std::string& vm) {
     if (!done) {
         return fail_with(done.error().error);
     }
-    return session.show(CancelledMoves{.vmi = *name, .done = *std::move(done)}, &cancelled_json,
-                        &cancelled_text, any ? exit_code::can : exit_code::cannot);
+    return session.show(
+        CancelledMoves{.vmi = *name, .done = *std::move(done), .volumes_pending = is_pending},
+        &cancelled_json, &cancelled_text, any ? exit_code::can : exit_code::cannot);
 }
 
 }  // namespace scout::cli

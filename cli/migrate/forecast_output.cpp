@@ -10,6 +10,7 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
+#include "cli/output/answers.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
@@ -61,6 +62,13 @@ std::string forecast_verdict(const cluster::MoveForecast& answer, const TableSty
 }
 
 }  // namespace
+
+int forecast_exit_code(const cluster::MoveForecast& forecast) {
+    if (forecast.verdict == cluster::MoveVerdict::ok) {
+        return exit_code::can;
+    }
+    return forecast.uncertain ? exit_code::unknown : exit_code::cannot;
+}
 
 json::value move_forecast_json(const cluster::MoveForecast& answer) {
     auto object = json_answer();

@@ -11,6 +11,7 @@
 /// Shows what would become of a migration.
 namespace scout::cli {
 
+[[nodiscard]] int forecast_exit_code(const cluster::MoveForecast& forecast);
 [[nodiscard]] boost::json::value move_forecast_json(const cluster::MoveForecast& answer);
 [[nodiscard]] std::string move_forecast_text(const cluster::MoveForecast& answer,
                                              const TableStyle& style);

@@ -9,13 +9,13 @@ metadata:
 rules:
   # lib/cluster/source/kinds.cpp: the commands that evaluate VMs and nodes
   - apiGroups: [""]
-    resources: [namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, resourcequotas]
+    resources: [limitranges, namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, resourcequotas]
     verbs: [get, list, watch]
   - apiGroups: [kubevirt.io]
     resources: [kubevirts, virtualmachineinstancemigrations, virtualmachineinstances, virtualmachines]
     verbs: [get, list, watch]
   - {apiGroups: [admissionregistration.k8s.io], resources: [validatingwebhookconfigurations], verbs: [get, list, watch]}
-  - {apiGroups: [cdi.kubevirt.io], resources: [datavolumes], verbs: [get, list, watch]}
+  - {apiGroups: [cdi.kubevirt.io], resources: [datavolumes, storageprofiles], verbs: [get, list, watch]}
   - {apiGroups: [events.k8s.io], resources: [events], verbs: [get, list, watch]}
   - {apiGroups: [k8s.cni.cncf.io], resources: [network-attachment-definitions], verbs: [get, list, watch]}
   - {apiGroups: [longhorn.io], resources: [replicas, settings, volumes], verbs: [get, list, watch]}
@@ -23,7 +23,7 @@ rules:
   - {apiGroups: [migrations.kubevirt.io], resources: [migrationpolicies], verbs: [get, list, watch]}
   - {apiGroups: [plugin.kubevirt.io], resources: [plugins], verbs: [get, list, watch]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch]}
-  - {apiGroups: [storage.k8s.io], resources: [csinodes, storageclasses, volumeattachments], verbs: [get, list, watch]}
+  - {apiGroups: [storage.k8s.io], resources: [csinodes, csistoragecapacities, storageclasses, volumeattachments], verbs: [get, list, watch]}
   - {apiGroups: [virt-scout.io], resources: [cpuprofiles, scoutconfigs], verbs: [get, list, watch]}
   # cli/setup/doctor_input.cpp
   - apiGroups: [admissionregistration.k8s.io]
@@ -38,12 +38,10 @@ rules:
   - {apiGroups: [hco.kubevirt.io], resources: [hyperconvergeds], verbs: [list]}
   # lib/collect/lists.cpp: what a dump holds for pre-flight
   - {apiGroups: [""], resources: [configmaps], resourceNames: [kubevirt-ca], verbs: [list]}
-  - {apiGroups: [""], resources: [limitranges, serviceaccounts], verbs: [list]}
-  - {apiGroups: [cdi.kubevirt.io], resources: [storageprofiles], verbs: [list]}
+  - {apiGroups: [""], resources: [serviceaccounts], verbs: [list]}
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list]}
   - {apiGroups: [resource.k8s.io], resources: [resourceclaims, resourceclaimtemplates], verbs: [list]}
   - {apiGroups: [scheduling.k8s.io], resources: [priorityclasses], verbs: [list]}
-  - {apiGroups: [storage.k8s.io], resources: [csistoragecapacities], verbs: [list]}
   # The query API, as in virt-scout-fleet-viewer. `measurements` is left out, because it starts work in the launchers.
   - apiGroups: [query.virt-scout.io]
     resources: [nodes, virtualmachineinstances, protection, pressure, matrix, baseline, status, dirtyrates]

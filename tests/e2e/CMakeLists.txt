@@ -84,6 +84,7 @@ scout_stories(rehearsal rehearsal OPTIONS RandomClustersTest.test_sample
     RandomClustersTest.test_a_restart_takes_the_last_target UpgradeTest)
 scout_stories(drain drain OPTIONS BasicsTest)
 scout_stories(drain_gates drain_gates OPTIONS GatesTest)
+scout_stories(disk_move disk_move)
 set_tests_properties(e2e_drain PROPERTIES TIMEOUT 2400 COST 300)
 set_tests_properties(e2e_drain_gates e2e_monitoring PROPERTIES COST 200)
 scout_stories(evacuation_basics evacuation SANITIZED OPTIONS -k "*.EvacuationTest.test_0*")

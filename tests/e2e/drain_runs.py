@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import re
 import shlex
 import socketserver
 import subprocess
@@ -10,11 +11,13 @@ import sys
 import threading
 import uuid
 
-from cluster import Lines, vmis
+import yaml
+from cluster import ROOT, Lines, vmis
 from played_kubevirt import PlayedKubeVirt, VirtApi
 from random_cluster import SKYLAKE, DrainedCluster
 from real_drains import NODES, SPACE, VMS, SchedulerTest
 
+RBAC = "/apis/rbac.authorization.k8s.io/v1"
 RECORD = "virt-scout.io/drain"
 CHECKPOINT = "virt-scout.io/upgrade-"
 CLIENT = ("import os, socket, sys; s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); "
@@ -46,6 +49,12 @@ def tight_cluster():
     for key in ("capacity", "allocatable"):
         cluster.get("Node", "a")["status"][key]["memory"] = "32Gi"
     return cluster
+
+
+def documented_role(page, name):
+    blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/reference" / page).read_text(), re.DOTALL)
+    return next(each for block in blocks for each in yaml.safe_load_all(block)
+                if each.get("kind") == "ClusterRole" and each["metadata"]["name"] == name)
 
 
 class Run:
@@ -91,6 +100,7 @@ class UpgradeHandler(socketserver.StreamRequestHandler):
 
 class DrainTest(SchedulerTest):
     nodes = ()
+    player = PlayedKubeVirt
 
     @classmethod
     def setUpClass(cls):
@@ -111,7 +121,7 @@ class DrainTest(SchedulerTest):
     @contextlib.contextmanager
     def playing(self, cluster):
         """Creates the cluster. At the end, checks what must hold after any drain."""
-        self.kubevirt = kubevirt = PlayedKubeVirt(self.api, cluster)
+        self.kubevirt = kubevirt = self.player(self.api, cluster)
         self.runs, self.upgraded = [], []
         self.during_upgrade = lambda _node: 0  # returns the command's exit code
         self.command_reboots = True
@@ -143,8 +153,23 @@ class DrainTest(SchedulerTest):
     def reboot(self, node):
         self.api.merge(f"{NODES}/{node}/status", {"status": {"nodeInfo": {"bootID": str(uuid.uuid4())}}})
 
-    def begin(self, *words, kubeconfig=None):
-        words = [self.bin / "scoutctl", *words, "--kubeconfig", kubeconfig or self.kubeconfig, "-o", "json"]
+    def account(self, name, rules):
+        """Returns a kubeconfig whose user has these rules alone."""
+        accounts = f"/api/v1/namespaces/{SPACE}/serviceaccounts"
+        self.api.make(accounts, {"metadata": {"name": name}})
+        self.api.make(f"{RBAC}/clusterroles", {"metadata": {"name": name}, "rules": rules})
+        self.api.make(f"{RBAC}/clusterrolebindings", {
+            "metadata": {"name": name}, "subjects": [{"kind": "ServiceAccount", "name": name, "namespace": SPACE}],
+            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": name}})
+        config = self.own_config()
+        token = self.api.make(f"{accounts}/{name}/token", {"spec": {}})["status"]["token"]
+        config["users"][0]["user"] = {"token": token}
+        file = self.state / f"{name}.kubeconfig"
+        file.write_text(json.dumps(config))
+        return file
+
+    def begin(self, *words, kubeconfig=None, output="json"):
+        words = [self.bin / "scoutctl", *words, "--kubeconfig", kubeconfig or self.kubeconfig, "-o", output]
         self.runs.append(Run(words, self.state / f"run-{len(self.runs)}.log"))
         return self.runs[-1]
 

@@ -9,19 +9,15 @@ import itertools
 import json
 import os
 import random
-import re
 import signal
 import time
 from collections import Counter
 
-import yaml
-from cluster import ROOT
-from drain_runs import RECORD, DrainTest, SmallCluster, tight_cluster
+from drain_runs import RECORD, DrainTest, SmallCluster, documented_role, tight_cluster
 from random_cluster import RandomCluster
 from real_drains import CREATED_BY, NODES, PODS, SPACE, RealDrains
 from stories import run_stories
 
-RBAC = "/apis/rbac.authorization.k8s.io/v1"
 CHOSEN_SEEDS = [int(seed) for seed in os.environ.get("SCOUT_SEEDS", "").split()]
 
 
@@ -34,12 +30,6 @@ def with_unmovable_vms():
     cluster.make_unmovable("gpu", "Always")
     cluster.make_unmovable("fpga", "Manual")
     return cluster
-
-
-def documented_role(page, name):
-    blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/reference" / page).read_text(), re.DOTALL)
-    return next(each for block in blocks for each in yaml.safe_load_all(block)
-                if each.get("kind") == "ClusterRole" and each["metadata"]["name"] == name)
 
 
 class PlainDrains(RealDrains):
@@ -257,21 +247,6 @@ class BasicsTest(Comparisons, Kills):
             run = self.scoutctl("drain", "a", "--yes", "--timeout", "1s", code=1)
             self.assertCountEqual([each["vmi"] for each in run.events("left")],
                                   [f"{SPACE}/{vm}" for vm in ("web", "db", "cache")])
-
-    def account(self, name, rules):
-        """Returns a kubeconfig whose user has these rules alone."""
-        accounts = f"/api/v1/namespaces/{SPACE}/serviceaccounts"
-        self.api.make(accounts, {"metadata": {"name": name}})
-        self.api.make(f"{RBAC}/clusterroles", {"metadata": {"name": name}, "rules": rules})
-        self.api.make(f"{RBAC}/clusterrolebindings", {
-            "metadata": {"name": name}, "subjects": [{"kind": "ServiceAccount", "name": name, "namespace": SPACE}],
-            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": name}})
-        config = self.own_config()
-        token = self.api.make(f"{accounts}/{name}/token", {"spec": {}})["status"]["token"]
-        config["users"][0]["user"] = {"token": token}
-        file = self.state / f"{name}.kubeconfig"
-        file.write_text(json.dumps(config))
-        return file
 
     def test_rights(self):
         reader = documented_role("scoutctl.md", "scoutctl-reader")["rules"]

@@ -238,7 +238,7 @@ class PlayedKubeVirt(RealDrains):
         state = {"migrationUid": uid, "mode": "PreCopy", "sourceNode": migration.source, "targetNode": node,
                  "sourcePod": source["metadata"]["name"], "targetPod": target["metadata"]["name"],
                  "startTimestamp": now()}
-        state |= dict.fromkeys(("endTimestamp", "completed", "failed", "failureReason", "abortStatus"))
+        state |= dict.fromkeys(("endTimestamp", "completed", "failed", "failureReason", "abortStatus", "abortRequested"))
         self.call("PATCH", vmi, {"status": {"migrationState": state}})
         self.set_phase(migration, "Running", state)
         end = time.monotonic() + self.seconds
@@ -247,7 +247,8 @@ class PlayedKubeVirt(RealDrains):
         state |= {"endTimestamp": now(), "completed": True}
         if migration.cancelled or self.fails(migration):
             state |= {"failed": True, "failureReason": "Live migration aborted " if migration.cancelled else FAILURE,
-                      "abortStatus": "Succeeded" if migration.cancelled else None}
+                      "abortStatus": "Succeeded" if migration.cancelled else None,
+                      "abortRequested": migration.cancelled or None}
             self.call("PATCH", vmi, {"status": {"migrationState": state}})
             yield
             self.set_phase(migration, "Failed", state)
