@@ -49,6 +49,21 @@ boost::json::object claim_metadata(const DiskPlan& plan, const PlannedDisk& disk
     return out;
 }
 
+boost::json::object claim_selector(const migration::scheduling::LabelSelector& selector) {
+    boost::json::object labels;
+    for (const auto& [key, value] : selector.labels) {
+        labels[key] = value;
+    }
+    boost::json::array expressions;
+    for (const auto& each : selector.expressions) {
+        expressions.emplace_back(boost::json::object{
+            {"key", each.key},
+            {"operator", each.op},
+            {"values", boost::json::array(each.values.begin(), each.values.end())}});
+    }
+    return {{"matchLabels", std::move(labels)}, {"matchExpressions", std::move(expressions)}};
+}
+
 boost::json::object claim_spec(const PlannedDisk& disk, const ClaimBinding& binding) {
     constexpr std::int64_t unit = 1 << 20;
     boost::json::object out{{"storageClassName", disk.storage_class},
@@ -59,6 +74,9 @@ boost::json::object claim_spec(const PlannedDisk& disk, const ClaimBinding& bind
                                  : std::to_string(disk.request);
     if (!binding.volume.empty()) {
         out["volumeName"] = binding.volume;
+    }
+    if (!disk.selector.empty()) {
+        out["selector"] = claim_selector(disk.selector);
     }
     return out;
 }

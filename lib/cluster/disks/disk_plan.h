@@ -9,6 +9,7 @@
 #include "base/text/shared_map.h"
 #include "cluster/model/disk_move_record.h"
 #include "migration/core/verdict.h"
+#include "migration/scheduler/label_selector.h"
 
 namespace scout::cluster {
 
@@ -50,6 +51,7 @@ struct PlannedDisk {
     std::int64_t request = 0;     ///< of the new claim
     std::int64_t min_volume = 0;  ///< the smallest static volume that holds the disk
     SharedMap labels = {};
+    migration::scheduling::LabelSelector selector = {};  ///< which existing volumes it may take
     bool is_owned = false;  ///< the VM owns the old claim, and so it will own the new one
     std::vector<std::string> reusable = {};  ///< fitting claims that a reverted move has left
 };

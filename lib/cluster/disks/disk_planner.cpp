@@ -123,9 +123,13 @@ Objects assume_all_disks_move(const Objects& objects) {
 
 int target_rank(const DiskFit& fit) {
     if (fit.verdict() == Verdict::cannot) {
-        return fit.issues.front().code == "placement" ? 2 : 3;
+        return fit.issues.front().code == "placement" ? 3 : 4;
     }
-    return fit.verdict() == Verdict::can ? 0 : 1;
+    if (fit.verdict() == Verdict::unknown) {
+        return 2;
+    }
+    // A note says that a disk grows there, or that the free space is not known.
+    return fit.issues.empty() ? 0 : 1;
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ public:
     /// Every other node, by the ledger and the placement rules. Those that can come first, then the
     /// unknown ones, then those that only the placement rules refuse.
     [[nodiscard]] std::vector<DiskFit> targets(const DiskPlan& plan) const;
-    /// The first of targets(), sooner. Without another node it is a refusal with an empty `node`.
+    /// A target with the best verdict. Without another node it is a refusal with an empty `node`.
     [[nodiscard]] DiskFit best_target(const DiskPlan& plan) const;
 
     /// No plan is debited in it.

@@ -100,28 +100,60 @@ bool is_offered(const StorageIndex& index, const PlannedDisk& disk) {
     };
     return std::ranges::any_of(storage.supported, allows) ||
            (storage.is_static &&
-            std::ranges::any_of(storage.free, [&allows, &disk, &index](const auto* volume) {
-                return allows(volume->properties) && volume->capacity >= disk.min_volume &&
-                       (disk.access_mode != shared_mode || !index.is_on_one_node(volume));
+            std::ranges::any_of(storage.free, [&disk, &index](const auto* volume) {
+                return index.suits(*volume, disk);
             }));
+}
+
+/// Whether any volume of the class has the disk's modes, even one that is taken or too small.
+bool is_usual(const StorageIndex& index, const PlannedDisk& disk) {
+    return std::ranges::any_of(index.scheduling().volumes, [&disk, &index](const auto& volume) {
+        return volume.storage_class.view() == disk.storage_class && index.has_modes(volume, disk);
+    });
 }
 
 /// Prefers ReadWriteMany, and then the present volume mode. False if nothing shows what the class
 /// offers.
-bool choose_modes(const StorageIndex& index, const VolumeClaim& old, PlannedDisk& disk) {
+bool choose_modes(const StorageIndex& index, const VolumeClaim& old,
+                  bool (*accepts)(const StorageIndex&, const PlannedDisk&), PlannedDisk& disk) {
     auto choice = disk;
     for (const auto* access : {shared_mode, disk.access_mode.c_str(), "ReadWriteOnce"}) {
         for (const bool is_block : {old.is_block, !old.is_block}) {
             choice.access_mode = access;
             choice.is_block = is_block;
             set_sizes(index, old, choice);
-            if (is_offered(index, choice)) {
+            if (accepts(index, choice)) {
                 disk = choice;
                 return true;
             }
         }
     }
     return false;
+}
+
+void adapt_to_class(const StorageIndex& index, const VolumeClaim& old, PlannedDisk& disk,
+                    DiskIssues& out) {
+    const bool is_static = index.of(disk.storage_class).is_static;
+    if (!choose_modes(index, old, &is_offered, disk)) {
+        if (is_static) {
+            // No volume fits. These modes tell the user which one to create.
+            choose_modes(index, old, &is_usual, disk);
+            return;
+        }
+        out.note("modes-assumed",
+                 fmt::format("no StorageProfile or bound claim shows the modes of the class "
+                             "\"{}\", so the present ones are kept",
+                             disk.storage_class));
+    }
+    if (disk.access_mode != shared_mode && !is_static && !index.is_listed("StorageProfile")) {
+        out.lack("the list of StorageProfiles");
+    } else if (disk.access_mode != shared_mode) {
+        out.note(
+            "stays-local",
+            fmt::format(
+                "the copy of {} is not ReadWriteMany, so the next migration must move it again",
+                old.meta.name));
+    }
 }
 
 void check_class(const StorageIndex& index, const PlannedDisk& disk, DiskIssues& out) {
@@ -183,23 +215,18 @@ PlannedDisk plan_claim(const StorageIndex& index, const VolumeClaim& old,
         .is_block = old.is_block,
         .labels = inherited_labels(old.labels)};
     set_sizes(index, old, disk);
+    // A volume that the selector excludes may hold the data of another VM.
+    if (const auto& selector = old.selector; selector && !selector->empty()) {
+        if (disk.storage_class == old.storage_class) {
+            disk.selector = *selector;
+        } else {
+            out.note("selector-dropped",
+                     fmt::format("the selector of the claim {} does not apply in the class \"{}\"",
+                                 old.meta.name, disk.storage_class));
+        }
+    }
     if (!storage_class.empty()) {
-        const bool is_static = index.of(disk.storage_class).is_static;
-        if (!choose_modes(index, old, disk) && !is_static) {
-            out.note("modes-assumed",
-                     fmt::format("no StorageProfile or bound claim shows the modes of the class "
-                                 "\"{}\", so the present ones are kept",
-                                 storage_class));
-        }
-        if (disk.access_mode != shared_mode && !is_static && !index.is_listed("StorageProfile")) {
-            out.lack("the list of StorageProfiles");
-        } else if (disk.access_mode != shared_mode) {
-            out.note(
-                "stays-local",
-                fmt::format(
-                    "the copy of {} is not ReadWriteMany, so the next migration must move it again",
-                    old.meta.name));
-        }
+        adapt_to_class(index, old, disk, out);
     }
     check_class(index, disk, out);
     check_size(index, old, disk, out);

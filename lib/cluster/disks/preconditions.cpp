@@ -57,12 +57,31 @@ void check_update_methods(const kube::Vmi& vmi, const kube::KubeVirt* kubevirt, 
     }
 }
 
-void check_vm_state(const Subject& vm, DiskIssues& out) {
-    if (compare_disks(vm).state != DiskState::settled ||
+void check_present_disks(const Subject& vm, DiskIssues& out) {
+    const auto comparison = compare_disks(vm);
+    if (comparison.state != DiskState::settled ||
         !pointer::items(vm.running, "/status/migratedVolumes").empty()) {
         out.refuse("disks-unsettled", "an earlier change of the VM's claims is not settled",
                    "see what `scoutctl why` reports for the VM");
     }
+    for (const auto& change : comparison.changes) {
+        if (comparison.cause == DiskCause::unverified && vm.claim(change.current) != nullptr) {
+            out.note("earlier-copy-unverified",
+                     fmt::format("nothing shows that the earlier copy from {0} to {1} finished, "
+                                 "and this move erases KubeVirt's record of it, so keep the claim "
+                                 "{0} until you have checked the guest's data",
+                                 change.current, change.next));
+        }
+    }
+    const auto* paused = kube::find_condition(vm.vmi->conditions, "Paused");
+    if (paused != nullptr && paused->status == "True" && paused->reason == "PausedIOError") {
+        out.refuse("io-error",
+                   "the guest is paused after an I/O error, so a disk may be unreadable",
+                   "repair its storage or free space there, and let the guest continue");
+    }
+}
+
+void check_vm_state(const Subject& vm, DiskIssues& out) {
     if (vm.has_condition("RestartRequired")) {
         out.refuse("restart-required",
                    "the VM has the condition RestartRequired, so KubeVirt would not copy its disks",
@@ -166,10 +185,30 @@ std::pair<std::string, bool> pause_mark(const Subject& vm, bool is_flux) {
                 "disabled"};
 }
 
+/// These labels do not show whether the tool reverts a change.
+void note_possible_owner(const Subject& vm, DiskIssues& out) {
+    const auto* labels = pointer::at(vm.next, "/metadata/labels").if_object();
+    for (const auto& [label, tool] : {
+             std::pair{"objectset.rio.cattle.io/hash", "Rancher Fleet"},
+             {"kapp.k14s.io/app", "kapp"},
+             {"app.kubernetes.io/instance", "Argo CD or another tool"},
+             {"app.kubernetes.io/managed-by", "a deployment tool"},
+         }) {
+        if (labels != nullptr && labels->contains(label)) {
+            out.note("update-source",
+                     fmt::format("the label {} suggests that {} manages the VM; if so, pause it "
+                                 "until its source has the new claims",
+                                 label, tool));
+            return;
+        }
+    }
+}
+
 void check_owner(const Subject& vm, DiskIssues& out) {
     const bool is_pool = vm.vm->owner_kind == "VirtualMachinePool";
     const auto& manager = vm.vm->manager;
     if (manager.empty() && vm.vm->owner_kind.empty()) {
+        note_possible_owner(vm, out);
         return;
     }
     const auto owner =
@@ -270,6 +309,7 @@ ClaimUsers find_claim_users(const Objects& objects) {
 
 void check_whole_vm(const Objects& objects, const Subject& vm, DiskIssues& out) {
     const auto* kubevirt = kubevirt_in_force(objects.kubevirts);
+    check_present_disks(vm, out);
     check_vm_state(vm, out);
     check_kubevirt(kubevirt, out);
     check_update_methods(*vm.vmi, kubevirt, out);

@@ -36,6 +36,22 @@ void add_volumes(const SchedulingObjects& objects, std::string_view name, ClassI
     std::ranges::stable_sort(out.free, {}, &PersistentVolume::capacity);
 }
 
+void set_aside_awaited(const SchedulingObjects& objects, std::string_view name, ClassInfo& out) {
+    for (const auto& claim : objects.claims) {
+        const auto& selector = claim.selector;
+        if (claim.storage_class != name || !claim.claim.volume.empty() || !selector ||
+            selector->empty()) {
+            continue;
+        }
+        for (const auto* volume : out.free) {
+            if (matches(*selector, volume->volume.labels)) {
+                out.awaited.emplace(volume, &claim);
+            }
+        }
+    }
+    std::erase_if(out.free, [&out](const auto* volume) { return out.awaited.contains(volume); });
+}
+
 void add_supported(const StorageIndex& index, std::string_view name, ClassInfo& out) {
     const auto* profile = guarding::named(index.scheduling().storage.profiles, "", name);
     if (profile != nullptr && !profile->supported.empty()) {
@@ -68,6 +84,16 @@ bool StorageIndex::is_on_one_node(const PersistentVolume* volume) const {
            std::ranges::count_if(objects_->nodes, [volume](const kube::Node& node) {
                return volume_reaches(*volume, node);
            }) < 2;
+}
+
+bool StorageIndex::has_modes(const PersistentVolume& volume, const PlannedDisk& disk) const {
+    return volume.properties.allows(disk.access_mode, disk.is_block) &&
+           (disk.access_mode != "ReadWriteMany" || !is_on_one_node(&volume));
+}
+
+bool StorageIndex::suits(const PersistentVolume& volume, const PlannedDisk& disk) const {
+    return volume.capacity >= disk.min_volume && matches(disk.selector, volume.volume.labels) &&
+           has_modes(volume, disk);
 }
 
 bool StorageIndex::serves(const ClassInfo& storage, const kube::Node& node) const {
@@ -116,6 +142,7 @@ const ClassInfo& StorageIndex::of(const std::string& storage_class) const {
     out.object = guarding::named(all.classes, "", storage_class);
     out.is_static = is_static_class(out.object);
     add_volumes(all, storage_class, out);
+    set_aside_awaited(all, storage_class, out);
     if (out.is_static) {
         return out;
     }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/text/byte_text.h"
+#include "cluster/disks/disk_plan.h"
 #include "cluster/model/objects.h"
 #include "cluster/scheduler/scheduling_objects.h"
 
@@ -24,6 +25,8 @@ struct ClassInfo {
     /// It provisions at once, and a volume reaches only some of its nodes.
     bool binds_blindly = false;
     std::vector<const PersistentVolume*> free = {};  ///< the smallest first
+    /// Unbound, but not free: a pending claim selects them, so they may hold data for it.
+    std::map<const PersistentVolume*, const VolumeClaim*> awaited = {};
     std::vector<const StorageCapacity*> capacities = {};
     /// By its StorageProfile, or else by its bound claims.
     std::vector<ClaimProperties> supported = {};
@@ -49,6 +52,10 @@ public:
     }
     /// Such a volume may still be declared ReadWriteMany. False for null.
     [[nodiscard]] bool is_on_one_node(const PersistentVolume* volume) const;
+    /// Whether the volume has the disk's access mode and volume mode.
+    [[nodiscard]] bool has_modes(const PersistentVolume& volume, const PlannedDisk& disk) const;
+    /// Also checks the size and the selector.
+    [[nodiscard]] bool suits(const PersistentVolume& volume, const PlannedDisk& disk) const;
     [[nodiscard]] const ClassInfo& of(const std::string& storage_class) const;
     [[nodiscard]] const NodeStorage& on(const ClassInfo& storage, const kube::Node& node) const;
 

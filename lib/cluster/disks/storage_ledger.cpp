@@ -11,6 +11,36 @@
 #include "cluster/scheduler/static_volumes.h"
 
 namespace scout::cluster {
+namespace disks {
+namespace {
+
+DiskIssue missing_volume(const StorageIndex& index, const PlannedDisk& disk,
+                         const kube::Node& node) {
+    DiskIssue out{
+        .code = "no-volume",
+        .text = fmt::format(
+            "{} has no free {} {} volume of at least {} in the class \"{}\" for the disk {}",
+            node.meta.name, disk.access_mode, disk.is_block ? "Block" : "Filesystem",
+            size_text(disk.min_volume), disk.storage_class, disk.swap.volume),
+        .way_out = "create such a PersistentVolume, or choose another class with --storage-class"};
+    if (!disk.selector.empty()) {
+        out.text += " that matches the selector of the claim " + disk.swap.old_claim;
+        out.way_out =
+            "give an empty PersistentVolume those labels, or choose another class with "
+            "--storage-class";
+    }
+    for (const auto& [volume, claim] : index.of(disk.storage_class).awaited) {
+        if (index.suits(*volume, disk) && volume_reaches(*volume, node)) {
+            out.text += fmt::format(" (the pending claim {}/{} selects {})",
+                                    claim->meta.space.view(), claim->meta.name, volume->meta.name);
+            break;
+        }
+    }
+    return out;
+}
+
+}  // namespace
+}  // namespace disks
 
 StorageLedger::StorageLedger(const Objects& objects)
     : index_(std::make_shared<disks::StorageIndex>(objects)) {
@@ -68,6 +98,7 @@ std::string StorageLedger::reuse(std::string_view ns, const PlannedDisk& disk,
         const auto* volume =
             claim == nullptr ? nullptr : guarding::named(all.volumes, "", claim->claim.volume);
         if (volume != nullptr && volume_reaches(*volume, node) &&
+            volume->capacity >= disk.min_volume && matches(disk.selector, volume->volume.labels) &&
             !debits_.volumes.contains(volume)) {
             more.volumes.insert(volume);
             return name;
@@ -81,10 +112,14 @@ ClaimBinding StorageLedger::bind(const PlannedDisk& disk, const kube::Node& node
     const auto& storage = index_->of(disk.storage_class);
     const auto& here = index_->on(storage, node);
     for (const auto* volume : here.free) {
-        if (volume->capacity >= disk.min_volume &&
-            volume->properties.allows(disk.access_mode, disk.is_block) &&
-            !debits_.volumes.contains(volume) && more.volumes.insert(volume).second) {
-            if (disk.is_block && volume->capacity > disk.request) {
+        const bool grows = disk.is_block && volume->capacity > disk.request;
+        if (grows && here.is_served && storage.object->waits_for_consumer &&
+            disk.selector.empty()) {
+            break;  // A provisioned volume has the exact size.
+        }
+        if (index_->suits(*volume, disk) && !debits_.volumes.contains(volume) &&
+            more.volumes.insert(volume).second) {
+            if (grows) {
                 out.note("disk-grows",
                          fmt::format("the disk {} grows to {}, the size of the volume {}",
                                      disk.swap.volume, disks::size_text(volume->capacity),
@@ -93,11 +128,11 @@ ClaimBinding StorageLedger::bind(const PlannedDisk& disk, const kube::Node& node
             return {.volume = volume->meta.name};
         }
     }
-    if (here.is_served) {
+    if (here.is_served && disk.selector.empty()) {
         reserve(disk, node, more, out);
         return {.selected_node = storage.object->waits_for_consumer ? node.meta.name : ""};
     }
-    if (!storage.is_static) {
+    if (!storage.is_static && disk.selector.empty()) {
         out.refuse("class-topology",
                    fmt::format("the class \"{}\" provides no volumes on {}", disk.storage_class,
                                node.meta.name),
@@ -105,13 +140,7 @@ ClaimBinding StorageLedger::bind(const PlannedDisk& disk, const kube::Node& node
     } else if (!storage.shows_free_volumes || !index_->is_listed("StorageClass")) {
         out.lack("the StorageClasses, or the PersistentVolumes with their phases");
     } else {
-        out.refuse(
-            "no-volume",
-            fmt::format(
-                "{} has no free {} {} volume of at least {} in the class \"{}\" for the disk {}",
-                node.meta.name, disk.access_mode, disk.is_block ? "Block" : "Filesystem",
-                disks::size_text(disk.min_volume), disk.storage_class, disk.swap.volume),
-            "create such a PersistentVolume, or choose another class with --storage-class");
+        out.add(disks::missing_volume(*index_, disk, node));
     }
     return {};
 }
@@ -124,10 +153,19 @@ DiskFit StorageLedger::fit(const DiskPlan& plan, std::string_view node, Debits& 
         out.lack(fmt::format("the node {}", node));
         return out;
     }
-    for (const auto& disk : plan.disks) {
+    for (auto disk : plan.disks) {
+        const auto key = migration::scheduling::claim_key(plan.ns, disk.swap.old_claim);
+        if (const auto grown = debits_.grown.find(key); grown != debits_.grown.end()) {
+            disk.request = disk.min_volume = grown->second;
+        }
         const auto claim = reuse(plan.ns, disk, *object, more);
         out.bindings.push_back(claim.empty() ? bind(disk, *object, more, out)
                                              : ClaimBinding{.reused_claim = claim});
+        const auto* volume =
+            guarding::named(index_->scheduling().volumes, "", out.bindings.back().volume);
+        if (disk.is_block && volume != nullptr && volume->capacity > disk.request) {
+            more.grown[key] = volume->capacity;
+        }
     }
     static const migration::scheduling::Resources none;
     const auto earlier = quota_use_.find(plan.ns);
@@ -155,6 +193,9 @@ void StorageLedger::debit(const Debits& more) {
     debits_.volumes.insert(more.volumes.begin(), more.volumes.end());
     for (const auto& [capacity, bytes] : more.bytes) {
         debits_.bytes[capacity] += bytes;
+    }
+    for (const auto& [claim, bytes] : more.grown) {
+        debits_.grown[claim] = bytes;
     }
 }
 

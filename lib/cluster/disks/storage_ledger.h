@@ -36,6 +36,8 @@ private:
     struct Debits {
         std::set<const PersistentVolume*> volumes;
         std::map<const StorageCapacity*, std::int64_t> bytes;
+        /// The sizes of Block disks that a copy has enlarged, by NAMESPACE/CLAIM of the old claim.
+        std::map<std::string, std::int64_t> grown;
     };
 
     DiskFit fit(const DiskPlan& plan, std::string_view node, Debits& more) const;

@@ -27,7 +27,11 @@ namespace pointer = kube::pointer;
 constexpr auto vm_fields = std::to_array<std::string_view>({
     "/metadata/annotations/helm.toolkit.fluxcd.io~1driftDetection",
     "/metadata/annotations/kustomize.toolkit.fluxcd.io~1reconcile",
+    "/metadata/labels/app.kubernetes.io~1instance",
+    "/metadata/labels/app.kubernetes.io~1managed-by",
+    "/metadata/labels/kapp.k14s.io~1app",
     "/metadata/labels/kustomize.toolkit.fluxcd.io~1name",
+    "/metadata/labels/objectset.rio.cattle.io~1hash",
     "/spec/running",
     "/spec/runStrategy",
     "/spec/instancetype/name",

@@ -22,6 +22,66 @@ TEST_F(DisksTest, TakesTheSmallestFreeVolume) {
               parse(R"({"argocd.argoproj.io/sync-options":"Prune=false"})"));
 }
 
+TEST_F(DisksTest, KeepsTheSelectorWithinTheClass) {
+    const auto* selector = R"({"matchLabels":{"disk":"db"},
+        "matchExpressions":[{"key":"tier","operator":"In","values":["ssd"]}]})";
+    set("old/spec/selector", selector);
+    set_text("free/metadata/labels/disk", "db");
+    EXPECT_EQ(result(), "cannot no-volume");
+    EXPECT_EQ(result("local"), "cannot no-volume");
+    EXPECT_EQ(with("old/spec/storageClassName", R"("lvm")"), "cannot no-volume");
+    ASSERT_EQ(result("lvm"), "can selector-dropped stays-local disk-grows");
+    EXPECT_TRUE(field("/spec/selector").is_null());
+    add_volume("mine", "n2", "1Gi");
+    set("mine/metadata/labels", R"({"disk":"db","tier":"ssd"})");
+    ASSERT_EQ(result(), "can");
+    EXPECT_EQ(field("/spec/volumeName"), "mine");
+    EXPECT_EQ(field("/spec/selector"), parse(selector));
+}
+
+TEST_F(DisksTest, LeavesAVolumeThatAPendingClaimSelects) {
+    set_text("free/metadata/labels/disk", "archive");
+    add("a", "v1", "PersistentVolumeClaim", "a", "other");
+    set("a/spec", R"({"storageClassName":"local","selector":{"matchLabels":{"disk":"archive"}}})");
+    EXPECT_EQ(result(), "cannot no-volume");
+    EXPECT_EQ(with("a/spec/selector", "{}"), "can");
+    EXPECT_EQ(with("a/spec/selector/matchLabels/disk", R"("web")"), "can");
+    EXPECT_EQ(with("a/spec/storageClassName", R"("lvm")"), "can");
+    EXPECT_EQ(with("a/spec/volumeName", R"("another")"), "can");
+}
+
+TEST_F(DisksTest, AsksForAVolumeLikeTheOthersOfTheClass) {
+    set_text("free/spec/storageClassName", "nfs");
+    set("free/spec/accessModes", R"(["ReadWriteMany"])");
+    erase("free/spec/nodeAffinity");
+    ASSERT_EQ(with("free/status/phase", R"("Bound")", "nfs"), "cannot no-volume");
+    EXPECT_EQ(field("/spec/accessModes/0"), "ReadWriteMany");
+    ASSERT_EQ(with("free/spec/capacity/storage", R"("1Mi")", "nfs"), "cannot no-volume");
+    EXPECT_EQ(field("/spec/accessModes/0"), "ReadWriteMany");
+}
+
+TEST_F(DisksTest, ABlockDiskGrowsOnlyWithALargerStaticVolume) {
+    add_node("n3");
+    add_volume("free", "n2", "1Gi");
+    add_volume("equal", "n3");
+    for (const std::string name : {"old", "free", "equal"}) {
+        set_text(name + "/spec/volumeMode", "Block");
+    }
+    const auto objects = read(disk_parts);
+    const DiskPlanner planner(objects);
+    const auto plan = planner.plan("prod/db");
+    EXPECT_EQ(planner.targets(plan).at(0).node, "n3");
+    auto ledger = planner.ledger();
+    EXPECT_EQ(ledger.take(plan, "n2").issues.at(0).code, "disk-grows");
+    EXPECT_EQ(ledger.check(plan, "n3").verdict(), Verdict::cannot);
+
+    set_text("old/spec/storageClassName", "lvm");
+    set_text("free/spec/storageClassName", "lvm");
+    ASSERT_EQ(result(), "can");
+    EXPECT_EQ(request(), "900Mi");
+    EXPECT_TRUE(field("/spec/volumeName").is_null());
+}
+
 TEST_F(DisksTest, OnlyTheVmIsInheritedAsOwner) {
     set_owner("old", "VirtualMachine", "db");
     ASSERT_EQ(result(), "can");
@@ -198,6 +258,7 @@ TEST_F(DisksTest, ReusesOnlyAClaimThatNeverHeldTheGuestsData) {
     EXPECT_EQ(with("left/metadata/labels/virt-scout.io~1disk", R"("old")"), "cannot no-volume");
     EXPECT_EQ(with("left/metadata/annotations/virt-scout.io~1disk-of", R"("web")"),
               "cannot no-volume");
+    EXPECT_EQ(with("old/spec/selector/matchLabels/tier", R"("ssd")"), "cannot no-volume");
     EXPECT_EQ(with("left/status/capacity/storage", R"("1Mi")"), "cannot no-volume");
     add("vm2", "kubevirt.io/v1", "VirtualMachine", "web");
     EXPECT_EQ(with("vm2/spec/template/spec/volumes/-", R"({"dataVolume":{"name":"left"}})"),

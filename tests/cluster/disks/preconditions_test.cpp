@@ -95,6 +95,31 @@ TEST_F(DisksTest, RefusesUntilTheOwnerIsPaused) {
     EXPECT_EQ(with(notes + "virt-scout.io~1owner-paused", R"("true")"), "can update-source");
 }
 
+TEST_F(DisksTest, NotesALabelOfADeploymentTool) {
+    for (const std::string label : {"app.kubernetes.io~1instance", "app.kubernetes.io~1managed-by",
+                                    "kapp.k14s.io~1app", "objectset.rio.cattle.io~1hash"}) {
+        EXPECT_EQ(with("vm/metadata/labels/" + label, R"("a")"), "can update-source") << label;
+    }
+    EXPECT_EQ(with("vm/metadata/labels/app.kubernetes.io~1name", R"("a")"), "can");
+}
+
+TEST_F(DisksTest, RefusesAfterAnIoError) {
+    set("vmi/status/conditions/-", R"({"type":"Paused","status":"True","reason":"PausedIOError"})");
+    EXPECT_EQ(result(), "cannot io-error");
+    EXPECT_EQ(with("vmi/status/conditions/1/reason", R"("PausedByUser")"), "can");
+}
+
+TEST_F(DisksTest, NotesAnEarlierCopyThatMayNotHaveFinished) {
+    add_local_claim("first", "n2");
+    set("vm/status/volumeUpdateState/volumeMigrationState/migratedVolumes/-",
+        R"({"volumeName":"root","sourcePVCInfo":{"claimName":"first"},
+            "destinationPVCInfo":{"claimName":"old"}})");
+    set_text("old/metadata/creationTimestamp", "2026-01-01T08:00:00Z");
+    set_text("vmi/metadata/creationTimestamp", "2026-01-01T09:00:00Z");
+    EXPECT_EQ(result(), "can earlier-copy-unverified");
+    EXPECT_EQ(with("first", "null"), "can");
+}
+
 TEST_F(DisksTest, MissingInputIsUnknown) {
     for (const auto* path :
          {"kv", "vm", "vmi", "pod", "old", "old/status", "quota", "limits", "free/status"}) {
