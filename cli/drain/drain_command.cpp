@@ -27,6 +27,7 @@
 #include "cli/drain/run_flags.h"
 #include "cli/output/answers.h"
 #include "cli/placement/drain_rehearsal.h"
+#include "cli/placement/rehearsal_flags.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/dry_run_flag.h"
@@ -39,6 +40,7 @@
 #include "drain/gates.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/open_moves.h"
 #include "drain/plan.h"
 #include "drain/plan_review.h"
 #include "drain/record.h"
@@ -66,6 +68,7 @@ struct DrainOptions {
     bool stop_unmovable = false;
     bool yes = false;
     bool dry_run = false;
+    rehearsal::DiskChoice disks;
 };
 
 /// What the command line asks for, after the first read.
@@ -79,7 +82,7 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
     const bool named = !options.run.nodes.empty();
     const bool rolls = !session.input().selection.selector.empty() || options.max_unavailable ||
                        !options.exec.empty();
-    const std::array<std::pair<bool, const char*>, 9> expectations{
+    const std::array<std::pair<bool, const char*>, 10> expectations{
         {{named || options.all,
           "NODE is required, unless --all is given; put it before --stop and --skip"},
          {!named || !options.all, "expected NODE or --all, found both"},
@@ -90,6 +93,8 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
          {!options.reboot || !options.no_reboot, "expected --reboot or --no-reboot, found both"},
          {!options.all || options.dry_run || !options.exec.empty(),
           "--all needs --exec COMMAND, or --dry-run"},
+         {options.disks.move || options.disks.storage_class.empty(),
+          "--storage-class needs --move-disks"},
          {options.max_unavailable.value_or(1) >= 1, "--max-unavailable must be at least 1"},
          {options.dry_run || session.asks_live(),
           "--from needs --dry-run: a node in a dump cannot be drained"},
@@ -286,7 +291,8 @@ Result<DrainInput> drain_input(Session& session, const DrainOptions& options,
     DrainInput input{.task = {.request = {.stop_unmovable = options.stop_unmovable,
                                           .evicts_pods = options.evict_pods,
                                           .missing = missing_drain_input(session),
-                                          .commands = printed_commands(session.input())},
+                                          .commands = printed_commands(session.input()),
+                                          .disks = options.disks},
                               .settings = settings}};
     auto done = choose_nodes(session, options, objects, input.task);
     auto progress = done ? drain::resume(input.task, objects) : fail(done.error());
@@ -312,12 +318,20 @@ Changes changes_of(const DrainInput& input, const drain::Plan& plan,
     Changes changes{.nodes = input.task.nodes};
     for (const auto& step : plan.steps) {
         for (const auto& vm : step.vms) {
+            if (vm.moves_disks) {
+                changes.disks_moved.insert(vm.vmi);
+            }
             if (vm.action == drain::Action::stop) {
                 changes.stopped.insert(vm.vmi);
             } else if (vm.action != drain::Action::skip) {
                 (vm.action == drain::Action::evict ? changes.evicted : changes.migrated)
                     .insert(vm.vmi);
             }
+        }
+    }
+    for (const auto& [vm, move] : drain::open_moves(objects)) {
+        if (input.progress.records.contains(move.drained)) {
+            changes.disks_moved.insert(vm);
         }
     }
     changes.started = changes.stopped;
@@ -340,6 +354,11 @@ bool is_confirmed(const Session& session) {
     return std::getline(std::cin, answer) && (trimmed(answer) == "yes" || trimmed(answer) == "y");
 }
 
+drain::Plan with_notes(drain::Plan plan, const DrainInput& input) {
+    plan.notes.insert(plan.notes.begin(), input.notes.begin(), input.notes.end());
+    return plan;
+}
+
 /// No VM is stopped, and no drain refused, for capacity that is about to return.
 drain::Plan settled_plan(LiveCluster& live, const DrainInput& input, drain::Plan plan,
                          const migration::CpuMap* map) {
@@ -349,8 +368,7 @@ drain::Plan settled_plan(LiveCluster& live, const DrainInput& input, drain::Plan
         live.pause(std::chrono::seconds{2});
         plan = drain::plan_task(*live.snapshot(), input.task, input.progress, map).value_or(plan);
     }
-    plan.notes = input.notes;
-    return plan;
+    return with_notes(std::move(plan), input);
 }
 
 int confirm_and_drain(Session& session, const DrainOptions& options, LiveCluster& live,
@@ -386,7 +404,8 @@ int drain_command(Session& session, const DrainOptions& options) {
     session.expect(needs::question(needs::placement_kinds(needs::all_nodes)));
     const auto map = settings ? session.map() : fail(settings.error());
     LiveCluster live(session);
-    auto dump = map ? session.objects_of_places(drain::drain_parts()) : fail(map.error());
+    const auto parts = drain::drain_parts(/*plans_disks=*/true);  // Also for the fixes.
+    auto dump = map ? session.objects_of_places(parts) : fail(map.error());
     auto input =
         dump ? drain_input(session, options, *settings, dump->objects) : fail(dump.error());
     auto plan =
@@ -394,15 +413,15 @@ int drain_command(Session& session, const DrainOptions& options) {
     if (!plan) {
         return session.fail_with(std::move(plan.error()).within("drain"));
     }
-    plan->notes = input->notes;
     if (options.dry_run) {
-        return session.show(*plan, &drain_plan_json, &drain_plan_text, plan_exit_code(*plan));
+        return session.show(with_notes(*plan, *input), &drain_plan_json, &drain_plan_text,
+                            plan_exit_code(*plan));
     }
     if (const auto gaps = session.input_gaps(); !gaps.empty()) {
         return session.fail_with(
             {Errc::refused, fmt::format("drain: {}; nothing was changed", gaps.front().text)});
     }
-    if (auto connected = live.connect(std::move(*dump)); !connected) {
+    if (auto connected = live.connect(std::move(*dump), parts); !connected) {
         return session.fail_with(std::move(connected.error()).within("drain"));
     }
     const auto settled = settled_plan(live, *input, std::move(*plan), *map);
@@ -452,6 +471,7 @@ void add_drain_command(Commands& commands) {
     command.add_option("--skip", options.skip, "leave these VMs on their nodes")
         ->type_name("VM")
         ->delimiter(',');
+    add_disk_flags(command, options.disks);
     command.add_flag("--evict-pods", options.evict_pods, "also evict the other pods");
     command.add_flag("--all", options.all, "drain, upgrade and undrain all nodes in turn");
     commands.add_node_filter_option(command);

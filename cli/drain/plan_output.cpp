@@ -24,6 +24,7 @@
 #include "cli/output/style.h"
 #include "cli/output/text.h"
 #include "cli/placement/drain_tables.h"
+#include "cli/placement/forecast_text.h"
 #include "cluster/guard/guard.h"
 #include "drain/plan.h"
 #include "drain/stop_review.h"
@@ -90,7 +91,7 @@ std::string vm_rows(const drain::Plan& plan, const TableStyle& style) {
                 vm.action == drain::Action::migrate || vm.action == drain::Action::wait;
             table.add({{.text = vm.vmi},
                        {.text = vm.node},
-                       {.text = std::string{to_string(vm.action)},
+                       {.text = std::string{to_string(vm.action)} + (vm.disk_bytes ? "+disks" : ""),
                         .tone = is_plain ? Tone::plain : Tone::doubtful},
                        {.text = vm.target.value_or("-")},
                        {.text = plan_time(vm.seconds)}});
@@ -110,6 +111,18 @@ std::string step_rows(const drain::Plan& plan, const TableStyle& style) {
                    {.text = plan_time(step.seconds)}});
     }
     return "\n" + table.text(style) + prose("-o wide shows each VM's target.", style);
+}
+
+CopiedBytes planned_copies(const drain::Plan& plan) {
+    CopiedBytes out;
+    for (const auto& step : plan.steps) {
+        for (const auto& vm : step.vms) {
+            if (vm.disk_bytes) {
+                out[vm.vmi].push_back(*vm.disk_bytes);
+            }
+        }
+    }
+    return out;
 }
 
 /// A heading, and each chosen VM once with the risks of its stop.
@@ -239,6 +252,7 @@ std::string drain_plan_text(const drain::Plan& plan, const TableStyle& style) {
         }
         text += prose(fmt::format("Order: {}", fmt::join(order, ", ")), style);
     }
+    text += disk_copies_text(planned_copies(plan), style);
     text += stop_list(plan, style,
                       "These VMs are stopped, and started again when their node is undrained:",
                       [](const drain::PlannedVm& vm) { return vm.action == drain::Action::stop; });

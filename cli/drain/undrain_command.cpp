@@ -18,6 +18,7 @@
 #include "cli/session/printed_commands.h"
 #include "cli/session/session.h"
 #include "cluster/model/objects.h"
+#include "drain/open_moves.h"
 #include "drain/plan_review.h"
 #include "drain/progress.h"
 #include "drain/task.h"
@@ -38,8 +39,15 @@ Result<Changes> undrain_changes(const UndrainOptions& options, const cluster::Ob
         return fail(progress.error());
     }
     Changes changes;
+    drain::Names moving;
+    for (const auto& [vm, move] : drain::open_moves(objects)) {
+        if (progress->records.contains(move.drained)) {
+            changes.disks_moved.insert(vm);
+            moving.insert(move.drained);
+        }
+    }
     for (const auto& [name, record] : progress->records) {
-        if (record == drain::Record{}) {
+        if (record == drain::Record{} && !moving.contains(name)) {
             const auto node = cluster::find_node(objects, name);
             if (!node) {
                 return fail(node.error());

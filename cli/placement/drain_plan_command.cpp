@@ -57,12 +57,14 @@ json::value described_list(const List& list) {
     return json::parse(valid_utf8(json::serialize(described::write(list, described::Empty::keep))));
 }
 
-/// Both are null for a VM that the drain does not migrate.
+/// They are null for a VM that the drain does not migrate.
 void add_range_json(const std::vector<rehearsal::Migration>& all, const std::string& vmi,
                     json::object& vm) {
     const auto found = std::ranges::find(all, vmi, &rehearsal::Migration::vmi);
     vm["range"] = found == all.end() ? json::value(nullptr) : described_list(found->range);
     vm["basis"] = found == all.end() ? json::value(nullptr) : json_text(to_string(found->basis));
+    const auto bytes = found == all.end() ? std::nullopt : found->disk_bytes;
+    vm["diskBytes"] = bytes ? json::value(*bytes) : json::value(nullptr);
 }
 
 json::value drain_json(const rehearsal::DrainPlan& answer) {
@@ -264,9 +266,8 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
         return session.fail_with(Error{dump.error()}.within("drain-plan"));
     }
     Progress progress(session.waits_for(), session.progress());
-    auto plan =
-        rehearsal::drain_plan(dump->objects, node, *map, missing_drain_input(session),
-                              printed_commands(session.input()), options.choices.ignored_budgets);
+    auto plan = rehearsal::drain_plan(dump->objects, node, *map, missing_drain_input(session),
+                                      printed_commands(session.input()), options.choices);
     progress.end();
     if (!plan) {
         return session.fail_with(Error{plan.error()}.within("drain-plan"));
@@ -323,6 +324,7 @@ void add_drain_plan_command(Commands& commands) {
                     "may block), info, or never; without it, one NODE exits with 0")
         ->type_name("SEVERITY");
     add_rehearsal_flags(drain, options.choices);
+    add_disk_flags(drain, options.choices.disks);
     add_measure_flag(drain, options.measure);
     commands.add_source_options(drain);
 }

@@ -34,6 +34,19 @@ Status check_drained_nodes(const std::vector<std::string>& nodes) {
     return {};
 }
 
+Status check_disk_flags(const DrainPlanOptions& options) {
+    const auto& choices = options.choices;
+    if (!choices.disks.move && !choices.disks.storage_class.empty()) {
+        return fail(Errc::invalid, "--storage-class needs --move-disks");
+    }
+    if (choices.disks.move && (options.fail || choices.surge || !choices.platform.empty())) {
+        return fail(Errc::invalid,
+                    "--move-disks cannot be used with --fail, --platform or --surge, because only "
+                    "'scoutctl drain' moves disks");
+    }
+    return {};
+}
+
 Result<rehearsal::Options> rehearsal_options(Session& session, const DrainPlanOptions& options,
                                              const migration::CpuMap* map) {
     rehearsal::Options chosen{.is_upgrade = options.all,
@@ -108,13 +121,18 @@ int show_rehearsed(Session& session, const DrainPlanOptions& options, Result<Ans
 }  // namespace
 
 Result<cluster::Dump> read_drain_objects(Session& session, const DrainPlanOptions& options) {
+    if (auto checked = check_disk_flags(options); !checked) {
+        return fail(std::move(checked.error()));
+    }
     if (options.fail && options.measure) {
         return fail(Errc::invalid, "--measure cannot be used with --fail, which migrates no VM");
     }
-    cluster::Parts more{cluster::Part::drains, cluster::Part::guard, cluster::Part::budgets};
+    cluster::Parts more{cluster::Part::drains, cluster::Part::guard, cluster::Part::budgets,
+                        cluster::Part::disks};
     if (options.all) {
         more.add(cluster::Part::pools);
     }
+
     auto dump = session.objects_of_places(more);
     if (dump && !options.fail) {
         const auto node = options.nodes.size() == 1 ? node_name(options.nodes[0]) : std::string{};

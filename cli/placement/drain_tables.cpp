@@ -15,6 +15,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/byte_text.h"
 #include "base/text/duration.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
@@ -141,9 +142,13 @@ std::string order_section(const rehearsal::Rehearsal& answer, const TableStyle& 
         return {};
     }
     const auto& order = *answer.proposed_order;
-    const auto heading =
-        fmt::format("A better order ({}, {}, about {}):", to_string(order.verdict),
-                    count_of(order.migrations, "migration"), drain_time(order.seconds));
+    const auto heading = fmt::format(
+        "A better order ({}, {}{}, about {}):", to_string(order.verdict),
+        count_of(order.migrations, "migration"),
+        order.disk_bytes == 0
+            ? ""
+            : " with " + byte_text(static_cast<std::uint64_t>(order.disk_bytes)) + " of disks",
+        drain_time(order.seconds));
     return "\n" + prose(heading, style, 0, Tone::strong) +
            prose(some_names(order.nodes, style, most_drain_entries), style, 2);
 }

@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/byte_text.h"
 #include "base/text/duration.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
@@ -69,12 +70,34 @@ CauseEntry not_converging_entry(const rehearsal::Rehearsal& answer, bool certain
 
 }  // namespace
 
+std::string disk_copies_text(const CopiedBytes& copies, const TableStyle& style) {
+    std::uint64_t total = 0;
+    std::vector<std::string> entries;
+    for (const auto& [vm, sizes] : copies) {
+        const auto bytes = static_cast<std::uint64_t>(sizes.front());
+        total += bytes * sizes.size();
+        entries.push_back(
+            fmt::format("{} ({}{})", vm, bytes == 0 ? "unknown size" : byte_text(bytes),
+                        sizes.size() == 1 ? "" : fmt::format(", {} times", sizes.size())));
+    }
+    return copies.empty()
+               ? ""
+               : prose(fmt::format("Disk copies: {}. The old claims keep {} until you delete them.",
+                                   some_names(entries, style),
+                                   total == 0 ? "their space" : byte_text(total)),
+                       style);
+}
+
 std::string durations_text(const rehearsal::Rehearsal& answer, const TableStyle& style) {
     std::map<rehearsal::Basis, std::size_t> counts;
+    CopiedBytes copies;
     Table table({"MIGRATION OF", "FROM", "EXPECTED", "RANGE", "BASIS"});
     for (const auto& step : answer.steps) {
         for (const auto& each : step.migrations) {
             ++counts[each.basis];
+            if (each.disk_bytes) {
+                copies[each.vmi].push_back(*each.disk_bytes);
+            }
             if (style.wide) {
                 table.add({{.text = each.vmi},
                            {.text = each.source},
@@ -90,6 +113,10 @@ std::string durations_text(const rehearsal::Rehearsal& answer, const TableStyle&
     return prose(fmt::format("Migration time: {}, based on {}.", time_range_text(answer.range),
                              bases_text(counts)),
                  style) +
+           disk_copies_text(copies, style) +
+           (answer.moves_disks && !copies.empty()
+                ? prose("Use 'scoutctl drain --move-disks'. An eviction moves no disk.", style)
+                : "") +
            (style.wide ? "\n" + table.text(style) : "");
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -17,5 +19,10 @@ namespace scout::cli {
 /// Appends the entries for the VMs that would not converge.
 [[nodiscard]] std::vector<CauseEntry> with_not_converging(std::vector<CauseEntry> entries,
                                                           const rehearsal::Rehearsal& answer);
+
+/// The bytes of each copy, by VM.
+using CopiedBytes = std::map<std::string, std::vector<std::int64_t>>;
+/// Empty if there are no copies.
+[[nodiscard]] std::string disk_copies_text(const CopiedBytes& copies, const TableStyle& style);
 
 }  // namespace scout::cli

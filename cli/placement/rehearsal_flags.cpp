@@ -33,4 +33,13 @@ void add_rehearsal_flags(CLI::App& command, rehearsal::Choices& choices) {
         ->allow_extra_args(false);
 }
 
+void add_disk_flags(CLI::App& command, rehearsal::DiskChoice& choice) {
+    command.add_flag("--move-disks", choice.move,
+                     "also move VMs with ReadWriteOnce disks, by copying those to new claims");
+    command
+        .add_option("--storage-class", choice.storage_class,
+                    "with --move-disks, the class of the new claims (default: each disk's own)")
+        ->type_name("CLASS");
+}
+
 }  // namespace scout::cli

@@ -18,6 +18,7 @@
 #include "cluster/platform/operators.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/open_moves.h"
 #include "drain/stop_review.h"
 #include "drain/storage_gates.h"
 #include "rehearsal/procedure.h"
@@ -47,11 +48,26 @@ Warnings check_empty_node(const GateQuery& query) {
     return {};
 }
 
+/// The run finishes the moves of its own drains once it holds their nodes.
+Warnings check_open_moves(const GateQuery& query) {
+    Warnings out;
+    for (const auto& [vm, move] : open_moves(query.objects)) {
+        if ((move.source == query.node || move.target == query.node) &&
+            (query.point != Point::cordon || !query.progress.records.contains(move.drained))) {
+            out.push_back({.effect = Effect::waits,
+                           .subjects = {vm},
+                           .text = fmt::format("{} has an open disk move. {}", vm,
+                                               open_move_advice(vm, query.task.request.commands))});
+        }
+    }
+    return out;
+}
+
 Warnings check_vm_data(const GateQuery& query) {
     const auto& guard = query.model.guard();
     const bool may_reboot =
         query.task.mode == Mode::upgrade && query.task.settings.reboot != Reboot::never;
-    Warnings out;
+    auto out = check_open_moves(query);
     for (const auto& vmi : query.objects.vmis) {
         if (vmi.node != query.node || !cluster::is_running(vmi)) {
             continue;
@@ -67,15 +83,9 @@ Warnings check_vm_data(const GateQuery& query) {
                      .text = fmt::format("a reboot kills the skipped VM {}. {}", name,
                                          risks_text(review.risks))});
             }
-        } else if (!is_skipped && guard.disks_of(name).state == cluster::DiskState::copying) {
-            // Any migration of the VMI carries the disks.
-            out.push_back(
-                {.effect = guard.run_strategy_of(name) == "Manual" ? Effect::warns : Effect::waits,
-                 .subjects = {name},
-                 .text = fmt::format("a migration of {} also copies its disks to new claims. If "
-                                     "the guest ends meanwhile, KubeVirt starts it on a "
-                                     "half-copied disk, unless its run strategy is Manual",
-                                     name)});
+        } else if (!is_skipped && guard.disks_of(name).state == cluster::DiskState::copying &&
+                   !open_move_of(query.objects, name)) {
+            out.push_back(copy_objection(guard, name));
         }
     }
     return out;
@@ -304,7 +314,7 @@ const std::vector<Gate>& all_gates() {
          {cordon, report_drained, command, succeed},
          in_any_run,
          check_loss},
-        {"vm-data",
+        {data_gate,
          "neither a migration nor the reboot puts a VM's disk at risk",
          {cordon, command},
          in_any_run,
@@ -373,6 +383,17 @@ Warnings ask_gates(const GateQuery& query) {
         }
     }
     return out;
+}
+
+/// Any migration of the VMI carries the disks.
+Warning copy_objection(const cluster::Guard& guard, const std::string& vm) {
+    return {
+        .effect = guard.run_strategy_of(vm) == "Manual" ? Effect::warns : Effect::waits,
+        .subjects = {vm},
+        .text = fmt::format(
+            "a migration of {} also copies its disks to new claims. If the guest ends meanwhile, "
+            "KubeVirt starts it on a half-copied disk, unless its run strategy is Manual",
+            vm)};
 }
 
 Warning repeat_objection(const GateQuery& query) {

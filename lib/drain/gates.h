@@ -67,12 +67,16 @@ struct Gate {
 
 inline constexpr std::string_view loss_gate = "vm-loss";
 inline constexpr std::string_view empty_node_gate = "empty-node";
+inline constexpr std::string_view data_gate = "vm-data";
 inline constexpr std::string_view repeat_gate = "repeat";
 
 [[nodiscard]] const std::vector<Gate>& all_gates();
 
 /// The objections of all gates, each with its gate's name as the code. A waived gate only warns.
 [[nodiscard]] Warnings ask_gates(const GateQuery& query);
+
+/// The objection of the gate `vm-data` to the migration of a VM that waits for a disk copy.
+[[nodiscard]] Warning copy_objection(const cluster::Guard& guard, const std::string& vm);
 
 /// The objection of the gate `repeat`. It does not hold if there is none.
 [[nodiscard]] Warning repeat_objection(const GateQuery& query);

@@ -63,7 +63,7 @@ std::vector<Placed> place_in_order(State& state, std::vector<std::size_t> left,
         const auto target =
             best_target(state, vm, penalty, wish == wishes.end() ? no_node : wish->second);
         if (target.node != no_node) {
-            state.move(vm, target.node);
+            state.migrate(vm, target.node);
             out.push_back({.vm = vm, .target = target});
         }
         return target.node != no_node;
@@ -96,13 +96,17 @@ Wishes pack_by_capacity(const State& state, const std::vector<std::size_t>& vms,
     return out;
 }
 
-/// VMs with the fewest targets come first, and among them the largest.
+/// VMs with the fewest targets come first, and among them the largest by disks and memory.
 void sort_by_difficulty(const State& state, std::vector<std::size_t>& vms) {
-    std::map<std::size_t, std::pair<std::ptrdiff_t, std::int64_t>> keys;
+    std::map<std::size_t, std::tuple<std::ptrdiff_t, std::int64_t, std::int64_t>> keys;
     for (const auto vm : vms) {
-        const auto& requests = state.model().workloads()[vm].next->requests;
-        keys[vm] = {-std::ranges::count(state.ranking(vm).scores, Ranking::refused),
-                    -migration::scheduling::amount_of(requests, "memory")};
+        const auto& one = state.model().workloads()[vm];
+        const auto targets = one.disks != nullptr ? std::ssize(state.candidates(vm))
+                                                  : std::ssize(state.nodes()) -
+                                                        std::ranges::count(state.ranking(vm).scores,
+                                                                           Ranking::refused);
+        keys[vm] = {targets, -state.disks().bytes(one).value_or(0),
+                    -migration::scheduling::amount_of(one.next->requests, "memory")};
     }
     std::ranges::stable_sort(vms, {}, [&keys](std::size_t vm) { return keys.at(vm); });
 }
@@ -115,7 +119,8 @@ std::vector<Placed> place_vms(State& state, std::vector<std::size_t> vms, const 
     for (const auto vm : vms) {
         sources[vm] = state.node_of(vm);
     }
-    const auto undo = [&state, &sources](const std::vector<Placed>& placed) {
+    const auto undo = [&state, &sources, disks = state.disks()](const std::vector<Placed>& placed) {
+        state.disks() = disks;
         for (const auto& each : placed) {
             state.move(each.vm, sources.at(each.vm));
         }
@@ -133,7 +138,7 @@ std::vector<Placed> place_vms(State& state, std::vector<std::size_t> vms, const 
     }
     undo(packed);
     for (const auto& each : greedy) {
-        state.move(each.vm, each.target.node);
+        state.migrate(each.vm, each.target.node);
     }
     return greedy;
 }

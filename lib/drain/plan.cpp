@@ -26,6 +26,7 @@
 #include "cluster/scheduler/scheduling_objects.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/open_moves.h"
 #include "drain/placement.h"
 #include "drain/stop_review.h"
 #include "kube/kubevirt/vmi.h"
@@ -34,6 +35,7 @@
 #include "rehearsal/causes.h"
 #include "rehearsal/model/blockers.h"
 #include "rehearsal/model/model.h"
+#include "rehearsal/model/pod_checks.h"
 #include "rehearsal/model/state.h"
 #include "rehearsal/model/workload.h"
 #include "rehearsal/plan/fixes.h"
@@ -133,6 +135,7 @@ public:
             migration::remedy::set_advice(vm, migration::remedy::advice_of(blockers_[i]));
         }
         unknowns_.append_to(plan_.unknowns);
+        disk_notes_.append_to(plan_.notes);
         plan_.verdict = plan_.unknowns.empty() ? Verdict::completes : Verdict::unknown;
         if (blocks_) {
             plan_.verdict = Verdict::blocks;
@@ -155,6 +158,10 @@ private:
     }
 
     [[nodiscard]] int penalty(std::size_t vm, std::size_t node) const {
+        // An uncertain migration is tried, but an uncertain copy is not.
+        if (state_.disks().objection(workload(vm), model_->node_name(node))) {
+            return excluded;
+        }
         const auto failed = request_->failed_targets.find(workload(vm).name);
         const bool has_failed = failed != request_->failed_targets.end() &&
                                 failed->second.contains(model_->node_name(node));
@@ -176,6 +183,12 @@ private:
         const auto source = state_.node_of(index);
         if (request_->skip.contains(vm.name) || request_->given_up.contains(vm.name)) {
             add(index, source, Action::skip);
+        } else if (const auto open = open_move_of(model_->objects(), vm.name)) {
+            add_open_move(index, *open);
+        } else if (only_target_ != no_node && vm.pending_copy && !vm.is_migrating) {
+            auto& entry = add(index, source, Action::unmovable);
+            entry.cause = "disk-change";
+            entry.reasons = {"a migration would copy its disks"};
         } else if (vm.is_migrating && source == vm.home && plan_.steps.size() == 1) {
             add_running_migration(index);
         } else if (request_->stop.contains(vm.name) ||
@@ -242,6 +255,27 @@ private:
         return vm.moving_to;
     }
 
+    /// A run lets such a move end before it plans anything else for the VM.
+    void add_open_move(std::size_t index, const OpenMove& open) {
+        const auto& vm = workload(index);
+        const auto source = state_.node_of(index);
+        auto& entry = add(index, source, Action::wait);
+        const auto target = model_->node_index(open.target);
+        if (entry.node != open.source || target == no_node || state_.is_closed(target) ||
+            !open.reason.empty()) {
+            entry.reasons = {"its open disk move must end before its next move can be planned"};
+            unknowns_.add(vm.name, entry.reasons.front());
+            state_.move(index, no_node);
+            return;
+        }
+        if (vm.target_pod) {
+            state_.move(*vm.target_pod, no_node);
+        }
+        entry.target = open.target;
+        entry.seconds = vm.seconds;
+        entry.disk_bytes = state_.migrate(index, target);
+    }
+
     /// A VM of --stop is stopped if that migration does not take it away.
     void add_running_migration(std::size_t index) {
         const auto& vm = workload(index);
@@ -249,13 +283,14 @@ private:
         if (request_->stop.contains(vm.name)) {
             decide_stop(entry, true);
         }
+        entry.disk_bytes = vm.pending_copy;
         entry.seconds = vm.seconds;
         if (const auto target = target_of_migration(vm); target != no_node) {
             entry.target = model_->node_name(target);
             if (vm.target_pod) {
                 state_.move(*vm.target_pod, no_node);  // The VM's next pod takes its place.
             }
-            state_.move(index, target);
+            state_.migrate(index, target);
         }
     }
 
@@ -270,7 +305,11 @@ private:
                 movable.push_back(each);
             }
         }
-        for (const auto& placed : place_vms(state_, std::move(movable), penalty)) {
+        auto disks = state_.disks();
+        const auto all = place_vms(state_, std::move(movable), penalty);
+        // Each target is explained with the storage of before its copy.
+        state_.disks() = std::move(disks);
+        for (const auto& placed : all) {
             add_migration(placed, sources.extract(placed.vm).mapped());
         }
         for (const auto& [vm, source] : sources) {
@@ -285,7 +324,6 @@ private:
         auto& entry = add(placed.vm, source, Action::migrate);
         entry.target = model_->node_name(target);
         entry.hostname = hostname_of(target);
-        entry.seconds = vm.seconds;
         entry.reasons = vm.doubts;
         if (placed.target.fit != Fit::can && explains_) {
             state_.move(placed.vm, source);
@@ -295,7 +333,46 @@ private:
         for (const auto& reason : entry.reasons) {
             unknowns_.add(vm.name, reason);
         }
+        entry.disk_bytes = state_.disks().copy(vm, model_->node_name(target));
+        entry.moves_disks = entry.disk_bytes && vm.disks != nullptr;
+        entry.seconds = model_->seconds(vm, entry.disk_bytes);
+        if (entry.moves_disks && explains_) {
+            add_disk_notes(vm, target);
+        }
         ++plan_.migrations;
+    }
+
+    void add_disk_notes(const Workload& vm, std::size_t target) {
+        auto notes = model_->ledger()->check(*vm.disks, model_->node_name(target)).issues;
+        notes.insert(notes.end(), vm.disks->issues.begin(), vm.disks->issues.end());
+        for (const auto& note : notes) {
+            (note.code == "capacity-not-published" ? unknowns_ : disk_notes_)
+                .add(vm.name, note.text);
+        }
+    }
+
+    /// What keeps the disks of a VM without a target from moving. An unknown comes before a
+    /// refusal.
+    [[nodiscard]] std::optional<cluster::DiskIssue> disk_issue(std::size_t index) const {
+        const auto& vm = workload(index);
+        if (!vm.obstacle_names.empty()) {
+            return vm.obstacle_names.front() == rehearsal::disk_move_cause
+                       ? std::optional{*vm.disk_issue}
+                       : std::nullopt;
+        }
+        std::optional<cluster::DiskIssue> out;
+        for (std::size_t node = 0; node < model_->node_count(); ++node) {
+            auto issue = state_.disks().objection(vm, model_->node_name(node));
+            if (!issue || state_.fit_alone(vm, node) > Fit::unknown) {
+                continue;
+            }
+            if (issue->verdict == migration::Verdict::cannot) {
+                out = std::move(issue);
+            } else if (rehearsal::PodChecks(state_, index).fit(node) == Fit::unknown) {
+                return issue;
+            }
+        }
+        return out;
     }
 
     void add_unmovable(std::size_t index, std::size_t source) {
@@ -311,6 +388,13 @@ private:
         } else if (explains_) {
             blocker = rehearsal::explain_no_node(state_, index, source);
         }
+        const auto issue = disk_issue(index).value_or(cluster::DiskIssue{});
+        const bool is_unchecked = issue.verdict == migration::Verdict::unknown;
+        if (is_unchecked) {
+            blocker.cause = rehearsal::disk_move_cause;
+            blocker.fix.clear();
+            unknowns_.add(vm.name, rehearsal::issue_text(issue));
+        }
         blocker.step = plan_.steps.size() - 1;
         blockers_.push_back(std::move(blocker));
         blocked_entries_.push_back(plan_.steps.back().vms.size());
@@ -318,14 +402,18 @@ private:
             vm.in_drain != cluster::InDrain::awaited) {
             add(index, source, Action::evict);
         } else {
+            const bool blocked = blocks_;
             decide_stop(add(index, source, Action::unmovable),
                         request_->stop_unmovable || request_->accepted_stops.contains(vm.name));
+            blocks_ = is_unchecked ? blocked : blocks_;
         }
+        plan_.steps.back().vms.back().disk_issue = issue.code;
     }
 
     void set_time(Step& step) {
         rehearsal::Step timed;
         for (const auto& vm : step.vms) {
+            plan_.disk_bytes += vm.disk_bytes.value_or(0);
             if (vm.seconds) {
                 timed.migrations.push_back(
                     {.vmi = vm.vmi, .source = vm.node, .target = {}, .seconds = vm.seconds});
@@ -348,6 +436,7 @@ private:
     std::vector<rehearsal::Blocker> blockers_;
     std::vector<std::size_t> blocked_entries_;  ///< of each blocker, in its step
     rehearsal::Unknowns unknowns_;
+    rehearsal::Unknowns disk_notes_;
     Plan plan_;
 };
 
@@ -392,7 +481,7 @@ Plan plan_in_order(const Model& model, const cluster::Guard& guard, const Reques
 }
 
 /// The VMs of the first node migrate twice, and the others can go to upgraded nodes. So the first
-/// node matters most, and the one with the fewest VMs is a good start.
+/// node matters most, and the one with the smallest local disks and the fewest VMs is a good start.
 std::vector<Nodes> orders_to_try(const Model& model, const Nodes& given) {
     std::vector<std::ptrdiff_t> vms(model.node_count());
     for (const auto& one : model.workloads()) {
@@ -401,7 +490,9 @@ std::vector<Nodes> orders_to_try(const Model& model, const Nodes& given) {
         }
     }
     auto rising = given;
-    std::ranges::stable_sort(rising, {}, [&vms](std::size_t node) { return vms[node]; });
+    const auto bytes = model.local_disk_bytes();
+    std::ranges::stable_sort(
+        rising, {}, [&vms, &bytes](std::size_t node) { return std::pair{bytes[node], vms[node]}; });
     std::vector<Nodes> out{given, rising};
     // A try checks about every pod against every node, so a large cluster gets few.
     constexpr std::size_t most_checks = 2'000'000;
@@ -417,7 +508,8 @@ std::vector<Nodes> orders_to_try(const Model& model, const Nodes& given) {
     return out;
 }
 
-/// Lower is better: few VMs that cannot move, a late first blocker, few stops, few migrations.
+/// Lower is better: few VMs that cannot move, a late first blocker, few stops, little to copy, few
+/// migrations.
 auto cost_of(const Plan& plan) {
     std::ptrdiff_t unmovable = 0;
     std::ptrdiff_t stops = 0;
@@ -426,7 +518,8 @@ auto cost_of(const Plan& plan) {
         stops += std::ranges::count(step.vms, Action::stop, &PlannedVm::action);
     }
     const auto blocked = std::ranges::find_if(plan.steps, &Step::blocks);
-    return std::tuple{unmovable, plan.steps.end() - blocked, stops, plan.migrations};
+    return std::tuple{unmovable, plan.steps.end() - blocked, stops, plan.disk_bytes,
+                      plan.migrations};
 }
 
 Nodes best_order(const Model& model, const cluster::Guard& guard, const Request& request) {
@@ -511,7 +604,8 @@ Result<Plan> plan_drain(const cluster::Objects& objects, const Request& request,
             return fail(std::move(checked.error()));
         }
     }
-    const Model model(objects, rehearsal::Arrival::migration, std::nullopt, map);
+    const Model model(objects, rehearsal::Arrival::migration, std::nullopt, map,
+                      {.disks = request.disks});
     const cluster::Guard guard(objects, map);
     auto plan =
         plan_in_order(model, guard, request, best_order(model, guard, request), Reasons::find, map);

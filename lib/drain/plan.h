@@ -55,12 +55,15 @@ struct PlannedVm {
     /// Of a VM that is stopped or cannot move.
     std::optional<migration::remedy::Cost> stop_cost = std::nullopt;
     std::vector<migration::remedy::Risk> stop_risks = {};
-    std::string hostname = {};  ///< the target's label; not in JSON
-    bool evacuates = false;     ///< KubeVirt migrates it after an eviction; not in JSON
+    std::optional<std::int64_t> disk_bytes = std::nullopt;  ///< null: it copies no claim
+    bool moves_disks = false;                               ///< the drain begins that copy
+    std::string disk_issue = {};  ///< the code of what keeps its disks from moving
+    std::string hostname = {};    ///< the target's label; not in JSON
+    bool evacuates = false;       ///< KubeVirt migrates it after an eviction; not in JSON
 };
 BOOST_DESCRIBE_STRUCT(PlannedVm, (),
                       (vmi, node, action, target, seconds, cause, reasons, fix, commands, actions,
-                       cost, risks, stop_cost, stop_risks))
+                       cost, risks, stop_cost, stop_risks, disk_bytes, moves_disks, disk_issue))
 
 /// Nodes that are drained together.
 struct Step {
@@ -114,13 +117,14 @@ struct Plan {
     std::vector<Warning> warnings = {};
     std::size_t pods = 0;  ///< ordinary ones on the nodes
     bool evicts_pods = false;
+    std::int64_t disk_bytes = 0;  ///< of all copies
     /// Capacity is about to return, from ended launchers or a restarted kubelet; not in JSON.
     bool is_settling = false;
     bool is_refused = false;  ///< a run must not begin; not in JSON
 };
 BOOST_DESCRIBE_STRUCT(Plan, (),
                       (schema, verdict, seconds, migrations, steps, unknowns, notes, gates,
-                       warnings, pods, evicts_pods))
+                       warnings, pods, evicts_pods, disk_bytes))
 
 struct Request {
     std::vector<std::string> nodes = {};  ///< the first step; may be empty
@@ -137,6 +141,7 @@ struct Request {
     std::map<std::string, Names> failed_targets = {};  ///< by VM; they are the last resort
     std::vector<std::string> missing = {};             ///< as in rehearsal::Options
     migration::PrintedCommands commands = {};
+    rehearsal::DiskChoice disks = {};
 };
 
 /// `map` may be null. Errors: not_found for an unknown node; invalid for objects without their

@@ -2,6 +2,7 @@
 #include "drain/plan_review.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <map>
 #include <string>
@@ -16,6 +17,7 @@
 #include "drain/gates.h"
 #include "drain/lookup.h"
 #include "drain/node_status.h"
+#include "drain/open_moves.h"
 #include "drain/vm_status.h"
 #include "migration/scheduler/node_filters.h"
 #include "rehearsal/model/blockers.h"
@@ -202,6 +204,29 @@ void add_history(const cluster::Dump& dump, GateQuery query, Plan& plan) {
     }
 }
 
+void add_disk_moves(const GateQuery& query, Plan& plan) {
+    Warning open{.code = "disk-move-open",
+                 .text = "the run first finishes the disk moves that an earlier run began",
+                 .lists_subjects = true};
+    for (const auto& [vm, move] : open_moves(query.objects)) {
+        if (query.progress.records.contains(move.drained)) {
+            open.subjects.push_back(vm);
+        }
+    }
+    if (!open.subjects.empty()) {
+        plan.warnings.push_back(std::move(open));
+        plan.is_refused = false;
+    }
+    for (const auto& step : plan.steps) {
+        if (std::ranges::any_of(step.vms, &PlannedVm::moves_disks) &&
+            std::chrono::seconds{step.seconds} > query.task.settings.timeout) {
+            add_once({.code = "short-timeout",
+                      .text = "the disk copies may outlast --timeout, which cancels them"},
+                     plan);
+        }
+    }
+}
+
 /// The run must bring such a node back, even if it cannot begin another.
 bool has_node_to_return(const GateQuery& query) {
     return query.task.mode == Mode::upgrade &&
@@ -218,10 +243,10 @@ bool has_node_to_return(const GateQuery& query) {
 
 }  // namespace
 
-cluster::Parts drain_parts() {
+cluster::Parts drain_parts(bool plans_disks) {
     using cluster::Part;
     return cluster::placement_parts.with(cluster::health_parts)
-        .with(cluster::guard_parts)
+        .with(plans_disks ? cluster::disk_parts : cluster::guard_parts)
         .with({Part::idle_vms, Part::drains, Part::budgets});
 }
 
@@ -252,6 +277,7 @@ Result<Plan> plan_task(const cluster::Dump& dump, const Task& task, const Progre
         add_upgrade_warnings(dump.objects, task.settings, *plan);
     }
     plan->is_refused = plan->is_refused && !has_node_to_return(query);
+    add_disk_moves(query, *plan);
     for (const auto& each : plan->warnings) {
         if (each.holds()) {
             using rehearsal::Verdict;

@@ -14,7 +14,7 @@
 namespace scout::drain {
 
 /// All that a plan and a run read.
-[[nodiscard]] cluster::Parts drain_parts();
+[[nodiscard]] cluster::Parts drain_parts(bool plans_disks = false);
 
 /// The plan that the user sees: the VMs' steps, the gates, and what else the run would meet. `map`
 /// may be null. Errors: as plan_drain().

@@ -52,7 +52,8 @@ bool is_transient(const PlannedVm& vm, const Request& request) {
                risk.code == kubevirt_down;
     };
     const bool may_stop = request.stop.contains(vm.vmi) || request.accepted_stops.contains(vm.vmi);
-    return may_stop ? std::ranges::all_of(vm.stop_risks, passes) : vm.cause == kubevirt_down;
+    return may_stop ? std::ranges::all_of(vm.stop_risks, passes)
+                    : vm.cause == kubevirt_down || vm.disk_issue == "busy";
 }
 
 bool destroys_data(const std::vector<remedy::Risk>& risks) {

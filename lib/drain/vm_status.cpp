@@ -6,6 +6,7 @@
 
 #include "cluster/model/find_vmi.h"
 #include "drain/lookup.h"
+#include "drain/open_moves.h"
 
 namespace scout::drain {
 
@@ -58,6 +59,10 @@ std::string_view end_by_events(const cluster::Dump& dump, const WatchedVm& vm, b
 bool has_recovered(const cluster::Dump& dump, const std::string& name) {
     if (const auto* vmi = find_named(dump.objects.vmis, name)) {
         return cluster::is_running(*vmi) && !is_paused_on_error(*vmi);
+    }
+    // The run strategy Manual of an open disk move is not its owner's.
+    if (open_move_of(dump.objects, name)) {
+        return false;
     }
     const auto* vm = find_named(dump.records.vms, name);
     return vm == nullptr ||

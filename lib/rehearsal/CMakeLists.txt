@@ -4,7 +4,7 @@ scout_library(rehearsal
         causes.cpp ignored_budgets.cpp procedure.cpp
         limits/budgets.cpp limits/ceph_drain.cpp limits/limit_warnings.cpp limits/longhorn_drain.cpp
         model/blockers.cpp model/model.cpp model/node_fits.cpp model/node_ranks.cpp model/pod_checks.cpp
-        model/schedule.cpp model/scores.cpp model/state.cpp model/vm_stops.cpp
+        model/schedule.cpp model/scores.cpp model/state.cpp model/vm_stops.cpp model/disk_copies.cpp
         plan/common_cpu.cpp plan/drain_plan.cpp plan/drain_summary.cpp plan/failover.cpp plan/fixes.cpp
         plan/forecast_results.cpp plan/rehearsal.cpp plan/target_warnings.cpp plan/targeted_moves.cpp
         plan/platform_holds.cpp

@@ -184,12 +184,17 @@ Result<Procedure> procedure_of(const cluster::Objects& objects, const Choices& c
     if (auto checked = check_ignored_budgets(choices.ignored_budgets, objects); !checked) {
         return fail(std::move(checked.error()));
     }
+    // Only `scoutctl drain` moves disks, and it does not follow the platform's procedure.
+    if (is_upgrade && choices.disks.move) {
+        platform = Procedure{}.platform;
+    }
     is_upgrade = is_upgrade || is_chosen;
     return Procedure{.platform = platform,
                      .is_upgrade = is_upgrade,
                      .surge = choices.surge.value_or(is_upgrade ? platform->surge : 0),
                      .ignored_budgets = choices.ignored_budgets,
-                     .skips_drain = is_upgrade && platform->stops_vms && objects.nodes.size() == 1};
+                     .skips_drain = is_upgrade && platform->stops_vms && objects.nodes.size() == 1,
+                     .disks = choices.disks};
 }
 
 Steps steps_of(const std::vector<std::size_t>& nodes, std::size_t at_once) {

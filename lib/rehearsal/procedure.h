@@ -24,6 +24,7 @@ struct Procedure {
     std::size_t surge = 0;
     std::vector<std::string> ignored_budgets = {};  ///< as in Choices
     bool skips_drain = false;  ///< the upgrade of a single node only stops its VMs
+    DiskChoice disks = {};
 
     [[nodiscard]] bool stops_vms() const { return is_upgrade && platform->stops_vms; }
 };

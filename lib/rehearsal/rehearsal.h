@@ -24,11 +24,18 @@
 /// keys. VMs and pods are named NAMESPACE/NAME.
 namespace scout::rehearsal {
 
+/// --move-disks and --storage-class.
+struct DiskChoice {
+    bool move = false;
+    std::string storage_class = {};  ///< empty: each disk stays in its class
+};
+
 /// What the user says about the upgrade.
 struct Choices {
     std::string platform = {};  ///< a name; empty or "auto": as the nodes show
     std::optional<std::size_t> surge = std::nullopt;  ///< none: the platform's
     std::vector<std::string> ignored_budgets = {};    ///< NAMESPACE/NAME or NAMESPACE/*
+    DiskChoice disks = {};
 };
 
 struct Options {
@@ -58,8 +65,10 @@ struct Migration {
     std::optional<std::int64_t> seconds;  ///< null: there is no forecast, or it times out
     TimeRange range = {};
     Basis basis = Basis::assumed;
+    std::optional<std::int64_t> disk_bytes = std::nullopt;  ///< null: it copies no claim
 };
-BOOST_DESCRIBE_STRUCT(Migration, (), (vmi, source, target, start_seconds, seconds, range, basis))
+BOOST_DESCRIBE_STRUCT(Migration, (),
+                      (vmi, source, target, start_seconds, seconds, range, basis, disk_bytes))
 
 /// Nodes that are cordoned, drained and uncordoned together.
 struct Step {
@@ -145,8 +154,9 @@ struct Order {
     Verdict verdict = Verdict::completes;
     std::size_t migrations = 0;
     std::int64_t seconds = 0;
+    std::int64_t disk_bytes = 0;
 };
-BOOST_DESCRIBE_STRUCT(Order, (), (nodes, verdict, migrations, seconds))
+BOOST_DESCRIBE_STRUCT(Order, (), (nodes, verdict, migrations, seconds, disk_bytes))
 
 struct Rehearsal {
     int schema = 1;
@@ -166,6 +176,7 @@ struct Rehearsal {
     bool evicts_vms = true;   ///< false if the platform empties a node by itself; not in JSON
     TimeRange range = {};     ///< around `seconds`
     std::vector<NotConverging> not_converging = {};
+    bool moves_disks = false;  ///< DiskChoice::move; not in JSON
 };
 BOOST_DESCRIBE_STRUCT(Rehearsal, (),
                       (schema, verdict, seconds, steps, blockers, shutdowns, warnings, unknowns,

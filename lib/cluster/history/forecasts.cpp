@@ -59,7 +59,11 @@ migration::Range speed_range(std::vector<std::uint64_t> speeds) {
 }
 
 /// An idle guest whose memory is all in use, except in the best case.
-migration::MigrationLoad assumed_load(std::uint64_t memory, const migration::CopiedDisks& disks) {
+migration::MigrationLoad assumed_load(std::uint64_t memory, migration::CopiedDisks disks,
+                                      std::uint64_t claim_bytes) {
+    disks.bytes.likely += claim_bytes;
+    disks.bytes.most += claim_bytes;
+    disks.counted += claim_bytes;  // getVMIMigrationDataSize() lengthens the timeout by them.
     const auto link = assumptions.bandwidth;
     return {.memory = {.least = memory / 512, .likely = memory, .most = memory},
             .dirty_rate = {},
@@ -78,9 +82,6 @@ void add_measurement(const migration::DirtyRate& measured, migration::MigrationL
         load.memory.least = load.memory.likely / 2;
     }
     load.memory.least = std::max(load.memory.least, rate);
-    // Zero pages make past migrations look faster than the network is.
-    load.bandwidth.likely = std::min(load.bandwidth.likely, assumptions.bandwidth / 2);
-    load.bandwidth.least = std::min(load.bandwidth.least, load.bandwidth.likely);
 }
 
 /// The bandwidth limit in bytes per second, if it is below what the network is taken to carry.
@@ -172,7 +173,8 @@ void Forecasts::learn_speeds() {
     for (auto each = all.rbegin(); each != all.rend() && left > 0; ++each) {
         const auto* vmi = each->vmi;
         if (vmi == nullptr || each->restarted || each->outcome != Attempt::Outcome::succeeded ||
-            !vmi->copied_disks.empty() || memory_of(*vmi) < least_sample_bytes) {
+            !vmi->copied_disks.empty() || !vmi->traits.unshared_claims.empty() ||
+            memory_of(*vmi) < least_sample_bytes) {
             continue;
         }
         --left;
@@ -272,10 +274,8 @@ Forecast Forecasts::from_timeout(std::chrono::seconds length, WallTime ended) co
                 is_recent ? "" : ", more than a week ago")};
 }
 
-Forecast Forecasts::of(const kube::Vmi& vmi) const {
-    const auto next = settings_of(vmi);
-    const auto& [numbers, policy] = next;
-    auto load = assumed_load(memory_of(vmi), numbers.disks);
+Basis Forecasts::add_evidence(const kube::Vmi& vmi, std::string_view policy,
+                              migration::MigrationLoad& load) const {
     auto basis = Basis::assumed;
     if (const auto speed = speeds_.find(policy); speed != speeds_.end()) {
         load.bandwidth = speed->second;
@@ -285,6 +285,19 @@ Forecast Forecasts::of(const kube::Vmi& vmi) const {
         add_measurement(*rate->second, load);
         basis = Basis::measured;
     }
+    if (basis == Basis::measured || load.disks.counted > 0) {
+        // Zero pages make past migrations look faster than the network is.
+        load.bandwidth.likely = std::min(load.bandwidth.likely, assumptions.bandwidth / 2);
+        load.bandwidth.least = std::min(load.bandwidth.least, load.bandwidth.likely);
+    }
+    return basis;
+}
+
+Forecast Forecasts::of(const kube::Vmi& vmi, std::uint64_t disk_bytes) const {
+    const auto next = settings_of(vmi);
+    const auto& [numbers, policy] = next;
+    auto load = assumed_load(memory_of(vmi), numbers.disks, disk_bytes);
+    const auto basis = add_evidence(vmi, policy, load);
     auto out = load.memory.most == 0 ? Forecast{} : from_model(load, numbers, basis);
     // A guest that now writes faster than its limit is not helped by its past successes.
     const auto limit = binding_limit(numbers.settings);
@@ -300,8 +313,13 @@ Forecast Forecasts::of(const kube::Vmi& vmi) const {
         out.speed = bytes_per_second;
         out.dirty_rate = rate;
     } else if (timeout == nullptr && !transfers.empty() && !outruns_limit) {
-        out = from_transfers(transfers, bytes);
+        // Those migrations may have copied no claim, so they can only lengthen a copy's forecast.
+        if (auto own = from_transfers(transfers, bytes);
+            load.disks.counted == 0 || (out.seconds && own.seconds > out.seconds)) {
+            out = std::move(own);
+        }
     }
+    out.disk_bytes = load.disks.counted;
     if (!out.converges && meets_broken_network(*objects_, history_, vmi)) {
         out.advice.fix = "repair the network or the firewall that broke the VM's last migration";
     } else if (!out.converges) {

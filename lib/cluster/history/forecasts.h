@@ -39,6 +39,8 @@ struct Forecast {
     bool certain = false;  ///< no assumption about the guest or the network is involved
     std::string evidence = {};
     TuneAdvice advice = {};
+
+    std::uint64_t disk_bytes = 0;  ///< of the claims that it copies
 };
 
 /// Forecasts each VM from the best evidence that the objects have. Refers to the objects. Pure.
@@ -49,7 +51,9 @@ public:
     Forecasts(const Objects& objects, MigrationHistory history);
 
     [[nodiscard]] const MigrationHistory& history() const { return history_; }
-    [[nodiscard]] Forecast of(const kube::Vmi& vmi) const;
+    /// `disk_bytes`: of the claims that a planned move copies. Those of a volume migration that
+    /// KubeVirt has accepted count by themselves.
+    [[nodiscard]] Forecast of(const kube::Vmi& vmi, std::uint64_t disk_bytes = 0) const;
     /// If false, the forecast's basis is `assumed`. This is much faster than of().
     [[nodiscard]] bool has_evidence(const kube::Vmi& vmi) const;
     /// The evidence that the VM's next migration is certain to time out, or nothing.
@@ -69,6 +73,8 @@ private:
     void learn_speeds();
     [[nodiscard]] Past past_of(const kube::Vmi& vmi, const Settings& next) const;
     [[nodiscard]] Settings settings_of(const kube::Vmi& vmi) const;
+    [[nodiscard]] Basis add_evidence(const kube::Vmi& vmi, std::string_view policy,
+                                     migration::MigrationLoad& load) const;
     [[nodiscard]] Forecast from_model(const migration::MigrationLoad& load,
                                       const MigrationNumbers& numbers, Basis basis) const;
     [[nodiscard]] Forecast from_transfers(const std::vector<std::chrono::seconds>& times,

@@ -34,8 +34,10 @@ Controller::Controller(Task task, Host host, const migration::CpuMap* map)
 Operation Controller::step(const Observation& seen) {
     observe(seen);
     last_ = run_.now < retry_at_ ? Decision{} : decide();
-    if (is_wait(last_)) {
+    is_idle_ = is_wait(last_);
+    if (is_idle_) {
         run_.synced.clear();
+        last_ = run_.now < retry_at_ ? Decision{} : disks_.next().value_or(Decision{});
     } else if (const auto* command = std::get_if<op::RunCommand>(&last_.operation)) {
         run_.emit({.event = "exec",
                    .node = command->node,
@@ -47,6 +49,7 @@ Operation Controller::step(const Observation& seen) {
 void Controller::observe(const Observation& seen) {
     const bool is_first = run_.cluster == nullptr;
     run_.now = seen.now;
+    run_.wall = seen.wall;
     run_.cluster = seen.cluster;
     if (is_first) {
         run_.restart_timeout();
@@ -61,11 +64,11 @@ void Controller::observe(const Observation& seen) {
     for (const auto& [node, code] : seen.exit_codes) {
         upgrader_.note_exit(node, code);
     }
-    needs_sync_ = needs_sync_ || seen.is_stale ||
-                  (is_wait(last_) && seen.now - run_.synced_at >= sync_interval);
+    needs_sync_ =
+        needs_sync_ || seen.is_stale || (is_idle_ && seen.now - run_.synced_at >= sync_interval);
     if (seen.is_interrupted) {
         run_.end(Ending::interrupted, "the run was interrupted; run the same command to continue");
-    } else if (is_wait(last_) && seen.now > run_.deadline && !upgrader_.is_running()) {
+    } else if (is_idle_ && seen.now > run_.deadline && !upgrader_.is_running()) {
         run_.end(Ending::stopped,
                  fmt::format("the time of --timeout is over{}{}; run the same command to continue",
                              run_.awaited.empty() ? "" : " while ", run_.awaited));
@@ -95,7 +98,7 @@ void Controller::report(const Outcome& outcome, SteadyTime now) {
     if (is_outage || (!outcome.is_ok() && !outcome.node && (is_sync || is_patch))) {
         needs_sync_ = true;
         retry_at_ = now + std::chrono::seconds{1};
-        failures_at_end_ += run_.ending && !upgrader_.is_running() ? 1 : 0;
+        failures_at_end_ += run_.ending && !upgrader_.is_running() && !disks_.delays_exit() ? 1 : 0;
     }
     if (is_outage) {
         run_.waiting({.text = "waiting for the API server: " + outcome.message});
@@ -166,6 +169,10 @@ Next Controller::advance() {
         if (auto wait = upgrader_.await_orphan(node)) {
             return wait;
         }
+    }
+    disks_.adopt();
+    if (disks_.has_adopted()) {
+        return Decision{};
     }
     return is_upgrade ? upgrade() : run_.task.mode == Mode::drain ? drain() : undrain();
 }
@@ -280,7 +287,7 @@ Next Controller::undrain() {
             decision = drainer_.move_back(name);
             record.moved.resize(decision ? record.moved.size() : 0);
         }
-        if (record.stopped.empty() && !(is_cordoned && moves_back)) {
+        if (record.stopped.empty() && !(is_cordoned && moves_back) && !disks_.has_left_open(name)) {
             undone.insert(name);
         }
     }
@@ -376,6 +383,10 @@ Decision Controller::wind_down() {
         run_.waiting({.text = "waiting for the command to end"});
         return {};
     }
+    disks_.adopt();
+    if (disks_.delays_exit()) {
+        return {};
+    }
     if (const auto lock = lock_node(); run_.is_loaded && !summary_ && store_.holds(lock)) {
         losses_.store(run_.record(lock), true);
     }
@@ -390,6 +401,7 @@ Decision Controller::exit() {
         drainer_.mover()->report_left();
     }
     starter_.report_left();
+    disks_.report_left();
     if (run_.is_loaded) {
         run_.emit(summary_ ? *summary_ : summary_of(run_));
     }

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "drain/operations.h"
+#include "drain/run/disk_moves.h"
 #include "drain/run/loss_watch.h"
 #include "drain/run/mover.h"
 #include "drain/run/node_drainer.h"
@@ -60,11 +61,13 @@ private:
     RecordStore store_{run_};
     LossWatch losses_{run_};
     VmStarter starter_{run_, losses_};
-    NodeDrainer drainer_{run_, losses_};
+    DiskMoves disks_{run_};
+    NodeDrainer drainer_{run_, losses_, disks_};
     NodeUpgrader upgrader_{run_, drainer_, starter_};
     StepChooser chooser_{run_, store_, drainer_};
 
     Decision last_;
+    bool is_idle_ = true;     ///< that is a wait, or a disk move uses the time of one
     bool has_begun_ = false;  ///< a plain drain has cordoned its nodes
     bool needs_sync_ = false;
     bool has_failed_sync_ = false;  ///< the last operation was one

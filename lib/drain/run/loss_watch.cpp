@@ -42,9 +42,16 @@ std::string_view loss_text(std::string_view cause) {
 void LossWatch::observe(const std::vector<kube::Vmi>& changes) {
     for (const auto& vmi : changes) {
         const auto entry = entries_.find(vmi.meta.uid);
-        if (entry != entries_.end() && !ends_.contains(vmi.meta.uid) && !vmi.node.empty() &&
-            vmi.node != entry->second.node) {
-            entry->second.target = vmi.node.str();
+        if (entry != entries_.end() && !ends_.contains(vmi.meta.uid)) {
+            auto& known = entry->second;
+            if (!vmi.node.empty() && vmi.node != known.node) {
+                known.target = vmi.node.str();
+            }
+            if (!is_paused_on_error(vmi)) {
+                known.has_resumed = true;
+            } else if (known.has_resumed || !known.vm.paused) {
+                known.has_paused = true;
+            }
         }
         if (const auto cause = end_of(vmi); !cause.empty()) {
             ends_.try_emplace(vmi.meta.uid, cause);
@@ -257,6 +264,9 @@ Next LossWatch::check() {
             cause = is_hit_by_reboot(entry) ? "rebooted" : cause;
         } else {
             cause = "unknown";
+        }
+        if (entry.has_paused && cause != "failed" && cause != "rebooted") {
+            cause = "paused";
         }
         if (cause == "unknown" || cause == by_poweroff) {
             if (auto sync = run_->ending

@@ -44,6 +44,9 @@ private:
         std::string target = {};    ///< of its migration, while that runs
         bool is_before_reboot =
             false;  ///< it ran on `node` after the command and before the reboot
+        // Seen in the VMI's changes, which can be ahead of the objects.
+        bool has_resumed = false;
+        bool has_paused = false;  ///< on a new error
     };
 
     void add(const std::string& node, const WatchedVm& vm);

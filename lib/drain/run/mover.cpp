@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,13 +13,16 @@
 #include <fmt/format.h>
 
 #include "base/crypto/digest.h"
+#include "base/text/byte_text.h"
 #include "base/text/shell_word.h"
 #include "cluster/guard/guard.h"
 #include "cluster/migrate/move_progress.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/scheduler/scheduling_objects.h"
+#include "drain/gates.h"
 #include "drain/lookup.h"
+#include "drain/open_moves.h"
 #include "drain/plan_review.h"
 #include "drain/stop_review.h"
 #include "migration/diagnosis/action_commands.h"
@@ -65,7 +69,7 @@ bool is_evacuated(const cluster::Objects& objects, const kube::Vmi& vmi) {
            (node != nullptr && std::ranges::any_of(node->taints, is_drain_taint));
 }
 
-op::Sync objects_of_stop(const cluster::Dump& dump, const std::string& vm) {
+op::Sync objects_of_vm(const cluster::Dump& dump, const std::string& vm) {
     op::Sync out{.vmis = {vm}, .vms = {vm}};
     if (const auto* vmi = find_named(dump.records.vmis, vm)) {
         for (const auto& volume : vmi->volumes) {
@@ -91,9 +95,12 @@ Mover::Running Mover::running_migrations(const cluster::Objects& objects) {
 
 Next Mover::next() {
     const auto running = running_migrations(run_->objects());
+    for (auto& job : jobs_) {
+        check_disk_move(job);
+    }
     // Its slot and its source's resources are free only when the migration has ended too.
     done_ += std::erase_if(jobs_, [this, &running](const Job& job) {
-        return !running.contains(job.vm.vmi) && has_left(job);
+        return !job.is_copying && !running.contains(job.vm.vmi) && has_left(job);
     });
     if ((needs_plan_ || is_waiting_) &&
         (!planned_at_ || run_->now - *planned_at_ >= plan_interval)) {
@@ -135,7 +142,9 @@ void Mover::plan_again() {
         return;
     }
     // What is under way goes on as it was planned.
-    std::erase_if(jobs_, [](const Job& job) { return job.migration.empty() && !job.is_stopping; });
+    std::erase_if(jobs_, [](const Job& job) {
+        return job.migration.empty() && !job.is_stopping && !job.is_copying;
+    });
     unmovable_.clear();
     for (auto& vm : plan->steps.front().vms) {
         if (std::ranges::any_of(jobs_, [&vm](const Job& job) { return job.vm.vmi == vm.vmi; })) {
@@ -211,6 +220,16 @@ bool Mover::has_left(const Job& job) {
 }
 
 Next Mover::advance(Job& job, const Running& running) {
+    if (job.is_copying) {
+        return std::nullopt;
+    }
+    // Only the driver of that move may touch the VM and its migrations.
+    if (open_move_of(run_->objects(), job.vm.vmi)) {
+        job.vm.action = Action::wait;
+        is_waiting_ = true;
+        waiting(job.vm, fmt::format("waiting for the disk move of {} to end", job.vm.vmi));
+        return std::nullopt;
+    }
     if (running.contains(job.vm.vmi)) {
         return follow(job, running);
     }
@@ -226,7 +245,13 @@ Next Mover::advance(Job& job, const Running& running) {
         return std::nullopt;
     }
     if (job.vm.action == Action::migrate) {
-        return has_slot(job, running) ? migrate(job, vmi) : Next{};
+        if (!has_slot(job, running)) {
+            return std::nullopt;
+        }
+        if (job.vm.moves_disks) {
+            return move_disks(job);
+        }
+        return may_copy(job, vmi) ? migrate(job, vmi) : Next{};
     }
     return job.vm.action == Action::stop ? stop(job) : evict(job, vmi);
 }
@@ -374,15 +399,21 @@ bool Mover::has_slot(const Job& job, const Running& running) const {
     std::size_t ours = 0;
     std::size_t others = 0;
     std::size_t outbound = 0;
+    Names copying;  // KubeVirt may create their migrations.
     for (const auto& each : jobs_) {
         const auto found = running.find(each.vm.vmi);
-        if (!each.migration.empty() || (found != running.end() && is_from_drain(*found->second))) {
+        if (each.is_copying) {
+            copying.insert(each.vm.vmi);
+        }
+        if (each.is_copying || !each.migration.empty() ||
+            (found != running.end() && is_from_drain(*found->second))) {
             ++ours;
             outbound += each.vm.node == job.vm.node ? 1U : 0U;
         }
     }
     for (const auto& [vm, migration] : running) {
-        if (!is_from_drain(*migration) && cluster::takes_place(migration->phase.view())) {
+        if (!is_from_drain(*migration) && !copying.contains(vm) &&
+            cluster::takes_place(migration->phase.view())) {
             const auto* vmi = find_named(run_->objects().vmis, vm);
             ++others;
             outbound += vmi != nullptr && vmi->node == job.vm.node ? 1U : 0U;
@@ -427,6 +458,66 @@ Next Mover::migrate(Job& job, const kube::Vmi& vmi) {
                     .then = then};
 }
 
+/// Somebody may have asked for a disk copy after the node passed the gate.
+bool Mover::may_copy(Job& job, const kube::Vmi& vmi) {
+    if (std::ranges::none_of(vmi.copied_disks, &kube::CopiedDisk::claimed)) {
+        return true;
+    }
+    if (!job.vm.disk_bytes) {
+        needs_plan_ = true;
+        return false;
+    }
+    const auto objection = copy_objection(cluster::Guard(run_->objects(), run_->map), job.vm.vmi);
+    if (objection.holds() && !run_->task.settings.waived.contains(data_gate)) {
+        is_waiting_ = true;
+        run_->waiting({.node = job.vm.node,
+                       .vmi = job.vm.vmi,
+                       .text = fmt::format("waiting at the gate {}: {}", data_gate, objection.text),
+                       .more = {{"gate", data_gate}}});
+        return false;
+    }
+    run_->note(job.vm.node, "warning: " + objection.text);
+    return true;
+}
+
+Next Mover::move_disks(Job& job) {
+    const auto& vm = job.vm;
+    if (!disks_->can_begin()) {
+        return std::nullopt;
+    }
+    if (auto sync = run_->sync(vm.vmi, objects_of_vm(*run_->cluster, vm.vmi))) {
+        return sync;
+    }
+    job.is_copying = disks_->begin(vm);
+    job.since = run_->now;
+    needs_plan_ = !job.is_copying;
+    if (job.is_copying) {
+        const auto target = vm.target.value_or("");
+        const auto bytes = static_cast<std::uint64_t>(vm.disk_bytes.value_or(0));
+        run_->emit({.event = "started",
+                    .node = vm.node,
+                    .vmi = vm.vmi,
+                    .target = target,
+                    .text = fmt::format("migrating {} to {} with {} of disks", vm.vmi, target,
+                                        byte_text(bytes)),
+                    .more = {{"diskBytes", bytes}}});
+    }
+    return std::nullopt;
+}
+
+/// The objects may lag behind the end of the move, so only a new plan says what comes next.
+void Mover::check_disk_move(Job& job) {
+    const auto summary = job.is_copying ? disks_->take_summary(job.vm.vmi) : std::nullopt;
+    if (!summary) {
+        return;
+    }
+    job.is_copying = false;
+    needs_plan_ = true;
+    if (summary->end != disks::End::moved && !summary->guest_ended) {
+        fail_attempt(job, fmt::format("its disks did not move ({})", summary->reason));
+    }
+}
+
 void Mover::note_stop(Job& job, const Outcome& outcome, const std::string& risks) {
     job.is_stopping = outcome.is_ok();
     job.retry_at = run_->now + job_retry;
@@ -446,7 +537,7 @@ void Mover::note_stop(Job& job, const Outcome& outcome, const std::string& risks
 
 Next Mover::stop(Job& job) {
     const auto& name = job.vm.vmi;
-    if (auto sync = run_->sync(name, objects_of_stop(*run_->cluster, name))) {
+    if (auto sync = run_->sync(name, objects_of_vm(*run_->cluster, name))) {
         return sync;
     }
     auto& stopped = run_->record(job.vm.node).stopped;
@@ -515,6 +606,8 @@ bool Mover::report_left() {
     for (const auto& job : jobs_) {
         if (const auto found = stuck.find(job.vm.vmi); found != stuck.end()) {
             say(job.vm, "vm-stuck", found->second);
+        } else if (job.is_copying) {
+            say(job.vm, "disk-move", "its disks have not moved");
         } else if (job.is_stopping || !job.migration.empty() || job.vm.action == Action::wait) {
             say(job.vm, "under-way",
                 job.is_stopping ? "it is shutting down" : "it is migrating, starting or stopping");

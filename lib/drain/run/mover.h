@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "drain/plan.h"
+#include "drain/run/disk_moves.h"
 #include "drain/run/loss_watch.h"
 #include "drain/run/run_state.h"
 #include "kube/kubevirt/migration.h"
@@ -31,13 +32,14 @@ public:
         bool is_seen = false;        ///< the watch has shown that migration
         bool is_withdrawn = false;   ///< or too far on for that
         bool is_stopping = false;
-        SteadyTime since = {};  ///< of the last change of these
+        bool is_copying = false;  ///< its disk move is open
+        SteadyTime since = {};    ///< of the last change of these
         SteadyTime retry_at = {};
     };
 
     /// In Mode::undrain it moves the VMs back to its one node.
-    Mover(RunState& run, LossWatch& losses, std::vector<std::string> nodes)
-        : run_(&run), losses_(&losses), nodes_(std::move(nodes)) {}
+    Mover(RunState& run, LossWatch& losses, DiskMoves& disks, std::vector<std::string> nodes)
+        : run_(&run), losses_(&losses), disks_(&disks), nodes_(std::move(nodes)) {}
 
     /// Empty once it can do no more.
     [[nodiscard]] Next next();
@@ -69,6 +71,9 @@ private:
     void fail_attempt(Job& job, const std::string& cause);
     [[nodiscard]] bool has_slot(const Job& job, const Running& running) const;
     [[nodiscard]] Next migrate(Job& job, const kube::Vmi& vmi);
+    [[nodiscard]] bool may_copy(Job& job, const kube::Vmi& vmi);
+    [[nodiscard]] Next move_disks(Job& job);
+    void check_disk_move(Job& job);
     [[nodiscard]] Next stop(Job& job);
     void note_stop(Job& job, const Outcome& outcome, const std::string& risks);
     [[nodiscard]] Next evict(Job& job, const kube::Vmi& vmi);
@@ -76,6 +81,7 @@ private:
 
     RunState* run_;
     LossWatch* losses_;
+    DiskMoves* disks_;
     std::vector<std::string> nodes_;
     std::vector<Job> jobs_;
     std::vector<PlannedVm> unmovable_;

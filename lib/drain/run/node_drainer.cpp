@@ -114,10 +114,13 @@ Next NodeDrainer::move_vms() {
         return std::nullopt;
     }
     if (mover_ == nullptr || mover_->nodes() != nodes) {
-        mover_ = std::make_unique<Mover>(*run_, *losses_, nodes);
+        mover_ = std::make_unique<Mover>(*run_, *losses_, *disks_, nodes);
     }
     if (auto decision = mover_->next()) {
         return decision;
+    }
+    if (is_moving_disks()) {  // An earlier Mover has begun that move.
+        return Decision{};
     }
     if (mover_->done() < mover_->size()) {
         run_->end(Ending::stopped, "a VM cannot leave its node; run the same command to continue");
@@ -143,7 +146,7 @@ Next NodeDrainer::move_vms() {
 /// A VM that no longer fits stays where it is, and that is no failure.
 Next NodeDrainer::move_back(const std::string& node) {
     if (mover_ == nullptr) {
-        mover_ = std::make_unique<Mover>(*run_, *losses_, std::vector{node});
+        mover_ = std::make_unique<Mover>(*run_, *losses_, *disks_, std::vector{node});
         run_->restart_timeout();
     }
     auto decision = mover_->next();

@@ -18,7 +18,8 @@ namespace scout::drain {
 /// Empties the open nodes, and asks the gates for them.
 class NodeDrainer {
 public:
-    NodeDrainer(RunState& run, LossWatch& losses) : run_(&run), losses_(&losses) {}
+    NodeDrainer(RunState& run, LossWatch& losses, DiskMoves& disks)
+        : run_(&run), losses_(&losses), disks_(&disks) {}
 
     /// Call it after each observation.
     void observe();
@@ -39,12 +40,14 @@ public:
     /// Empty once the drained node's pods are gone, or without --evict-pods.
     [[nodiscard]] Next evict_pods(const std::string& node);
 
+    [[nodiscard]] bool is_moving_disks() const { return disks_->is_busy(); }
     /// Null unless VMs are being moved.
     [[nodiscard]] Mover* mover() const { return mover_.get(); }
 
 private:
     RunState* run_;
     LossWatch* losses_;
+    DiskMoves* disks_;
     std::unique_ptr<Mover> mover_;
     std::map<std::string, PodEvictor> evictors_;
     std::shared_ptr<const cluster::Dump> seen_;  ///< `model_` refers to it

@@ -165,7 +165,7 @@ Next NodeUpgrader::run_command(const std::string& node) {
         run_->end(Ending::stopped,
                   repeat.text.empty() ? fmt::format("node {} is gone", node) : repeat.text);
     }
-    if (run_->ending || !(starting_.empty() || query.is_starting)) {
+    if (run_->ending || drainer_->is_moving_disks() || !(starting_.empty() || query.is_starting)) {
         return Decision{};
     }
     auto decision = drainer_->evict_pods(node);

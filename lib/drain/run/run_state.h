@@ -41,10 +41,14 @@ struct RunState {
     const migration::CpuMap* map = nullptr;
 
     SteadyTime now = {};
+    WallTime wall = {};
     std::shared_ptr<const cluster::Dump> cluster = {};
     Progress progress = {};  ///< as it should be stored
     bool is_loaded = false;  ///< `progress` was read while the run held its nodes
     std::map<std::string, Fate> fates = {};
+    // What the run's disk moves have left, as NAMESPACE/NAME.
+    Names old_claims = {};
+    Names unused_claims = {};
 
     SteadyTime deadline = SteadyTime::max();
     std::optional<std::pair<Ending, std::string>> ending = std::nullopt;

@@ -13,7 +13,9 @@
 #include <fmt/ranges.h>
 
 #include "base/text/shell_word.h"
+#include "cluster/model/disk_move_record.h"
 #include "cluster/model/find_vmi.h"
+#include "cluster/scheduler/scheduling_objects.h"
 #include "drain/lookup.h"
 
 namespace scout::drain {
@@ -57,6 +59,39 @@ std::map<std::string, Fate> final_fates(const RunState& run) {
     return fates;
 }
 
+/// With those of earlier drains of these nodes.
+Names old_claims(const RunState& run) {
+    namespace stored = cluster::disk_move;
+    auto out = run.old_claims;
+    for (const auto& claim : run.objects().scheduling->claims) {
+        if (run.task.request.disks.move &&
+            claim.labels.find(stored::role_label) == stored::role_old &&
+            run.progress.records.contains(
+                claim.annotations.find(stored::drained_annotation).value_or(""))) {
+            out.insert(cluster::full_name(claim.meta));
+        }
+    }
+    return out;
+}
+
+void add_claims(const RunState& run, Event& out) {
+    const auto old = old_claims(run);
+    const auto& unused = run.unused_claims;
+    if (run.task.request.disks.move || !old.empty() || !unused.empty()) {
+        out.more["oldClaims"] = boost::json::array(old.begin(), old.end());
+        out.more["unusedClaims"] = boost::json::array(unused.begin(), unused.end());
+    }
+    if (!old.empty()) {
+        out.text += fmt::format("\nthese old claims are kept: {}", fmt::join(old, ", "));
+    }
+    if (!unused.empty()) {
+        out.text += fmt::format("\nthese new claims are unused: {}", fmt::join(unused, ", "));
+    }
+    if (!old.empty() || !unused.empty()) {
+        out.text += "\n'scoutctl check' prints the commands that delete them";
+    }
+}
+
 }  // namespace
 
 Event summary_of(const RunState& run) {
@@ -81,6 +116,7 @@ Event summary_of(const RunState& run) {
         }
     }
     out.text = lines.empty() ? "no VM was affected" : fmt::format("{}", fmt::join(lines, "\n"));
+    add_claims(run, out);
     return out;
 }
 

@@ -12,10 +12,17 @@ constexpr auto drain_rows = std::to_array<Cause>({
     // The VM cannot migrate to any node.
     {.key = "rwo-disk",
      .summary = "a ReadWriteOnce disk",
-     .fix = "move the VM's ReadWriteOnce claims to ReadWriteMany storage",
+     .fix = "move the VM's ReadWriteOnce claims to ReadWriteMany storage; 'scoutctl migrate "
+            "--move-disks' can often do that while it runs",
      .is_own = true,
      .is_not_migratable = true,
      .kubevirt_reason = "DisksNotLiveMigratable"},
+    {.key = "disk-move",
+     .summary = "a disk that cannot move",
+     .fix = "remove what keeps the VM's disks from moving"},
+    {.key = "disk-too-small",
+     .summary = "a new claim that is too small",
+     .fix = "enlarge the new claim, or name the old one in the VM again while no migration exists"},
     {.key = "host-disk",
      .summary = "a disk on the node",
      .fix = "move the VM's hostDisk to a claim on ReadWriteMany storage",
@@ -199,7 +206,8 @@ constexpr auto drain_rows = std::to_array<Cause>({
      .state = "left over from an evacuation"},
     {.key = "upgrade-job",
      .summary = "an upgrade job that does not finish",
-     .fix = "read the job's log, whose last lines name what it waits for"},
+     .fix = "read the job's log, whose last lines name what it waits for, or the Events of a pod "
+            "that has not started"},
     {.key = "unavailable-node",
      .summary = "a node that is cordoned or not healthy",
      .fix = "end the node's maintenance and uncordon it, or repair it, before the upgrade",

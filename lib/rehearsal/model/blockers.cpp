@@ -196,6 +196,8 @@ Blocker explain_no_node(const State& state, std::size_t workload, std::size_t so
                (one.vmi->node_selector.contains(hostname_label) ||
                 has_pinning_affinity(model, one))) {
         out.cause = "pinned";
+    } else if (out.cause == "volume" && one.disks != nullptr) {
+        out.cause = disk_move_cause;
     } else if (out.cause == "capacity") {
         out.fix = capacity_fix(state, *one.next, placement);
     }

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/guard/by_name.h"
 #include "cluster/guard/guard.h"
 #include "cluster/history/forecasts.h"
 #include "cluster/model/find_vmi.h"
@@ -21,6 +22,7 @@
 #include "migration/scheduler/node_marks.h"
 #include "rehearsal/ignored_budgets.h"
 #include "rehearsal/model/blockers.h"
+#include "rehearsal/model/disk_copies.h"
 #include "rehearsal/model/vm_stops.h"
 
 namespace scout::rehearsal {
@@ -79,13 +81,13 @@ bool is_migration_pending(const cluster::ObjectIndex& index, const kube::Vmi& vm
            });
 }
 
-/// The completion timeout for the guest's memory. What outlasts it may hang, in any mode.
+/// The completion timeout for the memory and the disks. What outlasts it may hang, in any mode.
 std::chrono::seconds longest_routine_transfer(const kube::Vmi& vmi,
                                               const kube::MigrationState& state) {
     constexpr std::chrono::seconds most = std::chrono::hours{2};
     const auto limit = migration::completion_limit(
         cluster::settings_of(state.settings.value_or(kube::MigrationSettings{})),
-        cluster::memory_of(vmi));
+        cluster::memory_of(vmi) + cluster::copied_disks(vmi).counted);
     return limit.count() > 0 ? std::min(limit, most) : most;
 }
 
@@ -116,6 +118,25 @@ auto manual_vms(const cluster::SchedulingObjects& objects) {
         out.emplace(vm.meta.space.view(), vm.meta.name);
     }
     return out;
+}
+
+/// The VMI of a pending copy names the new claims already.
+bool names_unshared_claim(const cluster::ObjectIndex& index, const kube::Vmi& vmi) {
+    const auto* spec = index.wishes_of(vmi);
+    return spec != nullptr &&
+           std::ranges::any_of(spec->pod.claims, [&index, &vmi](const std::string& name) {
+               const auto* found = cluster::guarding::named(index.objects().scheduling->claims,
+                                                            vmi.meta.space.view(), name);
+               return found != nullptr && !found->claim.shared;
+           });
+}
+
+void drop_old_claims(const cluster::DiskPlan* plan, scheduling::Pod& target) {
+    if (plan != nullptr) {
+        for (const auto& disk : plan->disks) {
+            std::erase(target.claims, disk.swap.old_claim);
+        }
+    }
 }
 
 void doubt_volumes(const cluster::SchedulingView& view, Workload& vm) {
@@ -150,6 +171,9 @@ Model::Model(const cluster::Objects& objects, Arrival arrival,
       obstacles_(objects, &view_.index()) {
     for (std::size_t i = 0; i < node_count(); ++i) {
         nodes_.emplace(node_name(i), i);
+    }
+    if (procedure_.disks.move) {
+        disk_planner_.emplace(objects, map);
     }
     add_pods();
     add_vms();
@@ -230,16 +254,44 @@ void Model::add_vms() {
         vm.launcher = launcher;
         if (arrival_ == Arrival::migration) {
             take_strategy(view_.index().kubevirt(), vm);
-            take_forecast(forecasts().of(vmi), vm);
         }
         vm.restarts = vmi.controlled && !manual.contains({vmi.meta.space.view(), vmi.meta.name});
         add_obstacles(vm);
         if (arrival_ == Arrival::migration) {
+            add_disks_and_forecast(vm);
             apply_platform(procedure_, procedure_.stops_vms() && has_pinning_affinity(*this, vm),
                            vm);
         }
         render(vm);
     }
+}
+
+void Model::add_disks_and_forecast(Workload& vm) {
+    if (std::ranges::any_of(vm.vmi->copied_disks, &kube::CopiedDisk::claimed)) {
+        vm.pending_copy = static_cast<std::int64_t>(cluster::copied_disks(*vm.vmi).counted);
+        vm.stays_local = names_unshared_claim(view_.index(), *vm.vmi);
+    } else if (disk_planner_ && cluster::has_disks_to_move(*vm.vmi)) {
+        apply_disk_plan(
+            disk_plans_.emplace_back(disk_planner_->plan(vm.name, procedure_.disks.storage_class)),
+            vm);
+    }
+    take_forecast(forecast(vm, vm.disks == nullptr ? 0 : vm.disks->bytes()), vm);
+}
+
+std::vector<std::ptrdiff_t> Model::local_disk_bytes() const {
+    std::vector<std::ptrdiff_t> out(node_count());
+    for (const auto& vm : workloads_) {
+        if (vm.disks != nullptr && vm.home != no_node && vm.stays_local) {
+            out[vm.home] += vm.disks->bytes();
+        }
+    }
+    return out;
+}
+
+cluster::Forecast Model::forecast(const Workload& vm,
+                                  std::optional<std::int64_t> disk_bytes) const {
+    return forecasts().of(*vm.vmi,
+                          vm.pending_copy ? 0 : static_cast<std::uint64_t>(disk_bytes.value_or(0)));
 }
 
 /// A new start has other selectors and requests than a migration, so it is a workload of its own.
@@ -351,6 +403,7 @@ void Model::render(Workload& vm) {
         view_.index().knows_room()) {
         vm.doubts.emplace_back("its resource requests are not known");
     }
+    drop_old_claims(vm.disks, target.pod);
     vm.next = &rendered_.emplace_back(std::move(target.pod));
     vm.pod = vm.pod == nullptr ? vm.next : vm.pod;
     vm.fits = &fits_.fits({.pod = vm.next,

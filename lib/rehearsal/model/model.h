@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "cluster/disks/disk_planner.h"
 #include "cluster/evacuation/vm_protection.h"
 #include "cluster/placement/vm_obstacles.h"
 #include "rehearsal/model/node_fits.h"
@@ -38,6 +39,20 @@ public:
     [[nodiscard]] const std::string& node_name(std::size_t node) const {
         return cluster().nodes[node].name;
     }
+    /// By node, of the disks that each migration of their VM copies.
+    [[nodiscard]] std::vector<std::ptrdiff_t> local_disk_bytes() const;
+    /// Null unless disks move.
+    [[nodiscard]] const cluster::StorageLedger* ledger() const {
+        return disk_planner_ ? &disk_planner_->ledger() : nullptr;
+    }
+    /// Of one migration, which copies these bytes of claims. Workload::seconds is for the first
+    /// one.
+    [[nodiscard]] cluster::Forecast forecast(const Workload& vm,
+                                             std::optional<std::int64_t> disk_bytes) const;
+    [[nodiscard]] std::optional<std::int64_t> seconds(
+        const Workload& vm, std::optional<std::int64_t> disk_bytes) const {
+        return vm.disks == nullptr || disk_bytes ? vm.seconds : forecast(vm, disk_bytes).seconds;
+    }
     /// no_node if there is no such node.
     [[nodiscard]] std::size_t node_index(std::string_view name) const;
     /// Workload::fits with the reasons.
@@ -61,6 +76,7 @@ private:
     [[nodiscard]] Guest guest_of(const Workload& vm) const;
     void render(Workload& vm);
     void add_obstacles(Workload& vm) const;
+    void add_disks_and_forecast(Workload& vm);
 
     cluster::SchedulingView view_;
     Arrival arrival_;
@@ -69,6 +85,8 @@ private:
     NodeFits fits_;
     cluster::FailedMigrations failures_;
     cluster::Obstacles obstacles_;
+    std::optional<cluster::DiskPlanner> disk_planner_;
+    std::deque<cluster::DiskPlan> disk_plans_;
     std::unordered_map<std::string_view, std::size_t> nodes_;
     std::deque<scheduling::Pod> rendered_;
     std::unordered_map<std::string, SharedMap> selectors_;  ///< rendered pods share equal ones

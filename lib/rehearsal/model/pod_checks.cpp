@@ -38,6 +38,14 @@ void PodChecks::check_unranked(std::size_t node, scheduling::Findings& out) {
     const auto& pod = *workload_.next;
     spread_.judge(*placed.node, out);
     affinity_.judge(*placed.node, out);
+    if (const auto issue = state_.disks().objection(workload_, state_.model().node_name(node))) {
+        if (issue->verdict == migration::Verdict::cannot) {
+            scheduling::refuse(out, migration::ReasonCode::volume, issue_text(*issue),
+                               {issue->code});
+        } else {
+            scheduling::leave_open(out, issue_text(*issue), {issue->code});
+        }
+    }
     if (state_.is_near_volume_limit(node, pod)) {
         (volumes_ ? *volumes_ : volumes_.emplace(state_.model().cluster(), state_.nodes(), pod))
             .judge(placed, out);

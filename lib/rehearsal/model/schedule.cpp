@@ -3,6 +3,7 @@
 // filters and the other scores are evaluated only for the best node of each group.
 #include <algorithm>
 #include <cstdint>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -82,9 +83,22 @@ std::size_t count_domains_with(const scheduling::Topology& topology, const auto&
     return count;
 }
 
+/// A move of disks names its target. On a node that is still to be drained they are copied again.
+Candidate disk_target(const State& state, std::size_t vm, Fit worst) {
+    const auto all = state.candidates(vm);
+    const auto& scores = state.ranking(vm).scores;
+    const auto best = std::ranges::min_element(all, {}, [&state, &scores](const Candidate& each) {
+        return std::tuple{each.fit, state.awaits_drain(each.node), -scores[each.node]};
+    });
+    return best == all.end() || best->fit > std::min(worst, Fit::unknown) ? Candidate{} : *best;
+}
+
 }  // namespace
 
 Candidate schedule(const State& state, std::size_t workload, Fit worst) {
+    if (state.model().workloads()[workload].disks != nullptr) {
+        return disk_target(state, workload, worst);
+    }
     const auto& ranking = state.ranking(workload);
     PodChecks checks(state, workload);
     const Scorer scorer(state, workload);

@@ -38,7 +38,9 @@ State::State(const Model& model)
       is_next_(model.workloads().size()),
       on_(nodes_.size()),
       closed_(nodes_.size()),
-      drained_(nodes_.size()) {
+      drained_(nodes_.size()),
+      awaited_(nodes_.size()),
+      disks_(model.ledger()) {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
         placed_[i].node = &nodes_[i];
     }
@@ -116,6 +118,11 @@ void State::move(std::size_t workload, std::size_t node) {
     put(workload, node, true);
 }
 
+std::optional<std::int64_t> State::migrate(std::size_t vm, std::size_t node) {
+    move(vm, node);
+    return disks_.copy(model_.workloads()[vm], model_.node_name(node));
+}
+
 void State::restore(std::size_t workload) {
     put(workload, model_.workloads()[workload].home, false);
 }
@@ -138,6 +145,7 @@ void State::discourage(std::size_t node, std::string_view taint) {
 
 void State::reopen(std::size_t node, bool drained) {
     closed_[node] = false;
+    awaited_[node] = false;
     drained_[node] = drained;
     nodes_[node] = drained ? model_.node_fits().node(node, true) : model_.cluster().nodes[node];
     topologies_.update(node);

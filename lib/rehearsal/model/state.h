@@ -11,6 +11,7 @@
 #include "migration/scheduler/packing.h"
 #include "migration/scheduler/pod_index.h"
 #include "migration/scheduler/topologies.h"
+#include "rehearsal/model/disk_copies.h"
 #include "rehearsal/model/model.h"
 #include "rehearsal/model/node_ranks.h"
 
@@ -57,11 +58,19 @@ public:
     /// With a surge, a drained node has the name of its replacement.
     [[nodiscard]] const std::string& node_name(std::size_t node) const { return nodes_[node].name; }
     [[nodiscard]] bool is_closed(std::size_t node) const { return closed_[node]; }
+    [[nodiscard]] bool awaits_drain(std::size_t node) const { return awaited_[node]; }
+    /// move() and restore() do not change them.
+    [[nodiscard]] const DiskCopies& disks() const { return disks_; }
+    [[nodiscard]] DiskCopies& disks() { return disks_; }
 
     /// Replaces the workload's pod with its next one on that node, or with none for no_node.
     void move(std::size_t workload, std::size_t node);
+    /// move() with the VM's disks. Returns the bytes that this copies.
+    std::optional<std::int64_t> migrate(std::size_t vm, std::size_t node);
     /// Undoes all moves of the workload.
     void restore(std::size_t workload);
+    /// Until reopen().
+    void expect_drain(std::size_t node) { awaited_[node] = true; }
     void cordon(std::size_t node);
     /// Adds a PreferNoSchedule taint, until reopen().
     void discourage(std::size_t node, std::string_view taint);
@@ -103,6 +112,8 @@ private:
     std::vector<std::vector<std::size_t>> on_;
     std::vector<bool> closed_;
     std::vector<bool> drained_;
+    std::vector<bool> awaited_;
+    DiskCopies disks_;
 };
 
 /// Where the scheduler puts the workload's next pod now: on the candidate with the highest score. A

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/disks/disk_plan.h"
 #include "cluster/evacuation/in_drain.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "kube/kubevirt/launcher_pod.h"
@@ -22,6 +23,8 @@ namespace scheduling = migration::scheduling;
 
 /// Nodes are indexes in Objects::nodes.
 inline constexpr std::size_t no_node = std::numeric_limits<std::size_t>::max();
+
+inline constexpr std::string_view disk_move_cause = "disk-move";
 
 /// Whether a node accepts a pod, from best to worst.
 enum class Fit : std::uint8_t {
@@ -83,6 +86,11 @@ struct Workload {
     /// Of a VM: nothing is wrong with its present migration. Of a launcher: it is the target of
     /// such a migration, or only waits for its VM's disks.
     bool is_routine = false;
+    const cluster::DiskPlan* disks = nullptr;        ///< its disks move with it; `next` lacks them
+    const cluster::DiskIssue* disk_issue = nullptr;  ///< why they do not, although that is wanted
+    /// The bytes of a volume migration that KubeVirt has accepted. Any migration carries it out.
+    std::optional<std::int64_t> pending_copy = std::nullopt;
+    bool stays_local = false;  ///< a new claim of either kind of copy is not ReadWriteMany
 
     [[nodiscard]] bool migrates() const {
         return role == Role::vm && in_drain != cluster::InDrain::shut_down;
@@ -94,6 +102,11 @@ struct Workload {
                                         : "it is migrating now");
         }
         return out;
+    }
+    /// Whether only input that is missing keeps its disks, and so the VM, from moving.
+    [[nodiscard]] bool has_unchecked_disks() const {
+        return disk_issue != nullptr && disk_issue->verdict == migration::Verdict::unknown &&
+               obstacle_names.front() == disk_move_cause;
     }
     /// Whether it counts as being on the target of its present migration.
     [[nodiscard]] bool arrives() const { return is_routine && moving_to != no_node; }

@@ -93,6 +93,7 @@ public:
     }
 
     void write(const std::vector<std::string>& missing) {
+        count_disk_targets();
         auto drained = simulate_node(state_, node_);
         plan_.rehearsal = std::move(drained.rehearsal);
         doubts_ = std::move(drained.doubts);
@@ -124,11 +125,22 @@ private:
         return model_.workloads()[index];
     }
 
+    /// The placement rules take a disk for an obstacle.
+    void count_disk_targets() {
+        for (const auto each : vms_) {
+            if (workload(each).disks != nullptr && workload(each).obstacle_names.empty()) {
+                for (const auto& [node, fit] : state_.candidates(each)) {
+                    disk_targets_[each] += node != node_ && fit == Fit::can ? 1U : 0U;
+                }
+            }
+        }
+    }
+
     void add_step(std::size_t index, const std::vector<Migration>& migrations) {
         const auto& vm = workload(index);
         const auto alone = cluster::place_vmi(model_.objects(), *vm.vmi, map_, {.evacuation = true},
                                               &model_.view());
-        DrainStep step{.vmi = vm.name, .in_drain = vm.in_drain};
+        DrainStep step{.vmi = vm.name, .candidates = disk_targets_[index], .in_drain = vm.in_drain};
         std::vector<std::string> failing;
         for (const auto& [node, answer] : alone.nodes) {
             step.candidates += answer.verdict == VmVerdict::can ? 1U : 0U;
@@ -139,7 +151,7 @@ private:
         const auto moved = std::ranges::find(migrations, vm.name, &Migration::vmi);
         if (moved != migrations.end()) {
             take_migration(vm, *moved, step);
-        } else if (is_moved_by_drain(vm.in_drain) || alone.blocked) {
+        } else if (is_moved_by_drain(vm.in_drain) || (alone.blocked && disk_targets_[index] == 0)) {
             take_refusal(index, step);
         } else {
             place_by_hand(index, step);
@@ -176,7 +188,9 @@ private:
         const auto& vm = workload(index);
         const auto& blockers = plan_.rehearsal.blockers;
         const auto blocker = std::ranges::find(blockers, vm.name, &Blocker::vmi);
-        if (!vm.obstacles.empty()) {
+        if (vm.has_unchecked_disks() && is_moved_by_drain(vm.in_drain)) {
+            step.verdict = VmVerdict::unknown;
+        } else if (!vm.obstacles.empty()) {
             step.why = clauses(vm.obstacles);
         } else if (blocker != blockers.end()) {
             step.why = clauses(blocker->reasons);
@@ -203,7 +217,7 @@ private:
         step.why = clauses(doubts);
         add_clause(step.why, best == Fit::can ? "" : explain_node(state_, index, target));
         step.verdict = best == Fit::can && doubts.empty() ? VmVerdict::can : VmVerdict::unknown;
-        state_.move(index, target);
+        state_.migrate(index, target);
     }
 
     void add_strategy(const Workload& vm, DrainStep& step) const {
@@ -231,6 +245,9 @@ private:
             migration::Note note{.kind = kind_of_note(alone.note_kinds, text),
                                  .code = std::string{code_of_note(alone.note_kinds, text)},
                                  .text = text};
+            if (note.code == "several-obstacles" && model_.procedure().disks.move) {
+                continue;  // It counts the disks.
+            }
             if (note.kind == NoteKind::assumption && step.verdict == VmVerdict::cannot) {
                 note.kind = NoteKind::background;
             }
@@ -267,7 +284,8 @@ private:
             const auto step = std::ranges::find(plan_.steps, workload(each).name, &DrainStep::vmi);
             if (workload(each).migrates()) {
                 if (step->candidates == 0 || !workload(each).doubts.empty() ||
-                    workload(each).is_migrating) {
+                    workload(each).is_migrating || workload(each).disks != nullptr ||
+                    workload(each).pending_copy) {
                     return;
                 }
                 waited_for.push_back(each);
@@ -312,7 +330,8 @@ private:
     const migration::CpuMap* map_;
     DrainPlan& plan_;
     State state_;
-    std::vector<std::size_t> vms_;  ///< the node's
+    std::vector<std::size_t> vms_;                     ///< the node's
+    std::map<std::size_t, std::size_t> disk_targets_;  ///< their number, by workload
     std::map<std::string, std::vector<std::string>> doubts_;
 };
 
@@ -320,8 +339,7 @@ private:
 
 Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view node,
                              const migration::CpuMap* map, const std::vector<std::string>& missing,
-                             const migration::PrintedCommands& commands,
-                             const std::vector<std::string>& ignored_budgets) {
+                             const migration::PrintedCommands& commands, const Choices& choices) {
     const auto found = cluster::find_node(objects, node);
     if (!found) {
         return fail(found.error());
@@ -329,15 +347,16 @@ Result<DrainPlan> drain_plan(const cluster::Objects& objects, std::string_view n
     if (objects.scheduling == nullptr) {
         return fail(Errc::invalid, "the input has no scheduling data");
     }
-    if (auto checked = check_ignored_budgets(ignored_budgets, objects); !checked) {
+    if (auto checked = check_ignored_budgets(choices.ignored_budgets, objects); !checked) {
         return fail(std::move(checked.error()));
     }
     DrainPlan plan;
     plan.node = (*found)->meta.name;
     add_limits(objects, plan);
-    const Model model(
-        objects, Arrival::migration, std::nullopt, map,
-        {.platform = &cluster::recognise_platform(objects), .ignored_budgets = ignored_budgets});
+    const Model model(objects, Arrival::migration, std::nullopt, map,
+                      {.platform = &cluster::recognise_platform(objects),
+                       .ignored_budgets = choices.ignored_budgets,
+                       .disks = choices.disks});
     PlanWriter(model, model.node_index(plan.node), map, plan).write(missing);
     add_fixes(model, map, commands, plan.rehearsal.blockers, &plan.rehearsal.shutdowns);
     add_forecasts(model, {.outbound = plan.at_once, .in_cluster = plan.at_once}, commands,

@@ -57,7 +57,7 @@ struct DrainPlan {
                                            const migration::CpuMap* map,
                                            const std::vector<std::string>& missing = {},
                                            const migration::PrintedCommands& commands = {},
-                                           const std::vector<std::string>& ignored_budgets = {});
+                                           const Choices& choices = {});
 
 /// "a drain migrates 2 of 4 VMs, in about 2m with 2 in parallel; 1 cannot migrate"
 [[nodiscard]] std::string summary(const DrainPlan& plan);

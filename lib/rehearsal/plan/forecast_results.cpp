@@ -53,10 +53,10 @@ std::unordered_set<const Step*> steps_with_guest_nodes(const Rehearsal& result) 
 }
 
 void add_ranges(const Model& model, const cluster::MoveLimits& limits, Rehearsal& result) {
-    std::unordered_map<std::string_view, const kube::Vmi*> vmis;
+    std::unordered_map<std::string_view, const Workload*> vms;
     for (const auto& each : model.workloads()) {
         if (each.vmi != nullptr) {
-            vmis.emplace(each.name, each.vmi);
+            vms.emplace(each.name, &each);
         }
     }
     const auto waiting = steps_with_guest_nodes(result);
@@ -65,7 +65,7 @@ void add_ranges(const Model& model, const cluster::MoveLimits& limits, Rehearsal
     bool has_end = true;
     for (auto& step : result.steps) {
         for (auto& each : step.migrations) {
-            const auto forecast = model.forecasts().of(*vmis.at(each.vmi));
+            const auto forecast = model.forecast(*vms.at(each.vmi), each.disk_bytes);
             each.seconds = forecast.seconds;
             each.range = forecast.range;
             each.basis = forecast.basis;
@@ -98,7 +98,7 @@ void add_not_converging(const Model& model, const migration::PrintedCommands& co
         if (vm.converges || !vm.migrates() || !vm.obstacles.empty() || !drained.contains(vm.home)) {
             continue;
         }
-        const auto forecast = model.forecasts().of(*vm.vmi);
+        const auto forecast = model.forecast(vm, vm.disks == nullptr ? 0 : vm.disks->bytes());
         const auto& writer = tunes ? *tunes : tunes.emplace(model.objects().vmis);
         result.not_converging.push_back({.vmi = vm.name,
                                          .basis = forecast.basis,

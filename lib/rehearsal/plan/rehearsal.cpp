@@ -121,6 +121,9 @@ Order summary_of(const Rehearsal& rehearsal) {
     for (const auto& step : rehearsal.steps) {
         out.nodes.insert(out.nodes.end(), step.nodes.begin(), step.nodes.end());
         out.migrations += step.migrations.size();
+        for (const auto& each : step.migrations) {
+            out.disk_bytes += each.disk_bytes.value_or(0);
+        }
     }
     return out;
 }
@@ -149,6 +152,7 @@ std::vector<NodeOrder> orders_to_try(const Model& model, const NodeOrder& given,
         }
     };
     add(blockers, -1);
+    add(model.local_disk_bytes(), 1);
     add(vms, 1);
     add(blockers, 1);
     add(vms, -1);
@@ -165,7 +169,7 @@ std::vector<NodeOrder> orders_to_try(const Model& model, const NodeOrder& given,
 std::optional<Order> better_order(const Model& model, const NodeOrder& given, std::size_t at_once,
                                   const Rehearsal& result) {
     const auto rank = [](const Order& order) {
-        return std::pair{order.verdict == Verdict::unknown, order.migrations};
+        return std::tuple{order.verdict == Verdict::unknown, order.disk_bytes, order.migrations};
     };
     auto best = summary_of(result);
     bool found = false;

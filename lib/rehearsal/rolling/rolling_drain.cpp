@@ -46,7 +46,8 @@ public:
         out_.platform = model_.procedure().platform->name;
         out_.surge = model_.procedure().surge;
         out_.evicts_vms = !model_.procedure().stops_vms();
-        out_.is_upgrade = model_.procedure().is_upgrade;
+        out_.moves_disks = model_.procedure().disks.move;
+        out_.is_upgrade = model_.procedure().is_upgrade && !out_.moves_disks;
     }
 
     void drain(const std::vector<std::size_t>& nodes) {
@@ -131,7 +132,7 @@ private:
             }
             if (vm.arrives() && vm.target_pod && std::ranges::count(first, vm.home) == 0) {
                 state_.move(*vm.target_pod, no_node);
-                state_.move(i, vm.moving_to);
+                state_.migrate(i, vm.moving_to);
             }
         }
         if (!names.empty()) {
@@ -217,12 +218,20 @@ private:
                (!vm.target_pod || state_.node_of(*vm.target_pod) == vm.moving_to);
     }
 
+    [[nodiscard]] std::vector<std::size_t> largest_disks_first(std::size_t node) const {
+        auto out = state_.on(node);
+        std::ranges::stable_sort(out, {}, [this](std::size_t each) {
+            return workload(each).disks == nullptr ? 0 : -workload(each).disks->bytes();
+        });
+        return out;
+    }
+
     /// Other pods come first, because they are replaced sooner. The nodes' VMs take turns.
     [[nodiscard]] std::vector<std::size_t> leaving(const std::vector<std::size_t>& nodes) const {
         std::vector<std::pair<std::size_t, std::size_t>> turns;
         for (const auto node : nodes) {
             std::size_t vms = 0;
-            for (const auto each : state_.on(node)) {
+            for (const auto each : largest_disks_first(node)) {
                 if (workload(each).role != Role::stays) {
                     const bool waits = workload(each).migrates() && !is_on_its_way(each);
                     turns.emplace_back(waits ? ++vms : 0, each);
@@ -247,6 +256,18 @@ private:
             reason = "a target cannot be checked, for example " + explain_node(state_, index, node);
         }
         doubt(workload(index), reason);
+    }
+
+    void doubt_storage(const Workload& vm, std::size_t node) {
+        if (vm.disks == nullptr || !state_.disks().bytes(vm)) {
+            return;
+        }
+        const auto fit = model_.ledger()->check(*vm.disks, model_.node_name(node));
+        for (const auto& issue : fit.issues) {
+            if (issue.code == "capacity-not-published") {
+                doubt(vm, issue.text);
+            }
+        }
     }
 
     void warn_may_hang(const std::set<std::string>& names, std::string cause,
@@ -321,6 +342,8 @@ private:
                                       .step = out_.steps.size()});
             if (!vm.stop_cause.empty()) {
                 out_.shutdowns.back().evidence = {out_.shutdowns.back().reason};
+            } else if (vm.disk_issue != nullptr) {
+                out_.shutdowns.back().evidence = {issue_text(*vm.disk_issue)};
             }
         } else {
             ++out_.shutdowns[known->second].times;
@@ -409,12 +432,14 @@ private:
         if (asks_for_shutdown(model_.procedure(), vm)) {
             labelled_.insert(vm.name);
         }
+        doubt_storage(vm, target.node);
+        const auto bytes = state_.migrate(index, target.node);
         step_.migrations.push_back({.vmi = vm.name,
                                     .source = model_.node_name(source_[index]),
                                     .target = state_.node_name(target.node),
                                     .start_seconds = 0,
-                                    .seconds = vm.seconds});
-        state_.move(index, target.node);
+                                    .seconds = model_.seconds(vm, bytes),
+                                    .disk_bytes = bytes});
         return true;
     }
 
@@ -475,6 +500,8 @@ private:
             doubt(vm,
                   "it cannot migrate, and its eviction strategy is not known without the KubeVirt "
                   "object");
+        } else if (vm.has_unchecked_disks()) {
+            doubt(vm, issue_text(*vm.disk_issue));
         } else if (is_uncertain(vm)) {
             doubt(vm,
                   "no target was found, but the requirements of its next launcher pod are not "
@@ -528,6 +555,9 @@ Rehearsal simulate(const Model& model, const Steps& steps, Reasons reasons) {
         for (const auto node : steps | std::views::join) {
             state.discourage(node, procedure.platform->waiting_taint);
         }
+    }
+    for (const auto node : steps | std::views::join) {
+        state.expect_drain(node);
     }
     RollingDrain drain(state, reasons);
     for (const auto& nodes : steps) {

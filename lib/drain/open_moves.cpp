@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drain/open_moves.h"
+
+#include <utility>
+
+#include "base/text/shell_word.h"
+#include "cluster/model/find_vmi.h"
+#include "cluster/model/guard_objects.h"
+#include "drain/lookup.h"
+#include "migration/diagnosis/action_commands.h"
+
+namespace scout::drain {
+namespace {
+
+std::optional<OpenMove> recorded_move(const cluster::Objects& objects, const cluster::Excerpt& vm) {
+    const auto text = vm.annotations.find(cluster::disk_move::record_annotation);
+    if (!text) {
+        return std::nullopt;
+    }
+    auto record = cluster::disk_move::parse_record(*text);
+    if (!record) {
+        const auto* vmi = find_named(objects.vmis, cluster::full_name(vm.meta));
+        return OpenMove{.source = vmi == nullptr ? "" : vmi->node.str()};
+    }
+    return record->vm_uid == vm.meta.uid ? std::optional{std::move(*record)} : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<OpenMove> open_move_of(const cluster::Objects& objects, std::string_view vm) {
+    const auto* found = objects.guard == nullptr ? nullptr : find_named(objects.guard->vms, vm);
+    return found == nullptr ? std::nullopt : recorded_move(objects, *found);
+}
+
+std::map<std::string, OpenMove, std::less<>> open_moves(const cluster::Objects& objects) {
+    std::map<std::string, OpenMove, std::less<>> out;
+    if (objects.guard != nullptr) {
+        for (const auto& vm : objects.guard->vms) {
+            if (auto move = recorded_move(objects, vm)) {
+                out.emplace(cluster::full_name(vm.meta), std::move(*move));
+            }
+        }
+    }
+    return out;
+}
+
+std::string open_move_advice(const std::string& vm, const migration::PrintedCommands& commands) {
+    return "To see how to finish or cancel it, run: " +
+           migration::remedy::command_of(
+               migration::remedy::Inspect{.arguments = "why " + shell_word(vm)}, commands);
+}
+
+}  // namespace scout::drain
