@@ -9,6 +9,7 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
 #include "base/text/byte_text.h"
@@ -17,6 +18,7 @@
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
+#include "kube/json/json_pointer.h"
 
 namespace scout::cli {
 namespace {
@@ -47,6 +49,15 @@ std::vector<cluster::PlannedDisk> shown_disks(const DiskForecast& answer) {
         }
     }
     return disks;
+}
+
+/// The static volume that a new claim takes. Empty if it is provisioned, or the claim exists.
+std::string static_volume(const DiskForecast& answer, const std::string& volume) {
+    const auto disk = std::ranges::find(answer.disks, volume, &drain::disks::Disk::volume);
+    boost::system::error_code ignored;
+    const auto claim =
+        boost::json::parse(disk == answer.disks.end() ? "" : disk->manifest, ignored);
+    return std::string{kube::pointer::text(claim, "/spec/volumeName")};
 }
 
 boost::json::value positive_or_null(std::int64_t number) {
@@ -92,6 +103,12 @@ std::string copy_sentences(const DiskForecast& answer) {
         out += fmt::format(" That takes about {}{}.", age_text(std::chrono::seconds{*seconds}),
                            time.basis == cluster::Basis::assumed ? " at an assumed speed" : "");
     }
+    for (const auto& disk : answer.disks) {
+        if (const auto name = static_volume(answer, disk.volume); !name.empty()) {
+            out += fmt::format(" The copy of {} overwrites the PersistentVolume {}.", disk.volume,
+                               name);
+        }
+    }
     return out + " The old claims are kept.";
 }
 
@@ -106,14 +123,16 @@ std::string end_word(drain::disks::End end) {
 boost::json::value disk_forecast_json(const DiskForecast& answer) {
     boost::json::array disks;
     for (const auto& disk : shown_disks(answer)) {
-        disks.push_back(boost::json::object{{"volume", json_text(disk.swap.volume)},
-                                            {"claim", json_text(disk.swap.old_claim)},
-                                            {"newClaim", json_text_or_null(disk.swap.new_claim)},
-                                            {"storageClass", json_text_or_null(disk.storage_class)},
-                                            {"accessMode", json_text_or_null(disk.access_mode)},
-                                            {"volumeMode", json_text_or_null(volume_mode_of(disk))},
-                                            {"requestBytes", positive_or_null(disk.request)},
-                                            {"bytes", positive_or_null(disk.bytes)}});
+        disks.push_back(boost::json::object{
+            {"volume", json_text(disk.swap.volume)},
+            {"claim", json_text(disk.swap.old_claim)},
+            {"newClaim", json_text_or_null(disk.swap.new_claim)},
+            {"persistentVolume", json_text_or_null(static_volume(answer, disk.swap.volume))},
+            {"storageClass", json_text_or_null(disk.storage_class)},
+            {"accessMode", json_text_or_null(disk.access_mode)},
+            {"volumeMode", json_text_or_null(volume_mode_of(disk))},
+            {"requestBytes", positive_or_null(disk.request)},
+            {"bytes", positive_or_null(disk.bytes)}});
     }
     const auto& time = answer.time;
     const auto& open = answer.open;
@@ -164,6 +183,12 @@ std::string disk_end_text(const DiskMoveEnd& end, const TableStyle& style) {
     auto out = prose(
         fmt::format("{} after {}: {}", end_word(summary.end), age_text(end.took), summary.text),
         style, 0, is_clean ? Tone::good : Tone::doubtful);
+    if (summary.end == drain::disks::End::moved) {
+        out += prose(
+            "Put the new claims into the VM's manifest before you apply it again. The old names "
+            "would start an unguarded copy back.",
+            style);
+    }
     for (const auto& [purpose, command] : end.next) {
         out += fmt::format("{}  {}\n", prose(purpose, style), printable(command));
     }

@@ -205,6 +205,15 @@ std::vector<NextCommand> next_commands(const migration::PrintedCommands& command
     return out;
 }
 
+/// A migration that KubeVirt creates ignores the request.
+void check_arrival(const DiskRun& run, drain::disks::Summary& end) {
+    if (end.end == DiskEnd::moved && end.reason.empty() && !end.node.empty() &&
+        !run.requested.empty() && std::ranges::count(run.requested, end.node) == 0) {
+        end.reason = "other-node";
+        end.text += "; that is not the requested target";
+    }
+}
+
 int disk_exit_code(const DiskRun& run, const drain::disks::Summary& end) {
     using drain::disks::Side;
     if (end.end == DiskEnd::undecided || end.end == DiskEnd::unfinished) {
@@ -212,8 +221,8 @@ int disk_exit_code(const DiskRun& run, const drain::disks::Summary& end) {
     }
     const bool goes_back = run.cancels || run.request.keep == Side::old_claims;
     const bool needs_guest = !run.cancels && run.request.keep == Side::unknown;
-    const bool is_harmed =
-        end.reason == "split" || end.reason == "not-started" || (needs_guest && end.guest_ended);
+    const bool is_harmed = end.reason == "other-node" || end.reason == "split" ||
+                           end.reason == "not-started" || (needs_guest && end.guest_ended);
     return end.end == (goes_back ? DiskEnd::reverted : DiskEnd::moved) && !is_harmed
                ? exit_code::can
                : exit_code::cannot;
@@ -226,6 +235,7 @@ int run_disk_move(Session& session, LiveCluster& cluster, DiskRun run) {
     catch_interrupts();
     session.ignore_gaps();
     auto end = DiskMoveLoop(session, cluster, run).run();
+    check_arrival(run, end.summary);
     end.next = next_commands(printed_commands(session.input()), run.request.vm, end.summary);
     const int code = disk_exit_code(run, end.summary);
     if (session.for_people()) {

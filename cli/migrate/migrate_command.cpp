@@ -214,8 +214,8 @@ void check_claims(const cluster::Objects& objects, cluster::MoveForecast& foreca
 }
 
 /// A VM with an open disk move may have no VMI. Returns whether the text names one such VM.
-bool name_open_move(const Session& session, const cluster::Objects& objects,
-                    const std::string& text, MoveRequest& request) {
+Result<bool> name_open_move(const Session& session, const cluster::Objects& objects,
+                            const std::string& text, MoveRequest& request) {
     const auto name = session.vm(text).value_or("");
     std::vector<std::string> found;
     for (const auto& [vm, move] : drain::open_moves(objects)) {
@@ -223,10 +223,19 @@ bool name_open_move(const Session& session, const cluster::Objects& objects,
             found.push_back(vm);
         }
     }
-    if (found.size() == 1) {
-        std::tie(request.space, request.vmi) = drain::split_name(found.front());
+    const auto is_other = [&found, &name](const kube::Vmi& vmi) {
+        return vmi.meta.name == name && cluster::full_name(vmi.meta) != found.front();
+    };
+    if (found.empty()) {
+        return false;
     }
-    return found.size() == 1;
+    if (found.size() > 1 || std::ranges::any_of(objects.vmis, is_other)) {
+        return fail(Errc::invalid,
+                    fmt::format("several VMs are called '{}', among them {}; use NAMESPACE/NAME",
+                                name, found.front()));
+    }
+    std::tie(request.space, request.vmi) = drain::split_name(found.front());
+    return true;
 }
 
 /// Completes the request with its VMI, and the objects with its dirty rate.
@@ -237,8 +246,11 @@ Status complete_request(Session& session, const MigrateOptions& options, cluster
             Errc::invalid,
             "expected Node objects, found none; 'scoutctl collect -o FILE' writes a complete dump");
     }
-    if (options.disks.move && name_open_move(session, objects, options.vm, request)) {
-        return {};
+    if (const auto is_open = options.disks.move
+                                 ? name_open_move(session, objects, options.vm, request)
+                                 : Result<bool>{false};
+        is_open.value_or(true)) {
+        return is_open ? Status{} : fail(is_open.error());
     }
     auto named = options.manifest_path.empty() ? name_vmi(session, objects, options.vm, request)
                                                : set_manifest_namespace(session, request);

@@ -43,6 +43,7 @@ DiskRun run_of(const cluster::DiskForecast& forecast, const DiskOptions& options
                 .expected = std::chrono::seconds{
                     forecast.time.value_or(cluster::Forecast{}).seconds.value_or(0)}};
     run.answer = disk_forecast_json(forecast);
+    run.requested = forecast.requested;
     if (!forecast.open) {
         run.request.disks = forecast.disks;
         run.request.target = forecast.target;

@@ -56,6 +56,7 @@ class DryRunTest(AnswerTest):
         sections = manual.partition("## migrate --dry-run")[2].partition("## migrations")[0]
         self.assertLessEqual({*answer, *disk}, set(re.findall(r'"(\w+)"', sections)))
         self.assertIn(disk.pop("newClaim"), self.scoutctl("migrate", "db", "--move-disks", *self.source()).stdout)
+        self.assertEqual(disk.pop("persistentVolume"), "free-n2")
         self.assertEqual(disk, {"volume": "root", "claim": "db-root", "storageClass": "local", "volumeMode": "Block",
                                 "accessMode": "ReadWriteOnce", "requestBytes": SIZE, "bytes": SIZE})
 
@@ -83,11 +84,37 @@ class DryRunTest(AnswerTest):
 
     def test_a_shared_class_reaches_every_node(self):
         self.cluster.vm("web", "n2")
+        unseen = self.move("--storage-class shared", 3)
+        self.assertEqual(codes(unseen), ["capacity-not-published"])
+        self.assertIn("force", unseen["noteCodes"])
+        self.cluster.add("storage.k8s.io/v1", "CSIStorageCapacity", "pool", storageClassName="shared", capacity="1Ti",
+                         nodeTopology={})
         answer = self.move("--storage-class shared")
         self.assertEqual(answer["candidates"], ["n2", "n3", "n4"])
         self.assertEqual(answer["disks"][0]["accessMode"], "ReadWriteMany")
         offered = self.scoutctl("__complete", "", "migrate", *self.source(), "--storage-class").stdout
         self.assertEqual(offered.split(), ["local", "shared"])
+
+    def test_a_copy_that_outlasts_the_timeout_needs_force(self):
+        for may_pause in (False, True):
+            settings = {"bandwidthPerMigration": "64Mi", "allowWorkloadDisruption": may_pause}
+            self.cluster.kubevirt["spec"]["configuration"]["migrations"] = settings
+            self.move()
+            settings["completionTimeoutPerGiB"] = 10  # a GiB takes 16 s
+            answer = self.move("", 3)
+            self.assertEqual(codes(answer), ["will-not-converge"])
+            self.assertIn("force", answer["noteCodes"])
+
+    def test_kubevirts_own_migration_may_ignore_the_target(self):
+        self.assertNotIn("target-not-binding", self.move("--to n3")["noteCodes"])
+        self.cluster.kubevirt["spec"]["workloadUpdateStrategy"] = {"workloadUpdateMethods": ["LiveMigrate"]}
+        self.assertIn("target-not-binding", self.move("--to n3")["noteCodes"])
+
+    def test_a_bare_name_must_be_unique(self):
+        self.record()
+        self.vmi["metadata"]["namespace"] = "other"
+        self.scoutctl("migrate", "db", "--move-disks", *self.source(), exit_code=2)
+        self.assertEqual(self.migrate("prod/db --move-disks")["openPhase"], "holding")
 
     def test_a_refusal_outranks_missing_input(self):
         del self.lists["ResourceQuota"]

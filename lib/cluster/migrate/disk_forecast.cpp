@@ -14,6 +14,7 @@
 #include "cluster/guard/by_name.h"
 #include "cluster/migrate/move_object.h"
 #include "cluster/model/name_list.h"
+#include "cluster/policy/migration_numbers.h"
 #include "kube/json/json_pointer.h"
 
 namespace scout::cluster {
@@ -198,7 +199,57 @@ private:
     std::size_t tried_ = 0;
 };
 
-/// Nothing overrides a check of the disks, and a move that would wait is not begun.
+/// An unknown that --force overrides.
+void add_doubt(DiskForecast& out, std::string code, std::string text, std::string way_out) {
+    out.plan.add({.verdict = Verdict::unknown,
+                  .code = std::move(code),
+                  .text = std::move(text),
+                  .way_out = std::move(way_out)});
+    out.move.may_be_forced = true;
+}
+
+void check_completion_timeout(const Objects& objects, const kube::Vmi& vmi, DiskForecast& out) {
+    const auto* ns = guarding::named(objects.namespaces, "", vmi.meta.space.view());
+    const auto settings =
+        migration_numbers(vmi, ns == nullptr ? kube::Labels{} : ns->labels,
+                          plain_policies(objects.policies), kubevirt_in_force(objects.kubevirts))
+            .settings;
+    const auto time = out.time.value_or(Forecast{});
+    const auto limit = migration::completion_limit(settings, memory_of(vmi) + time.disk_bytes);
+    const bool disrupts = settings.allow_workload_disruption;
+    if (time.converges && !(disrupts && limit.count() > 0 && time.seconds > limit.count())) {
+        return;
+    }
+    std::erase_if(out.move.reasons,
+                  [](const auto& each) { return each.code == "will-not-converge"; });
+    const auto* disruption = settings.allow_post_copy ? "tries post-copy" : "pauses the guest";
+    add_doubt(
+        out, "will-not-converge",
+        fmt::format("the copy is expected to reach the completion timeout, at which KubeVirt {}{}",
+                    disrupts ? disruption : "aborts it", time.certain ? ": " + time.evidence : ""),
+        "raise the limits with 'scoutctl policy tune', using --bandwidth or --completion-timeout");
+}
+
+/// What may go wrong with a move that has a target.
+void add_risks(const Objects& objects, const kube::Vmi& vmi, DiskForecast& out) {
+    auto& issues = out.plan.issues;
+    if (const auto found = std::ranges::find(issues, "capacity-not-published", &DiskIssue::code);
+        found != issues.end()) {
+        const auto unseen = *found;
+        issues.erase(found);
+        add_doubt(out, unseen.code, unseen.text, "check the free space for " + out.target);
+    }
+    check_completion_timeout(objects, vmi, out);
+    const auto* kubevirt = kubevirt_in_force(objects.kubevirts);
+    if (!out.requested.empty() && kubevirt != nullptr &&
+        !kubevirt->workload_updates.methods.empty()) {
+        out.plan.note("target-not-binding",
+                      "with workloadUpdateMethods, KubeVirt may begin the migration first, and "
+                      "choose any node that reaches the new claims");
+    }
+}
+
+/// A move that would wait is not begun.
 void settle_verdict(DiskForecast& out) {
     auto& move = out.move;
     if (out.plan.verdict() != Verdict::can) {
@@ -216,7 +267,8 @@ void settle_verdict(DiskForecast& out) {
         return code_of_note(move.note_kinds, note) == "disks-copied";
     });
     for (const auto& issue : out.plan.issues) {
-        if (issue.verdict == Verdict::can) {
+        if (issue.verdict == Verdict::can &&
+            (!out.target.empty() || issue.code == "more-reasons")) {
             add_note(move, migration::NoteKind::warning, issue.code, issue.text);
         }
     }
@@ -242,12 +294,18 @@ Result<DiskForecast> forecast_disk_move(const Objects& objects,
                                         const migration::CpuMap* map) {
     const auto name = request.space + "/" + request.vmi;
     DiskForecast out{.move = {.verdict = MoveVerdict::ok, .vmi = name}};
+    for (const auto& node : objects.nodes) {
+        if (!request.wish.empty() && migration::meets(request.wish, node.labels, node.meta.name)) {
+            out.requested.push_back(node.meta.name);
+        }
+    }
     if (const auto* vm = vm_with_disk_move(objects, name)) {
         disk_forecasting::describe_open_move(objects, *vm, request, storage_class, out);
     } else {
         const DiskPlanner planner(objects, map);
         out.plan = planner.plan(name, storage_class);
-        if (const auto* vmi = guarding::named(objects.vmis, request.space, request.vmi)) {
+        const auto* vmi = guarding::named(objects.vmis, request.space, request.vmi);
+        if (vmi != nullptr) {
             out.move.source = vmi->node.str();
             if (!out.plan.disks.empty()) {
                 out.time =
@@ -260,6 +318,9 @@ Result<DiskForecast> forecast_disk_move(const Objects& objects,
                 : Status{};
         if (!searched) {
             return fail(std::move(searched.error()));
+        }
+        if (vmi != nullptr && !out.target.empty()) {
+            disk_forecasting::add_risks(objects, *vmi, out);
         }
     }
     out.move.wish = to_text(request.wish);

@@ -28,6 +28,7 @@ struct DiskForecast {
     std::string hostname = {};  ///< the target's label kubernetes.io/hostname
     std::optional<Forecast> time = std::nullopt;
     std::optional<disk_move::Phase> open = std::nullopt;  ///< of a move that would be continued
+    std::vector<std::string> requested = {};  ///< the nodes that the request allows; empty for any
 };
 
 /// Null unless the VM has the annotation of a disk move. `vm` is NAMESPACE/NAME.
