@@ -99,6 +99,27 @@ TEST(DiskRecord, OneThatCannotBeUsedEndsTheRunWithoutAWrite) {
     }
 }
 
+TEST(DiskRecord, AnEditedOneGivesOnlyBlankClaimsAndClaimVolumes) {
+    auto record = copying();
+    auto& disk = record.disks.front();
+    disk.old_volume = R"({"name": "other", "hostDisk": {"path": "/disk"}})";
+    disk.manifest = R"({"metadata": {"finalizers": ["a"], "annotations": {"a": "b"}},
+                        "spec": {"volumeMode": "Block", "dataSourceRef": {"name": "c"}}})";
+    const auto vm = json::parse(R"({"spec": {"template": {"spec": {"volumes": [
+        {"name": "root", "persistentVolumeClaim": {"claimName": "b"}}]}}}})");
+    const json::value claim(create_claim(vm, record, disk).body);
+    EXPECT_EQ(at(claim, "/spec"), json::parse(R"({"volumeMode": "Block"})"));
+    EXPECT_FALSE(has(claim, "/metadata/finalizers") || has(claim, "/metadata/annotations/a"));
+    const json::value spec(claims_spec(vm, record, Side::old_claims));
+    EXPECT_EQ(at(spec, "/template/spec/volumes/0"),
+              json::parse(R"({"name": "root", "persistentVolumeClaim": {"claimName": "a"}})"));
+    View view;
+    view.claims.push_back(claim);
+    EXPECT_TRUE(view.has_made(record, disk));
+    disk.old_claim = "foreign";
+    EXPECT_FALSE(view.has_made(record, disk));
+}
+
 TEST(DiskRecord, AFenceIsNotTakenForAnEvacuation) {
     EXPECT_EQ(migration::who_wanted({.name = std::string{stored::fence_prefix} + "a"}).requester,
               migration::Requester::user);

@@ -12,6 +12,7 @@
 
 #include "base/text/described_json.h"
 #include "kube/json/timestamps.h"
+#include "migration/core/label_syntax.h"
 
 namespace scout::cluster::disk_move {
 namespace {
@@ -27,7 +28,9 @@ bool is_complete(const Record& record) {
     return !record.disks.empty() &&
            (record.phase != Phase::finishing || record.good != Side::unknown) &&
            std::ranges::none_of(record.disks, [](const Disk& disk) {
-               return disk.volume.empty() || disk.old_claim.empty() || disk.new_claim.empty();
+               using migration::is_dns_subdomain;
+               return !is_dns_subdomain(disk.volume) || !is_dns_subdomain(disk.old_claim) ||
+                      !is_dns_subdomain(disk.new_claim) || disk.old_claim == disk.new_claim;
            });
 }
 

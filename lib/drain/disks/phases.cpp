@@ -239,7 +239,8 @@ void Decider::hold() {
 bool Decider::prepare_claims() {
     for (const auto& disk : record_.disks) {
         const auto& claim = view_.claim(disk.new_claim);
-        if (annotation(claim, stored::id_annotation) == record_.id && !is_deleted(claim)) {
+        if (view_.has_made(record_, disk) && role_of(claim) == stored::role_new &&
+            !is_deleted(claim)) {
             continue;
         }
         if (claim.is_null() && !disk.manifest.empty()) {
@@ -519,13 +520,16 @@ bool Decider::label_claims() {
     const auto spare = record_.chosen ? stored::role_old : stored::role_unused;
     const auto role = moved ? std::string_view{} : spare;
     for (const auto& disk : record_.disks) {
+        if (!view_.has_made(record_, disk)) {
+            continue;
+        }
         const auto& old = view_.claim(disk.old_claim);
         const auto& made = view_.claim(disk.new_claim);
         if (moved && !old.is_null() && role_of(old) != stored::role_old) {
             out_.operation = label_claim(view_.vm, record_, disk, stored::role_old, old);
             return memory_.is_refused;
         }
-        if (annotation(made, stored::id_annotation) == record_.id && role_of(made) != role) {
+        if (role_of(made) != role) {
             out_.operation = label_claim(view_.vm, record_, disk, role, made);
             return memory_.is_refused;
         }

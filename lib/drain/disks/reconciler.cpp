@@ -361,7 +361,8 @@ Operation Reconciler::Rounds::verify(Record last) {
     const auto named = view().vm_side(last);
     if (last.phase != Phase::finishing) {
         // Either another process has closed the move, or the whole VM was replaced.
-        if (std::ranges::count(view().claims, stored::role_new, role_of) > 0) {
+        if (std::ranges::count(view().claims, stored::role_new, role_of) > 0 ||
+            (run_strategy_of(view().vm) == "Manual" && last.run_strategy != "Manual")) {
             return patch_vm(view().vm, &last, {});
         }
         last.good = named;

@@ -70,13 +70,16 @@ Summary closed_summary(const std::string& vm, const View& view, const Record& re
                                 record.run_strategy);
     }
     for (const auto& disk : record.disks) {
+        if (!view.has_made(record, disk)) {
+            continue;
+        }
         if (moved) {
             out.old_claims.push_back(disk.old_claim);
             const auto owners = items(view.claim(disk.old_claim), "/metadata/ownerReferences");
             if (!disk.old_template.empty() || !find_by(owners, "/kind", "DataVolume").is_null()) {
                 out.data_volumes.push_back(disk.old_claim);
             }
-        } else if (annotation(view.claim(disk.new_claim), stored::id_annotation) == record.id) {
+        } else {
             (record.chosen ? out.old_claims : out.unused_claims).push_back(disk.new_claim);
         }
     }

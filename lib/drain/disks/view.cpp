@@ -64,6 +64,13 @@ const json::value& View::claim(std::string_view name) const {
     return find_by(claims, "/metadata/name", name);
 }
 
+bool View::has_made(const Record& record, const Disk& disk) const {
+    const auto& made = claim(disk.new_claim);
+    return annotation(made, stored::id_annotation) == record.id &&
+           annotation(made, stored::vm_annotation) == text(vm, "/metadata/name") &&
+           annotation(made, origin_annotation) == disk.old_claim;
+}
+
 bool View::has_request(std::string_view action) const {
     return !find_by(items(vm, "/status/stateChangeRequests"), "/action", action).is_null();
 }

@@ -20,6 +20,9 @@ using kube::pointer::is_true;
 using kube::pointer::items;
 using kube::pointer::text;
 
+/// On a new claim. The value is the claim that it replaces.
+inline constexpr std::string_view origin_annotation = "virt-scout.io/disk-from";
+
 inline constexpr std::string_view vm_volumes = "/spec/template/spec/volumes";
 inline constexpr std::string_view vm_copy_state = "/status/volumeUpdateState/volumeMigrationState";
 
@@ -38,6 +41,8 @@ struct View {
     /// The VMI's newest pod on its node. One that has not ended comes first.
     [[nodiscard]] const json::value& launcher() const;
     [[nodiscard]] const json::value& claim(std::string_view name) const;
+    /// Whether the new claim itself confirms the record, which any editor of the VM can write.
+    [[nodiscard]] bool has_made(const Record& record, const Disk& disk) const;
     /// `action` is "Start" or "Stop".
     [[nodiscard]] bool has_request(std::string_view action) const;
     /// Whether KubeVirt's VM controller has seen the present spec.

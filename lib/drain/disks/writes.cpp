@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drain/disks/writes.h"
 
+#include <initializer_list>
 #include <string>
 #include <utility>
 
@@ -27,16 +28,28 @@ json::object& child(json::object& parent, std::string_view key) {
     return value.is_object() ? value.get_object() : value.emplace_object();
 }
 
-json::object volume_on(const Disk& disk, Side side) {
-    if (auto old = parse_object(disk.old_volume); side == Side::old_claims && !old.empty()) {
-        return old;
+/// Any editor of the VM can write the record, and the command may have more rights. So only
+/// listed fields are taken from it.
+json::object pick(json::object& parent, std::string_view member,
+                  std::initializer_list<std::string_view> keys) {
+    json::object out;
+    for (const auto key : keys) {
+        if (const auto* value = child(parent, member).if_contains(key)) {
+            out[key] = *value;
+        }
     }
+    return out;
+}
+
+json::object volume_on(const Disk& disk, Side side) {
+    auto old = parse_object(disk.old_volume);
+    const bool is_data_volume = side == Side::old_claims && old.contains("dataVolume");
+    const auto* kind = is_data_volume ? "dataVolume" : "persistentVolumeClaim";
     json::object out;
     out["name"] = disk.volume;
-    auto& source = child(out, "persistentVolumeClaim");
-    auto old = parse_object(disk.old_volume);
-    source = child(old, "persistentVolumeClaim");
-    source["claimName"] = side == Side::old_claims ? disk.old_claim : disk.new_claim;
+    out[kind] = pick(old, kind, {"readOnly", "hotpluggable"});
+    child(out, kind)[is_data_volume ? "name" : "claimName"] =
+        side == Side::old_claims ? disk.old_claim : disk.new_claim;
     return out;
 }
 
@@ -49,6 +62,7 @@ json::array templates_on(const json::array& templates, const Disk& disk, Side si
         }
     }
     if (auto old = parse_object(disk.old_template); side == Side::old_claims && !old.empty()) {
+        child(old, "metadata")["name"] = disk.old_claim;
         out.emplace_back(std::move(old));
     }
     return out;
@@ -70,6 +84,9 @@ void mark(json::object& claim, const json::value& vm, const Record& record, cons
     annotations[stored::vm_annotation] = text(vm, "/metadata/name");
     annotations[stored::volume_annotation] = disk.volume;
     annotations[stored::id_annotation] = record.id;
+    if (role == stored::role_new) {
+        annotations[origin_annotation] = disk.old_claim;
+    }
     if (!record.drained.empty()) {
         annotations[stored::drained_annotation] = record.drained;
     }
@@ -140,11 +157,20 @@ op::PatchObject patch_vm(const json::value& vm, const Record* record, json::obje
 
 op::CreateObject create_claim(const json::value& vm, const Record& record, const Disk& disk) {
     const auto meta = meta_of(vm);
-    auto body = parse_object(disk.manifest);
+    auto planned = parse_object(disk.manifest);
+    json::object body{{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}};
+    body["spec"] =
+        pick(planned, "spec",
+             {"accessModes", "resources", "storageClassName", "volumeMode", "volumeName"});
+    body["metadata"] = pick(planned, "metadata", {"labels"});
+    child(body, "metadata")["annotations"] =
+        pick(child(planned, "metadata"), "annotations",
+             {"volume.kubernetes.io/selected-node", "argocd.argoproj.io/sync-options"});
+    child(body, "metadata")["namespace"] = meta.space.view();
     mark(body, vm, record, disk, stored::role_new);
     child(body, "metadata")["name"] = disk.new_claim;
-    if (!disk.old_template.empty()) {
-        // The disk of a template is deleted with its VM.
+    if (!disk.old_template.empty() || child(planned, "metadata").contains("ownerReferences")) {
+        // Like the old claim, it is deleted with its VM.
         child(body, "metadata")["ownerReferences"].emplace_array().emplace_back(
             json::object{{"apiVersion", "kubevirt.io/v1"},
                          {"kind", "VirtualMachine"},
