@@ -48,7 +48,7 @@ std::string first_problem_text(const VmWhy& answer) {
             }
         }
         const auto& disks = answer.present->disks;
-        if (disks.state != cluster::DiskState::settled && disks.cause != cluster::DiskCause::none) {
+        if (disks.cause != cluster::DiskCause::none) {
             return " " + disk_text(disks);
         }
     }

@@ -57,7 +57,7 @@ std::string awaited(const Subject& subject, const Problem& problem, StuckState s
         return fmt::format("its node {} to return or to be marked as out of service", subject.node);
     }
     if (problem.code == Code::wrong_disk) {
-        return "a repair after " + problem.summary;
+        return "a repair, because of " + problem.summary;
     }
     // The summaries of these causes name the step itself, and not an obstacle.
     constexpr auto steps = std::to_array<std::string_view>(

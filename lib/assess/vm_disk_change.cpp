@@ -109,8 +109,12 @@ Problem abandoned_move(const VmFacts& vm, const Result<cluster::disk_move::Recor
                               "compare the old and the new claims, and choose with 'scoutctl "
                               "migrate --move-disks --keep-claims old' or 'new'"};
     }
+    if (disks.state == cluster::DiskState::settled &&
+        record->phase != cluster::disk_move::Phase::holding && !problem.remedy.actions.empty()) {
+        problem.remedy.text = "continue the move, which has nothing left to copy";
+    }
     for (const auto& disk : record->disks) {
-        problem.evidence.push_back(fmt::format("the move from {} to {} is in the phase {}",
+        problem.evidence.push_back(fmt::format("the move from {} to {} was left in the phase {}",
                                                disk.old_claim, disk.new_claim,
                                                to_string(record->phase)));
     }
@@ -129,7 +133,7 @@ void assess_disk_change(const VmFacts& vm, const cluster::Guard& guard, Subject&
     if (!problem && !disks.has_record) {
         return;
     }
-    const bool is_held = vm.vmi == nullptr && disks.cause == DiskCause::cut_off;
+    const bool is_held = !disks.has_vmi && disks.cause == DiskCause::cut_off;
     std::erase_if(out.problems, [is_held, &disks](const Problem& each) {
         const bool awaits_copy =
             disks.state == cluster::DiskState::copying &&
@@ -138,12 +142,13 @@ void assess_disk_change(const VmFacts& vm, const cluster::Guard& guard, Subject&
                                            : is_held || each.code == Code::vm_needs_restart;
     });
     if (const auto move = open_disk_move(*vm.all, vm.name())) {
+        const bool has_driver = *move && is_driven(**move, vm.all->now());
         // A move passes through the other states, and the command ends them.
         if (*move && disks.state != cluster::DiskState::wrong_start &&
-            disks.cause != DiskCause::split) {
+            disks.cause != DiskCause::split && !(is_held && has_driver)) {
             problem.reset();
         }
-        if (!*move || !is_driven(**move, vm.all->now())) {
+        if (!has_driver) {
             out.add(abandoned_move(vm, *move, disks));
         }
     }

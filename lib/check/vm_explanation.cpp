@@ -115,6 +115,9 @@ std::optional<GuestOutcome> VmExplanation::outcome() const {
 }
 
 VmExplanation explain_vm(const Evaluation& evaluation, cluster::CauseStory story) {
+    std::erase_if(story.moves, [](const auto& move) {
+        return move.name.starts_with(cluster::disk_move::fence_prefix);
+    });
     for (auto& move : story.moves) {
         explain_wait(evaluation, story.vmi, move);
     }
@@ -146,7 +149,7 @@ void explain_wait(const Evaluation& evaluation, std::string_view vm, cluster::Pa
     }
     auto& diagnosis = *move.diagnosis;
     const auto disks = evaluation.adviser().guard().disks_of(vm);
-    if (disks.has_record && move.name.starts_with(cluster::disk_move::fence_prefix)) {
+    if (move.name.starts_with(cluster::disk_move::fence_prefix)) {
         move.diagnosis.reset();
         return;
     }

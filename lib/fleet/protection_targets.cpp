@@ -68,13 +68,13 @@ void check_disk_move(const cluster::Guard& guard, cluster::VmProtection& vm) {
          disks.cause != DiskCause::running && disks.cause != DiskCause::waiting);
     if (harms) {
         vm.answer.verdict = ProtectionVerdict::not_migratable;
-        vm.answer.why = fmt::format("it has {}", summary_of(disks.cause));
         vm.answer.timing_size = 0;
         vm.advises_hook = false;
         vm.with_others.reset();
     }
-    if (disks.state != cluster::DiskState::settled &&
+    if (disks.state != cluster::DiskState::settled && disks.cause != DiskCause::none &&
         vm.answer.verdict == ProtectionVerdict::not_migratable) {
+        vm.answer.why = fmt::format("it has {}", summary_of(disks.cause));
         vm.advice = "first finish or undo the change of its claims, as 'scoutctl why' shows";
     }
 }

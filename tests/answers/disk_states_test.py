@@ -2,6 +2,7 @@
 """The state of a volume migration, whoever began it, and the claims that scoutctl's moves leave behind."""
 
 import copy
+import functools
 import json
 import unittest
 
@@ -162,6 +163,8 @@ class WrongClaimTest(DiskTest):
 
     def test_a_cut_off_copy_before_and_after_its_strategy_is_removed(self):
         move = Move(NEW, NEW, OLD).accepted().stopped()
+        self.expect(move, "wrong-disk", "disk-copy-cut-off", OLD, certain=False)
+        move.restarted_after("began", "failed")
         self.apply(move, self.expect(move, "wrong-disk", "disk-copy-cut-off", OLD))
         self.assertEqual((self.findings(move), move.db["spec"]["updateVolumesStrategy"]), ([], "Migration"))
         move = Move(NEW, NEW, NEW).restarted_after(OLD, "began")
@@ -171,6 +174,16 @@ class WrongClaimTest(DiskTest):
     def test_a_guest_that_ended_at_the_switch(self):
         move = Move(NEW, NEW, OLD).accepted().restarted_after(OLD, "began", "moved").stopped()
         self.expect(move, "wrong-disk", "disk-copy-cut-off", OLD, certain=False)
+
+    def test_the_condition_that_an_ended_vmi_leaves(self):
+        for named, label, state in ((NEW, OLD, None), (OLD, NEW, None), (NEW, None, "disk-copy-cut-off")):
+            move = Move(named, NEW, OLD).accepted()
+            del move.db["status"]["volumeUpdateState"], move.db["spec"]["updateVolumesStrategy"]
+            move.vmi["status"]["phase"] = "Failed"
+            if label:
+                move.labelled(label)
+            for answer in (self.ask(move, "why prod/db"), self.ask(move.stopped(), "why prod/db")):
+                self.assertEqual((answer["disks"] or {}).get("state"), state)
 
     def test_a_split_is_repaired_without_a_copy(self):
         move = Move(OLD, OLD, NEW, "ReadWriteMany")
@@ -201,6 +214,16 @@ class PendingMoveTest(DiskTest):
         hold, migrate = self.expect(Move(NEW, NEW, OLD).accepted(), "vm-stuck", "disk-copy-waits", OLD)
         self.assertEqual((patch_of(hold)["spec"]["runStrategy"], migrate["type"]), ("Manual", "migrate"))
 
+    def test_a_failed_copy_is_not_simply_repeated(self):
+        move = Move(NEW, NEW, OLD).accepted()
+        move.fail_in_libvirt(move.migration(move.vmi, "first", 600), "n2", "no such file", 600)
+        self.assertEqual([each["type"] for each in self.findings(move)[0]["actions"]], ["inspect"])
+
+    def test_a_guest_that_dies_before_the_record_expires(self):
+        (found,) = self.findings(Move(NEW, NEW, OLD).accepted().stopped().driven(5))
+        self.assertEqual(found["cause"], "disk-copy-cut-off")
+        self.assertEqual(found["commands"], ["scoutctl migrate prod/db --move-disks"])
+
     def test_a_claim_that_is_too_small(self):
         move = Move(NEW, NEW, OLD).accepted()
         move.new["status"]["capacity"] = {"storage": "39Gi"}
@@ -224,9 +247,11 @@ class PendingMoveTest(DiskTest):
             self.expect(move, "vm-stuck", state, OLD)
 
     def test_a_driven_move_is_no_error(self):
-        fenced = Move(NEW, NEW, OLD).accepted()
-        fenced.wait_for_a_node(fenced.migration(fenced.vmi, "virt-scout-fence-a", 20), "0/3 nodes are available", 20)
-        for move in (Move(OLD, OLD, OLD), Move(NEW, OLD, OLD), Move(NEW, NEW, OLD).accepted(), fenced):
+        # A ReadWriteOnce disk blocks a rolling drain, with or without a move.
+        shared = functools.partial(Move, access="ReadWriteMany")
+        fenced = shared(NEW, NEW, OLD).accepted()
+        fenced.wait_for_a_node(fenced.migration(fenced.vmi, "scoutctl-fence-a", 20), "0/3 nodes are available", 20)
+        for move in (shared(OLD, OLD, OLD), shared(NEW, OLD, OLD), shared(NEW, NEW, OLD).accepted(), fenced):
             found = self.ask(move.driven(5).labelled(NEW, "new"), "check")["findings"]
             self.assertEqual([each for each in found if each["severity"] == "error" or "disk" in each["cause"]], [])
             self.assertEqual(self.ask(move, "stuck -A"), [])
@@ -254,6 +279,17 @@ class OldClaimTest(DiskTest):
         move.old["metadata"]["ownerReferences"] = [{"kind": "DataVolume", "name": OLD}]
         self.assertEqual(self.commands(move), [f"kubectl delete datavolume {OLD} -n prod"])
         self.assertEqual(len(self.commands(Move(OLD, OLD, OLD).labelled(NEW, "unused"))), 1)
+
+    def test_a_move_stays_verified_after_its_old_claim_is_deleted(self):
+        move = Move(NEW, NEW, NEW).recorded().labelled(NEW).restarted_after("began")
+        del move.new["metadata"]["labels"]
+        move.objects.remove(move.old)
+        self.assertIsNone(self.ask(move, "why prod/db")["disks"])
+
+    def test_a_partial_copy_is_kept_if_nothing_else_is_left(self):
+        move = Move(OLD, OLD, OLD).labelled(NEW, "unused").stopped()
+        move.objects.remove(move.old)
+        self.assertEqual(self.commands(move), [])
 
     def test_no_command_for_a_claim_that_may_be_needed(self):
         moves = {name: Move(NEW, NEW, NEW) for name in ("other VM", "no VM", "no pods", "no successor", "open")}
@@ -285,6 +321,16 @@ class LocalDiskTest(DiskTest):
                 cluster.objects.append({"apiVersion": "v1", "kind": kind, "items": []})
             (found,) = self.ask(cluster, "check --code drain-blocked --cause rwo-disk")["findings"]
             self.assertEqual("scoutctl migrate prod/db --move-disks" in found["commands"], can, found["fix"])
+
+    def test_unpublished_capacity_needs_force(self):
+        cluster = HealthyCluster()
+        add_class(cluster)
+        cluster.get("StorageClass", "local")["provisioner"] = cluster.driver
+        add_local_vm(cluster, "db", "n1")
+        lists = {"ResourceQuota": "v1", "LimitRange": "v1", "CSIStorageCapacity": "storage.k8s.io/v1"}
+        cluster.objects += [{"apiVersion": group, "kind": f"{kind}List", "items": []} for kind, group in lists.items()]
+        (found,) = self.ask(cluster, "check --code drain-blocked --cause rwo-disk")["findings"]
+        self.assertIn("--force", found["fix"])
 
 
 if __name__ == "__main__":

@@ -199,7 +199,8 @@ class RealClusterTest(AnswerTest):
 
     def test_disk_four_ends(self):
         self.assert_disks("sales", "wrong-disk", "disk-rejected", "sales-1", "sales-2")
-        self.assert_disks("payroll", "wrong-disk", "disk-copy-cut-off", "payroll-1", "payroll-2")
+        payroll = self.assert_disks("payroll", "wrong-disk", "disk-copy-cut-off", "payroll-1", "payroll-2")
+        self.assertTrue(payroll["disks"]["certain"])
         self.assert_disks("ledger", "wrong-disk", "disk-half-copied", "ledger-1", "ledger-2")
         self.assertIsNone(self.ask("why shop/stock")["disks"])
         self.assert_end("ledger", "guest-crash", "restarted")

@@ -12,6 +12,7 @@
 
 #include "base/text/shell_word.h"
 #include "cluster/advice/remedies.h"
+#include "cluster/guard/by_name.h"
 #include "cluster/guard/disk_text.h"
 #include "cluster/guard/subject.h"
 #include "cluster/model/find_vmi.h"
@@ -59,14 +60,27 @@ remedy::Patch run_strategy_patch(const kube::ObjectMeta& vm, std::string_view st
 }
 
 remedy::Remedy finish_copy(const guarding::Subject& vm, const DiskComparison& disks) {
-    remedy::Remedy out{
-        .text = "migrate the VM", .if_refused = way_back(disks), .named_risk = "copies-disk"};
+    remedy::Remedy out{.text = "migrate the VM (with --force while a new claim is unbound)",
+                       .if_refused = way_back(disks),
+                       .named_risk = "copies-disk"};
+    const auto& last = vm.vmi->migration;
+    const auto* change = kube::find_condition(vm.vmi->conditions, "VolumesChange");
+    const auto since = change == nullptr ? WallTime{} : change->since;
+    const auto has_failed = [&vm, since](const kube::Migration& each) {
+        return each.vmi_name == vm.name && each.phase == "Failed" &&
+               each.failed_at.value_or(since) >= since;
+    };
+    if ((last && last->failed && last->end.value_or(since) >= since) ||
+        std::ranges::any_of(guarding::in_namespace(vm.objects->migrations, vm.ns), has_failed)) {
+        return {.text = "remove the cause of the failed migration before another attempt, or " +
+                        out.if_refused,
+                .actions = {remedy::scoutctl("why " + shell_word(full_name(vm.vm->meta)))}};
+    }
     if (const auto strategy = vm.run_strategy();
         strategy == "Always" || strategy == "RerunOnFailure") {
         out.text = fmt::format(
-            "set the run strategy Manual, migrate the VM, and set {} again once the copy has "
-            "finished",
-            strategy);
+            R"(set the run strategy Manual, {}, and after the copy repeat the patch with "{}")",
+            out.text, strategy);
         out.actions.emplace_back(run_strategy_patch(vm.vm->meta, "Manual"));
     }
     out.text += "; or " + out.if_refused;
@@ -85,6 +99,9 @@ remedy::Remedy disk_remedy(const Objects& objects, const kube::ObjectMeta& vm,
                            const DiskComparison& disks) {
     const auto subject = guarding::find_subject(objects, vm.space.view(), vm.name);
     remedy::Remedy out{.text = way_back(disks), .actions = {remedy::Manual{}}};
+    if (disks.has_record && disks.cause == DiskCause::cut_off) {
+        out.actions = {move_disks_action(full_name(vm))};
+    }
     if (subject.vm == nullptr || !disks.is_certain || disks.has_record) {
         return out;
     }

@@ -91,7 +91,7 @@ std::string doubt_about_old_claim(const Step& step) {
             return each.name == volume && next != nullptr && !next->claim.volume.empty() &&
                    !next->claim.lost && !next->claim.deleting;
         });
-    return has_successor || role == disk_move::role_unused
+    return has_successor || (role == disk_move::role_unused && vm.vm == nullptr)
                ? ""
                : "the input shows no VM with an intact claim in its place";
 }

@@ -21,12 +21,13 @@ namespace pointer = kube::pointer;
 using Volumes = std::vector<GuestVolume>;
 
 /// In the order in which they count within one second.
-enum class Sign : std::uint8_t { started, names_claim, began, failed, succeeded, other };
+enum class Sign : std::uint8_t { started, names_claim, began, failed, succeeded, shut_down, other };
 
 struct Occurrence {
     WallTime at;
     Sign sign = Sign::other;
     std::string_view uid;
+    std::string_view host;
     std::string_view claim = {};
 };
 
@@ -37,7 +38,7 @@ Occurrence read_event(const kube::SeenEvent& event) {
     const auto says = [text](std::string_view part) {
         return text.find(part) != std::string_view::npos;
     };
-    Occurrence out{.at = event.at, .uid = event.uid.view()};
+    Occurrence out{.at = event.at, .uid = event.uid.view(), .host = event.host.view()};
     if (event.reason == "Started") {
         out.sign = Sign::started;
     } else if (says("is migrating")) {
@@ -46,6 +47,8 @@ Occurrence read_event(const kube::SeenEvent& event) {
         out.sign = Sign::succeeded;
     } else if (says("migration uid") && says(" failed")) {
         out.sign = Sign::failed;
+    } else if (says("was shut down")) {
+        out.sign = Sign::shut_down;
     } else if (says(": PVC ") && says(" is not shared")) {
         out.sign = Sign::names_claim;
         out.claim = text.substr(0, text.find(" is not shared"));
@@ -62,8 +65,9 @@ struct Run {
     WallTime started = {};
     WallTime began = {};  ///< its last migration
     WallTime succeeded = {};
-    std::string_view claim = {};  ///< the ReadWriteOnce claim that it named last
-    std::string_view left = {};   ///< the one that its last successful migration left behind
+    std::string_view claim = {};   ///< the ReadWriteOnce claim that it named last
+    std::string_view left = {};    ///< the one that its last successful migration left behind
+    std::string_view source = {};  ///< the node of its last migration
     bool is_migrating = false;
     bool is_unfinished = false;  ///< its last migration neither succeeded nor was taken back
 
@@ -84,10 +88,13 @@ struct Run {
             started = each.at;
         } else if (each.sign == Sign::began) {
             began = each.at;
+            source = each.host;
             is_migrating = is_unfinished = true;
         } else if (each.sign == Sign::failed) {
             is_migrating = false;
             is_unfinished = is_unfinished || claim.empty();
+        } else if (each.sign == Sign::shut_down && !source.empty() && each.host == source) {
+            is_migrating = false;
         } else if (each.sign == Sign::succeeded) {
             succeed(each.at);
         } else if (each.sign == Sign::names_claim) {
@@ -134,12 +141,6 @@ WallTime creation_of(const VolumeClaim* claim) {
     return claim == nullptr ? WallTime::max() : claim->creation.value_or(WallTime::max());
 }
 
-/// scoutctl labels the claims that it knows the guest to have left, or never to have reached.
-bool is_given_up(const VolumeClaim* claim) {
-    const auto role = claim == nullptr ? std::nullopt : claim->labels.find(disk_move::role_label);
-    return role == disk_move::role_old || role == disk_move::role_unused;
-}
-
 DiskComparison wrong_start(DiskCause cause, std::vector<ClaimChange> changes) {
     if (changes.empty()) {
         return {};
@@ -175,13 +176,20 @@ bool has_arrived(const Subject& vm, const VolumeClaim& claim) {
            (!claim.claim.shared && state && state->completed && !state->failed);
 }
 
+/// scoutctl takes its label off a claim that the guest has reached, and leaves its annotations.
+bool was_verified(const Subject& vm, const VolumeClaim& claim, const std::string& source) {
+    const auto* old = vm.claim(source);
+    return !is_given_up(&claim) &&
+           (is_given_up(old) || (old == nullptr && !claim.labels.contains(disk_move::role_label) &&
+                                 claim.annotations.find(disk_move::vm_annotation) == vm.name));
+}
+
 /// For a VM that names the destinations of its recorded copy.
 DiskComparison verify_copy(const Subject& vm, const std::vector<Run>& runs,
                            const std::vector<ClaimChange>& changes) {
     const auto* claim = vm.claim(changes.front().next);
     if (claim != nullptr &&
-        (has_arrived(vm, *claim) ||
-         (is_given_up(vm.claim(changes.front().current)) && !is_given_up(claim)))) {
+        (has_arrived(vm, *claim) || was_verified(vm, *claim, changes.front().current))) {
         return {};
     }
     const auto created = creation_of(claim);
@@ -290,6 +298,11 @@ DiskComparison check_labels(const Subject& vm, const Volumes& volumes) {
 
 }  // namespace
 }  // namespace disk_history
+
+bool is_given_up(const VolumeClaim* claim) {
+    const auto role = claim == nullptr ? std::nullopt : claim->labels.find(disk_move::role_label);
+    return role == disk_move::role_old || role == disk_move::role_unused;
+}
 
 DiskComparison compare_with_past(const Subject& vm, const std::vector<GuestVolume>& volumes) {
     const auto move = open_move(vm.vm);

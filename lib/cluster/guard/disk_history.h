@@ -13,6 +13,9 @@ namespace scout::cluster::guarding {
 inline constexpr std::string_view recorded_copies =
     "/status/volumeUpdateState/volumeMigrationState/migratedVolumes";
 
+/// scoutctl labels the claims that it knows the guest to have left, or never to have reached.
+[[nodiscard]] bool is_given_up(const VolumeClaim* claim);
+
 /// Says whether `volumes` have the data that the VM's earlier VMIs wrote. KubeVirt's status does
 /// not show that, so this reads Events and scoutctl's labels. The state is `settled` or
 /// `wrong_start`.

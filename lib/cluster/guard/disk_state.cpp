@@ -44,11 +44,34 @@ std::string_view source_claim(std::span<const boost::json::value> migrated,
     return {};
 }
 
+/// An ended VMI gives its VolumesChange to the VM again after KubeVirt has dropped its record of
+/// the copy. KubeVirt does that once the VM names the old claims, or has no strategy.
+bool is_leftover_condition(const Subject& vm) {
+    if (vm.has_condition("ManualRecoveryRequired") || pointer::has(vm.next, recorded_copies)) {
+        return false;
+    }
+    if (const auto ended = pointer::items(vm.running, "/status/migratedVolumes"); !ended.empty()) {
+        return std::ranges::all_of(ended, [&vm](const auto& each) {
+            return is_given_up(vm.claim(pointer::text(each, "/sourcePVCInfo/claimName")));
+        });
+    }
+    const auto was_left_by_move = [&vm](const VolumeClaim& each) {
+        return is_given_up(&each) && each.annotations.find(disk_move::vm_annotation) == vm.name;
+    };
+    const auto& all = vm.objects->scheduling;
+    return pointer::text(vm.next, "/spec/updateVolumesStrategy") == "Migration" ||
+           (all != nullptr &&
+            std::ranges::any_of(in_namespace(all->claims, vm.ns), was_left_by_move));
+}
+
 DiskComparison compare_without_guest(const Subject& vm) {
-    if (!vm.has_condition("ManualRecoveryRequired") && !vm.has_condition("VolumesChange")) {
+    if ((!vm.has_condition("ManualRecoveryRequired") && !vm.has_condition("VolumesChange")) ||
+        is_leftover_condition(vm)) {
         return {};
     }
-    const auto migrated = pointer::items(vm.next, recorded_copies);
+    const auto migrated = pointer::has(vm.next, recorded_copies)
+                              ? pointer::items(vm.next, recorded_copies)
+                              : pointer::items(vm.running, "/status/migratedVolumes");
     DiskComparison out{.state = DiskState::needs_recovery};
     for (const auto& volume : vm.next_volumes()) {
         if (const auto old = source_claim(migrated, volume.name);
@@ -222,9 +245,14 @@ DiskCause cause_of_copy(const Subject& vm, const DiskComparison& disks) {
 }
 
 /// KubeVirt also asks for a recovery if the guest ended just after it had reached the new claims.
-void explain_cut_off(const DiskComparison& past, DiskComparison& out) {
+void explain_cut_off(const Subject& vm, const DiskComparison& past, DiskComparison& out) {
     out.cause = DiskCause::cut_off;
-    out.is_certain = !out.changes.empty() && past.cause != DiskCause::none;
+    const bool never_bound = std::ranges::any_of(out.changes, [&vm](const ClaimChange& each) {
+        const auto* claim = vm.claim(each.next);
+        return claim != nullptr && claim->claim.volume.empty();
+    });
+    out.is_certain = never_bound || (!out.changes.empty() && past.cause == DiskCause::half_copied &&
+                                     past.is_certain);
     if (out.changes.empty() && past.cause != DiskCause::stale) {
         out.changes = past.changes;
     }
@@ -262,15 +290,18 @@ DiskComparison compare_disks(const guarding::Subject& vm) {
     } else if (out.state == DiskState::split) {
         out.cause = DiskCause::split;
     } else if (out.state == DiskState::needs_recovery) {
-        guarding::explain_cut_off(past, out);
+        guarding::explain_cut_off(vm, past, out);
     }
     if (move && *move && (*move)->phase == disk_move::Phase::undecided && !vm.has_guest()) {
         out.state = DiskState::needs_recovery;
         out.cause = DiskCause::cut_off;
         out.is_certain = false;
     }
-    for (const auto& change : out.changes) {
-        out.is_certain = out.is_certain && !guarding::is_absent(vm, change.current);
+    for (auto& change : out.changes) {
+        if (out.state >= DiskState::needs_recovery && guarding::is_absent(vm, change.current)) {
+            change.current.clear();
+            out.is_certain = false;
+        }
     }
     return out;
 }

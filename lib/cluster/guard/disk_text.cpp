@@ -41,12 +41,12 @@ constexpr auto disk_words = std::to_array<DiskWords>({
              "lose what the guest writes to the new ones."},
     {.name = "disk-copying",
      .summary = "a disk that is being copied",
-     .text = "A migration copies the disk to {1}. If the guest ends before that finishes, KubeVirt "
-             "may boot the incomplete copy."},
+     .text = "A migration copies the disk to {1}. If the guest ends before that finishes and the "
+             "run strategy is not Manual, KubeVirt may boot the incomplete copy."},
     {.name = "disk-copy-waits",
      .summary = "a disk move that waits for a migration",
-     .text = "The move to {1} waits for a migration. If the guest ends before that, KubeVirt may "
-             "boot a blank or incomplete disk."},
+     .text = "The move to {1} waits for a migration. If the guest ends before that and the run "
+             "strategy is not Manual, KubeVirt may boot a blank or incomplete disk."},
     {.name = "disk-too-small",
      .summary = "a new claim that is too small",
      .text = "Every migration fails, because the disk does not fit on {1}, which the VM names."},
@@ -55,7 +55,7 @@ constexpr auto disk_words = std::to_array<DiskWords>({
      .text = "The only matching volume for {1} is on the VM's own node, and a migration must leave "
              "that node."},
     {.name = "disk-split",
-     .summary = "a guest that writes to a claim that its VMI does not name",
+     .summary = "a VMI that names a stale claim",
      .text = "The launcher pod mounts other claims than the VMI names. A migration or a start with "
              "{1} would lose the guest's latest writes."},
     {.name = "disk-copy-cut-off",
@@ -63,7 +63,7 @@ constexpr auto disk_words = std::to_array<DiskWords>({
      .text = "The guest ended during the copy to {1}."},
     {.name = "disk-half-copied",
      .summary = "a start from a half-copied disk",
-     .text = "The VM {2} {1}, although the copy to it did not finish."},
+     .text = "The VM {2} {1}, although the copy did not finish."},
     {.name = "disk-not-copied",
      .summary = "a start from a disk that was never copied",
      .text = "The VM {2} {1}, although no migration copied its disk there."},
@@ -189,8 +189,7 @@ std::string way_back(const DiskComparison& disks) {
     if (disks.state == DiskState::needs_recovery) {
         return fmt::format(
             "{}{}name {} in the VM again{}. Keep updateVolumesStrategy, because without it "
-            "KubeVirt "
-            "boots the incomplete copy",
+            "KubeVirt boots the incomplete copy",
             disks.has_vmi ? "stop the VM and wait until its VMI is gone. Then " : "",
             disks.is_certain ? ""
                              : "compare the old and the new claims. If the copy is incomplete, ",

@@ -288,13 +288,18 @@ private:
         if (cause != "rwo-disk" || claims.empty()) {
             return general_remedy(cause, vm.name);
         }
-        const auto doubt = why_disks_stay(vm);
-        if (doubt.empty()) {
-            return {.text =
-                        "move its disks while it runs; with --storage-class and ReadWriteMany "
-                        "storage, once is enough",
+        const auto found = disk_issues(vm);
+        if (found.verdict() == migration::Verdict::can) {
+            const auto unseen = std::ranges::find(found.issues, "capacity-not-published",
+                                                  &cluster::DiskIssue::code);
+            return {.text = "move its disks while it runs" +
+                            (unseen == found.issues.end()
+                                 ? ""
+                                 : " (" + unseen->text + "; check that, and add --force)") +
+                            "; with --storage-class and ReadWriteMany storage, once is enough",
                     .actions = {cluster::move_disks_action(vm.name)}};
         }
+        const auto doubt = why_disks_stay(found.issues.front());
         // The size and the class are needed for the new claim.
         return {.text = fmt::format("move the claim{} {} to ReadWriteMany storage ({})",
                                     claims.size() == 1 ? "" : "s", fmt::join(claims, ", "), doubt),
@@ -303,17 +308,15 @@ private:
                             remedy::Manual{.vm = vm.name}}};
     }
 
-    /// Empty if the disks can move while the VM runs.
-    [[nodiscard]] std::string why_disks_stay(const Workload& vm) const {
+    [[nodiscard]] cluster::DiskIssues disk_issues(const Workload& vm) const {
         const auto& planner = planner_ ? *planner_ : planner_.emplace(model_->objects(), map_);
         const auto plan = planner.plan(vm.name);
-        const auto issues = plan.verdict() == migration::Verdict::can
-                                ? planner.best_target(plan).issues
-                                : plan.issues;
-        if (issues.empty() || issues.front().verdict == migration::Verdict::can) {
-            return {};
-        }
-        const auto& issue = issues.front();
+        return {.issues = plan.verdict() == migration::Verdict::can
+                              ? planner.best_target(plan).issues
+                              : plan.issues};
+    }
+
+    [[nodiscard]] static std::string why_disks_stay(const cluster::DiskIssue& issue) {
         return fmt::format("{} move while it runs, because {}{}{}",
                            issue.verdict == migration::Verdict::cannot
                                ? "its disks cannot"
