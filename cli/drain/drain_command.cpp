@@ -34,6 +34,7 @@
 #include "cli/session/needs.h"
 #include "cli/session/printed_commands.h"
 #include "cli/session/session.h"
+#include "cluster/disks/disk_planner.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/objects.h"
 #include "cluster/source/dump.h"
@@ -330,7 +331,7 @@ Changes changes_of(const DrainInput& input, const drain::Plan& plan,
         }
     }
     for (const auto& [vm, move] : drain::open_moves(objects)) {
-        if (input.progress.records.contains(move.drained)) {
+        if (drain::is_own_move(input.progress, vm, move)) {
             changes.disks_moved.insert(vm);
         }
     }
@@ -346,6 +347,30 @@ Changes changes_of(const DrainInput& input, const drain::Plan& plan,
         }
     }
     return changes;
+}
+
+/// The rights, and a server-side dry run of each VM's first disk move.
+Status check_changes(LiveCluster& live, const DrainInput& input, const drain::Plan& plan) {
+    const auto dump = live.snapshot();
+    auto allowed = check_rights(live, changes_of(input, plan, dump->objects));
+    const cluster::DiskPlanner planner(dump->objects);
+    drain::Names tried;
+    for (const auto& step : plan.steps) {
+        for (const auto& vm : step.vms) {
+            if (!allowed || !vm.moves_disks || !tried.insert(vm.vmi).second) {
+                continue;
+            }
+            const auto disks = planner.plan(vm.vmi, input.task.request.disks.storage_class);
+            const auto fit = planner.ledger().check(disks, vm.target.value_or(""));
+            if (disks.verdict() == migration::Verdict::can &&
+                fit.verdict() == migration::Verdict::can) {
+                allowed = check_admission(
+                    live, {.vm = vm.vmi, .disks = cluster::record_disks(disks, fit)});
+                allowed = allowed ? allowed : fail(Error{allowed.error()}.within(vm.vmi));
+            }
+        }
+    }
+    return allowed;
 }
 
 bool is_confirmed(const Session& session) {
@@ -380,9 +405,7 @@ int confirm_and_drain(Session& session, const DrainOptions& options, LiveCluster
     } else {
         output.emit({.event = "plan", .more = {{"plan", drain_plan_json(plan)}}});
     }
-    const auto allowed =
-        plan.is_refused ? Status{}
-                        : check_rights(live, changes_of(input, plan, live.snapshot()->objects));
+    const auto allowed = plan.is_refused ? Status{} : check_changes(live, input, plan);
     if (!allowed) {
         return session.fail_with(Error{allowed.error()}.within("drain"));
     }

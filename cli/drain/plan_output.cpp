@@ -174,6 +174,9 @@ std::string unmovable_entries(const drain::Plan& plan, const TableStyle& style) 
     }
     auto way_out = fmt::format("To drain anyway, use {}--skip VM.",
                                may_stop ? "--stop VM, --stop-unmovable or " : "");
+    if (std::ranges::count(blockers, "rwo-disk", &rehearsal::Blocker::cause) > 0) {
+        way_out.insert(0, "To copy ReadWriteOnce disks while their VMs run, try --move-disks. ");
+    }
     way_out += may_evict ? " --evict-pods leaves a guest cluster's node to its provider." : "";
     return fit_entries(drain_entries(blockers, {}, false), screen_height, style).text + refused +
            "\n" +

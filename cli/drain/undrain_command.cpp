@@ -39,15 +39,13 @@ Result<Changes> undrain_changes(const UndrainOptions& options, const cluster::Ob
         return fail(progress.error());
     }
     Changes changes;
-    drain::Names moving;
     for (const auto& [vm, move] : drain::open_moves(objects)) {
-        if (progress->records.contains(move.drained)) {
+        if (drain::is_own_move(*progress, vm, move)) {
             changes.disks_moved.insert(vm);
-            moving.insert(move.drained);
         }
     }
     for (const auto& [name, record] : progress->records) {
-        if (record == drain::Record{} && !moving.contains(name)) {
+        if (record == drain::Record{}) {
             const auto node = cluster::find_node(objects, name);
             if (!node) {
                 return fail(node.error());

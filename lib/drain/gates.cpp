@@ -48,12 +48,15 @@ Warnings check_empty_node(const GateQuery& query) {
     return {};
 }
 
-/// The run finishes the moves of its own drains once it holds their nodes.
+/// The run finishes the moves of its own drains once it holds their nodes. Another move counts only
+/// where its VM has a launcher.
 Warnings check_open_moves(const GateQuery& query) {
     Warnings out;
     for (const auto& [vm, move] : open_moves(query.objects)) {
         if ((move.source == query.node || move.target == query.node) &&
-            (query.point != Point::cordon || !query.progress.records.contains(move.drained))) {
+            (is_own_move(query.progress, vm, move)
+                 ? query.point != Point::cordon
+                 : vms_by_node(query.objects)[query.node].contains(vm))) {
             out.push_back({.effect = Effect::waits,
                            .subjects = {vm},
                            .text = fmt::format("{} has an open disk move. {}", vm,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drain/open_moves.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text/shell_word.h"
@@ -42,6 +43,11 @@ std::map<std::string, OpenMove, std::less<>> open_moves(const cluster::Objects& 
         }
     }
     return out;
+}
+
+bool is_own_move(const Progress& progress, const std::string& vm, const OpenMove& move) {
+    const auto node = progress.records.find(move.drained);
+    return node != progress.records.end() && std::ranges::count(node->second.disk_moves, vm) > 0;
 }
 
 std::string open_move_advice(const std::string& vm, const migration::PrintedCommands& commands) {

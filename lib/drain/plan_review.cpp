@@ -209,7 +209,7 @@ void add_disk_moves(const GateQuery& query, Plan& plan) {
                  .text = "the run first finishes the disk moves that an earlier run began",
                  .lists_subjects = true};
     for (const auto& [vm, move] : open_moves(query.objects)) {
-        if (query.progress.records.contains(move.drained)) {
+        if (is_own_move(query.progress, vm, move)) {
             open.subjects.push_back(vm);
         }
     }

@@ -126,7 +126,8 @@ Record adopt(Record record, const std::string& upgrade) {
             .command = std::move(record.command),
             .baseline = is_out ? record.baseline : std::nullopt,
             .attempt = has_failed ? record.attempt : std::nullopt,
-            .disrupted = is_out};
+            .disrupted = is_out,
+            .disk_moves = std::move(record.disk_moves)};
 }
 
 Result<Progress> read_progress(const cluster::Objects& objects, const std::string& upgrade,

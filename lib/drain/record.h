@@ -122,6 +122,8 @@ struct Record {
     std::vector<WatchedVm> watched = {};
     std::vector<std::string> ended = {};  ///< UIDs of watched VMIs that ended without a failure
     std::vector<std::string> lost = {};   ///< UIDs of those whose loss has ended a run
+    std::vector<std::string> disk_moves =
+        {};  ///< the VMs whose disks the drain may have begun to move
 
     bool operator==(const Record&) const = default;
 
@@ -131,12 +133,12 @@ struct Record {
     /// Whether removing it would lose nothing.
     [[nodiscard]] bool is_blank() const {
         return phase == Phase::waiting && !cordoned && stopped.empty() && !may_stop && !command &&
-               ended.empty() && lost.empty();
+               ended.empty() && lost.empty() && disk_moves.empty();
     }
 };
 BOOST_DESCRIBE_STRUCT(Record, (),
                       (version, phase, upgrade, cordoned, stopped, moved, may_stop, holder, command,
-                       baseline, attempt, disrupted, returned, watched, ended, lost))
+                       baseline, attempt, disrupted, returned, watched, ended, lost, disk_moves))
 
 /// Errors: invalid, also for another version.
 [[nodiscard]] Result<Record> parse_record(std::string_view text);

@@ -78,12 +78,12 @@ class DiskPlanTest(AnswerTest):
         for condition in ("LiveMigratable", "VolumesChange"):
             set_condition(vmi, condition, True, 60)
 
-    def open_move(self, drained):
+    def open_move(self):
         vmi = self.vm("db", "n1")
         self.accept_copy(vmi, "n2")
         vm = self.cluster.get("VirtualMachine", "db")
         record = {"version": 1, "phase": "copying", "id": "1", "vmUid": uid_of(vm), "vmiUid": uid_of(vmi)}
-        record |= {"source": "n1", "target": "n2", "drained": drained, "runStrategy": "Always"}
+        record |= {"source": "n1", "target": "n2", "drained": "n1", "runStrategy": "Always"}
         record["disks"] = [{"volume": "root", "oldClaim": "db-root", "newClaim": "copy"}]
         vm["metadata"]["annotations"] = {"virt-scout.io/disk-move": json.dumps(record)}
         vm["spec"]["runStrategy"] = "Manual"
@@ -225,15 +225,26 @@ class DiskPlanTest(AnswerTest):
         self.assertEqual(len(entries(self.rehearse("--all", 1))), 1)
 
     def test_a_drain_continues_its_open_move_and_never_stops_that_vm(self):
-        self.open_move(drained="n1")
+        self.open_move()
+        record = {"version": 1, "phase": "draining", "diskMoves": ["prod/db"]}
+        self.cluster.get("Node", "n1")["metadata"]["annotations"]["virt-scout.io/drain"] = json.dumps(record)
         for words in ("n1", "n1 --move-disks --stop-unmovable"):
             plan = self.drain(words)
             self.assertEqual((copies(plan), entries(plan)[0]["action"]), ([("db", "n2", 40)], "wait"))
             self.assertEqual([each["code"] for each in plan["warnings"]], ["disk-move-open"])
         self.assertEqual({vm["action"] for vm in entries(self.drain("--all --stop-unmovable", None))}, {"wait"})
 
-    def test_another_open_move_holds_both_of_its_nodes(self):
-        self.open_move(drained="")
+    def test_a_copy_that_outlasts_its_timeout_is_refused_even_with_post_copy(self):
+        self.vm("db", "n1")
+        for more in ({}, {"allowPostCopy": True, "allowWorkloadDisruption": True}, {"allowWorkloadDisruption": True}):
+            self.cluster.kubevirt["spec"]["configuration"]["migrations"] = {"bandwidthPerMigration": "4Mi"} | more
+            self.assertEqual(refusals(self.drain("n1 --move-disks", 1)), [("disk-move", "will-not-converge")])
+
+    def test_a_move_that_the_node_does_not_record_only_holds_the_nodes_of_its_launchers(self):
+        self.open_move()
+        self.assertEqual(self.drain("n2")["warnings"], [])
+        migration = self.cluster.migration(self.cluster.get("VirtualMachineInstance", "db"), "copy", 20)
+        self.cluster.run(self.cluster.target_pod(migration, 20), "n2", 10)
         for node in ("n1", "n2"):
             self.assertEqual([each["code"] for each in self.drain(node, 3)["warnings"]], ["vm-data"])
         self.assertEqual(self.drain("n3")["warnings"], [])

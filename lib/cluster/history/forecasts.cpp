@@ -91,6 +91,16 @@ std::optional<std::uint64_t> binding_limit(const migration::MigrationSettings& s
                                                               : std::nullopt;
 }
 
+/// Claims are copied before the memory, so neither post-copy nor a pause shortens that.
+bool claims_outlast_timeout(const migration::MigrationLoad& load,
+                            const migration::MigrationSettings& settings) {
+    const auto timeout =
+        migration::completion_limit(settings, load.memory.most + load.disks.counted).count();
+    const auto speed =
+        std::min(binding_limit(settings).value_or(load.bandwidth.likely), load.bandwidth.likely);
+    return timeout > 0 && speed > 0 && std::cmp_greater(load.disks.counted / speed, timeout);
+}
+
 std::string model_evidence(const migration::MigrationLoad& load,
                            const migration::MigrationSettings& settings, Basis basis) {
     const auto limit = binding_limit(settings);
@@ -226,11 +236,12 @@ Forecast Forecasts::from_model(const migration::MigrationLoad& load,
     const auto courses = migration::forecast(load, numbers.settings, downtime);
     // The lower bound of an attempt that times out is the timeout itself.
     const auto least = best.moved() ? best.duration + assumptions.setup : best.duration;
-    Forecast out{.basis = basis,
-                 .range = {.min_seconds = seconds_rounded_up(least)},
-                 .converges = courses.expected.moved(),
-                 .speed = basis == Basis::assumed ? 0 : load.bandwidth.likely,
-                 .dirty_rate = load.dirty_rate.likely};
+    Forecast out{
+        .basis = basis,
+        .range = {.min_seconds = seconds_rounded_up(least)},
+        .converges = courses.expected.moved() && !claims_outlast_timeout(load, numbers.settings),
+        .speed = basis == Basis::assumed ? 0 : load.bandwidth.likely,
+        .dirty_rate = load.dirty_rate.likely};
     if (!out.converges) {
         out.certain = basis == Basis::measured && limit && !best.moved();
         out.evidence = model_evidence(load, numbers.settings, basis);
@@ -322,6 +333,8 @@ Forecast Forecasts::of(const kube::Vmi& vmi, std::uint64_t disk_bytes) const {
     out.disk_bytes = load.disks.counted;
     if (!out.converges && meets_broken_network(*objects_, history_, vmi)) {
         out.advice.fix = "repair the network or the firewall that broke the VM's last migration";
+    } else if (!out.converges && claims_outlast_timeout(load, numbers.settings)) {
+        out.advice.fix = "raise the VM's completionTimeoutPerGiB or bandwidthPerMigration";
     } else if (!out.converges) {
         out.advice = advise_tune(load, numbers.settings, vmi);
     }

@@ -15,15 +15,13 @@
 namespace scout::drain {
 
 void DiskMoves::adopt() {
-    const auto& records = run_->progress.records;
     for (const auto& [vm, open] : open_moves(run_->objects())) {
-        const auto node = records.find(open.drained);
-        if (!run_->is_loaded || node == records.end() || moves_.contains(vm)) {
+        if (!run_->is_loaded || !is_own_move(run_->progress, vm, open) || moves_.contains(vm)) {
             continue;
         }
         // Another run may be draining a node that this upgrade has not reached.
         const bool is_ours =
-            node->second.holder || !cluster::disk_move::is_driven(open, run_->wall);
+            run_->record(open.drained).holder || !cluster::disk_move::is_driven(open, run_->wall);
         if (is_ours && known_.insert(open.id).second) {
             moves_.emplace(vm,
                            Move{.reconciler = {{.vm = vm, .attempts = run_->task.settings.attempts},
@@ -175,7 +173,7 @@ void DiskMoves::report_left() {
         left_open_[vm] = move.drained;
     }
     for (const auto& [vm, open] : open_moves(run_->objects())) {
-        if (run_->progress.records.contains(open.drained) && !known_.contains(open.id)) {
+        if (is_own_move(run_->progress, vm, open) && !known_.contains(open.id)) {
             left_open_[vm] = open.drained;
         }
     }

@@ -172,6 +172,9 @@ void Mover::add_job(PlannedVm vm) {
             moved.insert(std::ranges::lower_bound(moved, vm.vmi), vm.vmi);
         }
     }
+    if (vm.moves_disks && std::ranges::count(run_->record(vm.node).disk_moves, vm.vmi) == 0) {
+        run_->record(vm.node).disk_moves.push_back(vm.vmi);
+    }
     jobs_.push_back({.vm = std::move(vm), .uid = vmi->meta.uid, .since = run_->now});
     blocked_at_.reset();
 }

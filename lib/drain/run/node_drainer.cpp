@@ -134,6 +134,7 @@ Next NodeDrainer::move_vms() {
     mover_.reset();
     for (const auto& node : nodes) {
         run_->record(node).phase = Phase::drained;
+        run_->record(node).disk_moves.clear();
         run_->emit({.event = "drained",
                     .node = node,
                     .text = fmt::format(

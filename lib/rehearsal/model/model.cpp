@@ -271,9 +271,14 @@ void Model::add_disks_and_forecast(Workload& vm) {
         vm.pending_copy = static_cast<std::int64_t>(cluster::copied_disks(*vm.vmi).counted);
         vm.stays_local = names_unshared_claim(view_.index(), *vm.vmi);
     } else if (disk_planner_ && cluster::has_disks_to_move(*vm.vmi)) {
-        apply_disk_plan(
-            disk_plans_.emplace_back(disk_planner_->plan(vm.name, procedure_.disks.storage_class)),
-            vm);
+        auto& plan =
+            disk_plans_.emplace_back(disk_planner_->plan(vm.name, procedure_.disks.storage_class));
+        if (const auto copy = forecast(vm, plan.bytes());
+            !copy.converges && plan.verdict() == migration::Verdict::can) {
+            plan.refuse("will-not-converge", "the copy is expected to time out: " + copy.evidence,
+                        "raise the VM's completionTimeoutPerGiB or bandwidthPerMigration");
+        }
+        apply_disk_plan(plan, vm);
     }
     take_forecast(forecast(vm, vm.disks == nullptr ? 0 : vm.disks->bytes()), vm);
 }
