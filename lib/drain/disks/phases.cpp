@@ -112,7 +112,8 @@ private:
     void create_migration(std::string_view prefix, std::string_view hostname) {
         out_.operation = op::CreateMigration{
             .vmi = meta_of(view_.vmi),
-            .name = fmt::format("{}{}-{}", prefix, record_.id, meta_of(view_.vm).version),
+            .name = fmt::format("{}{}-{}-{}", prefix, record_.id, meta_of(view_.vm).version,
+                                memory_.attempts.size() + 1),
             .hostname = std::string{hostname},
             .drained = record_.drained};
     }
