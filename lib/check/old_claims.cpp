@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The claims that disk moves have left behind.
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -18,13 +19,32 @@
 namespace scout::check {
 namespace {
 
+remedy::Remedy claim_deletion(const cluster::SchedulingObjects& objects,
+                              const cluster::VolumeClaim& claim) {
+    // CDI would create the claim of a DataVolume again.
+    const auto* kind = claim.owner_kind == "DataVolume" ? "DataVolume" : "PersistentVolumeClaim";
+    remedy::Remedy out{.text =
+                           "once you have verified the guest's data, delete the claim and any "
+                           "ended launcher pod that holds it",
+                       .named_risk = "deletes-data"};
+    // A claim stays Terminating while a pod names it, even one that has ended.
+    for (const auto& pod : cluster::guarding::in_namespace(objects.pods, claim.meta.space.view())) {
+        if (pod.final && pod.launcher && std::ranges::count(pod.pod.claims, claim.meta.name) > 0) {
+            out.actions.emplace_back(
+                remedy::Delete{.object = cluster::object_ref("Pod", pod.meta)});
+        }
+    }
+    out.actions.emplace_back(remedy::Delete{.object = cluster::object_ref(kind, claim.meta)});
+    return out;
+}
+
 void find_labelled_claims(const Evaluation& input, Findings& out) {
     namespace marks = cluster::disk_move;
     using cluster::Input;
     const cluster::Coverage coverage(input.dump);
     for (const auto& claim : input.dump.objects.scheduling->claims) {
         const auto role = claim.labels.find(marks::role_label);
-        if (!role || claim.claim.deleting) {
+        if (!role) {
             continue;
         }
         const auto vm = fmt::format("{}/{}", claim.meta.space.view(),
@@ -32,19 +52,13 @@ void find_labelled_claims(const Evaluation& input, Findings& out) {
         if (role == marks::role_new && input.adviser().guard().disks_of(vm).has_record) {
             continue;
         }
-        // CDI would create the claim of a DataVolume again.
-        const auto* kind =
-            claim.owner_kind == "DataVolume" ? "DataVolume" : "PersistentVolumeClaim";
         const bool is_old = role == marks::role_old;
-        Problem problem{
-            .code = Code::old_claim,
-            .cause = is_old ? "disk-moved" : "disk-unused",
-            .summary = is_old ? "a claim that a disk has moved from"
-                              : "a claim of a disk move that did not finish",
-            .text = fmt::format("A disk move of {} has left this claim behind.", vm),
-            .remedy = {.text = "delete the claim once you have verified the guest's data",
-                       .actions = {remedy::Delete{.object = cluster::object_ref(kind, claim.meta)}},
-                       .named_risk = "deletes-data"}};
+        Problem problem{.code = Code::old_claim,
+                        .cause = is_old ? "disk-moved" : "disk-unused",
+                        .summary = is_old ? "a claim that a disk has moved from"
+                                          : "a claim of a disk move that did not finish",
+                        .text = fmt::format("A disk move of {} has left this claim behind.", vm),
+                        .remedy = claim_deletion(*input.dump.objects.scheduling, claim)};
         if (const auto missing = coverage.first_missing({Input::vms, Input::vmis, Input::pods})) {
             problem.remedy = {.text = fmt::format(
                                   "keep the claim, because it may be in use and the input lacks {}",

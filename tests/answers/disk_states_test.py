@@ -7,7 +7,7 @@ import json
 import unittest
 
 from check_test import HealthyCluster
-from cluster_builder import DAY, ago, set_condition, uid_of
+from cluster_builder import DAY, ago, end_pod, name_of, set_condition, uid_of
 from guard_test import claim_volume
 from harness import AnswerTest, without
 from static_disks import add_class, add_free_volume, add_local_vm
@@ -279,6 +279,15 @@ class OldClaimTest(DiskTest):
         move.old["metadata"]["ownerReferences"] = [{"kind": "DataVolume", "name": OLD}]
         self.assertEqual(self.commands(move), [f"kubectl delete datavolume {OLD} -n prod"])
         self.assertEqual(len(self.commands(Move(OLD, OLD, OLD).labelled(NEW, "unused"))), 1)
+
+    def test_an_ended_launcher_would_keep_the_claim(self):
+        move = Move(NEW, NEW, NEW).labelled()
+        source = move.render(move.vmi, "first", 2 * DAY)
+        source["spec"]["volumes"] = [claim_volume(OLD)]
+        move.run(source, "n2", 2 * DAY)
+        end_pod(source, 600)
+        move.old["metadata"]["deletionTimestamp"] = ago(60)
+        self.assertEqual([each.split()[3] for each in self.commands(move)], [name_of(source), OLD])
 
     def test_a_move_stays_verified_after_its_old_claim_is_deleted(self):
         move = Move(NEW, NEW, NEW).recorded().labelled(NEW).restarted_after("began")
