@@ -34,7 +34,8 @@ scout_library(cli
         evacuation/protection_causes.cpp evacuation/source_webhook.cpp
         listing/listing.cpp
         migrate/cancel_move.cpp migrate/follow_move.cpp migrate/forecast_output.cpp migrate/make_move.cpp
-        migrate/move_numbers.cpp migrate/move_output.cpp
+        migrate/move_numbers.cpp migrate/move_output.cpp migrate/disk_output.cpp migrate/disk_run.cpp
+        migrate/move_disks.cpp
         migrations/activity_display.cpp migrations/activity_output.cpp migrations/activity_watch.cpp
         migrations/dump_activity.cpp migrations/transfer_jobs.cpp
         output/plugin_wording.cpp output/advice_parts.cpp output/answers.cpp output/cause_entries.cpp
