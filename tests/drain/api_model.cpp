@@ -19,6 +19,21 @@ WallTime wall_time(int seconds) {
     return WallTime{std::chrono::seconds{1'800'000'000 + seconds}};
 }
 
+std::string fill(std::string_view text, std::initializer_list<std::string_view> values) {
+    std::string out;
+    for (const auto value : values) {
+        const auto at = text.find('$');
+        out.append(text.substr(0, at)).append(value);
+        text.remove_prefix(at + 1);
+    }
+    return out.append(text);
+}
+
+std::string owned_by(const std::string& kind, const std::string& name) {
+    return fill(R"(,"ownerReferences":[{"kind":"$","name":"$","uid":"$","controller":true}])",
+                {kind, name, name});
+}
+
 std::string Object::json() const {
     return R"({"metadata":{"namespace":")" + ns + R"(","name":")" + name + R"(","uid":")" + uid +
            R"(","resourceVersion":")" + std::to_string(version) + '"' + metadata + "}," + body +
@@ -66,8 +81,17 @@ const Object* Store::find(const std::string& kind, const std::string& name) cons
     return found == present_.end() ? nullptr : found->second;
 }
 
-Cache::Cache(const Store& store)
-    : store_(&store), builder_(drain_parts()), position_(store.history().size()) {
+std::vector<const Object*> Store::list(const std::string& kind) const {
+    std::vector<const Object*> out;
+    for (auto each = present_.lower_bound(kind + "/");
+         each != present_.end() && each->second->kind == kind; ++each) {
+        out.push_back(each->second);
+    }
+    return out;
+}
+
+Cache::Cache(const Store& store, bool moves_disks)
+    : store_(&store), builder_(drain_parts(moves_disks)), position_(store.history().size()) {
     for (const auto& object : store.history()) {
         if (store.find(object.kind, object.name) == &object) {
             apply(object);
@@ -79,6 +103,9 @@ void Cache::apply(const Object& object) {
     static kube::TextPool texts;
     static kube::JsonReader reader{texts};
     auto* kind = builder_.find({}, object.kind);
+    if (kind == nullptr) {
+        return;
+    }
     kind->remove({.space = object.ns, .name = object.name, .uid = object.uid, .version = {}});
     dump_.reset();
     if (!object.is_deleted) {
@@ -91,6 +118,7 @@ void Cache::apply(const Object& object) {
 
 Observation Cache::observe(int now, const std::string& silent) {
     Observation seen{.now = SteadyTime{std::chrono::seconds{1000 + now}}};
+    seen.wall = wall_time(now);
     for (; position_ < store_->history().size(); ++position_) {
         undelivered_.push_back(&store_->history()[position_]);
     }

@@ -3,9 +3,11 @@
 
 #include <cstddef>
 #include <deque>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/clock.h"
@@ -15,6 +17,12 @@
 namespace scout::drain::simulation {
 
 [[nodiscard]] WallTime wall_time(int seconds);
+
+/// Replaces each $ with the next value.
+[[nodiscard]] std::string fill(std::string_view text,
+                               std::initializer_list<std::string_view> values);
+/// For Object::metadata. The owner's UID is its name.
+[[nodiscard]] std::string owned_by(const std::string& kind, const std::string& name);
 
 struct Object {
     std::string kind;
@@ -33,14 +41,15 @@ struct Object {
 class Store {
 public:
     void put(Object object);
+    /// `key` is KIND/NAME.
+    void remove(const std::string& key);
     /// Also deletes the objects that are not among these.
     void replace(std::vector<Object> objects);
     [[nodiscard]] const Object* find(const std::string& kind, const std::string& name) const;
+    [[nodiscard]] std::vector<const Object*> list(const std::string& kind) const;
     [[nodiscard]] const std::deque<Object>& history() const { return history_; }
 
 private:
-    void remove(const std::string& key);
-
     std::deque<Object> history_;
     std::map<std::string, const Object*> present_;
 };
@@ -48,7 +57,7 @@ private:
 /// One client's lists and watches. The product's decoders read each object.
 class Cache {
 public:
-    explicit Cache(const Store& store);
+    explicit Cache(const Store& store, bool moves_disks = false);
 
     /// Applies the changes that have arrived. Those of the `silent` kind arrive later.
     [[nodiscard]] Observation observe(int now, const std::string& silent = {});

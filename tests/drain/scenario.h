@@ -74,6 +74,7 @@ struct Scenario {
     bool longhorn = false;
     bool ceph = false;
     bool evicts_pods = false;
+    bool pauses_briefly = false;  ///< each guest, on an I/O error, when it has migrated
     std::set<Fault> faults = {};
     Names waived = {};
 
@@ -83,7 +84,7 @@ struct Scenario {
                (at_once > 1 && (longhorn || ceph));
     }
     [[nodiscard]] bool must_complete() const {
-        return faults.empty() || *faults.rbegin() < Fault::node_deleted;
+        return !pauses_briefly && (faults.empty() || *faults.rbegin() < Fault::node_deleted);
     }
 };
 

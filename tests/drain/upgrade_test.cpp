@@ -52,6 +52,12 @@ TEST(SimulatedUpgrades, FindAVmThatStartedAndDiedBetweenTwoRuns) {
     EXPECT_GT(run_seeds(587, 1)["losses"], 0);
 }
 
+TEST(SimulatedUpgrades, ReportAPauseThatOnlyTheWatchSaw) {
+    auto report = simulate({.vms = 1, .pauses_briefly = true});
+    EXPECT_EQ(report.harms, Names{}) << report.trace;
+    EXPECT_GT(report.counts["losses"], 0);
+}
+
 TEST(ManySimulatedUpgrades, DoNoHarm) {
     EXPECT_GT(run_seeds(0, 1000)["completed"], 500);
 }

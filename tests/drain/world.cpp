@@ -94,7 +94,8 @@ void World::harm(const std::string& code, const std::string& subject) {
     log("HARM " + code + " " + subject);
 }
 
-Outcome World::perform(const op::PatchNode& patch) {
+Outcome patch_node(const op::PatchNode& patch, std::map<std::string, Machine>& machines,
+                   Store& store) {
     const auto* object = store.find("Node", patch.node);
     if (object == nullptr) {
         return {.code = Outcome::Code::not_found};
@@ -107,11 +108,17 @@ Outcome World::perform(const op::PatchNode& patch) {
     std::erase_if(machine.annotations, [](const auto& each) { return each.second.empty(); });
     machine.cordoned = patch.unschedulable.value_or(machine.cordoned);
     machine.was_cordoned = machine.was_cordoned || machine.cordoned;
-    if (patch.unschedulable == false && std::exchange(machine.osd_evicted, false)) {
-        recover_storage(machine);
-    }
     store.put(node_object(machine));
     return {.node = decoded_node(*store.find("Node", patch.node))};
+}
+
+Outcome World::perform(const op::PatchNode& patch) {
+    auto outcome = patch_node(patch, machines, store);
+    if (outcome.is_ok() && patch.unschedulable == false &&
+        std::exchange(machines.at(patch.node).osd_evicted, false)) {
+        recover_storage(machines.at(patch.node));
+    }
+    return outcome;
 }
 
 Outcome World::perform(const op::EvictPod& evict) {

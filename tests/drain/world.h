@@ -167,6 +167,8 @@ private:
     bool has_failed_migration_ = false;
 };
 
+Outcome patch_node(const op::PatchNode& patch, std::map<std::string, Machine>& machines,
+                   Store& store);
 [[nodiscard]] Object node_object(const Machine& machine);
 [[nodiscard]] std::vector<Object> objects_of(const World& world);
 

@@ -240,6 +240,11 @@ void World::arrive(Move& move) {
     guest.node = move.target;
     guest.pod = move.uid;
     after(1, [&move] { move.phase = "Succeeded"; });
+    if (scenario.pauses_briefly) {
+        lose(guest, Death::pause);
+        publish();
+        guest.is_paused = false;
+    }
     if (is_lethal) {
         guest.is_doomed = dice.chance(60);
         after(guest.is_doomed ? dice.between(0, 4) : dice.between(5, 60), guest,

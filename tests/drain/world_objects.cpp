@@ -13,22 +13,6 @@ namespace {
 
 using Objects = std::vector<Object>;
 
-/// Replaces each $ with the next value.
-std::string fill(std::string_view text, std::initializer_list<std::string_view> values) {
-    std::string out;
-    for (const auto value : values) {
-        const auto at = text.find('$');
-        out.append(text.substr(0, at)).append(value);
-        text.remove_prefix(at + 1);
-    }
-    return out.append(text);
-}
-
-std::string owned_by(const std::string& kind, const std::string& name) {
-    return fill(R"(,"ownerReferences":[{"kind":"$","name":"$","uid":"$","controller":true}])",
-                {kind, name, name});
-}
-
 Object pod(const std::string& name, const std::string& node, const std::string& metadata,
            bool is_ready) {
     return {
@@ -184,6 +168,7 @@ Object node_object(const Machine& machine) {
         machine.name + "-" + std::to_string(machine.uid),
         fill(
             R"(,"annotations":$,"labels":{"kubernetes.io/hostname":"$","kubernetes.io/arch":"amd64",)"
+            R"("cpu-vendor.node.kubevirt.io/Intel":"true","host-model-cpu.node.kubevirt.io/Nehalem":"true",)"
             R"("cpu-model.node.kubevirt.io/Nehalem":"true","kubevirt.io/schedulable":"$"$})",
             {boost::json::serialize(boost::json::value_from(machine.annotations)), machine.name,
              machine.handler ? "true" : "false",
