@@ -199,7 +199,9 @@ std::vector<NextCommand> next_commands(const migration::PrintedCommands& command
     // After a split, the VMI still names the claims that the guest has left.
     if (end.reason != "split") {
         add(end.old_claims, "Old claims",
-            "Once you have checked the guest's data, delete them with:");
+            "Their deletion waits for the ended launcher pod, which 'scoutctl check --code "
+            "old-claim' names. Once you have checked the guest's data, delete that pod, and then "
+            "them:");
         add(end.unused_claims, "Unused claims", "Another move can reuse them. To delete them:");
     }
     return out;
