@@ -235,7 +235,7 @@ void add_risks(const Objects& objects, const kube::Vmi& vmi, DiskForecast& out) 
     auto& issues = out.plan.issues;
     if (const auto found = std::ranges::find(issues, "capacity-not-published", &DiskIssue::code);
         found != issues.end()) {
-        const auto& unseen = *found;
+        const auto unseen = std::move(*found);
         issues.erase(found);
         add_doubt(out, unseen.code, unseen.text, "check the free space for " + out.target);
     }
