@@ -99,23 +99,30 @@ bool warn_of_volume_migration(const Session& session, const std::string& vm,
     return is_pending;
 }
 
-}  // namespace
-
-int cancel_moves(Session& session, const std::string& vm) {
-    const auto fail_with = [&session](Error error) {
-        return session.fail_with(std::move(error).within("migrate --cancel"));
-    };
+Result<std::string> qualified_vm_name(Session& session, const std::string& vm) {
     auto name = session.vm(vm);
     if (!name) {
-        return fail_with(name.error());
+        return name;
     }
     if (name->find('/') == std::string::npos) {
         name->insert(0, session.default_ns() + "/");
     }
     const auto slash = name->find('/');
     if (slash == 0 || slash + 1 == name->size()) {
-        return fail_with(
-            {Errc::invalid, fmt::format("expected NAME or NAMESPACE/NAME, found '{}'", vm)});
+        return fail(Errc::invalid, fmt::format("expected NAME or NAMESPACE/NAME, found '{}'", vm));
+    }
+    return name;
+}
+
+}  // namespace
+
+int cancel_moves(Session& session, const std::string& vm) {
+    const auto fail_with = [&session](Error error) {
+        return session.fail_with(std::move(error).within("migrate --cancel"));
+    };
+    const auto name = qualified_vm_name(session, vm);
+    if (!name) {
+        return fail_with(name.error());
     }
     LiveCluster live(session);
     if (const auto connected = live.connect(); !connected) {
