@@ -367,6 +367,10 @@ void Decider::revert() {
     } else if (view_.vmi_side(record_) != Side::old_claims || !view_.is_observed()) {
         wait_for("KubeVirt to give the VMI its old claims");
     } else if (!view_.has_pending_copy() || has_waited("the cancellation", reaction_limit)) {
+        if (view_.has_pending_copy()) {
+            record_.detail +=
+                "; the VMI still lists the copy, so restart the VM before it migrates";
+        }
         record_.good = Side::old_claims;
         record_.phase = Phase::finishing;
     }
@@ -415,7 +419,10 @@ void Decider::without_guest() {
         change(run_strategy_spec("Manual", false));
         return;
     }
-    if (record_.phase == Phase::holding && !view_.has_request("Stop") &&
+    // From now on, only the owner's stop removes such a VMI.
+    const bool stays = is_final(view_.vmi) && !is_deleted(view_.vmi) &&
+                       text(view_.vm, "/status/runStrategy") == "Manual";
+    if (record_.phase == Phase::holding && !stays && !view_.has_request("Stop") &&
         find_by(view_.events, "/reason", "ShuttingDown").is_null() &&
         (is_final(view_.vmi) || !find_by(view_.events, "/reason", "Stopped").is_null())) {
         record_.start = true;  // KubeVirt may have removed a dead VMI before it saw Manual.

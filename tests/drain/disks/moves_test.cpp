@@ -124,6 +124,13 @@ TEST(SimulatedDiskMove, OneSeedGivesOneTrace) {
     EXPECT_EQ(first.trace, again.trace);
 }
 
+TEST(SimulatedDiskMove, LeavesAVmStoppedThatItsOwnerRestartedAndThenStopped) {
+    Trial trial(layout_of(2351), 2351);
+    move_one(trial);
+    expect_each(trial.counts, {"guest-killed", "command-killed", "owner-restarts", "owner-stops"});
+    EXPECT_TRUE(trial.harms.empty()) << trial.trace;
+}
+
 TEST(SimulatedDiskMove, LeavesAVmThatRunsOnceAlone) {
     Trial trial({.strategy = "Once"}, 0);
     const auto changes = trial.store.history().size();
