@@ -250,6 +250,9 @@ class BasicsTest(Comparisons, Kills):
 
     def test_rights(self):
         reader = documented_role("scoutctl.md", "scoutctl-reader")["rules"]
+        # The role of 0.8.0 lacks these, and only a disk move may need them.
+        added = {"limitranges", "storageprofiles", "csistoragecapacities"}
+        reader = [rule | {"resources": sorted(set(rule["resources"]) - added)} for rule in reader]
         drainer = [rule | {"resources": [resource], "verbs": [verb]}
                    for rule in documented_role("drain.md", "scoutctl-drainer")["rules"]
                    for resource in rule["resources"] for verb in rule["verbs"]]
