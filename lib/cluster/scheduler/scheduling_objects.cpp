@@ -263,8 +263,8 @@ Result<VolumeClaim> decode_volume_claim(JsonObject& object) {
     claim.lost = phase == "Lost";
     out.is_block = mode == "Block";
     claim.deleting = deletion.has_value();
-    const auto has = [&modes](const char* mode) {
-        return std::find(modes.begin(), modes.end(), mode) != modes.end();
+    const auto has = [&modes](const char* access) {
+        return std::find(modes.begin(), modes.end(), access) != modes.end();
     };
     claim.one_pod = has("ReadWriteOncePod");
     claim.shared = has("ReadWriteMany");

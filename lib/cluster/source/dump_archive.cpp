@@ -209,7 +209,7 @@ Status read_archive(const ByteSource& source, const std::function<Status(Archive
                     "reading an archive needs libarchive.so.13: install it (Debian: libarchive13) "
                     "or unpack the archive");
     }
-    ByteSource bytes = std::cref(source);
+    ByteSource bytes = [&source] { return source(); };
     const auto head = peek_bytes(bytes, archive_head_bytes);
     if (!head) {
         return fail(head.error());

@@ -213,7 +213,7 @@ private:
             return within_limits_;
         });
         // gzip's checksum comes after the archive's end.
-        return read ? skip_rest(counted(std::cref(source))) : read;
+        return read ? skip_rest(counted([&source] { return source(); })) : read;
     }
 
     void read_entry(ArchiveEntry entry, const StreamOrigin& archive) {

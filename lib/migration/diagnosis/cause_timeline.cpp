@@ -319,8 +319,8 @@ void weigh_timeline(const CauseFacts& facts, const Testimony& said, CauseAnswer&
     if (!answer.cause || answer.unseen || has_only_migrated(facts)) {
         return;
     }
-    const auto seen =
-        timeline::symptoms(facts, said, answer) & (has_left(facts) ? timeline::deletion : ~0U);
+    const auto seen = timeline::symptoms(facts, said, answer) &
+                      (has_left(facts) ? unsigned{timeline::deletion} : ~0U);
     const auto end = timeline::first_sign(facts);
     const auto* error = timeline::launcher_end(facts);
     const bool blamed = is_dated(end) && timeline::blame_neighbour(facts, seen, end, answer);
