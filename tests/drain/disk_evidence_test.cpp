@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 #include <gtest/gtest.h>
 
+#include "cluster/disks/disk_plan.h"
 #include "drain/disks/evidence.h"
 #include "drain/disks/reconciler.h"
 #include "drain/disks/writes.h"
@@ -118,6 +119,18 @@ TEST(DiskRecord, AnEditedOneGivesOnlyBlankClaimsAndClaimVolumes) {
     EXPECT_TRUE(view.has_made(record, disk));
     disk.old_claim = "foreign";
     EXPECT_FALSE(view.has_made(record, disk));
+}
+
+TEST(DiskRecord, TheCreatedClaimHasThePlannedSpec) {
+    cluster::DiskPlan plan;
+    plan.disks.emplace_back().selector.labels.emplace("owner", "db");
+    cluster::DiskFit fit;
+    fit.bindings.push_back({.volume = "pv-1"});
+    const auto disk = cluster::record_disks(plan, fit).front();
+    const auto planned = json::parse(disk.manifest);
+    const json::value claim(create_claim(nullptr, copying(), disk).body);
+    EXPECT_EQ(text(claim, "/spec/selector/matchLabels/owner"), "db");
+    EXPECT_EQ(at(claim, "/spec"), at(planned, "/spec"));
 }
 
 TEST(DiskRecord, AFenceIsNotTakenForAnEvacuation) {

@@ -159,9 +159,9 @@ op::CreateObject create_claim(const json::value& vm, const Record& record, const
     const auto meta = meta_of(vm);
     auto planned = parse_object(disk.manifest);
     json::object body{{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}};
-    body["spec"] =
-        pick(planned, "spec",
-             {"accessModes", "resources", "storageClassName", "volumeMode", "volumeName"});
+    body["spec"] = pick(
+        planned, "spec",
+        {"accessModes", "resources", "selector", "storageClassName", "volumeMode", "volumeName"});
     body["metadata"] = pick(planned, "metadata", {"labels"});
     child(body, "metadata")["annotations"] =
         pick(child(planned, "metadata"), "annotations",
