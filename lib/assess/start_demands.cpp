@@ -4,7 +4,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +16,7 @@
 #include "assess/start_steps.h"
 #include "assess/vm_facts.h"
 #include "cluster/guard/by_name.h"
+#include "cluster/model/name_list.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "migration/placement/node_selector.h"
 
@@ -94,18 +94,10 @@ std::vector<migration::NodeRequirement> label_demands(const migration::schedulin
     return out;
 }
 
-std::string first_few(std::span<const std::string> names) {
-    constexpr std::size_t shown = 3;
-    return names.size() <= shown
-               ? fmt::format("{}", fmt::join(names, ", "))
-               : fmt::format("{} and {} more", fmt::join(names.first(shown), ", "),
-                             names.size() - shown);
-}
-
 std::string names_of_nodes(const std::vector<const kube::Node*>& nodes) {
     std::vector<std::string> names(nodes.size());
     std::ranges::transform(nodes, names.begin(), [](const auto* node) { return node->meta.name; });
-    return first_few(names);
+    return cluster::first_names(names, 3);
 }
 
 void name_unmet_label(const std::vector<kube::Node>& nodes, const migration::scheduling::Pod& pod,
@@ -156,7 +148,8 @@ std::string device_users_text(const cluster::SchedulingObjects& objects,
         }
     }
     return users.empty() ? ""
-                         : fmt::format("The device {} is used by {}.", device, first_few(users));
+                         : fmt::format("The device {} is used by {}.", device,
+                                       cluster::first_names(users, 3));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/shell_word.h"
+#include "cluster/guard/subject.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/guard_objects.h"
 #include "drain/lookup.h"
@@ -14,16 +15,15 @@ namespace scout::drain {
 namespace {
 
 std::optional<OpenMove> recorded_move(const cluster::Objects& objects, const cluster::Excerpt& vm) {
-    const auto text = vm.annotations.find(cluster::disk_move::record_annotation);
-    if (!text) {
+    auto record = cluster::guarding::open_move(&vm);
+    if (!record) {
         return std::nullopt;
     }
-    auto record = cluster::disk_move::parse_record(*text);
-    if (!record) {
+    if (!*record) {
         const auto* vmi = find_named(objects.vmis, cluster::full_name(vm.meta));
         return OpenMove{.source = vmi == nullptr ? "" : vmi->node.str()};
     }
-    return record->vm_uid == vm.meta.uid ? std::optional{std::move(*record)} : std::nullopt;
+    return std::move(**record);
 }
 
 }  // namespace

@@ -1,52 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drain/record.h"
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include <boost/describe/class.hpp>
-#include <boost/describe/enum_from_string.hpp>
 #include <boost/describe/enum_to_string.hpp>
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include "base/result.h"
 #include "base/text/described_json.h"
+#include "base/text/versioned_record.h"
 
 namespace scout::drain {
-namespace {
-
-/// What decides whether the rest can be understood.
-struct RecordHead {
-    std::int64_t version = 0;
-    std::string phase;
-};
-BOOST_DESCRIBE_STRUCT(RecordHead, (), (version, phase))
-
-}  // namespace
 
 std::string_view to_string(Phase phase) noexcept {
     return boost::describe::enum_to_string(phase, "");
 }
 
 Result<Record> parse_record(std::string_view text) {
-    auto head = described::parse<RecordHead>(text);
-    if (!head) {
-        return fail(std::move(head.error()));
-    }
-    if (head->version != Record{}.version) {
-        return fail(Errc::invalid, fmt::format("expected version {}, found {}; a newer scoutctl "
-                                               "may have written it",
-                                               Record{}.version, head->version));
-    }
-    if (auto phase = Phase::waiting;
-        !boost::describe::enum_from_string(head->phase.c_str(), phase)) {
-        return fail(Errc::invalid, fmt::format("the phase '{}' is not known", head->phase));
-    }
-    return described::parse<Record>(text);
+    return described::parse_versioned<Record>(text);
 }
 
 std::string record_text(const Record& record) {

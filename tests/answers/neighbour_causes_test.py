@@ -5,16 +5,10 @@ import unittest
 
 from cluster_builder import ago, set_condition, set_phase, terminated, uid_of
 from end_timeline_test import END, EndTest, Scene
-from start_causes_test import AGE, NO_MATCH, CausesCase
+from start_causes_test import AGE, NO_MATCH, CausesCase, StartCase
 
 
-class StartTest(CausesCase):
-    def setUp(self):
-        super().setUp()
-        self.vmi = self.cluster.vm("app", None, age=AGE)
-        self.vm = self.cluster.get("VirtualMachine", "app")
-        self.pod = self.cluster.launcher(self.vmi)
-
+class StartTest(StartCase):
     def assert_down(self, cause, *names):
         (finding,) = self.findings("vm-down")
         self.assertEqual(finding["cause"], cause)

@@ -27,13 +27,15 @@ class CausesCase(AnswerTest):
         return [each for each in self.ask("check")["findings"] if each["code"] == code]
 
 
-class StartTest(CausesCase):
+class StartCase(CausesCase):
     def setUp(self):
         super().setUp()
         self.vmi = self.cluster.vm("app", None, age=AGE)
         self.vm = self.cluster.get("VirtualMachine", "app")
         self.pod = self.cluster.launcher(self.vmi)
 
+
+class StartTest(StartCase):
     def assert_down(self, cause, *names):
         (finding,) = self.findings("vm-down")
         self.assertEqual(finding["cause"], cause)

@@ -9,10 +9,12 @@
 
 #include "cluster/disks/storage_index.h"
 #include "cluster/guard/by_name.h"
+#include "migration/scheduler/node_use.h"
 
 namespace scout::cluster::disks {
 namespace {
 
+using migration::scheduling::amount_of;
 using migration::scheduling::Resources;
 
 void count_claim(const std::string& storage_class, std::int64_t request, Resources& use) {
@@ -23,11 +25,6 @@ void count_claim(const std::string& storage_class, std::int64_t request, Resourc
         auto& sum = use[prefix + "requests.storage"];
         sum = std::min(sum + request, max_sum);
     }
-}
-
-std::int64_t amount_in(const Resources& amounts, const std::string& name) {
-    const auto found = amounts.find(name);
-    return found == amounts.end() ? 0 : found->second;
 }
 
 }  // namespace
@@ -56,8 +53,8 @@ void check_claim_quota(const SchedulingObjects& objects, const DiskPlan& plan,
     }
     for (const auto& quota : quotas) {
         for (const auto& [name, needed] : needs) {
-            const auto unused = amount_in(quota.hard, name) - amount_in(quota.used, name);
-            const auto left = unused - std::min(unused, amount_in(earlier, name));
+            const auto unused = amount_of(quota.hard, name) - amount_of(quota.used, name);
+            const auto left = unused - std::min(unused, amount_of(earlier, name));
             if (quota.scopes.empty() && quota.hard.contains(name) && needed > left) {
                 const bool is_size = name.ends_with("requests.storage");
                 out.refuse(

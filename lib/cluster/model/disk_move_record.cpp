@@ -3,26 +3,17 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
-#include <boost/describe/enum_from_string.hpp>
 #include <boost/describe/enum_to_string.hpp>
 #include <boost/json/serialize.hpp>
-#include <fmt/format.h>
 
 #include "base/text/described_json.h"
+#include "base/text/versioned_record.h"
 #include "kube/json/timestamps.h"
 #include "migration/core/label_syntax.h"
 
 namespace scout::cluster::disk_move {
 namespace {
-
-/// What decides whether the rest can be understood.
-struct RecordHead {
-    std::int64_t version = 0;
-    std::string phase;
-};
-BOOST_DESCRIBE_STRUCT(RecordHead, (), (version, phase))
 
 bool is_complete(const Record& record) {
     return !record.disks.empty() &&
@@ -48,20 +39,7 @@ std::string_view to_string(Side side) noexcept {
 }
 
 Result<Record> parse_record(std::string_view text) {
-    auto head = described::parse<RecordHead>(text);
-    if (!head) {
-        return fail(std::move(head.error()));
-    }
-    if (head->version != Record{}.version) {
-        return fail(Errc::invalid, fmt::format("expected version {}, found {}; a newer scoutctl "
-                                               "may have written it",
-                                               Record{}.version, head->version));
-    }
-    if (auto phase = Phase::holding;
-        !boost::describe::enum_from_string(head->phase.c_str(), phase)) {
-        return fail(Errc::invalid, fmt::format("the phase '{}' is not known", head->phase));
-    }
-    auto record = described::parse<Record>(text);
+    auto record = described::parse_versioned<Record>(text);
     if (record && !is_complete(*record)) {
         return fail(Errc::invalid, "it does not name the claims");
     }
