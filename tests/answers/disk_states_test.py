@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The state of a volume migration, whoever began it, and the claims that scoutctl's moves leave behind."""
+"""The state of any volume migration, and the claims that scoutctl's moves leave behind."""
 
 import copy
 import functools

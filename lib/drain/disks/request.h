@@ -28,7 +28,7 @@ struct Request {
     std::string target = {};       ///< the node; empty for any
     std::string hostname = {};     ///< its label kubernetes.io/hostname
     std::string drained = {};
-    int attempts = 3;                      ///< migrations in this run, whoever creates them
+    int attempts = 3;                      ///< migrations in this run, including KubeVirt's own
     std::chrono::milliseconds timeout{0};  ///< after which the move goes back; 0 for none
     Side keep = Side::unknown;             ///< the user's choice, if the move is undecided
 };
