@@ -192,10 +192,10 @@ class ComponentsTest(AnswerTest):
 
     def test_a_hotplugged_disk(self):
         self.cluster.vmi["spec"]["volumes"].append({"name": "data", "dataVolume": {"name": "d", "hotpluggable": True}})
-        self.assertEqual(self.vm()["notAgainst"], ["taint", "shutdown"])
+        self.assertEqual(self.vm()["notAgainst"], ["disk", "taint", "memory", "shutdown"])
         self.cluster.vmi["spec"]["volumes"].pop()
         self.cluster.vmi["status"]["volumeStatus"].append({"name": "data", "hotplugVolume": {"attachPodName": "hp"}})
-        self.assertEqual(self.vm()["notAgainst"], ["taint", "shutdown"])
+        self.assertEqual(self.vm()["notAgainst"], ["disk", "taint", "memory", "shutdown"])
 
     def test_doctor_is_recommended_only_for_causes_that_it_can_fix(self):
         def recommends():
@@ -210,7 +210,7 @@ class ComponentsTest(AnswerTest):
         volumes.append({"name": "data", "dataVolume": {"name": "d", "hotpluggable": True}})
         self.assertEqual(recommends(), ["hotpluggable"])
         self.stock()
-        self.assertEqual(recommends(), ["doctor", "hotpluggable"])
+        self.assertEqual(recommends(), ["hotpluggable"])
         volumes.pop()
         self.assertEqual(recommends(), ["doctor"])
 

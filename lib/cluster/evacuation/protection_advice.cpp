@@ -21,8 +21,9 @@ constexpr const char* escalation_advice =
 constexpr const char* doctor_advice =
     "run 'scoutctl doctor' for the fixes for KubeVirt and the kubelet";
 constexpr const char* hotplug_advice =
-    "migrate the VM before its node is shut down or gets a NoExecute taint, or list its hotplugged "
-    "disk in the VM's template without hotpluggable: true (effective at its next start)";
+    "migrate the VM before its node comes under pressure, is shut down or gets a NoExecute taint, "
+    "or list its hotplugged disk in the VM's template without hotpluggable: true (effective at its "
+    "next start)";
 
 /// How it gets the time that it needs.
 std::string raise_advice(migration::StopLimit limit, seconds needed) {
@@ -113,14 +114,8 @@ std::string causes_advice(const migration::ProtectionAnswer& answer, bool hotplu
     if (answer.verdict != ProtectionVerdict::guarded || answer.not_against.empty()) {
         return {};
     }
-    if (!hotplugged) {
-        return doctor_advice;
-    }
-    // No setting of KubeVirt or the kubelet keeps the disk's pod under a taint or in a shutdown.
-    const bool doctor_helps = answer.not_against.contains(migration::StopCause::disk) ||
-                              answer.not_against.contains(migration::StopCause::memory);
-    return doctor_helps ? std::string{hotplug_advice} + "; against node pressure, " + doctor_advice
-                        : hotplug_advice;
+    // None of doctor's fixes keeps the disk's pod running.
+    return hotplugged ? hotplug_advice : doctor_advice;
 }
 
 std::string with_logind_advice(std::string advice, const migration::ProtectionAnswer& answer,

@@ -93,7 +93,9 @@ void look_at_needed_pods(const kube::Vmi& vmi, const VmSurroundings& around,
                          migration::ProtectionFacts& facts) {
     if (vmi.traits.hotplugged) {
         auto& causes = facts.needed_pods["the pod of its hotplugged disk"];
-        causes = {migration::StopCause::taint, migration::StopCause::shutdown};
+        // That pod has no priority and almost no requests, so the kubelet evicts it early.
+        causes = {migration::StopCause::disk, migration::StopCause::taint,
+                  migration::StopCause::memory, migration::StopCause::shutdown};
     }
     if (around.components == nullptr || around.node_gone) {
         return;
