@@ -138,4 +138,25 @@ std::vector<migration::EvictionLine> LauncherRanks::lines(
     return lines;
 }
 
+std::map<std::string, std::uint64_t> LauncherRanks::headroom() const {
+    std::map<std::string, std::uint64_t> out;
+    for (const auto& pod : pods) {
+        const auto* usage = find(usages, pod.pod_uid);
+        const auto memory = usage == nullptr ? std::nullopt : usage->largest_container;
+        if (memory && memory->limit && !pod.guest.empty()) {
+            const auto left = *memory->limit - std::min(*memory->limit, memory->used);
+            auto& least = out.try_emplace(pod.guest, left).first->second;
+            least = std::min(least, left);
+        }
+    }
+    return out;
+}
+
+bool LauncherRanks::knows_limits() const {
+    return std::ranges::all_of(pods, [this](const LauncherPod& pod) {
+        const auto* usage = find(usages, pod.pod_uid);
+        return pod.guest.empty() || (usage != nullptr && usage->largest_container);
+    });
+}
+
 }  // namespace scout::agent

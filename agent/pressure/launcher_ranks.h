@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -48,6 +49,11 @@ struct LauncherRanks {
     /// `near`: those of which a threshold is near.
     [[nodiscard]] std::vector<migration::EvictionLine> lines(
         const std::set<migration::PressureSignal>& near = {}) const;
+
+    /// By VM, the bytes left below the launcher's memory limit. VMs without a limit are omitted.
+    [[nodiscard]] std::map<std::string, std::uint64_t> headroom() const;
+    /// Whether the containers of every launcher with a guest were measured.
+    [[nodiscard]] bool knows_limits() const;
 
 private:
     [[nodiscard]] bool knows(migration::PressureSignal signal) const noexcept;

@@ -79,7 +79,17 @@ PressureMetrics::PressureMetrics(prometheus::Registry& registry)
                       "kubelet does not wait."),
       short_guests_(
           registry, "virt_scout_kubelet_shutdown_short_guests",
-          "Guests that request more time to shut down than the kubelet gives at node shutdown.") {}
+          "Guests that request more time to shut down than the kubelet gives at node shutdown."),
+      headroom_(registry, "virt_scout_launcher_memory_headroom_bytes",
+                "Memory left below the launcher's limit; absent without a limit.") {}
+
+void PressureMetrics::take_headroom(const std::map<std::string, std::uint64_t>& bytes_by_vm) {
+    GaugeSet::Values values;
+    for (const auto& [vmi, bytes] : bytes_by_vm) {
+        values[{{"vm", vmi}}] = static_cast<double>(bytes);
+    }
+    headroom_.take(values);
+}
 
 void PressureMetrics::take(const std::vector<migration::ThresholdOutlook>& outlooks,
                            const pressure::NodeSample& sample) {

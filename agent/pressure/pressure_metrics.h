@@ -3,8 +3,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <prometheus/labels.h>
@@ -46,6 +48,7 @@ public:
               const pressure::NodeSample& sample);
     /// None given: the kubelet waits for no pod.
     void take_shutdown(std::optional<std::chrono::seconds> given, std::size_t short_guests);
+    void take_headroom(const std::map<std::string, std::uint64_t>& bytes_by_vm);
 
     prometheus::Counter& looks;
     prometheus::Counter& failed_looks;  ///< of which something could not be read
@@ -64,6 +67,7 @@ private:
     GaugeSet swap_;
     GaugeSet shutdown_grace_;
     GaugeSet short_guests_;
+    GaugeSet headroom_;
 };
 
 }  // namespace scout::agent

@@ -61,7 +61,22 @@ PressureWatch::Reading PressureWatch::Order::carry_out() const {
     if (with_pods) {
         read_usages(reading);
     }
+    if (requests) {
+        reading.memories = read_memories(*requests);
+    }
     return reading;
+}
+
+migration::PodMemories PressureWatch::Order::read_memories(
+    const migration::PodStandings& standings) const {
+    const pressure::PodCgroups cgroups(config.roots.cgroups, cgroup_root);
+    migration::PodMemories memories;
+    for (const auto& [uid, standing] : standings) {
+        if (const auto usage = cgroups.read_working_set(uid)) {
+            memories[uid] = {.usage = *usage, .request = standing.memory_request};
+        }
+    }
+    return memories;
 }
 
 /// A pod that is gone by now is no fault.
@@ -184,6 +199,9 @@ PressureWatch::Order PressureWatch::next_order(SteadyTime now) {
     }
     order.with_pods_memory = has_looked_at_kubelet();
     const bool close = next_look() < migration::PressurePolicy{}.quiet_look;
+    if (close) {
+        order.requests = launchers_.standings;
+    }
     order.with_pods = now >= pods_due_ || (close && now >= pods_due_ - quiet_pods + close_pods);
     if (order.with_pods) {
         pods_due_ = now + quiet_pods;
@@ -245,11 +263,13 @@ void PressureWatch::take(Reading reading, SteadyTime now) {
     count_huge_pages(reading.node);
     if (reading.usages) {
         launchers_.usages = *std::move(reading.usages);
+        metrics_.take_headroom(launchers_.headroom());
     }
     const auto& node = reading.node;
     launchers_.own_imagefs = node.own_imagefs;
     const auto changes =
-        pressure_.add(now, node.room, is_stalled(node.memory_stall) || is_stalled(node.io_stall));
+        pressure_.add(now, node.room, is_stalled(node.memory_stall) || is_stalled(node.io_stall),
+                      reading.memories ? &*reading.memories : nullptr);
     std::string faults;
     for (const auto& [subject, why] : node.faults) {
         append(faults, subject);

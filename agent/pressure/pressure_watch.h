@@ -105,6 +105,7 @@ private:
         /// None: not looked at this time.
         std::optional<LauncherRanks::ByPod<pressure::PodUsage>> usages;
         std::optional<Result<pressure::KubeletFiles>> kubelet;
+        std::optional<migration::PodMemories> memories = {};
     };
     /// What a look is to do, and all that it needs for it.
     struct Order {
@@ -116,9 +117,13 @@ private:
         bool with_storage = false;
         bool with_kubelet = false;
         bool with_pods_memory = false;
+        /// The launchers to compare with their requests. Only fast polls, which forecast, do so.
+        std::optional<migration::PodStandings> requests = {};
 
         [[nodiscard]] Reading carry_out() const;
         void read_usages(Reading& reading) const;
+        [[nodiscard]] migration::PodMemories read_memories(
+            const migration::PodStandings& standings) const;
     };
     using Storages = LauncherRanks::ByPod<pressure::PodStorage>;
     /// A walk through what launchers have on disk: on a slow one it takes longer than a look waits,

@@ -60,6 +60,12 @@ migration::PressureReport PressureWatch::report(SteadyTime now) const {
         report.lines.push_back(line);
     }
     report.order = launchers_.lines(pressure_.near());
+    for (const auto& [vmi, bytes] : launchers_.headroom()) {
+        if (bytes < migration::min_launcher_headroom) {
+            report.near_limit.push_back(vmi);
+        }
+    }
+    report.limits_checked = launchers_.knows_limits();
     if (settings_.is_known()) {
         report.graces = graces();
         report.graces->hard_alone = migration::hard_alone(report.lines);

@@ -105,6 +105,15 @@ spec:
             summary: Node {{ $labels.node }} is at or near its eviction threshold for {{ $labels.signal }}.
             runbook: docs/guide/monitor.md#virtscoutnodepressureexpected
 
+        - alert: VirtScoutLauncherNearLimit
+          expr: min by (namespace, node, vm) (virt_scout_launcher_memory_headroom_bytes) < 32 * 1024 * 1024
+          for: 2m
+          labels:
+            severity: warning
+          annotations:
+            summary: The launcher of VM {{ $labels.vm }} is within 32 MiB of its memory limit.
+            runbook: docs/guide/monitor.md#virtscoutlaunchernearlimit
+
     - name: virt-scout-components
       rules:
         # Also fires if no aggregator is running or scraped.

@@ -21,8 +21,7 @@
 namespace scout::check {
 namespace {
 
-/// A guest that has touched all its memory is close to the limit in percent, so this is absolute.
-constexpr std::uint64_t min_launcher_headroom = std::uint64_t{32} << 20U;
+using migration::min_launcher_headroom;
 
 /// The conditions and signals that show the node's pressure.
 std::set<std::string> pressure_signs(const fleet::PressureNode& node) {
@@ -103,7 +102,26 @@ std::map<std::string_view, std::uint64_t> launcher_limits(const cluster::Records
     return limits;
 }
 
-/// Agents report the memory usage only of the launchers that the kubelet would evict first.
+/// The VMs of one node that are near their memory limit.
+std::set<std::string> full_launchers(const migration::PressureReport& report,
+                                     const std::map<std::string_view, std::uint64_t>& limits) {
+    std::set<std::string> vms{report.near_limit.begin(), report.near_limit.end()};
+    // An agent before 0.9.0 reports only the usage of the pods that would be evicted first.
+    for (const auto& order : report.order) {
+        if (report.limits_checked || order.signal != migration::PressureSignal::memory_available) {
+            continue;
+        }
+        for (const auto& launcher : order.first) {
+            const auto limit = limits.find(launcher.pod_uid);
+            if (limit != limits.end() && !launcher.vmi.empty() &&
+                launcher.usage.value_or(0) + min_launcher_headroom > limit->second) {
+                vms.insert(launcher.vmi);
+            }
+        }
+    }
+    return vms;
+}
+
 void find_full_launchers(const Evaluation& input, Findings& out) {
     const auto limits = launcher_limits(input.dump.records);
     Problem problem{
@@ -114,24 +132,14 @@ void find_full_launchers(const Evaluation& input, Findings& out) {
                             "kernel kills the VM.",
                             byte_text(min_launcher_headroom)),
         .remedy = {.text = "raise the VM's memory limit, or additionalGuestMemoryOverheadRatio in "
-                           "the KubeVirt "
-                           "object, and restart the VM"}};
+                           "the KubeVirt object, and restart the VM"}};
     for (const auto& node : input.pressure().nodes) {
         if (!node.told || node.told->freshness != "fresh") {
             continue;
         }
-        for (const auto& order : node.told->report->order) {
-            if (order.signal != migration::PressureSignal::memory_available) {
-                continue;
-            }
-            for (const auto& launcher : order.first) {
-                const auto limit = limits.find(launcher.pod_uid);
-                if (limit != limits.end() && !launcher.vmi.empty() &&
-                    launcher.usage.value_or(0) + min_launcher_headroom > limit->second) {
-                    problem.remedy.actions = remedy::change_and_restart(launcher.vmi);
-                    out.add_vm(problem, launcher.vmi);
-                }
-            }
+        for (const auto& vm : full_launchers(*node.told->report, limits)) {
+            problem.remedy.actions = remedy::change_and_restart(vm);
+            out.add_vm(problem, vm);
         }
     }
 }

@@ -12,7 +12,7 @@ scout_library(migration
         evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_moves.cpp
         evacuation/evacuation_outlook.cpp evacuation/evacuation_reasons.cpp evacuation/evacuation_release.cpp
         evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/queue_turns.cpp
-        evacuation/vm_protection.cpp
+        evacuation/vm_protection.cpp evacuation/evacuation_types.cpp
         labels/frozen_selectors.cpp labels/label_check.cpp labels/label_profile.cpp labels/label_rules.cpp
         labels/labels.cpp labels/stock_gate.cpp
         levels/class_rows.cpp levels/matrix.cpp levels/node_class.cpp
@@ -22,7 +22,7 @@ scout_library(migration
         policy/migration_settings.cpp policy/move_job.cpp
         pressure/eviction_order.cpp pressure/eviction_thresholds.cpp pressure/node_pressure.cpp
         pressure/image_cleanup.cpp pressure/node_shutdown.cpp pressure/pressure_relief.cpp pressure/pressure_report.cpp
-        pressure/pressure_trend.cpp
+        pressure/pressure_trend.cpp pressure/requested_growth.cpp
         remedy/advice.cpp remedy/causes.cpp remedy/drain_causes.cpp remedy/end_causes.cpp remedy/known_messages.cpp
         remedy/messages.cpp remedy/migration_causes.cpp remedy/start_causes.cpp
         scheduler/filters.cpp scheduler/label_selector.cpp scheduler/node_filters.cpp scheduler/node_use.cpp

@@ -87,6 +87,42 @@ std::optional<std::uint64_t> count_processes(const std::filesystem::path& pod) {
     return cri_o ? count : count - 1;
 }
 
+std::optional<ContainerMemory> container_memory(const std::filesystem::path& folder,
+                                                CgroupVersion version) {
+    const bool v2 = version == CgroupVersion::v2;
+    const auto used = working_set(folder, version);
+    const auto cache = read_kernel_file(folder / "memory.stat", [v2](std::string_view text) {
+        return parse_stat(text, v2 ? "active_file" : "total_active_file");
+    });
+    const auto limit =
+        read_kernel_file(folder / (v2 ? "memory.max" : "memory.limit_in_bytes"), parse_limit);
+    if (!used || !cache || !limit) {
+        return std::nullopt;
+    }
+    return ContainerMemory{.used = *used - std::min(*used, *cache), .limit = *limit};
+}
+
+std::optional<ContainerMemory> largest_container(const std::filesystem::path& pod,
+                                                 CgroupVersion version) {
+    namespace fs = std::filesystem;
+    std::optional<ContainerMemory> largest;
+    std::error_code error;
+    for (fs::directory_iterator entry{pod, error}; !error && entry != fs::directory_iterator{};
+         entry.increment(error)) {
+        if (std::error_code gone; !entry->is_directory(gone)) {
+            continue;
+        }
+        const auto memory = container_memory(entry->path(), version);
+        if (!memory) {
+            return std::nullopt;
+        }
+        if (!largest || memory->used > largest->used) {
+            largest = memory;
+        }
+    }
+    return error ? std::nullopt : largest;
+}
+
 }  // namespace
 
 std::string_view to_string(QosClass qos) noexcept {
@@ -133,7 +169,8 @@ std::filesystem::path pod_cgroup(std::string_view root, CgroupDriver driver, Qos
 PodCgroups::PodCgroups(std::filesystem::path cgroups, std::string root)
     : cgroups_(std::move(cgroups)), root_(std::move(root)) {}
 
-Result<PodUsage> PodCgroups::read(std::string_view pod_uid) const {
+template <class T, class Read>
+Result<T> PodCgroups::find(std::string_view pod_uid, Read read_place) const {
     if (auto checked = check_pod_uid(pod_uid); !checked) {
         return fail(std::move(checked.error()));
     }
@@ -144,7 +181,7 @@ Result<PodUsage> PodCgroups::read(std::string_view pod_uid) const {
     for (const auto driver : {CgroupDriver::systemd, CgroupDriver::cgroupfs}) {
         for (const auto qos : {QosClass::burstable, QosClass::guaranteed, QosClass::best_effort}) {
             const auto place = pod_cgroup(root_, driver, qos, pod_uid);
-            auto usage = *version == CgroupVersion::v2 ? read_v2(place, qos) : read_v1(place, qos);
+            auto usage = read_place(place, qos, *version);
             if (usage || usage.error().code != Errc::not_found) {
                 return usage;
             }
@@ -152,6 +189,19 @@ Result<PodUsage> PodCgroups::read(std::string_view pod_uid) const {
     }
     return fail(Errc::not_found,
                 "pod " + std::string{pod_uid} + ": no cgroup found under " + cgroups_.string());
+}
+
+Result<PodUsage> PodCgroups::read(std::string_view pod_uid) const {
+    return find<PodUsage>(pod_uid, [this](const auto& place, QosClass qos, CgroupVersion version) {
+        return version == CgroupVersion::v2 ? read_v2(place, qos) : read_v1(place, qos);
+    });
+}
+
+Result<std::uint64_t> PodCgroups::read_working_set(std::string_view pod_uid) const {
+    return find<std::uint64_t>(pod_uid, [this](const auto& place, QosClass, CgroupVersion version) {
+        return working_set((version == CgroupVersion::v2 ? cgroups_ : cgroups_ / "memory") / place,
+                           version);
+    });
 }
 
 Result<PodUsage> PodCgroups::read_v2(const std::filesystem::path& place, QosClass qos) const {
@@ -176,7 +226,8 @@ Result<PodUsage> PodCgroups::read_v2(const std::filesystem::path& place, QosClas
                     .tasks = read_if_there(folder / "pids.current", parse_number),
                     .memory_stall = read_if_there(folder / "memory.pressure", parse_stall),
                     .io_stall = read_if_there(folder / "io.pressure", parse_stall),
-                    .processes = count_processes(folder)};
+                    .processes = count_processes(folder),
+                    .largest_container = largest_container(folder, CgroupVersion::v2)};
 }
 
 Result<PodUsage> PodCgroups::read_v1(const std::filesystem::path& place, QosClass qos) const {
@@ -205,7 +256,8 @@ Result<PodUsage> PodCgroups::read_v1(const std::filesystem::path& place, QosClas
         .tasks = read_if_there(cgroups_ / "pids" / place / "pids.current", parse_number),
         .memory_stall = {},
         .io_stall = {},
-        .processes = count_processes(folder)};
+        .processes = count_processes(folder),
+        .largest_container = largest_container(folder, CgroupVersion::v1)};
 }
 
 }  // namespace scout::pressure

@@ -22,6 +22,12 @@ enum class CgroupDriver : std::uint8_t { systemd, cgroupfs };
 enum class QosClass : std::uint8_t { burstable, guaranteed, best_effort };
 [[nodiscard]] std::string_view to_string(QosClass qos) noexcept;
 
+/// In bytes.
+struct ContainerMemory {
+    std::uint64_t used = 0;  ///< without the page cache, which the kernel frees before it kills
+    std::optional<std::uint64_t> limit;
+};
+
 struct PodUsage {
     QosClass qos{};
     std::uint64_t working_set = 0;       ///< bytes
@@ -33,6 +39,8 @@ struct PodUsage {
     std::optional<Stall> io_stall;
     /// The containers' processes, without their threads. None: they cannot be counted.
     std::optional<std::uint64_t> processes = {};
+    /// The container that uses the most memory: in a launcher, that of QEMU. None: unreadable.
+    std::optional<ContainerMemory> largest_container = {};
 
     /// What the pod requests of memory, where its class tells: a guaranteed one its limit, one of
     /// best effort nothing. That of a burstable one only the API server knows.
@@ -57,7 +65,13 @@ public:
     /// makes none, cgroupsPerQOS: false); invalid (no UID, a file of another form); unavailable.
     [[nodiscard]] Result<PodUsage> read(std::string_view pod_uid) const;
 
+    /// Reads only PodUsage::working_set, which is cheap enough for every poll.
+    [[nodiscard]] Result<std::uint64_t> read_working_set(std::string_view pod_uid) const;
+
 private:
+    /// Calls `read_place` for each possible place of the pod's cgroup, until one exists.
+    template <class T, class Read>
+    [[nodiscard]] Result<T> find(std::string_view pod_uid, Read read_place) const;
     [[nodiscard]] Result<PodUsage> read_v2(const std::filesystem::path& place, QosClass qos) const;
     [[nodiscard]] Result<PodUsage> read_v1(const std::filesystem::path& place, QosClass qos) const;
 

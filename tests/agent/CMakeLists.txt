@@ -8,7 +8,7 @@ scout_test(agent GRPC
         evacuation/handover_test.cpp evacuation/power_buttons_test.cpp evacuation/stop_hook_test.cpp
         host/confinement_test.cpp host/host_test.cpp
         preflight/probe_service_test.cpp
-        pressure/captured_node_test.cpp
+        pressure/captured_node_test.cpp pressure/launcher_memory_test.cpp
         pressure/fake_login_manager.cpp pressure/kubelet_times_test.cpp pressure/launcher_ranks_test.cpp
         pressure/kubelet_settings_test.cpp pressure/pressure_watch_test.cpp pressure/shutdown_watch_test.cpp
         report/evacuation_messages_test.cpp report/move_watch_test.cpp report/node_certificate_test.cpp

@@ -201,6 +201,12 @@ class ClusterTest(Findings, SourceTest):
         self.install({"/pressure": {"nodes": [node], "hearsAgents": True}, "/protection": {"vms": []}})
         self.expect(0, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/full")])
 
+        # The agent's own comparison covers every launcher, and does not count the page cache.
+        launcher("sixth", 0)
+        node["pressure"] |= {"nearLimit": ["prod/sixth"], "limitsChecked": True}
+        self.install({"/pressure": {"nodes": [node], "hearsAgents": True}, "/protection": {"vms": []}})
+        self.expect(0, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/sixth")])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -140,6 +140,9 @@ CASES = {
     "not evacuable": ({series("unprotected_vms", reason="strategy"): 1}, {29: "", 30: "VMsNotEvacuable"}),
     "pressure": ({series("pressure_warning", AGENT, signal="memory.available", kind="hard"): steps(0, (20, 1), (22, 0))},
                  {19: "", 20: "NodePressureExpected", 28: ""}),
+    "full launcher": ({series("launcher_memory_headroom_bytes", AGENT, vm="shop/db"):
+                       steps(32 << 20, (10, 1 << 20), (11, 32 << 20), (20, 31 << 20), (30, 1 << 30))},
+                      {12: "", 21: "", 22: "LauncherNearLimit", 30: ""}),
     "aggregator's certificate": ({SERVING: 5 * 3600}, {70: "", 71: "CertificateExpiring"}),
     "agent's certificate": ({AGENT_SERVING: 5 * 3600}, {70: "", 71: "CertificateExpiring"}),
     "CA": ({series("authority_expires_seconds"): 30 * DAY + 3600}, {70: "", 71: "CAExpiring"}),

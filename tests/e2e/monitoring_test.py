@@ -44,7 +44,16 @@ class MonitoringTest(TwoReplicasTest):
         file = cls.state / f"{node}.kubelet.yaml"
         file.write_text(json.dumps({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
                                     "evictionHard": {"nodefs.available": threshold}}))
-        super().start_agent(node, f"--kubelet-config={file}", *more)
+        cls.write_cgroup("", used=1 << 20, limit=1 << 40)
+        super().start_agent(node, f"--kubelet-config={file}", f"--cgroup-root={cls.state}/cgroup", *more)
+
+    @classmethod
+    def write_cgroup(cls, path, used, limit):
+        folder = cls.state / "cgroup" / path
+        folder.mkdir(parents=True, exist_ok=True)
+        for name, text in {"cgroup.controllers": "memory", "memory.current": used, "memory.max": limit,
+                           "memory.stat": "inactive_file 0\nactive_file 0"}.items():
+            (folder / name).write_text(f"{text}\n")
 
     @classmethod
     def metrics_address(cls, name):
@@ -146,6 +155,9 @@ class MonitoringTest(TwoReplicasTest):
         self.api.merge(CONFIG, {"spec": {"evacuation": {"mode": "act", "reserveSeconds": 4}}})
         self.until(super().hooks_are_there, PATIENCE)
         self.vm("pinned", strategy="None")
+        (uid,) = self.read("pinned")["status"]["activePods"]
+        for path in (f"kubepods/pod{uid}", f"kubepods/pod{uid}/compute"):
+            self.write_cgroup(path, used=990 << 20, limit=1000 << 20)
         self.vm("huge", memory="4Ti")
         self.vm("slow", grace=8, **{TAKES: LONGER_THAN_ANY})
         self.expect_alert("VMsNotEvacuable", reason="strategy")
@@ -154,6 +166,7 @@ class MonitoringTest(TwoReplicasTest):
         self.tell("mark", "slow")
         self.assertIn("A VM on n1 was", self.expect_alert("EvacuationGivenUp", node="n1", reason="too-late"))
         self.until(lambda: self.query("sum(virt_scout_evacuations_given_up_total) == 1"), PATIENCE)
+        self.expect_alert("LauncherNearLimit", node="n1", vm=f"{self.space}/pinned")
 
     def test_3_a_vm_that_may_run_twice(self):
         self.remove_kubevirt()

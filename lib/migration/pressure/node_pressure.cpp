@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text/number.h"
+#include "migration/pressure/eviction_order.h"
 
 namespace scout::migration {
 namespace {
@@ -42,13 +43,20 @@ void NodePressure::use(KubeletEviction kubelet) {
     expected_at_.assign(outlooks_.size(), SteadyTime::min());
 }
 
-std::vector<PressureChange> NodePressure::add(SteadyTime now, const NodeRoom& room, bool stalled) {
+std::vector<PressureChange> NodePressure::add(SteadyTime now, const NodeRoom& room, bool stalled,
+                                              const PodMemories* pods) {
     if (!last_ || now - *last_ > close_looks_late * policy_.close_look) {
         close_since_ = now;
     }
     look_for_signs(now, room, stalled);
+    if (pods != nullptr) {
+        growth_.add_pods(now, *pods);
+    }
     for (const auto& [signal, found] : room) {
         trends_[signal].add(now, found.available);
+        if (pods != nullptr && ranked_as(signal) == PressureSignal::memory_available) {
+            growth_.add_signal(now, signal, found.available);
+        }
     }
     room_ = room;
     last_ = now;
@@ -117,6 +125,10 @@ void NodePressure::judge(ThresholdOutlook& outlook, SteadyTime now) const {
             milliseconds{0}, grace - std::chrono::floor<milliseconds>(now - *outlook.passed_since));
     } else if (now - close_since_ >= confirmed_after) {
         outlook.reached = trends_.at(outlook.threshold.signal).until(outlook.at);
+        if (outlook.reached) {
+            outlook.reached =
+                growth_.correct(*outlook.reached, outlook.threshold.signal, outlook.at);
+        }
         if (outlook.reached) {
             outlook.evicts_in = outlook.reached->in + grace;
         }

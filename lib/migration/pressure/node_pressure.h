@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "migration/pressure/eviction_thresholds.h"
 #include "migration/pressure/pressure_trend.h"
+#include "migration/pressure/requested_growth.h"
 
 /// How near a node is to the eviction of its pods, seen before its kubelet sees it (design §6,
 /// "Before the mark"; dossier §12.1). Pure; one thread at a time.
@@ -69,7 +70,9 @@ public:
 
     /// What one look found. `stalled`: tasks wait for memory or for input and output by now, a sign
     /// of pressure whatever is left. Times must not go back. Answers what changed.
-    std::vector<PressureChange> add(SteadyTime now, const NodeRoom& room, bool stalled = false);
+    /// `pods`: the launchers whose requests are known; null if this poll did not measure them.
+    std::vector<PressureChange> add(SteadyTime now, const NodeRoom& room, bool stalled = false,
+                                    const PodMemories* pods = nullptr);
 
     /// How long to wait until the next look.
     [[nodiscard]] std::chrono::milliseconds next_look() const noexcept;
@@ -102,6 +105,7 @@ private:
     std::vector<ThresholdOutlook> outlooks_;
     std::vector<SteadyTime> expected_at_;  ///< of each outlook, last
     std::map<PressureSignal, PressureTrend> trends_;
+    RequestedGrowth growth_{policy_.ahead};
     NodeRoom room_;
     std::optional<SteadyTime> last_;
     SteadyTime close_since_{};

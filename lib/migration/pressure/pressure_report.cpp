@@ -65,7 +65,8 @@ bool has_step(const PressureReport& told, const PressureReport& now) {
 bool has_other_settings(const PressureReport& told, const PressureReport& now) {
     return told.graces != now.graces || told.trouble != now.trouble ||
            told.shutdown_delay != now.shutdown_delay || told.short_guests != now.short_guests ||
-           told.longest_wanted != now.longest_wanted;
+           told.longest_wanted != now.longest_wanted || told.near_limit != now.near_limit ||
+           told.limits_checked != now.limits_checked;
 }
 
 bool has_other_order(const PressureReport& told, const PressureReport& now) {

@@ -79,9 +79,15 @@ struct PressureReport {
     std::string trouble;                     ///< what is not known in full, and why; empty: all is
     NodeRoom without_threshold = {};         ///< those of memory_and_disk_signals that have no line
     std::optional<ShutdownDelay> shutdown_delay = {};
+    /// The VMs ("NAMESPACE/NAME") with less than min_launcher_headroom below their memory limit.
+    std::vector<std::string> near_limit = {};
+    bool limits_checked = false;  ///< every launcher was compared with its limit
 
     friend bool operator==(const PressureReport&, const PressureReport&) = default;
 };
+
+/// A guest that has touched all its memory is close to the limit in percent, so this is absolute.
+inline constexpr std::uint64_t min_launcher_headroom = std::uint64_t{32} << 20U;
 
 /// So many launchers of an order are told; of a signal of which a threshold is near, so that those
 /// are among them that can be moved, more.

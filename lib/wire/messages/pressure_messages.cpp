@@ -275,6 +275,10 @@ v1::NodePressure to_wire(const PressureReport& report) {
         out.set_handler_stops(report.graces->handler_stops);
     }
     write_usage_and_delay(report, out);
+    for (std::size_t i = 0; i < std::min(report.near_limit.size(), most_standings); ++i) {
+        out.add_near_limit(clean(report.near_limit[i], full_name_limit));
+    }
+    out.set_limits_checked(report.limits_checked);
     out.set_short_guests(report.short_guests);
     out.set_longest_wanted_seconds(count_of(report.longest_wanted));
     out.set_trouble(clean(report.trouble, text_limit));
@@ -302,6 +306,12 @@ Result<PressureReport> from_wire(const v1::NodePressure& message) {
         report.graces->hard_alone = migration::hard_alone(report.lines);
     }
     read_usage_and_delay(message, report);
+    if (checks.count("near_limit", message.near_limit_size(), most_standings)) {
+        for (const auto& vmi : message.near_limit()) {
+            report.near_limit.push_back(cut(vmi, full_name_limit));
+        }
+    }
+    report.limits_checked = message.limits_checked();
     report.short_guests = message.short_guests();
     report.longest_wanted = seconds_of(message.longest_wanted_seconds());
     report.trouble = cut(message.trouble(), text_limit);

@@ -88,6 +88,7 @@ TEST(PressureReportTest, OfAQuietNodeOnlyStepsAreTold) {
         {"another minimum reclaim", [](auto& one) { one.lines[0].minimum_reclaim = mib; }, 10s},
         {"usage without a threshold",
          [](auto& one) { one.without_threshold[PressureSignal::nodefs_available] = {}; }, 10s},
+        {"a launcher is near its limit", [](auto& one) { one.near_limit = {"shop/db"}; }, 10s},
         {"a guest asks for more time", [](auto& one) { one.short_guests = 1; }, 10s},
         {"another one would go first",
          [](auto& one) { std::swap(one.order[0].first[0], one.order[0].first[1]); }, 10min},

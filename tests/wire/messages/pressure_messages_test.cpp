@@ -59,6 +59,8 @@ PressureReport full_report() {
     report.short_guests = 2;
     report.longest_wanted = 120s;
     report.trouble = "no cgroup";
+    report.near_limit = {"shop/db"};
+    report.limits_checked = true;
     report.without_threshold[PressureSignal::imagefs_available] = {.available = 6, .capacity = 8};
     report.shutdown_delay = {.kubelet = 330s, .logind = 30s, .has_lock = true};
     return report;
