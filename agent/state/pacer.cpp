@@ -9,7 +9,7 @@ LoopPacer::LoopPacer(const asio::any_io_executor& loop, const Clock& clock)
 Task<> LoopPacer::wait_until(SteadyTime time) {
     if (!woken_) {
         timer_.expires_at(time);
-        co_await timer_.async_wait(as_result);
+        co_await timer_.wait();
     }
     woken_ = false;
 }

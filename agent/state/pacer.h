@@ -2,9 +2,9 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include "base/async/task.h"
+#include "base/async/timer.h"
 #include "base/clock.h"
 
 namespace scout::agent {
@@ -36,7 +36,7 @@ public:
 
 private:
     const Clock& clock_;
-    asio::steady_timer timer_;
+    Timer timer_;
     bool woken_ = false;
 };
 

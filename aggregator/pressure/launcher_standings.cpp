@@ -3,8 +3,7 @@
 
 #include <utility>
 
-#include <boost/asio/steady_timer.hpp>
-
+#include "base/async/timer.h"
 #include "cluster/pressure/launcher_standing.h"
 #include "wire/messages/pressure_messages.h"
 
@@ -97,14 +96,14 @@ void LauncherStandings::make_due(const std::string& node) {
 }
 
 Task<> LauncherStandings::run() {
-    asio::steady_timer timer(loop_);
+    Timer timer(loop_);
     for (;;) {
         const bool goes_on = co_await alarm_.wait(until_rung);
         if (!goes_on) {
             co_return;
         }
         timer.expires_after(gather_);
-        const auto [error] = co_await timer.async_wait(as_result);
+        const auto [error] = co_await timer.wait();
         if (error) {
             co_return;
         }

@@ -12,7 +12,7 @@ scout_library(base
     SOURCES
         clock.cpp logging.cpp result.cpp utf8.cpp
         async/alarm.cpp async/asio.cpp async/backoff.cpp async/lasting_task.cpp async/offload.cpp async/places.cpp
-        async/task_scope.cpp
+        async/task_scope.cpp async/timer.cpp
         crypto/base64.cpp crypto/certificate_facts.cpp crypto/certificate_names.cpp crypto/certificates.cpp
         crypto/digest.cpp
         os/child_process.cpp os/file_lock.cpp os/files.cpp os/folder_watch.cpp os/system_text.cpp

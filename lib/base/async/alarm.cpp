@@ -14,7 +14,7 @@ void Alarm::ring() {
 Task<bool> Alarm::wait(std::chrono::milliseconds longest) {
     if (!rung_) {
         timer_.expires_after(longest);
-        co_await timer_.async_wait(as_result);
+        co_await timer_.wait();
     }
     rung_ = false;
     // ring() ends the wait as a cancellation does: what tells is the state of this coroutine.

@@ -4,9 +4,9 @@
 #include <chrono>
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include "base/async/task.h"
+#include "base/async/timer.h"
 
 namespace scout {
 
@@ -21,7 +21,7 @@ public:
     [[nodiscard]] Task<bool> wait(std::chrono::milliseconds longest);
 
 private:
-    asio::steady_timer timer_;
+    Timer timer_;
     bool rung_ = false;
 };
 

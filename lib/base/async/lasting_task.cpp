@@ -7,11 +7,11 @@
 #include <utility>
 
 #include <boost/asio/error.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/system/system_error.hpp>
 #include <spdlog/spdlog.h>
 
+#include "base/async/timer.h"
 #include "base/logging.h"
 
 namespace scout {
@@ -44,8 +44,8 @@ Task<> keep_running(std::string name, std::function<Task<>()> body) {
         }
         spdlog::error("task failed; restarting name={} error={}", log_value(name),
                       log_value(*failure));
-        asio::steady_timer timer(co_await asio::this_coro::executor, pause);
-        const auto [error] = co_await timer.async_wait(as_result);
+        Timer timer(co_await asio::this_coro::executor, pause);
+        const auto [error] = co_await timer.wait();
         if (error) {
             co_return;
         }

@@ -113,6 +113,11 @@ Task<Status> run_blocking(BlockingPool& pool, std::chrono::milliseconds limit,
     using namespace asio::experimental::awaitable_operators;
 
     auto loop = co_await asio::this_coro::executor;
+    if (pool.size() == 0) {
+        work();
+        co_await asio::post(loop, asio::use_awaitable);
+        co_return Status{};
+    }
     Ended ended(loop, 1);
     auto signal = std::make_shared<EndSignal>(ended);
     const Closer closer(signal);

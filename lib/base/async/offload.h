@@ -24,6 +24,9 @@ namespace scout {
 class BlockingPool {
 public:
     explicit BlockingPool(std::size_t threads);
+    /// No threads: run_blocking() does the work on the caller's loop. For simulations.
+    struct Inline {};
+    explicit BlockingPool(Inline /*tag*/) : size_(0) {}
     ~BlockingPool();
     BlockingPool(const BlockingPool&) = delete;
     BlockingPool& operator=(const BlockingPool&) = delete;

@@ -4,13 +4,15 @@
 #include <algorithm>
 #include <string>
 
+#include "base/async/timer.h"
+
 namespace scout {
 
 /// A waiter's entry; gives the place on if its owner goes away after it was admitted.
 class Places::Waiting {
 public:
     Waiting(Places& places, std::chrono::milliseconds limit) : places_(places) {
-        places_.waiters_.push_back({.timer = asio::steady_timer(places_.loop_, limit)});
+        places_.waiters_.push_back({.timer = Timer(places_.loop_, limit)});
         waiter_ = std::prev(places_.waiters_.end());
     }
     ~Waiting() {
@@ -25,7 +27,7 @@ public:
     Waiting(Waiting&&) = delete;
     Waiting& operator=(Waiting&&) = delete;
 
-    [[nodiscard]] asio::steady_timer& timer() { return waiter_->timer; }
+    [[nodiscard]] Timer& timer() { return waiter_->timer; }
     /// True once: the place is the caller's now.
     [[nodiscard]] bool accept() { return std::exchange(waiter_->admitted, false); }
 
@@ -40,7 +42,7 @@ Task<Result<Places::Place>> Places::enter(std::chrono::milliseconds limit) {
         co_return Place(shared_from_this());
     }
     Waiting waiting(*this, limit);
-    const auto [error] = co_await waiting.timer().async_wait(as_result);
+    const auto [error] = co_await waiting.timer().wait();
     if (waiting.accept()) {
         co_return Place(shared_from_this());
     }

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include "base/async/task.h"
+#include "base/async/timer.h"
 #include "base/result.h"
 
 namespace scout {
@@ -44,7 +44,7 @@ public:
 
 private:
     struct Waiter {
-        asio::steady_timer timer;
+        Timer timer;
         bool admitted = false;
     };
     class Waiting;

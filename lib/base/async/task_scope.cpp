@@ -7,11 +7,11 @@
 
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/system/system_error.hpp>
 #include <spdlog/spdlog.h>
 
 #include "base/async/shield.h"
+#include "base/async/timer.h"
 #include "base/logging.h"
 
 namespace scout {
@@ -21,15 +21,15 @@ void log_failure(std::string_view name, std::string_view error) {
     spdlog::error("task failed name={} error={}", log_value(name), log_value(error));
 }
 
-Task<> wait_for(asio::steady_timer* drained) {
-    co_await drained->async_wait(as_result);
+Task<> wait_for(Timer* drained) {
+    co_await drained->wait();
 }
 
 }  // namespace
 
 TaskScope::TaskScope(asio::any_io_executor loop)
-    : loop_(std::move(loop)), drained_(std::make_unique<asio::steady_timer>(loop_)) {
-    drained_->expires_at(asio::steady_timer::time_point::max());
+    : loop_(std::move(loop)), drained_(std::make_unique<Timer>(loop_)) {
+    drained_->expires_at(SteadyTime::max());
 }
 
 TaskScope::~TaskScope() {

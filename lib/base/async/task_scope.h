@@ -9,9 +9,9 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/cancellation_signal.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include "base/async/task.h"
+#include "base/async/timer.h"
 
 namespace scout {
 
@@ -46,7 +46,7 @@ private:
 
     asio::any_io_executor loop_;
     std::list<Child> children_;
-    std::unique_ptr<asio::steady_timer> drained_;
+    std::unique_ptr<Timer> drained_;
     bool closing_ = false;
 };
 

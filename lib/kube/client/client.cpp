@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <spdlog/spdlog.h>
 
+#include "base/async/timer.h"
 #include "base/logging.h"
 #include "kube/client/query.h"
 
@@ -90,8 +90,8 @@ json::object eviction_of(const ObjectName& pod, const Preconditions& preconditio
 }
 
 Task<bool> wait(milliseconds time) {
-    asio::steady_timer timer(co_await asio::this_coro::executor, time);
-    const auto [error] = co_await timer.async_wait(as_result);
+    Timer timer(co_await asio::this_coro::executor, time);
+    const auto [error] = co_await timer.wait();
     co_return !error;
 }
 

@@ -6,6 +6,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <spdlog/spdlog.h>
 
+#include "base/async/timer.h"
 #include "base/logging.h"
 
 namespace scout::kube {
@@ -51,7 +52,7 @@ Task<> EventRecorder::run() {
             co_return;
         }
         wake_.expires_after(look_interval);
-        co_await wake_.async_wait(as_result);
+        co_await wake_.wait();
         // A new event ends the wait in the same way as a cancellation does.
         const auto state = co_await asio::this_coro::cancellation_state;
         if (state.cancelled() != asio::cancellation_type::none) {
@@ -70,8 +71,8 @@ Task<bool> EventRecorder::write_queue() {
             co_return false;
         }
         if (!done && may_pass(done.error().code) && ++tries < most_tries) {
-            asio::steady_timer timer(co_await asio::this_coro::executor, backoff_.next());
-            const auto [error] = co_await timer.async_wait(as_result);
+            Timer timer(co_await asio::this_coro::executor, backoff_.next());
+            const auto [error] = co_await timer.wait();
             if (error) {
                 co_return false;
             }

@@ -8,10 +8,10 @@
 #include <string>
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include "base/async/backoff.h"
 #include "base/async/task.h"
+#include "base/async/timer.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "kube/events/events.h"
@@ -66,7 +66,7 @@ private:
     const Clock& clock_;
     EventSeries series_;
     Backoff backoff_;
-    asio::steady_timer wake_;
+    Timer wake_;
     std::deque<EventWrite> queue_;
     EventRecorderCounters counters_;
 };

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <spdlog/spdlog.h>
 
 #include "base/async/backoff.h"
 #include "base/async/shield.h"
+#include "base/async/timer.h"
 #include "base/logging.h"
 
 namespace scout::kube {
@@ -33,8 +33,8 @@ Task<> LeaderElector::run() {
         const auto begun = clock_.steady();
         co_await turn();
         tell();
-        asio::steady_timer timer(co_await asio::this_coro::executor, pause_after(begun));
-        const auto [error] = co_await timer.async_wait(as_result);
+        Timer timer(co_await asio::this_coro::executor, pause_after(begun));
+        const auto [error] = co_await timer.wait();
         if (error) {
             co_return;
         }

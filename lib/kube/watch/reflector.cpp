@@ -5,10 +5,10 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <spdlog/spdlog.h>
 
+#include "base/async/timer.h"
 #include "base/logging.h"
 #include "kube/client/query.h"
 #include "kube/client/resource_version.h"
@@ -351,8 +351,8 @@ Task<bool> Reflector::pause(Outcome outcome) {
         case End::cancelled:
             co_return false;
     }
-    asio::steady_timer timer(co_await asio::this_coro::executor, wait);
-    const auto [error] = co_await timer.async_wait(as_result);
+    Timer timer(co_await asio::this_coro::executor, wait);
+    const auto [error] = co_await timer.wait();
     co_return !error;
 }
 
