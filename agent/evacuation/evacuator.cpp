@@ -34,11 +34,9 @@ Evacuator::Evacuator(Evacuations::Options options, Parts parts)
       scope_(parts_.loop) {
     news_ =
         parts_.launchers.watch_launchers([this](const launcher::LauncherTable&) { pacer_.wake(); });
-    if (!parts_.pods_dir.empty()) {
-        stop_hooks_.emplace(parts_.pods_dir,
-                            StopHooks::Parts{.loop = parts_.loop,
+    if (parts_.fifos) {
+        stop_hooks_.emplace(StopHooks::Parts{.fifos = *parts_.fifos,
                                              .clock = parts_.clock,
-                                             .pool = parts_.pool,
                                              .launchers = parts_.launchers,
                                              .on_new_hook = [this] { pacer_.wake(); }});
     }
@@ -131,9 +129,9 @@ Task<> Evacuator::shut_down(std::string pod_uid) {
 }
 
 Task<> Evacuator::remember() {
-    if (!parts_.marks_file.empty()) {
-        auto work = [file = parts_.marks_file, now = parts_.clock.steady()] {
-            return read_marks(file, boot_id_file, now);
+    if (parts_.state) {
+        auto work = [state = parts_.state, now = parts_.clock.steady()] {
+            return state->read_marks(now);
         };
         auto marks = co_await offload(parts_.pool, file_limit, std::move(work));
         if (!marks) {
@@ -148,11 +146,11 @@ Task<> Evacuator::remember() {
 Task<> Evacuator::keep_marks() {
     std::optional<std::uint64_t> kept;  // that of the agent before is as old as it was alive
     std::string told;
-    while (!parts_.marks_file.empty()) {
+    while (parts_.state) {
         const bool same = kept == evacuations_.marks_revision();
         kept = evacuations_.marks_revision();
-        auto work = [same, file = parts_.marks_file, marks = evacuations_.marks()] {
-            return same ? note_alive(file) : write_marks(file, boot_id_file, marks);
+        auto work = [same, state = parts_.state, marks = evacuations_.marks()] {
+            return same ? state->note_alive() : state->write_marks(marks);
         };
         const auto written = co_await offload(parts_.pool, file_limit, std::move(work));
         if (!written) {

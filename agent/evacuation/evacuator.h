@@ -2,7 +2,6 @@
 #pragma once
 
 #include <chrono>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,6 +12,8 @@
 
 #include "agent/evacuation/evacuation_metrics.h"
 #include "agent/evacuation/evacuations.h"
+#include "agent/evacuation/state_files.h"
+#include "agent/evacuation/stop_hook_fifos.h"
 #include "agent/evacuation/stop_hooks.h"
 #include "agent/state/pacer.h"
 #include "base/async/offload.h"
@@ -35,9 +36,9 @@ public:
         launcher::Launchers& launchers;
         BlockingPool& pool;
         EvacuationMetrics& metrics;
-        std::filesystem::path marks_file;     ///< for the next agent; empty: none
-        std::function<void()> tell;           ///< there are messages for the leader
-        std::filesystem::path pods_dir = {};  ///< empty: preStop hooks are not answered
+        std::shared_ptr<StateFiles> state;     ///< for the next agent; null: none
+        std::function<void()> tell;            ///< there are messages for the leader
+        std::shared_ptr<StopHookFifos> fifos;  ///< null: preStop hooks are not answered
     };
     Evacuator(Evacuations::Options options, Parts parts);
 

@@ -15,10 +15,9 @@
 #include "migration/policy/escalation.h"
 
 namespace scout::agent {
-namespace {
 
 /// Later versions may append fields.
-Result<Handover> parse_handover(const std::string& text) {
+Result<Handover> parse_handover(const std::string& text, SteadyTime now) {
     constexpr std::int64_t max_milliseconds = std::int64_t{1} << 42U;
     constexpr std::uint32_t max_seconds = 24 * 3600;
     std::istringstream in(text);
@@ -39,20 +38,28 @@ Result<Handover> parse_handover(const std::string& text) {
     rules.patience = std::chrono::seconds{patience};
     rules.escalation =
         migration::escalation_named(escalation).value_or(migration::Escalation::none);
-    return Handover{.rules = rules, .leader_heard = SteadyTime{std::chrono::milliseconds{heard}}};
+    const SteadyTime leader_heard{std::chrono::milliseconds{heard}};
+    if (leader_heard > now || now - leader_heard >= rules.patience) {
+        return fail(Errc::not_found, "the handover is out of date");
+    }
+    return Handover{.rules = rules, .leader_heard = leader_heard};
 }
 
-}  // namespace
-
-Status write_handover(const std::filesystem::path& file, const Handover& handover) {
+std::string format_handover(const Handover& handover) {
     const auto& rules = handover.rules;
     const auto heard = handover.leader_heard.time_since_epoch();
-    std::ofstream out(file);
+    std::ostringstream out;
     out << fmt::format("{} {} {} {:d} {:d} {} ",
                        std::chrono::floor<std::chrono::milliseconds>(heard).count(),
                        rules.reserve.count(), rules.patience.count(), rules.stamp,
                        rules.cancellable, migration::to_string(rules.escalation))
         << std::quoted(rules.eviction_strategy) << '\n';
+    return out.str();
+}
+
+Status write_handover(const std::filesystem::path& file, const Handover& handover) {
+    std::ofstream out(file);
+    out << format_handover(handover);
     out.close();
     if (!out) {
         return fail(Errc::unavailable, fmt::format("failed to write {}", file.string()));
@@ -62,14 +69,10 @@ Status write_handover(const std::filesystem::path& file, const Handover& handove
 
 Result<Handover> take_handover(const std::filesystem::path& file, SteadyTime now) {
     constexpr std::size_t max_bytes = 4096;
-    auto handover = read_file(file, max_bytes).and_then(&parse_handover);
+    const auto text = read_file(file, max_bytes);
     std::error_code ignored;
     std::filesystem::remove(file, ignored);
-    if (handover && (handover->leader_heard > now ||
-                     now - handover->leader_heard >= handover->rules.patience)) {
-        return fail(Errc::not_found, fmt::format("{} is out of date", file.string()));
-    }
-    return handover;
+    return text ? parse_handover(*text, now) : fail(text.error());
 }
 
 }  // namespace scout::agent

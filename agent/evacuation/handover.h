@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 
 #include "agent/state/messages.h"
 #include "base/clock.h"
@@ -16,11 +17,14 @@ struct Handover {
     SteadyTime leader_heard;  ///< the steady clock is the same for all processes of one boot
 };
 
+[[nodiscard]] std::string format_handover(const Handover& handover);
+/// Errors: not_found (older than the rules' patience), invalid.
+[[nodiscard]] Result<Handover> parse_handover(const std::string& text, SteadyTime now);
+
 /// Blocking. Does not wait for the disk, because no agent answers hooks meanwhile.
 [[nodiscard]] Status write_handover(const std::filesystem::path& file, const Handover& handover);
 
-/// Reads and removes the file. Blocking. Errors: not_found (none, or older than the rules'
-/// patience), invalid, and those of reading a file.
+/// Reads and removes the file. Blocking. Errors: those of parse_handover() and read_file().
 [[nodiscard]] Result<Handover> take_handover(const std::filesystem::path& file, SteadyTime now);
 
 }  // namespace scout::agent

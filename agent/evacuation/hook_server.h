@@ -11,6 +11,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include "agent/evacuation/hook_socket.h"
 #include "base/async/offload.h"
 #include "base/async/task.h"
 #include "base/async/task_scope.h"
@@ -34,25 +35,21 @@ namespace scout::agent {
 ///
 /// It accepts by itself, for gRPC 1.51 never accepts again where one accept failed, as it does
 /// without a free file descriptor.
-class HookServer {
+class HookServer final : public HookSocket {
 public:
     HookServer(asio::any_io_executor loop, std::string path, grpc::Service& service);
-    ~HookServer();
+    ~HookServer() override;
     HookServer(const HookServer&) = delete;
     HookServer& operator=(const HookServer&) = delete;
     HookServer(HookServer&&) = delete;
     HookServer& operator=(HookServer&&) = delete;
 
-    /// Serves until cancelled.
-    [[nodiscard]] Task<> run();
-    /// Takes the socket away and ends what runs. Calls must come to their end meanwhile, see
-    /// HookService::stop().
-    [[nodiscard]] Task<> stop(BlockingPool* pool);
-
-    /// Called whenever it begins or ends that anybody can call. Before run().
-    void on_change(std::function<void(bool served)> handler) { changed_ = std::move(handler); }
-    /// Why nobody can call; empty: the socket is there.
-    [[nodiscard]] const std::string& trouble() const noexcept { return trouble_; }
+    [[nodiscard]] Task<> run() override;
+    [[nodiscard]] Task<> stop(BlockingPool* pool) override;
+    void on_change(std::function<void(bool served)> handler) override {
+        changed_ = std::move(handler);
+    }
+    [[nodiscard]] const std::string& trouble() const noexcept override { return trouble_; }
 
 private:
     using Acceptor = grpc::experimental::ExternalConnectionAcceptor;

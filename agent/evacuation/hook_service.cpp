@@ -53,8 +53,8 @@ private:
 /// One call. Answered once; at the latest when nobody holds it any more.
 class Call {
 public:
-    Call(grpc::ServerUnaryReactor& reactor, const Clock& clock, EvacuationMetrics& metrics)
-        : reactor_(&reactor), clock_(clock), metrics_(metrics), begun_(clock.steady()) {}
+    Call(HookService::Reply reply, const Clock& clock, EvacuationMetrics& metrics)
+        : reply_(std::move(reply)), clock_(clock), metrics_(metrics), begun_(clock.steady()) {}
     ~Call() {
         finish(HookOutcome::vetoed,
                {grpc::StatusCode::UNAVAILABLE, "the virt-scout agent is stopping"});
@@ -76,13 +76,13 @@ public:
 
 private:
     void finish(HookOutcome outcome, const grpc::Status& status) {
-        if (auto* const reactor = std::exchange(reactor_, nullptr)) {
+        if (const auto reply = std::exchange(reply_, nullptr)) {
             metrics_.called(outcome, clock_.steady() - begun_);
-            reactor->Finish(status);
+            reply(status);
         }
     }
 
-    grpc::ServerUnaryReactor* reactor_;
+    HookService::Reply reply_;
     const Clock& clock_;
     EvacuationMetrics& metrics_;
     SteadyTime begun_;
@@ -102,13 +102,17 @@ public:
         grpc::CallbackServerContext* context, const hooks::ExecuteNodeHookRequest* request,
         hooks::ExecuteNodeHookResponse* /*response*/) override {
         auto* const reactor = context->DefaultReactor();
-        auto call = std::make_shared<Call>(*reactor, parts_.clock, parts_.metrics);
+        execute(*request, [reactor](const grpc::Status& status) { reactor->Finish(status); });
+        return reactor;
+    }
+
+    void execute(const hooks::ExecuteNodeHookRequest& request, Reply reply) {
+        auto call = std::make_shared<Call>(std::move(reply), parts_.clock, parts_.metrics);
         try {
-            take(call, *request);
+            take(call, request);
         } catch (const std::exception& error) {
             not_understood(*call, error.what());
         }
-        return reactor;
     }
 
     Task<> stop() {
@@ -123,7 +127,7 @@ private:
     }
 
     void take(const std::shared_ptr<Call>& call, const hooks::ExecuteNodeHookRequest& request) {
-        if (request.hookpoint() != pre_vm_stop) {
+        if (request.hookpoint() != pre_vm_stop && request.hookpoint() != on_vm_stop) {
             call->allow();
             return;
         }
@@ -178,6 +182,10 @@ HookService::~HookService() = default;
 
 grpc::Service& HookService::service() noexcept {
     return *implementation_;
+}
+
+void HookService::execute(const hooks::ExecuteNodeHookRequest& request, Reply reply) {
+    implementation_->execute(request, std::move(reply));
 }
 
 Task<> HookService::stop() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -12,6 +13,11 @@
 
 namespace grpc {
 class Service;
+class Status;
+}  // namespace grpc
+
+namespace kubevirt::hooks::plugins::v1alpha1 {
+class ExecuteNodeHookRequest;
 }
 
 namespace scout::agent {
@@ -40,6 +46,10 @@ public:
 
     /// For a server, which must be gone before this is.
     [[nodiscard]] grpc::Service& service() noexcept;
+    using Reply = std::function<void(const grpc::Status&)>;
+    /// One call without a server. It gets exactly one reply.
+    void execute(const kubevirt::hooks::plugins::v1alpha1::ExecuteNodeHookRequest& request,
+                 Reply reply);
     /// Calls that are not answered yet, and those to come, end with an error, as if nobody were
     /// there. Loop thread.
     [[nodiscard]] Task<> stop();

@@ -3,10 +3,11 @@
 
 #include <utility>
 
-#include <boost/asio/steady_timer.hpp>
 #include <spdlog/spdlog.h>
 
 #include "agent/evacuation/handover.h"
+#include "agent/evacuation/hook_server.h"
+#include "base/async/timer.h"
 #include "base/logging.h"
 
 namespace scout::agent {
@@ -19,31 +20,42 @@ constexpr std::chrono::seconds launchers_limit{10};
 constexpr std::chrono::milliseconds poll_interval{20};
 /// No agent answers preStop hooks during a handover, and they wait only 3 s.
 constexpr std::chrono::milliseconds handover_timeout{500};
-constexpr const char* handover_file = "handover";
+
+Protection::Ports real_ports(const Protection::Options& options, const Protection::Parts& parts) {
+    Protection::Ports ports{.state = state_files_in(options.state_dir),
+                            .fifos = stop_hook_fifos_in(options.pods_dir, parts.loop, parts.pool)};
+    if (!options.hook_socket.empty()) {
+        ports.make_socket = [loop = parts.loop, path = options.hook_socket](HookService& hook) {
+            return std::make_unique<HookServer>(loop, path, hook.service());
+        };
+    }
+    return ports;
+}
 
 }  // namespace
 
 Protection::Protection(Options options, Parts parts)
-    : options_(std::move(options)),
+    : Protection(options.evacuations, parts, real_ports(options, parts)) {}
+
+Protection::Protection(const Evacuations::Options& options, Parts parts, Ports ports)
+    : state_(std::move(ports.state)),
       parts_(std::move(parts)),
       metrics_(parts_.registry),
-      evacuator_(options_.evacuations,
-                 {.loop = parts_.loop,
-                  .clock = parts_.clock,
-                  .launchers = parts_.launchers,
-                  .pool = parts_.pool,
-                  .metrics = metrics_,
-                  .marks_file = options_.state_dir.empty() ? std::filesystem::path{}
-                                                           : options_.state_dir / "launcher-marks",
-                  .tell = parts_.tell,
-                  .pods_dir = options_.pods_dir}),
+      evacuator_(options, {.loop = parts_.loop,
+                           .clock = parts_.clock,
+                           .launchers = parts_.launchers,
+                           .pool = parts_.pool,
+                           .metrics = metrics_,
+                           .state = state_,
+                           .tell = parts_.tell,
+                           .fifos = std::move(ports.fifos)}),
       service_({.loop = parts_.loop,
                 .clock = parts_.clock,
                 .evacuator = evacuator_,
                 .metrics = metrics_,
-                .node = options_.evacuations.node}) {
-    if (!options_.hook_socket.empty()) {
-        server_.emplace(parts_.loop, options_.hook_socket, service_.service());
+                .node = options.node}) {
+    if (ports.make_socket) {
+        server_ = ports.make_socket(service_);
         server_->on_change([this](bool served) { evacuations().set_hook_served(served); });
     }
 }
@@ -57,7 +69,7 @@ void Protection::spawn(TaskScope& scope) {
 
 Task<> Protection::serve_hook() {
     const auto begun = parts_.clock.steady();
-    asio::steady_timer timer(parts_.loop);
+    Timer timer(parts_.loop);
     const auto knows_enough = [this, begun] {
         const auto since = parts_.clock.steady() - begun;
         const bool rules = !parts_.has_leader || evacuator_.evacuations().rules().has_value();
@@ -66,7 +78,7 @@ Task<> Protection::serve_hook() {
     };
     while (!knows_enough()) {
         timer.expires_after(poll_interval);
-        co_await timer.async_wait(as_result);
+        co_await timer.wait();
     }
     if (server_) {
         co_await server_->run();
@@ -74,12 +86,10 @@ Task<> Protection::serve_hook() {
 }
 
 Task<> Protection::take_over() {
-    if (options_.state_dir.empty()) {
+    if (!state_) {
         co_return;
     }
-    auto work = [file = options_.state_dir / handover_file, now = parts_.clock.steady()] {
-        return take_handover(file, now);
-    };
+    auto work = [state = state_, now = parts_.clock.steady()] { return state->take_handover(now); };
     const auto handover = co_await offload(parts_.pool, handover_timeout, std::move(work));
     if (handover) {
         evacuations().take(*handover);
@@ -91,12 +101,10 @@ Task<> Protection::take_over() {
 
 Task<> Protection::hand_over() {
     const auto handover = evacuations().handover();
-    if (!handover || options_.state_dir.empty()) {
+    if (!handover || !state_) {
         co_return;
     }
-    auto work = [file = options_.state_dir / handover_file, kept = *handover] {
-        return write_handover(file, kept);
-    };
+    auto work = [state = state_, kept = *handover] { return state->write_handover(kept); };
     const auto written = co_await offload(parts_.pool, handover_timeout, std::move(work));
     if (!written) {
         spdlog::warn("failed to save the evacuation rules for the next agent reason={}",

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 
 #include <boost/asio/any_io_executor.hpp>
@@ -11,8 +11,10 @@
 
 #include "agent/evacuation/evacuation_metrics.h"
 #include "agent/evacuation/evacuator.h"
-#include "agent/evacuation/hook_server.h"
 #include "agent/evacuation/hook_service.h"
+#include "agent/evacuation/hook_socket.h"
+#include "agent/evacuation/state_files.h"
+#include "agent/evacuation/stop_hook_fifos.h"
 #include "base/async/offload.h"
 #include "base/async/task.h"
 #include "base/async/task_scope.h"
@@ -42,7 +44,14 @@ public:
         bool has_leader;             ///< somebody may tell the rules
         std::function<void()> tell;  ///< there are messages for the leader
     };
+    /// The node's files and sockets, each of which may be missing. tests/simulation replaces them.
+    struct Ports {
+        std::shared_ptr<StateFiles> state;
+        std::shared_ptr<StopHookFifos> fifos;
+        std::function<std::unique_ptr<HookSocket>(HookService&)> make_socket;
+    };
     Protection(Options options, Parts parts);
+    Protection(const Evacuations::Options& options, Parts parts, Ports ports);
 
     /// Continues with the rules that the previous agent has just left, if any. Call it first.
     [[nodiscard]] Task<> take_over();
@@ -58,12 +67,12 @@ private:
     [[nodiscard]] Task<> serve_hook();
     [[nodiscard]] Task<> hand_over();
 
-    Options options_;
+    std::shared_ptr<StateFiles> state_;
     Parts parts_;
     EvacuationMetrics metrics_;
     Evacuator evacuator_;
     HookService service_;
-    std::optional<HookServer> server_;
+    std::unique_ptr<HookSocket> server_;
 };
 
 }  // namespace scout::agent

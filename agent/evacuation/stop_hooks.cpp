@@ -2,9 +2,7 @@
 #include "agent/evacuation/stop_hooks.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <filesystem>
 #include <functional>
 #include <iterator>
 #include <map>
@@ -14,14 +12,10 @@
 #include <vector>
 
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
 #include "agent/evacuation/stop_hook_times.h"
-#include "base/async/offload.h"
 #include "base/async/task.h"
 #include "base/logging.h"
-#include "base/result.h"
-#include "launcher/launcher_sockets.h"
 
 namespace scout::agent {
 namespace {
@@ -31,39 +25,18 @@ constexpr std::chrono::milliseconds hook_timeout = default_hook_lease;
 constexpr std::chrono::milliseconds scan_interval{1'500};
 /// A hook opens its FIFO a moment after it creates it.
 constexpr std::chrono::milliseconds reopen_delay{100};
-constexpr std::chrono::milliseconds scan_debounce{20};
 constexpr std::chrono::milliseconds min_hold_interval{250};
-
-struct HookScan {
-    std::map<std::string, launcher::StopHookPipe> opened;
-    std::string error;
-};
-
-Result<HookScan> open_stop_hooks(const std::filesystem::path& pods_dir,
-                                 const std::vector<std::string>& pods) {
-    HookScan scan;
-    for (const auto& pod : pods) {
-        auto pipe = launcher::open_stop_hook(pods_dir, pod);
-        if (pipe) {
-            scan.opened.emplace(pod, *std::move(pipe));
-        } else if (pipe.error().code != Errc::not_found) {
-            scan.error = std::move(pipe.error().message);
-        }
-    }
-    return scan;
-}
 
 }  // namespace
 
-StopHooks::StopHooks(std::filesystem::path pods_dir, Parts parts)
-    : pods_dir_(std::move(pods_dir)), parts_(std::move(parts)), folders_(parts_.loop, pods_dir_) {}
+StopHooks::StopHooks(Parts parts) : parts_(std::move(parts)) {}
 
 Task<> StopHooks::run() {
     auto delay = reopen_delay;
     for (;;) {
         const bool unopened = co_await scan();
         const bool soon = unopened || !parts_.launchers.looked();
-        const bool changed = co_await folders_.wait(soon ? delay : scan_interval, scan_debounce);
+        const bool changed = co_await parts_.fifos.wait(soon ? delay : scan_interval);
         delay = changed ? reopen_delay : std::min(2 * delay, scan_interval);
     }
 }
@@ -75,12 +48,7 @@ std::vector<std::string> StopHooks::watch_launchers() {
         pods.push_back(pod);
     }
     if (pods != watched_) {
-        std::vector<std::filesystem::path> folders;
-        folders.reserve(pods.size());
-        for (const auto& pod : pods) {
-            folders.push_back(pods_dir_ / pod / launcher::sockets_folder);
-        }
-        folders_.watch(folders);
+        parts_.fifos.watch(pods);
         watched_ = pods;
     }
     std::erase_if(pods, [this](const auto& pod) { return pipes_.contains(pod); });
@@ -88,21 +56,19 @@ std::vector<std::string> StopHooks::watch_launchers() {
 }
 
 Task<bool> StopHooks::scan() {
-    auto work = [dir = pods_dir_, pods = watch_launchers()] { return open_stop_hooks(dir, pods); };
-    auto found = co_await offload(parts_.pool, hook_timeout, std::move(work));
-    const auto error = found ? found->error : found.error().message;
+    auto pods = watch_launchers();
+    auto found = co_await parts_.fifos.open(std::move(pods));
+    const auto& error = found.error;
     if (!error.empty() && error != last_error_) {
         spdlog::info("cannot open a preStop hook yet; retrying error={}", log_value(error));
     }
     last_error_ = error;
-    if (found && !found->opened.empty()) {
+    if (!found.opened.empty()) {
         const auto now = parts_.clock.steady();
-        for (auto& [pod, pipe] : found->opened) {
-            const auto age = std::clamp(parts_.clock.wall() - pipe.changed,
+        for (auto& [pod, fifo] : found.opened) {
+            const auto age = std::clamp(parts_.clock.wall() - fifo.changed,
                                         std::chrono::milliseconds{0}, hook_timeout);
-            pipes_[pod] = {.writer = std::move(pipe.writer),
-                           .times = {.started = now - age, .found = now},
-                           .version = pipe.version};
+            pipes_[pod] = {.fifo = std::move(fifo), .times = {.started = now - age, .found = now}};
         }
         parts_.on_new_hook();
     }
@@ -120,13 +86,13 @@ RunningStopHooks StopHooks::running() const {
 bool StopHooks::write_line(const std::string& pod_uid, Pipe& pipe,
                            std::optional<std::chrono::seconds> lease, SteadyTime now) {
     std::string line = "release\n";
-    if (lease && pipe.version == 1) {
+    if (lease && pipe.fifo.version == 1) {
         lease = default_hook_lease;
         line = "hold\n";
     } else if (lease) {
         line = "hold " + std::to_string(lease->count()) + "\n";
     }
-    const bool ended = ::write(pipe.writer.get(), line.data(), line.size()) < 0 && errno != EAGAIN;
+    const bool ended = !pipe.fifo.write(line);
     if (ended && pipe.lease && now - pipe.held_at >= *pipe.lease) {
         spdlog::warn(
             "a preStop hook lapsed because the agent did not run in time, so the launcher got "

@@ -2,37 +2,31 @@
 #pragma once
 
 #include <chrono>
-#include <filesystem>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <boost/asio/any_io_executor.hpp>
-
+#include "agent/evacuation/stop_hook_fifos.h"
 #include "agent/evacuation/stop_hook_times.h"
-#include "base/async/offload.h"
 #include "base/async/task.h"
 #include "base/clock.h"
-#include "base/os/folder_watch.h"
-#include "base/os/unique_fd.h"
 #include "launcher/launchers.h"
 
 namespace scout::agent {
 
 /// Finds the running preStop hooks of this node's launchers and writes to their FIFOs. The hook
-/// itself is in cluster/evacuation/stop_hook_patch.h. Loop thread; the process ignores SIGPIPE.
+/// itself is in cluster/evacuation/stop_hook_patch.h. Loop thread.
 class StopHooks {
 public:
     struct Parts {
-        asio::any_io_executor loop;
+        StopHookFifos& fifos;
         const Clock& clock;
-        BlockingPool& pool;
         const launcher::Launchers& launchers;
         std::function<void()> on_new_hook;
     };
-    StopHooks(std::filesystem::path pods_dir, Parts parts);
+    explicit StopHooks(Parts parts);
 
     /// Watches the launchers' folders until it is cancelled.
     [[nodiscard]] Task<> run();
@@ -48,9 +42,8 @@ public:
 
 private:
     struct Pipe {
-        UniqueFd writer;
+        StopHookFifo fifo;
         RunningStopHook times;
-        unsigned version = 1;
         SteadyTime held_at{};  ///< the last "hold"
         /// Of the last line; none if that was no "hold".
         std::optional<std::chrono::seconds> lease = {};
@@ -64,9 +57,7 @@ private:
     [[nodiscard]] Task<bool> scan();
     [[nodiscard]] std::vector<std::string> watch_launchers();
 
-    std::filesystem::path pods_dir_;
     Parts parts_;
-    FolderWatch folders_;
     std::vector<std::string> watched_;                ///< pod UIDs
     std::map<std::string, Pipe, std::less<>> pipes_;  ///< by pod UID
     std::string last_error_;

@@ -15,6 +15,7 @@
 #include <prometheus/text_serializer.h>
 #include <sys/stat.h>
 
+#include "agent/evacuation/hook_server.h"
 #include "agent/evacuation/protection.h"
 #include "kubevirt/node_hook.grpc.pb.h"
 #include "tests/agent/fake_launchers.h"
@@ -232,6 +233,12 @@ TEST_F(HookTest, WhatIsNotUnderstoodIsAllowed) {
     EXPECT_TRUE(call(std::string(50U << 20U, 'x')).ok());
     EXPECT_THAT(metrics(), HasSubstr(R"({answer="not-understood"} 10)"));
     EXPECT_FALSE(call(good).ok());
+}
+
+TEST_F(HookTest, TheStopIsRefusedUnderTheNewNameToo) {
+    hear_rules();
+    say("p1", test::domain_of("a", true));
+    EXPECT_FALSE(call(vmi_json("uid-a"), "OnVMStop").ok());
 }
 
 TEST_F(HookTest, OtherHookPointsAndOtherStopsAreAllowed) {
