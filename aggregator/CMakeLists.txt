@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(aggregator GRPC
     SOURCES
-        aggregator.cpp cluster_facts.cpp cluster_parts.cpp cluster_side.cpp config.cpp metrics.cpp
+        aggregator.cpp cluster_facts.cpp cluster_parts.cpp cluster_side.cpp config.cpp metrics.cpp cluster_core.cpp
         agents/agent_streams.cpp agents/agent_streams_reports.cpp agents/agents_port.cpp agents/peer.cpp
-        agents/profile_requests.cpp agents/reports_service.cpp agents/snapshot_keeper.cpp agents/agent_streams_dirty_rates.cpp
+        agents/profile_requests.cpp agents/reports_service.cpp agents/snapshot_keeper.cpp
+        agents/agent_streams_dirty_rates.cpp
         auth/access_reviews.cpp auth/agent_certificates.cpp auth/authority_objects.cpp auth/cluster_token_owners.cpp
         auth/front_proxy.cpp auth/remembered_reviews.cpp auth/serving_authority.cpp auth/serving_certificates.cpp
         auth/shared_reviews.cpp
-        diagnosis/cause_history.cpp diagnosis/launcher_ends.cpp diagnosis/migration_causes.cpp
-        diagnosis/move_notes.cpp diagnosis/watched_cause.cpp
+        diagnosis/cause_history.cpp diagnosis/launcher_ends.cpp diagnosis/migration_causes.cpp diagnosis/move_notes.cpp
+        diagnosis/watched_cause.cpp diagnosis/domain_event_recorder.cpp
         evacuation/abandoned_migrations.cpp evacuation/observed_stop.cpp evacuation/stop_hook_admission.cpp
-        evacuation/inherited_deadlines.cpp
-        evacuation/evacuation_desk.cpp evacuation/evacuation_desk_orders.cpp evacuation/evacuation_desk_policies.cpp
-        evacuation/evacuation_messages.cpp evacuation/evacuation_orders.cpp evacuation/evacuation_view.cpp
-        evacuation/evacuation_view_policies.cpp evacuation/grace_admission.cpp evacuation/hook_keeper.cpp
-        evacuation/hook_keeper_releases.cpp evacuation/protection_count.cpp evacuation/source_pod_admission.cpp
-        evacuation/vmi_failure_admission.cpp
+        evacuation/inherited_deadlines.cpp evacuation/evacuation_desk.cpp evacuation/evacuation_desk_orders.cpp
+        evacuation/evacuation_desk_policies.cpp evacuation/evacuation_messages.cpp evacuation/evacuation_orders.cpp
+        evacuation/evacuation_view.cpp evacuation/evacuation_view_policies.cpp evacuation/grace_admission.cpp
+        evacuation/hook_keeper.cpp evacuation/hook_keeper_releases.cpp evacuation/protection_count.cpp
+        evacuation/source_pod_admission.cpp evacuation/vmi_failure_admission.cpp
         levels/cpu_profiles.cpp levels/level_labels.cpp levels/placement_admission.cpp
         migrate/move_landings.cpp migrate/target_admission.cpp
         policy/policy_admission.cpp policy/policy_drift.cpp policy/tuned_policies.cpp

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/cluster_parts.h"
 
-#include <algorithm>
 #include <array>
 #include <random>
 #include <utility>
@@ -11,7 +10,6 @@
 namespace scout::aggregator {
 namespace {
 
-constexpr const char* lease_name = "virt-scout-aggregator";
 /// first-placement.yaml, launcher-grace.yaml and named-target.yaml of daemonset/base
 constexpr std::array<const char*, 3> webhook_names{"virt-scout-first", "virt-scout-grace",
                                                    "virt-scout-target"};
@@ -25,25 +23,8 @@ kube::ReflectorSettings reflecting(kube::ReflectorSettings settings) {
     return settings;
 }
 
-kube::ClientConfig calling(double per_second, double urgent = 0) {
-    kube::ClientConfig config;
-    config.rate.per_second = per_second;
-    config.rate.burst = per_second;
-    config.rate.urgent_per_second = std::max(config.rate.urgent_per_second, urgent);
-    config.rate.urgent_burst = std::max(config.rate.urgent_burst, 2 * urgent);
-    config.seed = random_seed();
-    return config;
-}
-
-/// Labels have a rate of their own; this one is for what goes wrong.
-constexpr double calls_per_second = 200;
 /// One that hangs, and the next.
 constexpr std::size_t lease_calls_at_once = 2;
-/// After a restart all agents come at once: of 10,000 the last one waits ten seconds.
-constexpr double reviews_per_second = 1000;
-/// A node has 50 VMs, or 200, that are all told to stop at once, and each needs ten calls or so.
-constexpr double acts_per_second = 200;
-constexpr std::size_t acts_at_once = 64;
 /// Who wanted a migration can wait: of many that began at once, or had before a restart.
 constexpr double causes_per_second = 50;
 
@@ -54,28 +35,33 @@ std::uint64_t random_seed() {
     return (std::uint64_t{device()} << 32U) | device();
 }
 
+ClusterTransports::ClusterTransports(const asio::any_io_executor& loop,
+                                     const kube::ClusterAccess& access, const Clock& clock)
+    : lease_transport(loop, access, clock, {.requests = lease_calls_at_once}),
+      transport(loop, access, clock),
+      review_transport(loop, access, clock),
+      act_transport(loop, access, clock, {.requests = acts_at_once}) {}
+
 ClusterSide::Parts::Parts(const asio::any_io_executor& loop, ClusterSettings settings,
                           const Clock& clock)
-    : access(settings.access),
+    : ClusterTransports(loop, settings.access, clock),
+      ClusterCore(loop,
+                  {.lease = lease_transport,
+                   .general = transport,
+                   .reviews = review_transport,
+                   .acts = act_transport},
+                  {.ns = settings.space,
+                   .identity = settings.identity,
+                   .levels = cluster::level_settings(settings.levels),
+                   .watches = settings.following,
+                   .next_seed = &random_seed},
+                  clock),
+      access(settings.access),
       space(settings.space),
+      identity(settings.identity),
       https_address(settings.https.listen),
       levels(settings.levels),
       following(settings.following),
-      lease_transport(loop, settings.access, clock, {.requests = lease_calls_at_once}),
-      lease_client(lease_transport, clock, calling(calls_per_second)),
-      transport(loop, settings.access, clock),
-      client(transport, clock, calling(calls_per_second)),
-      review_transport(loop, settings.access, clock),
-      review_client(review_transport, clock, calling(reviews_per_second)),
-      act_transport(loop, settings.access, clock, {.requests = acts_at_once}),
-      act_client(act_transport, clock, calling(calls_per_second, acts_per_second)),
-      objects(transport, clock, [&settings] { return reflecting(settings.following); }),
-      lease(lease_client, {.space = settings.space, .name = lease_name}),
-      elector(lease, clock, {.identity = settings.identity}, random_seed()),
-      live(loop, {.configs = objects.configs, .kubevirts = objects.kubevirts, .elector = elector},
-           client, clock, cluster::level_settings(settings.levels)),
-      event_port(client, {.instance = settings.identity}),
-      events(loop, event_port, clock, random_seed()),
       pressure(objects.nodes, elector, events),
       profiles(loop,
                {.nodes = objects.nodes,
@@ -94,10 +80,6 @@ ClusterSide::Parts::Parts(const asio::any_io_executor& loop, ClusterSettings set
              client, clock,
              {.levels = std::move(settings.levels), .plan = {}, .seed = random_seed()}),
       placement({.levels = labels, .settings = live, .vmis = objects.vmis, .events = events}),
-      grace(objects.namespaces),
-      stop_hooks(live),
-      source_pods(objects, live, review_client, clock),
-      vmi_failures(objects, live, clock),
       targets({.nodes = objects.nodes,
                .vmis = objects.vmis,
                .migrations = objects.migrations,
@@ -144,31 +126,8 @@ std::unique_ptr<PressureRelief> ClusterSide::Parts::make_relief(const asio::any_
         act_client, clock);
 }
 
-ClusterSide::Mover::Mover(const asio::any_io_executor& loop, Parts& parts, const Clock& clock)
-    : desk(loop,
-           {.objects = {.kubevirts = parts.objects.kubevirts,
-                        .vmis = parts.objects.vmis,
-                        .migrations = parts.objects.migrations,
-                        .launchers = parts.objects.launchers,
-                        .policies = parts.objects.policies,
-                        .namespaces = parts.objects.namespaces,
-                        .nodes = parts.objects.nodes,
-                        .components = parts.objects.components},
-            .settings = parts.live,
-            .elector = parts.elector,
-            .events = parts.events},
-           parts.act_client, clock, {.at_once = acts_at_once}),
-      hook(loop,
-           {.nodes = parts.objects.nodes,
-            .vmis = parts.objects.vmis,
-            .plugins = parts.objects.plugins,
-            .settings = parts.live,
-            .desk = desk,
-            .elector = parts.elector},
-           parts.act_client, clock) {}
-
 ClusterSide::Causes::Causes(const asio::any_io_executor& loop, Parts& parts, const Clock& clock)
-    : client(parts.transport, clock, calling(causes_per_second)),
+    : client(parts.transport, clock, client_config(random_seed(), causes_per_second)),
       ends(loop,
            {.nodes = parts.objects.nodes,
             .vmis = parts.objects.vmis,
@@ -212,6 +171,14 @@ ClusterSide::Causes::Causes(const asio::any_io_executor& loop, Parts& parts, con
                 .migrations = parts.objects.migrations,
                 .elector = parts.elector,
                 .events = parts.events},
-               client, clock) {}
+               client, clock),
+      domain_client(parts.transport, clock, client_config(random_seed(), causes_per_second)),
+      domain_port(domain_client, {.instance = parts.identity}),
+      domain_events(loop,
+                    {.vmis = parts.objects.vmis,
+                     .migrations = parts.objects.migrations,
+                     .launchers = parts.objects.launchers,
+                     .events = domain_port},
+                    domain_client, clock) {}
 
 }  // namespace scout::aggregator

@@ -10,16 +10,11 @@
 #include "aggregator/auth/agent_certificates.h"
 #include "aggregator/auth/cluster_token_owners.h"
 #include "aggregator/auth/front_proxy.h"
+#include "aggregator/cluster_core.h"
 #include "aggregator/cluster_side.h"
 #include "aggregator/diagnosis/cause_history.h"
 #include "aggregator/diagnosis/launcher_ends.h"
 #include "aggregator/diagnosis/migration_causes.h"
-#include "aggregator/evacuation/evacuation_desk.h"
-#include "aggregator/evacuation/grace_admission.h"
-#include "aggregator/evacuation/hook_keeper.h"
-#include "aggregator/evacuation/source_pod_admission.h"
-#include "aggregator/evacuation/stop_hook_admission.h"
-#include "aggregator/evacuation/vmi_failure_admission.h"
 #include "aggregator/levels/level_labels.h"
 #include "aggregator/levels/placement_admission.h"
 #include "aggregator/migrate/move_landings.h"
@@ -32,15 +27,9 @@
 #include "aggregator/pressure/pressure_events.h"
 #include "aggregator/pressure/pressure_relief.h"
 #include "aggregator/query/cluster_questions.h"
-#include "aggregator/runtime/cluster_objects.h"
-#include "aggregator/runtime/live_settings.h"
 #include "daemon/server/http_server.h"
 #include "kube/client/client.h"
-#include "kube/events/event_client.h"
-#include "kube/events/event_recorder.h"
 #include "kube/http/http_transport.h"
-#include "kube/lease/leader_elector.h"
-#include "kube/lease/lease_client.h"
 
 // What a ClusterSide is made of; for its own sources.
 
@@ -49,12 +38,14 @@ namespace scout::aggregator {
 /// One that no other start of this program has.
 [[nodiscard]] std::uint64_t random_seed();
 
-/// What moves VMs that their nodes are about to kill.
-struct ClusterSide::Mover {
-    Mover(const asio::any_io_executor& loop, Parts& parts, const Clock& clock);
+struct ClusterTransports {
+    ClusterTransports(const asio::any_io_executor& loop, const kube::ClusterAccess& access,
+                      const Clock& clock);
 
-    EvacuationDesk desk;
-    HookKeeper hook;
+    kube::HttpTransport lease_transport;  ///< the lease waits behind nothing
+    kube::HttpTransport transport;
+    kube::HttpTransport review_transport;  ///< labels do not wait behind tokens
+    kube::HttpTransport act_transport;     ///< a VM that is about to be killed waits behind nobody
 };
 
 /// What finds out why launchers ended, who wanted migrations, by which policies they go, and
@@ -67,9 +58,12 @@ struct ClusterSide::Causes {
     MigrationCauses moves;
     PolicyDrift drift;
     MoveLandings landings;
+    kube::Client domain_client;  ///< tenants cause these writes, so they have their own rate
+    kube::ClientEvents domain_port;
+    DomainEventRecorder domain_events;
 };
 
-struct ClusterSide::Parts {
+struct ClusterSide::Parts : ClusterTransports, ClusterCore {
     Parts(const asio::any_io_executor& loop, ClusterSettings settings, const Clock& clock);
 
     [[nodiscard]] std::unique_ptr<PressureRelief> make_relief(const asio::any_io_executor& loop,
@@ -81,31 +75,14 @@ struct ClusterSide::Parts {
 
     kube::ClusterAccess access;
     std::string space;
+    std::string identity;
     std::string https_address;
-    cluster::LevelOptions levels;         ///< that were given
-    kube::ReflectorSettings following;    ///< likewise
-    kube::HttpTransport lease_transport;  ///< the lease waits behind nothing
-    kube::Client lease_client;
-    kube::HttpTransport transport;
-    kube::Client client;
-    kube::HttpTransport review_transport;  ///< labels do not wait behind tokens
-    kube::Client review_client;
-    kube::HttpTransport act_transport;  ///< a VM that is about to be killed waits behind nobody
-    kube::Client act_client;
-    ClusterObjects objects;
-    kube::ClientLease lease;
-    kube::LeaderElector elector;
-    LiveSettings live;
-    kube::ClientEvents event_port;
-    kube::EventRecorder events;
+    cluster::LevelOptions levels;       ///< that were given
+    kube::ReflectorSettings following;  ///< likewise
     PressureEvents pressure;
     CpuProfiles profiles;
     LevelLabels labels;
     PlacementAdmission placement;
-    GraceAdmission grace;
-    StopHookAdmission stop_hooks;
-    SourcePodAdmission source_pods;
-    VmiFailureAdmission vmi_failures;
     TargetAdmission targets;
     PolicyAdmission policies;
     TunedPolicies tuned;

@@ -99,6 +99,11 @@ void ClusterSide::record_causes() {
 void ClusterSide::follow(Registry& registry) {
     parts_->profiles.follow(registry);
     parts_->pressure.follow(registry);
+    registry.observe_domain_events([this](const auto& node, const auto& event) {
+        if (parts_->causes != nullptr) {
+            parts_->causes->domain_events.add(node, event);
+        }
+    });
     if (parts_->objects.follows_vms()) {
         parts_->relief = parts_->make_relief(loop_, registry, clock_);
     }
@@ -168,6 +173,7 @@ void ClusterSide::keep_what_was_asked_for() {
         keep("causes of migrations", [causes] { return causes->moves.run(); });
         keep("policies of migrations", [causes] { return causes->drift.run(); });
         keep("landings of migrations", [causes] { return causes->landings.run(); });
+        keep("domain events", [causes] { return causes->domain_events.run(); });
     }
     if (parts_->objects.follows_vms()) {
         keep("tuned policies", [this] { return parts_->tuned.run(); });

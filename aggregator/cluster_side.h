@@ -12,6 +12,7 @@
 #include <boost/asio/any_io_executor.hpp>
 
 #include "aggregator/auth/serving_certificates.h"
+#include "aggregator/diagnosis/domain_event_recorder.h"
 #include "aggregator/diagnosis/launcher_ends.h"
 #include "aggregator/diagnosis/migration_causes.h"
 #include "aggregator/evacuation/evacuation_desk.h"
@@ -101,6 +102,7 @@ struct ClusterFacts {
     MoveCounters migrations{};
     PolicyDriftCounters policies;
     LandingCounters landings;
+    DomainEventCounters domain_events;
     std::uint64_t causes_unwritten = 0;
     std::size_t history_entries = 0;
     std::size_t history_bytes = 0;
@@ -165,7 +167,6 @@ public:
 
 private:
     struct Causes;
-    struct Mover;
     struct Parts;
 
     /// A task of the scope that goes on after a fault.
