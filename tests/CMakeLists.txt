@@ -24,7 +24,7 @@ endfunction()
 # unit_tests builds every program whose tests have the label unit; unit_tests_<folder> builds those of one folder.
 add_custom_target(unit_tests)
 foreach(folder base migration documents wire libvirt_glue kube cluster probe preflight launcher pressure daemon agent
-    rehearsal drain aggregator simulation cli answers tools)
+    rehearsal drain aggregator simulation listener cli answers tools)
     add_custom_target(unit_tests_${folder})
     add_dependencies(unit_tests unit_tests_${folder})
     scout_test_folder(${folder})
