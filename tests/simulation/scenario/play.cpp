@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "simulation/scenario/play.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/describe/enum_to_string.hpp>
+
+#include "simulation/scenario/deployment.h"
+#include "simulation/scenario/log_capture.h"
+
+namespace scout::simulation {
+namespace {
+
+/// For the agents to find a leader and the new launchers.
+constexpr std::chrono::seconds warm_up_time{15};
+/// After a fault, for a takeover and the programs' back-off.
+constexpr std::chrono::seconds recovery_time{30};
+/// After a migration, for the deletion of its source pod and for late commands.
+constexpr std::chrono::seconds linger_time{12};
+constexpr std::chrono::minutes phase_limit{8};
+/// Longer than any pod's own grace period.
+constexpr std::chrono::minutes eviction_max_grace{10};
+
+class Player {
+public:
+    Player(const Scenario& scenario, bool with_trace)
+        : scenario_(scenario),
+          scheduler_(scenario.seed),
+          trace_(scheduler_, with_trace),
+          logs_(scheduler_, trace_),
+          deployment_(scheduler_, trace_, scenario) {
+        trace_.subscribe(std::bind_front(&Player::receive, this));
+    }
+
+    Outcome run() {
+        run_phase(scenario_.faults);
+        for (const auto& vm : scenario_.must_survive) {
+            trace_.record({.what = Happened::must_survive, .vm = vm});
+        }
+        run_phase(scenario_.quiet);
+        coverage_["excused"] = properties_.excused();
+        return {.violation = properties_.violation(),
+                .digest = trace_.digest(),
+                .coverage = coverage_,
+                .trace = trace_.text()};
+    }
+
+private:
+    void run_phase(const Phase& phase) {
+        if (phase.vms.empty() || properties_.violation()) {
+            return;
+        }
+        waiting_.clear();
+        for (const auto& vm : phase.vms) {
+            vms_[vm.name] = vm;
+            deployment_.model().add_vm(vm);
+        }
+        scheduler_.run_for(warm_up_time);
+        for (const auto& step : phase.steps) {
+            if (step.after) {
+                waiting_.push_back(step);
+            } else {
+                schedule(step);
+            }
+        }
+        const auto limit = scheduler_.now() + phase_limit;
+        while (!properties_.violation() && !has_settled() && scheduler_.now() < limit) {
+            scheduler_.run_for(std::chrono::seconds{1});
+        }
+        properties_.check_settled(trace_.now(), deployment_.leftovers());
+    }
+
+    [[nodiscard]] bool has_settled() const {
+        return scheduler_.now() > busy_until_ && properties_.is_idle() &&
+               deployment_.leftovers().empty();
+    }
+
+    void stay_busy(Duration time) { busy_until_ = std::max(busy_until_, scheduler_.now() + time); }
+
+    void receive(const Event& event) {
+        properties_.check(event);
+        ++coverage_[boost::describe::enum_to_string(event.what, "?")];
+        if (event.what == Happened::migration_ended) {
+            stay_busy(linger_time);
+        }
+        for (auto& step : waiting_) {
+            if (step.after == event.what && (step.of.empty() ? step.vm : step.of) == event.vm &&
+                --step.occurrence == 0) {
+                step.after.reset();
+                schedule(step);
+            }
+        }
+    }
+
+    void schedule(const Step& step) {
+        stay_busy(step.delay + linger_time);
+        scheduler_.after(step.delay, [this, step] {
+            if (lane_of(step.action) == Lane::workload) {
+                act(step, vms_.at(step.vm));
+            } else {
+                begin_fault(step, vms_.at(step.vm).node);
+            }
+        });
+    }
+
+    void act(const Step& step, const VmSpec& vm) {
+        ++coverage_[boost::describe::enum_to_string(step.action, "?")];
+        if (step.action == Action::evict || step.action == Action::delete_pod) {
+            trace_.record({.what = Happened::stop_requested, .vm = vm.name});
+        }
+        auto& model = deployment_.model();
+
+        switch (step.action) {
+            case Action::evict:
+                return model.evict(vm.name, eviction_max_grace);
+            case Action::delete_pod:
+                return model.delete_pod(vm.name);
+            case Action::migrate:
+                return model.migrate(vm.name);
+            case Action::delete_vmi:
+                return model.delete_vmi(vm.name);
+            default:
+                return model.crash(vm.name);
+        }
+    }
+
+    void begin_fault(const Step& step, const std::string& node) {
+        auto& lane_busy_until = lanes_[lane_of(step.action)];
+        if (scheduler_.now() <= lane_busy_until) {
+            return;
+        }
+        lane_busy_until = scheduler_.now() + step.lasts;
+        stay_busy(step.lasts + recovery_time);
+        const std::string name = boost::describe::enum_to_string(step.action, "?");
+        ++coverage_[name];
+        trace_.record({.what = Happened::fault_began,
+                       .vm = step.vm,
+                       .node = node,
+                       .detail = name,
+                       .span = step.lasts});
+        const Event ended{
+            .what = Happened::fault_ended, .vm = step.vm, .node = node, .detail = name};
+        scheduler_.after(step.lasts, [this, ended, heal = deployment_.inject(step, node)] {
+            trace_.record(ended);
+            heal();
+        });
+    }
+
+    const Scenario& scenario_;
+    Scheduler scheduler_;
+    Trace trace_;
+    LogCapture logs_;
+    Properties properties_;
+    Coverage coverage_;
+    std::map<std::string, VmSpec> vms_;
+    std::vector<Step> waiting_;  ///< for their events
+    std::map<Lane, SteadyTime> lanes_;
+    SteadyTime busy_until_;
+    Deployment deployment_;
+};
+
+}  // namespace
+
+Outcome play(const Scenario& scenario, bool with_trace) {
+    return Player{scenario, with_trace}.run();
+}
+
+}  // namespace scout::simulation

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "simulation/scenario/properties.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/describe/enum_to_string.hpp>
+#include <fmt/format.h>
+
+namespace scout::simulation {
+namespace {
+
+// The promises of docs/design/evacuation.md.
+constexpr std::chrono::seconds guest_reserve{10};
+constexpr std::chrono::seconds abort_reserve{3};
+constexpr std::chrono::seconds longest_lease{15};
+constexpr std::chrono::seconds result_wait{10};
+constexpr std::chrono::seconds reconnect_wait{12};
+/// Agents and hooks poll once a second.
+constexpr std::chrono::seconds tolerance{2};
+
+}  // namespace
+
+std::string to_string(const Violation& violation) {
+    return fmt::format("{} at {:.3f} s: {}",
+                       boost::describe::enum_to_string(violation.property, "?"),
+                       std::chrono::duration<double>{violation.at}.count(), violation.text);
+}
+
+Duration Properties::Stop::deadline() const {
+    return kill_at - guest_reserve;
+}
+
+void Properties::check(const Event& event) {
+    now_ = event.at;
+    check_holds();
+    outages_.add(event);
+    check_takeover(event);
+    if (!event.vm.empty()) {
+        check_vm(event, vms_[event.vm]);
+        check_migration(event, vms_[event.vm]);
+    }
+    if (const auto stop = stops_.find(event.object); stop != stops_.end()) {
+        check_stop(event, stop->second);
+    }
+}
+
+void Properties::check_settled(Duration now, const std::vector<std::string>& leftovers) {
+    now_ = now;
+    check_holds();
+    for (const auto& leftover : leftovers) {
+        require(false, Property::settles, leftover, "remains");
+    }
+    require(is_idle(), Property::settles, "a stop or a migration", "has not ended");
+}
+
+bool Properties::is_idle() const {
+    return std::ranges::none_of(stops_, [](const auto& stop) { return stop.second.open; }) &&
+           std::ranges::all_of(vms_, [](const auto& vm) { return vm.second.migrations.empty(); });
+}
+
+void Properties::check_holds() {
+    for (const auto& [pod, stop] : stops_) {
+        if (stop.open && stop.hook_runs && now_ > stop.deadline() + tolerance) {
+            require(vms_[stop.vm].post_copy_since.has_value(), Property::hold_ends, stop.vm,
+                    "was held by its hook past the deadline");
+        }
+    }
+}
+
+void Properties::check_vm(const Event& event, Vm& vm) {
+    switch (event.what) {
+        case Happened::stop_began:
+            stops_.try_emplace(
+                event.object,
+                Stop{.vm = event.vm, .node = event.node, .kill_at = now_ + event.span});
+            vm.evacuated = false;
+            break;
+        case Happened::stop_requested:
+            vm.safe = false;
+            break;
+        case Happened::guest_arrived:
+            note_arrival(event.vm, vm);
+            break;
+        case Happened::must_survive:
+            vm.must_survive = true;
+            break;
+        case Happened::vmi_deleted:
+        case Happened::guest_crashed:
+            vm.doomed = true;
+            break;
+        case Happened::power_button:
+        case Happened::guest_shut_down:
+        case Happened::guest_killed:
+        case Happened::vmi_ended:
+            require(vm.doomed || (!vm.safe && !vm.post_copy_since), Property::guest_survives,
+                    event.vm, "was lost after it had reached its target");
+            require(!vm.must_survive, Property::quiet_saves, event.vm, "fits, but was not saved");
+            break;
+        default:
+            break;
+    }
+}
+
+void Properties::note_arrival(const std::string& name, Vm& vm) {
+    vm.safe = true;
+    vm.post_copy_since.reset();
+    for (auto& [pod, stop] : stops_) {
+        if (stop.vm == name && std::exchange(stop.open, false)) {
+            stop.arrived = now_;
+            vm.evacuated = true;
+        }
+    }
+}
+
+void Properties::check_migration(const Event& event, Vm& vm) {
+    switch (event.what) {
+        case Happened::migration_created:
+            require(vm.migrations.empty(), Property::one_migration, event.vm,
+                    "has two unfinished migrations");
+            require(!vm.evacuated || event.detail == "user", Property::one_migration, event.vm,
+                    "is migrated again after its evacuation");
+            vm.migrations.insert(event.object);
+            break;
+        case Happened::handed_off:
+            vm.handed_off = true;
+            break;
+        case Happened::post_copy_started:
+            vm.post_copy_since = now_;
+            break;
+        case Happened::migration_ended:
+            vm.migrations.erase(event.object);
+            break;
+        default:
+            break;
+    }
+}
+
+void Properties::check_stop(const Event& event, Stop& stop) {
+    switch (event.what) {
+        case Happened::hook_lapsed:
+            check_lapse(stop);
+            [[fallthrough]];
+        case Happened::hook_started:
+        case Happened::hook_released:
+            stop.hook_runs = event.what == Happened::hook_started;
+            break;
+        case Happened::sigterm:
+            stop.kill_at = std::min(stop.kill_at, now_ + event.span);
+            break;
+        case Happened::veto:
+            require(
+                now_ <= stop.deadline() + tolerance || !stop.open || vms_[stop.vm].post_copy_since,
+                Property::hold_ends, stop.vm, "was held by a veto past the deadline");
+            break;
+        case Happened::power_button:
+        case Happened::guest_killed:
+            check_shutdown(event, stop);
+            stop.open = stop.open && event.what == Happened::power_button;
+            break;
+        case Happened::guest_shut_down:
+        case Happened::guest_crashed:
+            stop.open = false;
+            break;
+        case Happened::reported:
+            check_report(event, stop);
+            break;
+        default:
+            break;
+    }
+}
+
+void Properties::check_shutdown(const Event& event, Stop& stop) {
+    const bool first = !std::exchange(stop.judged, true);
+    const bool killed = event.what == Happened::guest_killed;
+    if (killed || (first && now_ > stop.deadline() + tolerance)) {
+        const bool excused = outages_.excuses(stop.node, stop.deadline());
+        excused_ += excused && first ? 1 : 0;
+        require(excused, Property::shutdown_in_time, stop.vm,
+                killed ? "was killed" : "was asked to shut down too late");
+    }
+}
+
+/// The lease that the agent wrote before its first fault must have been as long as the hold allows.
+void Properties::check_lapse(const Stop& stop) {
+    const auto faults = outages_.of_agent(stop.node);
+    const auto last_write = (faults.empty() ? now_ : faults.front().began) - tolerance;
+    const auto& post_copy = vms_[stop.vm].post_copy_since;
+    const auto hold_end = post_copy && *post_copy < last_write ? stop.kill_at : stop.deadline();
+    require(!stop.open || stop.reported != "moving" ||
+                now_ >= std::min(last_write + longest_lease, hold_end - tolerance),
+            Property::hold_lasts, stop.vm, "lost its hold to a short stall of the agent");
+}
+
+void Properties::check_report(const Event& event, Stop& stop) {
+    const auto before = std::exchange(stop.reported, event.detail);
+    const auto& vm = vms_[stop.vm];
+    require(event.detail != "moved" || stop.arrived || vm.post_copy_since, Property::true_reports,
+            stop.vm, "was reported as migrated, but is not");
+    const bool awaits_result =
+        before == "moving" && !vm.doomed && stop.arrived &&
+        now_ + tolerance < std::min(*stop.arrived + result_wait, stop.deadline() - abort_reserve);
+    if (awaits_result) {
+        require(event.detail != "released", Property::true_reports, stop.vm,
+                "has migrated, but was reported as stopped");
+        require(event.detail != "moving" || event.span >= Duration{0}, Property::true_reports,
+                stop.vm, "has migrated in time, but was reported as overdue");
+    }
+}
+
+/// While agents reconnect, a new leader deals only with migrations that can block a shutdown.
+void Properties::check_takeover(const Event& event) {
+    if (now_ + tolerance >= outages_.leader_since() + reconnect_wait) {
+        return;
+    }
+    if (event.what == Happened::events_read) {
+        require(vms_[event.vm].handed_off, Property::calm_takeover, event.vm,
+                "only waits, but the new leader read its Events");
+    } else if (event.what == Happened::node_excluded && outages_.of_agent(event.node).empty()) {
+        const bool blocked = std::ranges::any_of(stops_, [this, &event](const auto& each) {
+            const auto& stop = each.second;
+            return stop.node == event.node && vms_[stop.vm].handed_off &&
+                   now_ + tolerance >= stop.deadline() - abort_reserve;
+        });
+        require(blocked, Property::calm_takeover, event.node,
+                "was excluded before its agent could reconnect");
+    }
+}
+
+void Properties::require(bool holds, Property property, const std::string& subject,
+                         const char* otherwise) {
+    if (!holds && !violation_) {
+        violation_ = Violation{.property = property, .at = now_, .text = subject + " " + otherwise};
+    }
+}
+
+}  // namespace scout::simulation

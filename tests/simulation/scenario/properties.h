@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <boost/describe/enum.hpp>
+
+#include "simulation/scenario/outages.h"
+#include "simulation/trace.h"
+
+namespace scout::simulation {
+
+/// README.md states each one.
+BOOST_DEFINE_FIXED_ENUM_CLASS(Property, std::uint8_t, one_migration, hold_ends, hold_lasts,
+                              shutdown_in_time, guest_survives, true_reports, calm_takeover,
+                              quiet_saves, settles)
+
+struct Violation {
+    Property property{};
+    Duration at{0};
+    std::string text;
+};
+
+[[nodiscard]] std::string to_string(const Violation& violation);
+
+/// Checks a history event by event. It shares no code or constant with the product.
+class Properties {
+public:
+    void check(const Event& event);
+    /// Ends a phase. `leftovers` names what should be gone by now.
+    void check_settled(Duration now, const std::vector<std::string>& leftovers);
+
+    /// The first one.
+    [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
+    /// No guest is in a stopping pod, and no migration is unfinished.
+    [[nodiscard]] bool is_idle() const;
+    [[nodiscard]] unsigned excused() const { return excused_; }
+
+private:
+    /// The stop of the pod that runs a guest.
+    struct Stop {
+        std::string vm;
+        std::string node;
+        Duration kill_at{0};
+        bool open = true;  ///< the guest still runs in the pod
+        bool hook_runs = false;
+        bool judged = false;  ///< its shutdown
+        std::optional<Duration> arrived;
+        std::string reported;
+
+        [[nodiscard]] Duration deadline() const;
+    };
+    struct Vm {
+        std::set<std::string> migrations;  ///< the unfinished ones
+        std::optional<Duration> post_copy_since;
+        bool handed_off = false;  ///< ever
+        bool safe = false;        ///< it has migrated, and the scenario has not stopped it since
+        bool evacuated = false;   ///< safe after a stop
+        bool doomed = false;      ///< by its owner or by a crash
+        bool must_survive = false;
+    };
+
+    void check_holds();
+    void check_vm(const Event& event, Vm& vm);
+    void check_migration(const Event& event, Vm& vm);
+    void check_stop(const Event& event, Stop& stop);
+    void check_shutdown(const Event& event, Stop& stop);
+    void check_lapse(const Stop& stop);
+    void check_report(const Event& event, Stop& stop);
+    void check_takeover(const Event& event);
+    void note_arrival(const std::string& name, Vm& vm);
+    void require(bool holds, Property property, const std::string& subject, const char* otherwise);
+
+    Duration now_{0};
+    Outages outages_;
+    std::map<std::string, Vm> vms_;
+    std::map<std::string, Stop> stops_;  ///< by pod UID
+    std::optional<Violation> violation_;
+    unsigned excused_ = 0;
+};
+
+}  // namespace scout::simulation

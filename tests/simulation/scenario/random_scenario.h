@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+
+#include "simulation/scenario/scenario.h"
+
+namespace scout::simulation {
+
+[[nodiscard]] Scenario random_scenario(std::uint64_t seed);
+
+}  // namespace scout::simulation
