@@ -9,7 +9,7 @@
 
 #include <prometheus/registry.h>
 
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace prometheus {
 class Counter;

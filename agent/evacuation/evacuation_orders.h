@@ -11,7 +11,7 @@
 
 #include "agent/state/messages.h"
 #include "base/clock.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace scout::agent {
 

@@ -142,6 +142,7 @@ void FollowedLauncher::use_domain(const launcher::Domain* domain, SteadyTime now
     if (domain != nullptr && !observed_) {
         keep(*domain);
         signalled_ = domain->marked;
+        prestop_ = prestop_ && !signalled_;
         facts = launcher_facts(*domain);
     }
     facts.marked = true;

@@ -18,7 +18,7 @@
 #include "base/logging.h"
 #include "cluster/evacuation/evacuation_acts.h"
 #include "cluster/model/object_references.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 #include "migration/evacuation/eviction.h"
 
 namespace scout::aggregator {

@@ -32,6 +32,16 @@ kube::EventNote note_of(const NamedEvacuation& named, bool warning, std::string 
             .note = std::move(text)};
 }
 
+/// KubeVirt's reason, if a migration has just failed without being cancelled.
+std::optional<std::string> fresh_failure(const std::optional<kube::MigrationState>& state,
+                                         WallTime now) {
+    constexpr auto max_age = 30s;
+    if (!state || !state->failed || state->abort_requested || state->end < now - max_age) {
+        return std::nullopt;
+    }
+    return state->failure.str();
+}
+
 /// By what was proven of it: with other names it would be another VM.
 bool is_same(const NamedEvacuation& left, const NamedEvacuation& right) {
     return left.space == right.space && left.vmi == right.vmi && left.vmi_uid == right.vmi_uid &&
@@ -206,6 +216,12 @@ std::vector<cluster::EvacuationSubject> EvacuationDesk::held_on(std::string_view
     return held;
 }
 
+bool EvacuationDesk::all_answer_on_vm_stop() const {
+    return std::ranges::all_of(sessions_, [](const auto& entry) {
+        return !entry.second.hook_served || entry.second.answers_on_vm_stop;
+    });
+}
+
 Status EvacuationDesk::take(SessionId session, const v1::Evacuations& message) {
     const auto found = sessions_.find(session);
     if (found == sessions_.end()) {
@@ -215,6 +231,7 @@ Status EvacuationDesk::take(SessionId session, const v1::Evacuations& message) {
     if (!all) {
         return fail(std::move(all.error()));
     }
+    found->second.answers_on_vm_stop = message.answers_on_vm_stop();
     Named named{.all = *std::move(all), .hook_served = message.hook_served()};
     if (found->second.messages.take(clock_.steady())) {
         accept(session, found->second, std::move(named));
@@ -302,6 +319,11 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
     if (!entry.proven || (before && named.state == before->state) || !sources_.elector.leads()) {
         return;
     }
+    // The next attempt overwrites the reason in the VMI.
+    if (const auto vmi = view_.vmi(named);
+        vmi && before && before->state == EvacuationState::moving) {
+        entry.failure = fresh_failure(vmi->migration, clock_.wall()).value_or(entry.failure);
+    }
     const auto stopped = "the launcher pod on " + session.node + " was asked to stop, ";
     if (named.state == EvacuationState::moving) {
         auto text = stopped + "so the VM is being migrated: " + named.reason;
@@ -319,9 +341,11 @@ void EvacuationDesk::tell_people(const Session& session, Entry& entry,
     if (named.state == EvacuationState::released && before &&
         (!earlier.empty() || (is_held(before->state) && is_wanted(named)))) {
         const auto first = earlier.empty() || earlier == named.reason ? "" : earlier + "; ";
+        const auto failure = entry.failure.empty() ? "" : "; KubeVirt reported: " + entry.failure;
         ++given_up_;
         sources_.events.record(note_of(
-            named, true, stopped + "and the VM is not being migrated: " + first + named.reason));
+            named, true,
+            stopped + "and the VM is not being migrated: " + first + named.reason + failure));
     }
 }
 

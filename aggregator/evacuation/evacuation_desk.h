@@ -85,6 +85,8 @@ public:
     }
     /// Whether some agent names that VMI and the cluster says that it is on its node.
     [[nodiscard]] bool names(std::string_view vmi_uid) const;
+    /// False while an agent serves the node hook but does not know its name OnVMStop.
+    [[nodiscard]] bool all_answer_on_vm_stop() const;
     /// Whether the VMI's migration is being cancelled, by that agent or for its missed deadline.
     [[nodiscard]] bool has_given_up(std::string_view vmi_uid) const;
     /// VMs whose stop was held there when its agent was heard last.
@@ -129,6 +131,7 @@ private:
         /// The agent was silent at its deadline. Its next message clears this.
         bool missed_deadline = false;
         std::string given_up_for;  ///< the agent's last reason in the state given-up
+        std::string failure;       ///< KubeVirt's reason for the last failed migration of this stop
         bool open_order = false;
         std::optional<SteadyTime> would_mark;  ///< a dry run said so
         std::set<std::string> listed;          ///< names of its migrations that it was told
@@ -141,6 +144,7 @@ private:
         std::map<std::string, Entry, std::less<>> entries;  ///< by uid of the VMI
         std::deque<v1::EvacuationResult> results;
         bool hook_served = false;  ///< virt-handler is answered on its node
+        bool answers_on_vm_stop = false;
         bool answers_prestop = true;
         bool rules_due = true;
         std::string rules_told;

@@ -14,7 +14,7 @@
 #include "cluster/policy/migration_numbers.h"
 #include "cluster/settings_in_force.h"
 #include "kube/kubevirt/launcher_pod.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 #include "virt_scout/v1/evacuation.pb.h"
 
 /// What agents and the leader say of evacuations, from and to the messages of the wire

@@ -15,7 +15,7 @@
 #include "base/async/task.h"
 #include "base/async/task_scope.h"
 #include "cluster/evacuation/evacuation_acts.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace scout::aggregator {
 

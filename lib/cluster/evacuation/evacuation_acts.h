@@ -14,7 +14,7 @@
 #include "cluster/policy/move_policy.h"
 #include "kube/client/client.h"
 #include "kube/kubevirt/vmi.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace scout::cluster {
 

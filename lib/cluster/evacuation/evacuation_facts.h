@@ -11,7 +11,7 @@
 #include "kube/kubevirt/launcher_pod.h"
 #include "kube/kubevirt/migration.h"
 #include "kube/kubevirt/vmi.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace scout::cluster {
 

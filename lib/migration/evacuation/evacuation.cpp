@@ -197,6 +197,9 @@ void Evacuation::enter(EvacuationState state, Reason reason) {
         pause_ = milliseconds{0};
         not_before_ = {};
     }
+    if (state != EvacuationState::held) {
+        replaced_by_.reset();
+    }
     state_ = state;
     why_ = reason.why;
     reason_ = std::move(reason.text);
@@ -287,11 +290,12 @@ bool Evacuation::is_over(SteadyTime now) {
         if (state_ == EvacuationState::given_up) {
             return false;
         }
-        give_up(out_of_time(now));
+        give_up(blame_failures(out_of_time(now)));
         return true;
     } else {
         cut_short_ = state_ != EvacuationState::suspected;
-        reason = state_ == EvacuationState::given_up ? closing(now) : out_of_time(now);
+        reason =
+            state_ == EvacuationState::given_up ? closing(now) : blame_failures(out_of_time(now));
     }
     enter(EvacuationState::released, std::move(reason));
     return true;
@@ -322,7 +326,7 @@ void Evacuation::follow(SteadyTime now) {
         replace(now, back_off_reason);
     }
     if (auto reason = why_too_late(now); !reason.text.empty()) {
-        give_up(std::move(reason));
+        give_up(blame_failures(std::move(reason)));
     } else if (auto vain = why_in_vain(now); !vain.text.empty()) {
         give_up(std::move(vain));
     } else if (state_ == EvacuationState::moving) {

@@ -9,206 +9,12 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "migration/evacuation/eviction.h"
-#include "migration/policy/escalation.h"
+#include "migration/evacuation/evacuation_types.h"
 
 /// Moving a VM whose launcher was told to stop (design §6; the proposal on node-pressure eviction).
 /// Pure: time and facts are passed in, what is to be done comes out. Any thread, one at a time;
 /// nothing here fails.
 namespace scout::migration {
-
-enum class EvacuationState : std::uint8_t {
-    idle,       ///< its launcher is not marked
-    suspected,  ///< marked; why is not known yet, the VMI is being read
-    held,       ///< it shall be moved, and is not on its way yet
-    moving,     ///< a migration of it is under way, whoever wanted it
-    moved,      ///< it runs on another node. The end
-    given_up,   ///< it cannot be moved in time: what was begun is taken back, its guest may stop
-    released,   ///< nothing is held or to be taken back. The end
-};
-[[nodiscard]] std::string_view to_string(EvacuationState state) noexcept;  // "given-up", …
-
-/// Why it is in its state, for who counts.
-enum class EvacuationWhy : std::uint8_t {
-    going_on,
-    moved,
-    deleted,   ///< the VMI is deleted or gone
-    stopped,   ///< its guest stops, or does not run any more
-    unwanted,  ///< by its eviction strategy, for what it is, or by the mode
-    too_late,  ///< there is no time to move it
-    too_many,  ///< others are moved first
-    leaderless,
-    failed,      ///< refused, failed, or ended by others
-    slow_abort,  ///< too late, and aborting its migration took of its guest's own time
-};
-[[nodiscard]] std::string_view to_string(EvacuationWhy why) noexcept;  // "too-late", …
-
-/// What the launcher says of its domain (dossier §1.6).
-struct LauncherFacts {
-    bool alive = false;
-    bool marked = false;
-    bool post_copy = false;  ///< its migration is in that mode: the guest runs on the target
-    bool post_copy_failed = false;
-    bool moved_away = false;     ///< its guest has left it for another node
-    bool shutting_down = false;  ///< its guest was asked to shut down already (ACPI)
-    /// Out of it, and not ended: until then virt-handler asks nobody and stops nothing (§3.3).
-    bool migrating = false;
-};
-
-/// Whether KubeVirt can start a migration from a VMI's node.
-enum class SourceNode : std::uint8_t {
-    usable,
-    gone,        ///< it has no Node object, so KubeVirt cannot cancel an evacuation there either
-    no_handler,  ///< a taint or node pressure has removed its virt-handler
-    handler_restarting,  ///< its virt-handler is terminating or missing, and may be replaced soon
-};
-
-/// What a VMI says of itself.
-struct VmiFacts {
-    std::string uid;
-    bool deleting = false;
-    std::string phase;
-    std::string node;
-    std::string marked_node;  ///< status.evacuationNodeName
-    EvictionStrategy strategy = EvictionStrategy::none;
-    bool migratable = false;
-    std::string not_migratable;  ///< why; empty: it is, or no reason is given
-    SourceNode source = SourceNode::usable;
-    /// A migration of it is with the virt-handlers, and has not ended: what it may use is settled.
-    bool handed_off = false;
-
-    /// KubeVirt itself would migrate it, and so may we.
-    [[nodiscard]] bool is_to_be_moved() const {
-        return wanted_move(strategy, migratable) == WantedMove::move;
-    }
-};
-
-/// Of a VirtualMachineInstanceMigration; in their order.
-enum class MovePhase : std::uint8_t {
-    pending,
-    scheduling,  ///< its target pod is not ready, or not handed off yet
-    prepared,    ///< handed off, and not started: PreparingTarget, TargetReady
-    running,
-    succeeded,
-    failed,
-};
-
-/// What keeps a migration from getting a target pod on a node.
-enum class MoveObstacle : std::uint8_t {
-    none,
-    unschedulable,  ///< no node fits its target pod, and the scheduler preempts nothing for it
-    quota,          ///< a ResourceQuota rejects its target pod
-    zero_limit,     ///< KubeVirt is configured to run no migration at all
-};
-[[nodiscard]] std::string_view to_string(MoveObstacle obstacle) noexcept;  // "zero-limit", …
-
-struct MoveFacts {
-    std::string name;
-    MovePhase phase = MovePhase::pending;
-    std::string target_pod;  ///< empty: not known
-    bool deleting = false;   ///< somebody deleted it, and it is not gone yet
-    bool backs_off = false;  ///< an evacuation: begins no earlier than Outlook::next_evacuation
-    MoveObstacle obstacle = MoveObstacle::none;
-    std::string obstacle_detail = {};  ///< the scheduler's message
-
-    [[nodiscard]] bool is_final() const noexcept { return phase >= MovePhase::succeeded; }
-};
-
-/// An evacuation's place among those that share its node's migration slots.
-enum class QueueTurn : std::uint8_t {
-    in_time,    ///< KubeVirt starts its migration soon enough
-    deferred,   ///< its migration is not requested while a more urgent one needs the next slot
-    too_late,   ///< no slot is free soon enough
-    displaced,  ///< its migration is too slow, and another VM waits for the slot
-};
-
-/// What is thought of moving it now. Changes as it goes.
-struct Outlook {
-    StopBudget budget;  ///< from the mark on
-    /// The part of the budget that stock KubeVirt would not grant. A blocked migration may use it.
-    std::chrono::seconds extra_grace{0};
-    /// How long the move takes, or the rest of one that runs, by judged_course(). None: by that it
-    /// does not end.
-    std::optional<std::chrono::milliseconds> duration{std::chrono::milliseconds{0}};
-    /// Where that is too long: how it would end in time with more than its policy allows. None: it
-    /// would not, or nobody wants that.
-    std::optional<EscalatedMove> escalated;
-    /// That a running migration needs to be aborted, from the order on (abort_time()).
-    std::chrono::milliseconds abort_time{3'000};
-    QueueTurn turn = QueueTurn::in_time;
-    /// Evacuations of it failed: before then KubeVirt begins no further one (dossier §6.5). A
-    /// migration that is ours begins at once. None: it does not wait.
-    std::optional<SteadyTime> next_evacuation;
-    /// Its launcher has not said yet how much there is to copy: a move is not asked for before, so
-    /// that none is begun only to be cancelled. None: it has, or is not waited for.
-    std::optional<SteadyTime> numbers_due;
-    /// The guest itself is ill: its liveness probe had its launcher killed, as the leader saw by
-    /// Events when it read the VMI. False also where that cannot be known in time: it is moved then
-    /// as from any other end.
-    bool liveness_kill = false;
-    /// Its node shuts down, and virt-handler with it: what has not begun does not begin any more,
-    /// and who is refused now is not asked again.
-    bool handler_stops = false;
-    bool pod_failed = false;  ///< evicting a pod of phase Failed really deletes it
-
-    [[nodiscard]] bool awaits_numbers(SteadyTime now) const noexcept {
-        return numbers_due && now < *numbers_due;
-    }
-    [[nodiscard]] bool defers_request(SteadyTime now) const noexcept {
-        return awaits_numbers(now) || turn == QueueTurn::deferred;
-    }
-};
-
-struct EvacuationSettings {
-    std::string node;  ///< on which the launcher is
-    std::string vmi_uid;
-    bool act = true;          ///< else nothing is held (mode observe)
-    bool stamp = false;       ///< status.evacuationNodeName may stay when it is patched
-    bool cancellable = true;  ///< KubeVirt serves evacuate/cancel (1.7 and later)
-    bool may_mark = true;     ///< false: create a migration instead of an evacuation mark
-    std::chrono::milliseconds reserve{10'000};   ///< for the guest's own shutdown
-    std::chrono::milliseconds patience{60'000};  ///< with a leader that is not heard
-};
-
-/// What is to be done next.
-enum class EvacuationStep : std::uint8_t {
-    read_vmi,       ///< a live GET; until it has decided with a second's limit
-    list_moves,     ///< the VMIMs of this VMI
-    stamp,          ///< patch status.evacuationNodeName and read it back
-    dry_run,        ///< of an eviction of its pod
-    evict,          ///< only after a dry run that said it would be marked
-    create_move,    ///< a VMIM of ours
-    cancel_mark,    ///< evacuate/cancel
-    delete_move,    ///< the VMIM of that name
-    delete_target,  ///< the target pod of that name: a migration between hand-off and start
-                    ///< hears of nothing else
-    touch,          ///< an annotation of the VMI, once: virt-handler tries again at once
-    escalate,       ///< a MigrationPolicy for this move alone, before it is handed off
-};
-[[nodiscard]] std::string_view to_string(EvacuationStep step) noexcept;  // "dry-run", …
-
-struct EvacuationOrder {
-    EvacuationStep step{};
-    /// Of delete_move and delete_target a name; of escalate EscalatedMove::completion_per_gib.
-    std::string object;
-
-    friend bool operator==(const EvacuationOrder&, const EvacuationOrder&) = default;
-};
-
-/// How a step ended.
-enum class StepOutcome : std::uint8_t {
-    done,         ///< also: it was there or gone already
-    undone,       ///< stamp: was undone silently
-    would_evict,  ///< dry_run: the pod would really be deleted
-    refused,      ///< and will be again
-    unavailable,  ///< nobody answered, or with a fault of his own: may be tried again
-    unsent,       ///< nobody is there to be asked: the same, but nothing can have come of it
-};
-
-struct HookAnswer {
-    bool allow = true;
-    std::string why;  ///< for whom the veto's text is shown
-};
 
 /// One launcher, from the mark to the end.
 ///
@@ -327,6 +133,7 @@ private:
     [[nodiscard]] Reason why_no_move() const;
     [[nodiscard]] Reason why_in_vain(SteadyTime now) const;
     [[nodiscard]] Reason out_of_time(SteadyTime now) const;
+    [[nodiscard]] Reason blame_failures(Reason late) const;
     [[nodiscard]] std::string waited_for() const;
     [[nodiscard]] Reason why_too_late(SteadyTime now) const;
     [[nodiscard]] Reason closing(SteadyTime now) const;
@@ -391,6 +198,7 @@ private:
     std::optional<SteadyTime> refused_since_;  ///< to be read
     std::string followed_;                     ///< name of the migration under way
     unsigned failures_ = 0;
+    std::string last_failed_;               ///< name of the last migration that failed
     std::optional<SteadyTime> retry_at_;    ///< when to stop waiting for KubeVirt's own retry
     std::optional<SteadyTime> result_due_;  ///< of a migration during which the guest disappeared
     std::optional<SteadyTime> blocked_since_;  ///< of an obstacle or a missing virt-handler

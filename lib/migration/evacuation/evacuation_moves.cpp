@@ -73,6 +73,7 @@ void Evacuation::replace(SteadyTime now, const char* reason) {
     replaced_ = true;
     replaced_by_ = now + replacing_limit;
     followed_.clear();
+    would_be_marked_ = false;
     requested_ = false;
     retry_at_.reset();
     enter(EvacuationState::held, {Why::going_on, reason});
@@ -203,6 +204,7 @@ void Evacuation::take_failure(SteadyTime now) {
         }
     }
     const auto failed = std::exchange(followed_, {});
+    last_failed_ = failed;
     if (const auto* const next = unfinished()) {
         followed_ = next->name;
         reason_ = "migration " + followed_ + " is in progress, after " + failed + " failed";

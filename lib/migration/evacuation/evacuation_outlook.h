@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "migration/evacuation/abort_time.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
 #include "migration/evacuation/eviction.h"
 #include "migration/policy/convergence.h"
 #include "migration/policy/migration_settings.h"

@@ -155,9 +155,6 @@ std::string Evacuation::waited_for() const {
     if (!read_live_ || !moves_known_) {
         return "the leader could not read the VMI or its migrations";
     }
-    if (failures_ > 0) {
-        return "its migration had failed and no other one had started";
-    }
     if (!requested_ && !is_marked_by_kubevirt()) {
         return "the API server or virt-api had not accepted the request to migrate it";
     }
@@ -172,6 +169,23 @@ Evacuation::Reason Evacuation::out_of_time(SteadyTime now) const {
                                    in_seconds(outlook_.budget.ends)};
     }
     return {Why::too_late, "time ran out after " + in_seconds(waited) + " because " + waited_for()};
+}
+
+/// Retries go on until the time is up, so the failures are the cause. Only a retry that is copying
+/// shows that more time might have helped.
+Evacuation::Reason Evacuation::blame_failures(Reason late) const {
+    if (last_failed_.empty()) {
+        return late;
+    }
+    const auto failed =
+        "migration " + last_failed_ + " failed" +
+        (failures_ > 1 ? " (" + std::to_string(failures_) + " failures in a row)" : "");
+    if (is_running() || (launcher_.migrating && unfinished() != nullptr)) {
+        return {late.why, failed + ", and during the retry " + late.text};
+    }
+    const bool waiting = unfinished() != nullptr || leader_lost_;
+    return {Why::failed,
+            failed + ", and no retry succeeded" + (waiting ? "; " + waited_for() : "")};
 }
 
 /// Why it cannot be moved in time; empty if it can, or if somebody else decides that.

@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "migration/evacuation/evacuation.h"
 #include "migration/evacuation/evacuation_outlook.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace scout::migration {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "migration/evacuation/evacuation.h"
 #include "migration/evacuation/evacuation_outlook.h"
+#include "migration/evacuation/evacuation_types.h"
 
 namespace scout::migration {
 

@@ -111,6 +111,15 @@ TEST_F(StopHookTest, ALauncherIsPolledUntilSigtermFollowsItsHook) {
     EXPECT_THAT(evacuations->to_poll(), IsEmpty());
 }
 
+TEST_F(StopHookTest, SigtermStartsTheLaunchersLimitAtOnceEvenIfAHookStillRuns) {
+    begin_migration();
+    auto signalled = domain_of("a");
+    signalled.marked = true;
+    say("p1", signalled);
+    turn();
+    EXPECT_EQ(left(), 35s);
+}
+
 TEST_F(StopHookTest, ReleasesWhenTheVmHasMoved) {
     begin_migration();
     a().vmi.facts.node = "n2";

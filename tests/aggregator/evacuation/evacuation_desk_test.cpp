@@ -436,6 +436,28 @@ TEST_F(EvacuationDeskTest, PeopleAreToldWhenAVmIsMovedAndWhenItIsGivenUp) {
     EXPECT_THAT(reasons(), SizeIs(2));
 }
 
+TEST_F(EvacuationDeskTest, TheWarningQuotesTheLastRealFailureOfThisStop) {
+    start();
+    open(1, "n1");
+    const auto fail_attempt = [this](const char* reason, WallTime end, bool cancelled) {
+        name(1, "moving");
+        const boost::json::object state{{"failed", true},
+                                        {"failureReason", reason},
+                                        {"abortRequested", cancelled},
+                                        {"endTimestamp", rfc3339(end)}};
+        put_vmi("web", "n1", {{"migrationState", state}});
+        settle();
+        name(1, "held");
+    };
+    fail_attempt("Unsafe migration", clock.wall(), false);
+    fail_attempt("an old failure", clock.wall() - 1h, false);
+    fail_attempt("aborted", clock.wall(), true);
+    name(1, "released");
+    ASSERT_TRUE(run_until(
+        [this] { return !reasons().empty() && reasons().back() == "EvacuationGivenUp"; }));
+    EXPECT_THAT(recorded.records.back().note.note, HasSubstr("Unsafe migration"));
+}
+
 TEST_F(EvacuationDeskTest, AVmThatMovedDespiteTheCancellationIsNotCalledGivenUp) {
     start();
     open(1, "n1");

@@ -213,5 +213,28 @@ TEST_F(EvacuationReplacingTest, AfterAFailureOneOfOursFollowsWhereKubeVirtsWould
     expect(Step::create_move, StepOutcome::done);
 }
 
+TEST_F(EvacuationReplacingTest, AnAbortAfterAnAbandonedReplacementIsTimed) {
+    wait_too_long();
+    expect(Step::cancel_mark, StepOutcome::refused);
+    moves({{.name = "k-2", .phase = MovePhase::running}});
+    migrating();
+    expect(Step::delete_move, StepOutcome::done, "k-2");
+    pass(4s);
+    migrating(false);
+    EXPECT_EQ(machine.abort_took(), 4s);
+}
+
+TEST_F(EvacuationReplacingTest, ADryRunFromBeforeAnotherRequestIsRepeated) {
+    mark();
+    expect_read(movable());
+    expect_list({});
+    expect(Step::dry_run, StepOutcome::done);
+    machine.saw_outlook(outlook_with_back_off(60s), now);
+    expect(Step::create_move, StepOutcome::refused);
+    machine.saw_outlook(outlook(), now);
+    expect_list({});
+    expect(Step::dry_run, StepOutcome::done);
+}
+
 }  // namespace
 }  // namespace scout::migration::evacuation_replacing_test

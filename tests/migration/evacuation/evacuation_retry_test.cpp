@@ -2,6 +2,7 @@
 // Failed migrations, a KubeVirt without evacuate/cancel, and the end of a migration.
 #include <chrono>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "migration/evacuation/evacuation.h"
@@ -115,6 +116,47 @@ TEST_F(EvacuationRetryTest, TheVetoTextDoesNotChangeWithTime) {
     const auto first = machine.answer(now).why;
     pass(3s);
     EXPECT_EQ(machine.answer(now).why, first);
+}
+
+TEST_F(EvacuationRetryTest, AFailureIsNotBlamedOnTimeUnlessTheRetryIsCopying) {
+    // The retry no longer fits; its deadline has passed; the agent wakes after the end of the hold.
+    for (const auto elapsed : {28s, 32s, 36s}) {
+        for (const auto phase : {MovePhase::failed, MovePhase::pending, MovePhase::scheduling,
+                                 MovePhase::prepared, MovePhase::running}) {
+            use(settings());
+            on_its_way(MovePhase::running);
+            moves({{.name = "k-1", .phase = MovePhase::failed}, {.name = "k-2", .phase = phase}});
+            pass(elapsed);
+            EXPECT_FALSE(vetoes());
+            EXPECT_EQ(machine.why(), phase == MovePhase::running ? EvacuationWhy::too_late
+                                                                 : EvacuationWhy::failed);
+            EXPECT_THAT(machine.reason(), testing::HasSubstr("k-1"));
+        }
+    }
+}
+
+TEST_F(EvacuationRetryTest, AFailureIsNotBlamedOnTheQueue) {
+    on_its_way(MovePhase::running);
+    moves({{.name = "k-1", .phase = MovePhase::failed}});
+    auto crowded = outlook();
+    crowded.turn = QueueTurn::too_late;
+    machine.saw_outlook(crowded, now);
+    EXPECT_EQ(machine.why(), EvacuationWhy::failed);
+}
+
+TEST_F(EvacuationRetryTest, ALateRefusalDoesNotReopenAReleasedStop) {
+    auto old = settings();
+    old.cancellable = false;
+    use(old);
+    mark();
+    expect_read(movable());
+    expect_list({});
+    expect(Step::create_move, StepOutcome::refused);
+    expect_list({});
+    ASSERT_TRUE(next());
+    machine.saw_launcher({.alive = false, .marked = true}, now);
+    machine.answered({.step = Step::create_move}, StepOutcome::refused, now);
+    EXPECT_EQ(machine.why(), EvacuationWhy::stopped);
 }
 
 }  // namespace
