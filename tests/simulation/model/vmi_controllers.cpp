@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "simulation/model/vmi_controllers.h"
+
+#include <utility>
+
+#include "simulation/model/fields.h"
+#include "simulation/model/manifests.h"
+
+namespace scout::simulation {
+
+ApiObjectPtr current_pod(const VmModel& vm) {
+    ApiObjectPtr newest;
+    for (const auto& pod : vm.pods) {
+        if (pod_node(*pod) == vmi_node(*vm.vmi)) {
+            newest = pod;
+        }
+    }
+    return newest;
+}
+
+void VmiController::reconcile() {
+    const auto vmi = vm_.vmi;
+    if (!vmi) {
+        return;
+    }
+    for (const auto& pod : vm_.pods) {
+        if (vmi->deleting && !pod->deleting) {
+            call(request_for(ApiVerb::remove, ApiKind::pods, *pod));
+        }
+    }
+    if (is_final(*vmi)) {
+        if (vm_.pods.empty()) {
+            remove_finalizers(ApiKind::vmis, *vmi);
+        }
+    } else if (const auto pod = current_pod(vm_)) {
+        report_pods(*pod);
+    } else {
+        // The patch tests the phase but not the node, so it can land after the target's report.
+        patch(ApiKind::vmis, *vmi, [now = context_.timestamp()](boost::json::object& json) {
+            if (string_at(json, {"status", "phase"}) == "Running") {
+                set_phase(json, "Failed", now);
+            }
+        });
+    }
+}
+
+void VmiController::report_pods(const ApiObject& current) {
+    boost::json::object pods;
+    for (const auto& pod : vm_.pods) {
+        pods[pod->uid] = pod_node(*pod);
+    }
+    const bool ready = !current.deleting && !is_final(current);
+    const bool was_ready = string_at(*condition_of(*vm_.vmi, "Ready"), {"status"}) == "True";
+    if (ready == was_ready && vm_.vmi->json.at("status").at("activePods").as_object() == pods) {
+        return;
+    }
+    patch(ApiKind::vmis, *vm_.vmi, [pods = std::move(pods), ready](boost::json::object& vmi) {
+        object_at(vmi, {"status"})["activePods"] = pods;
+        set_condition(
+            vmi, "Ready",
+            {{"status", ready ? "True" : "False"}, {"reason", ready ? "" : "PodTerminating"}});
+    });
+}
+
+void EvacuationController::reconcile() {
+    const auto vmi = vm_.vmi;
+    if (!vmi || vmi->deleting || is_final(*vmi) || !must_leave(context_, *vmi) ||
+        is_migrating(*vmi)) {
+        return;
+    }
+    if (vm_.spec.migratable && vm_.spec.eviction_strategy.starts_with("LiveMigrate") &&
+        !unfinished_migration(vm_) && active_pods(vm_) <= 1) {
+        create(ApiKind::migrations, evacuation_manifest(vm_));
+    }
+}
+
+}  // namespace scout::simulation
