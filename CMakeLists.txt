@@ -42,6 +42,7 @@ add_subdirectory(lib/check)
 add_subdirectory(lib/pressure)
 add_subdirectory(lib/daemon)
 add_subdirectory(agent)
+add_subdirectory(listener)
 add_subdirectory(aggregator)
 add_subdirectory(cli)
 

@@ -49,6 +49,7 @@ Agent::Agent(AgentOptions options, AgentParts parts)
           [this] { changes_.wake(); }, options_.seed),
       certificate_(parts_.clock,
                    [this](const auto& pair, WallTime until) { return use(pair, until); }),
+      domain_events_(parts_.clock, [this] { report_pacer_.wake(); }),
       scope_(parts_.loop) {
     health_.set("probe", "the first probe is still running");
     if (options_.pressure) {
@@ -104,6 +105,7 @@ Task<Status> Agent::start() {
         co_return fail(std::move(identity.error()).within("state-dir"));
     }
     subscribe();
+    serve_listener();
     spawn_all(std::move(*identity));
     co_return Status{};
 }
@@ -170,6 +172,22 @@ void Agent::subscribe() {
         changes_.wake();
     };
     connection_events_ = parts_.watched.watch_connection(std::move(on_connection));
+}
+
+void Agent::serve_listener() {
+    if (options_.events_socket.empty()) {
+        return;
+    }
+    listener_ = std::make_unique<ListenerServer>(ListenerServer::Parts{
+        .loop = parts_.loop,
+        .clock = parts_.clock,
+        .pool = parts_.pool,
+        .registry = *registry_,
+        .socket = options_.events_socket,
+        .pods_dir = options_.pods_dir,
+        .on_event = [this](auto event) { domain_events_.add(std::move(event)); },
+        .on_health = [this](auto health) { domain_events_.set_health(std::move(health)); }});
+    scope_.spawn("listener", [this] { return listener_->run(); });
 }
 
 void Agent::spawn_all(std::string host_identity) {
@@ -239,8 +257,10 @@ void Agent::begin_work(std::string host_identity) {
 
 void Agent::watch_migrations() {
     const auto tell = [this] { report_pacer_.wake(); };
-    moves_ = std::make_unique<MoveWatch>(
-        MoveWatch::Parts{.launchers = *parts_.launchers, .pacer = move_pacer_, .tell = tell});
+    moves_ = std::make_unique<MoveWatch>(MoveWatch::Parts{.launchers = *parts_.launchers,
+                                                          .pacer = move_pacer_,
+                                                          .tell = tell,
+                                                          .domain_events = &domain_events_});
     scope_.spawn("moves", [this] { return moves_->run(); });
     dirty_rates_ =
         std::make_unique<DirtyRateReader>(DirtyRateReader::Parts{.loop = parts_.loop,
@@ -261,15 +281,17 @@ void Agent::report(std::string host_identity) {
                        .follows_launchers = protection_ != nullptr,
                        .ranks_launchers = pressure_ != nullptr && parts_.launchers != nullptr,
                        .reads_dirty_rates = dirty_rates_ != nullptr};
-    Reporter::Parts reporting{.snapshot = snapshot_,
-                              .link = *parts_.link,
-                              .pacer = report_pacer_,
-                              .metrics = metrics_,
-                              .certificate = https_ || probes_ ? &certificate_ : nullptr,
-                              .evacuations = protection_ ? &protection_->evacuations() : nullptr,
-                              .pressure = pressure_ ? &pressure_->teller() : nullptr,
-                              .moves = moves_.get(),
-                              .dirty_rates = dirty_rates_.get()};
+    Reporter::Parts reporting{
+        .snapshot = snapshot_,
+        .link = *parts_.link,
+        .pacer = report_pacer_,
+        .metrics = metrics_,
+        .certificate = https_ || probes_ ? &certificate_ : nullptr,
+        .evacuations = protection_ ? &protection_->evacuations() : nullptr,
+        .pressure = pressure_ ? &pressure_->teller() : nullptr,
+        .moves = moves_.get(),
+        .dirty_rates = dirty_rates_.get(),
+        .domain_events = parts_.launchers != nullptr ? &domain_events_ : nullptr};
     if (hello.ranks_launchers) {
         reporting.take_standings = [this](migration::PodStandings standings) {
             if (protection_) {

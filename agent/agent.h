@@ -12,12 +12,14 @@
 #include <prometheus/registry.h>
 
 #include "agent/evacuation/protection.h"
+#include "agent/events/listener_server.h"
 #include "agent/host/prober.h"
 #include "agent/preflight/probe_service.h"
 #include "agent/pressure/pressure_watch.h"
 #include "agent/pressure/shutdown_watch.h"
 #include "agent/report/aggregator_link.h"
 #include "agent/report/dirty_rate_reader.h"
+#include "agent/report/domain_event_log.h"
 #include "agent/report/move_watch.h"
 #include "agent/report/node_certificate.h"
 #include "agent/report/report_state.h"
@@ -63,6 +65,7 @@ struct AgentOptions {
         {};  ///< of the network; needs a link to an aggregator that signs
     std::uint64_t seed = 0;
     std::filesystem::path pods_dir = {};  ///< the kubelet's; empty: there are no launchers
+    std::string events_socket = {};       ///< for the listener; empty: none
 };
 
 /// The node's agent: probes, follows the guests, reports, and tells how it is. Loop thread.
@@ -99,6 +102,7 @@ private:
     [[nodiscard]] const migration::NodePressure* known_pressure() const;
     void subscribe();
     void watch_migrations();
+    void serve_listener();
     [[nodiscard]] Task<> follow_changes();
     [[nodiscard]] Task<> watch_pool();
     void count_hypervisor();
@@ -116,6 +120,8 @@ private:
     LoopPacer move_pacer_;
     Prober prober_;
     NodeCertificate certificate_;
+    DomainEventLog domain_events_;
+    std::unique_ptr<ListenerServer> listener_;
     std::unique_ptr<Protection> protection_;
     std::unique_ptr<ProbeService> probes_;
     std::unique_ptr<MoveWatch> moves_;

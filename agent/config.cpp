@@ -33,6 +33,20 @@ void check_folder(const char* key, const std::filesystem::path& path, Faults& fa
     }
 }
 
+void check_socket(const char* key, const std::filesystem::path& path, const AgentConfig& config,
+                  Faults& faults) {
+    if (path.empty()) {
+        return;
+    }
+    check_folder(key, path, faults);
+    if (const auto fits = wire::UnixSocketPlace::check_path(path.string()); !fits) {
+        faults.push_back({key, fits.error().message});
+    }
+    if (config.pods_dir.empty()) {
+        faults.push_back({key, "requires pods-dir, which the agent needs to find the VMs"});
+    }
+}
+
 void check_protection(const AgentConfig& config, Faults& faults) {
     const auto bandwidth = migration::Quantity::parse(config.migration_bandwidth);
     if (!bandwidth) {
@@ -40,18 +54,8 @@ void check_protection(const AgentConfig& config, Faults& faults) {
     } else if (bandwidth->is_zero()) {
         faults.push_back({"migration-bandwidth", "expected more than 0 bytes per second"});
     }
-    if (config.hook_socket.empty()) {
-        return;
-    }
-    check_folder("hook-socket", config.hook_socket, faults);
-    if (const auto fits = wire::UnixSocketPlace::check_path(config.hook_socket.string()); !fits) {
-        faults.push_back({"hook-socket", fits.error().message});
-    }
-    if (config.pods_dir.empty()) {
-        faults.push_back(
-            {"hook-socket",
-             "requires pods-dir, which the agent needs to detect VMs that are being stopped"});
-    }
+    check_socket("hook-socket", config.hook_socket, config, faults);
+    check_socket("events-socket", config.events_socket, config, faults);
 }
 
 void check_kubelet(const AgentConfig& config, Faults& faults) {
@@ -175,6 +179,10 @@ void add_node(SettingList& list, AgentConfig& config) {
                          "socket that virt-handler calls before it stops a VM, as set in the "
                          "Plugin; requires pods-dir; empty: none",
                          config.hook_socket),
+            path_setting("events-socket",
+                         "socket on which virt-scout-listener passes libvirt's domain events; "
+                         "requires pods-dir; empty: none",
+                         config.events_socket),
             text_setting("migration-bandwidth",
                          "maximum bytes per second of a live migration that no policy limits",
                          config.migration_bandwidth),

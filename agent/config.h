@@ -23,6 +23,8 @@ struct AgentConfig {
     std::filesystem::path pods_dir;
     /// Where virt-handler asks before it stops a VM; empty: it is not answered. Needs pods_dir.
     std::filesystem::path hook_socket;
+    /// Where virt-scout-listener connects; empty: no domain events. Needs pods_dir.
+    std::filesystem::path events_socket;
     std::string migration_bandwidth = "1250M";  ///< bytes per second, as a quantity
     std::filesystem::path state_dir = "/var/lib/virt-scout";
     std::filesystem::path labeller_dir = "/var/lib/kubevirt-node-labeller";

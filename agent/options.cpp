@@ -35,7 +35,8 @@ AgentOptions options_of(const AgentConfig& config, std::uint64_t seed) {
         .system_bus = system_bus_of(config),
         .probes = probes_of(config),
         .seed = seed,
-        .pods_dir = config.pods_dir};
+        .pods_dir = config.pods_dir,
+        .events_socket = config.events_socket.string()};
 }
 
 }  // namespace scout::agent

@@ -25,7 +25,7 @@ endif()
 
 # What tools/bench runs, without the tests.
 add_custom_target(benchmarks DEPENDS matrix_bench levels_bench where_bench documents_bench dump_peer node_informer
-    where_timer scoutctl virt-scout-agent virt-scout-aggregator)
+    where_timer scoutctl virt-scout-agent virt-scout-aggregator virt-scout-listener)
 if(BUILD_TESTING)
     add_dependencies(benchmarks agent_streams_bench returning_agents_bench hook_bench policy_bench)
 endif()

@@ -5,6 +5,7 @@ scout_library(hypervisor
         hypervisor.cpp node_documents.cpp
         adapter/guest_inventory.cpp adapter/host_fingerprint.cpp
         api/embed_uri.cpp
+        events/listener_protocol.cpp events/unix_sockets.cpp
     PUBLIC scout::base scout::migration scout::documents
     PRIVATE Boost::json)
 
@@ -14,5 +15,6 @@ scout_library(libvirt_glue
         adapter/host_prober.cpp adapter/libvirt_hypervisor.cpp adapter/live_connection.cpp adapter/probe_answer.cpp
         adapter/probe_child.cpp
         api/errors.cpp api/event_thread.cpp api/kvm_device.cpp api/library.cpp
+        events/subscription.cpp
     PUBLIC scout::hypervisor
     PRIVATE scout_libvirt_headers Boost::json ${CMAKE_DL_LIBS})

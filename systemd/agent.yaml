@@ -7,6 +7,7 @@
 # guests-uri: qemu:///system      # an example: whose guests are watched; needs access to that socket
 # pods-dir: /var/lib/kubelet/pods  # an example, of a KubeVirt node, in the place of guests-uri: whose VMs are watched
 # hook-socket: /var/run/kubevirt/plugins/virt-scout.sock  # an example, of a KubeVirt node: its VMs are moved before it kills them
+# events-socket: /run/virt-scout/events.sock  # an example, of a KubeVirt node: where virt-scout-listener connects
 # migration-bandwidth: 1250M       # bytes per second that a live migration gets at best
 # state-dir: /var/lib/virt-scout
 # labeller-dir: /var/lib/kubevirt-node-labeller

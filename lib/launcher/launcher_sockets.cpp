@@ -34,9 +34,10 @@ bool says_none(int error) {
 }
 
 /// The folder with the socket of one pod. Errors: not_found (the pod has none), unavailable.
-Result<UniqueFd> open_sockets(const UniqueFd& pods, const std::string& pod_uid) {
+Result<UniqueFd> open_sockets(const UniqueFd& pods, const std::string& pod_uid,
+                              const char* volume = "sockets") {
     UniqueFd folder;
-    for (const auto* step : {pod_uid.c_str(), "volumes", "kubernetes.io~empty-dir", "sockets"}) {
+    for (const auto* step : {pod_uid.c_str(), "volumes", "kubernetes.io~empty-dir", volume}) {
         UniqueFd next{::openat((folder ? folder : pods).get(), step, folder_flags)};
         if (!next) {
             const int error = errno;
@@ -105,6 +106,21 @@ Result<UniqueFd> connect_to(const UniqueFd& place, const std::string& pod_uid) {
     return own;
 }
 
+/// The name of libvirt's socket in its folder. Empty if a link leads elsewhere.
+std::string libvirt_socket_name(const UniqueFd& folder) {
+    constexpr const char* name = "virtqemud-sock";
+    std::array<char, 256> text{};
+    if (::readlinkat(folder.get(), name, text.data(), text.size() - 1) < 0) {
+        return name;
+    }
+    const std::filesystem::path target{text.data()};
+    const auto parent = target.parent_path();
+    // The launcher has this folder at /var/run/libvirt.
+    const bool beside =
+        parent.empty() || parent == "." || parent == "/var/run/libvirt" || parent == "/run/libvirt";
+    return beside ? target.filename().string() : "";
+}
+
 }  // namespace
 
 Result<std::vector<LauncherSocket>> find_launchers(const std::filesystem::path& pods_dir) {
@@ -153,6 +169,26 @@ Result<UniqueFd> connect_launcher(const std::filesystem::path& pods_dir,
                                        ": its socket has been replaced by another file");
     }
     return connect_to(place, socket.pod_uid);
+}
+
+Result<LibvirtSocket> open_libvirt_socket(const std::filesystem::path& pods_dir,
+                                          const std::string& pod_uid) {
+    const auto folder = open_pods(pods_dir).and_then([&pod_uid](const UniqueFd& pods) {
+        return open_sockets(pods, pod_uid, "libvirt-runtime");
+    });
+    if (!folder) {
+        return fail(folder.error());
+    }
+    // One name is opened without following it, and the result is checked, so a swap gains nothing.
+    UniqueFd file{::openat(folder->get(), libvirt_socket_name(*folder).c_str(),
+                           O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+    struct stat info{};
+    if (!file || ::fstat(file.get(), &info) != 0 || !S_ISSOCK(info.st_mode)) {
+        return fail(Errc::unavailable, "pod " + pod_uid + " has no libvirt socket");
+    }
+    return LibvirtSocket{.file = std::move(file),
+                         .identity = {static_cast<std::int64_t>(info.st_ino), info.st_ctim.tv_sec,
+                                      info.st_ctim.tv_nsec}};
 }
 
 Result<StopHookPipe> open_stop_hook(const std::filesystem::path& pods_dir,

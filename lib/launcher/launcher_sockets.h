@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -50,6 +51,19 @@ inline constexpr std::size_t launchers_limit = 1'000;
 /// once. Errors: not_found (gone), refused (it is another one, or no socket), unavailable.
 [[nodiscard]] Result<UniqueFd> connect_launcher(const std::filesystem::path& pods_dir,
                                                 const LauncherSocket& socket);
+
+/// The socket of a launcher's libvirt.
+struct LibvirtSocket {
+    /// The inode and its change time. A file system may reuse the number at once.
+    using Identity = std::array<std::int64_t, 3>;
+    UniqueFd file;  ///< opened with O_PATH
+    Identity identity{};
+};
+
+/// It may be a link to a socket in the same folder. Blocking. Errors: not_found (the pod is no
+/// launcher), unavailable (there is no such socket).
+[[nodiscard]] Result<LibvirtSocket> open_libvirt_socket(const std::filesystem::path& pods_dir,
+                                                        const std::string& pod_uid);
 
 /// The FIFO on which a running preStop hook of virt-scout waits.
 struct StopHookPipe {

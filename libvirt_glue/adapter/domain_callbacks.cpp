@@ -171,14 +171,6 @@ void free_context(void* opaque) {
     delete static_cast<CallbackContext*>(opaque);
 }
 
-/// libvirt takes callbacks of every kind by one type, and calls each as what its id says. By way of
-/// the type that compilers take for "any function".
-template <class Callback>
-virConnectDomainEventGenericCallback generic(Callback* callback) {
-    return reinterpret_cast<virConnectDomainEventGenericCallback>(
-        reinterpret_cast<void (*)()>(callback));
-}
-
 struct Wanted {
     int id;
     virConnectDomainEventGenericCallback callback;

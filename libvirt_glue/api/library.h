@@ -15,23 +15,25 @@ namespace scout::libvirt_glue {
 struct Library {
 #define SCOUT_LIBVIRT_FUNCTIONS(each)                                                              \
     each(virConnectBaselineHypervisorCPU) each(virConnectClose)                                    \
-        each(virConnectDomainEventDeregisterAny) each(virConnectDomainEventRegisterAny)            \
-            each(virConnectGetCapabilities) each(virConnectGetDomainCapabilities) each(            \
-                virConnectGetLibVersion) each(virConnectGetVersion) each(virConnectIsAlive)        \
-                each(virConnectListAllDomains) each(virConnectOpen) each(virConnectOpenReadOnly)   \
-                    each(virConnectRegisterCloseCallback) each(virConnectSetKeepAlive)             \
-                        each(virConnectUnregisterCloseCallback) each(virDomainFree) each(          \
-                            virDomainGetName) each(virDomainGetState) each(virDomainGetUUIDString) \
-                            each(virDomainGetXMLDesc) each(virDomainIsPersistent)                  \
-                                each(virDomainLookupByUUIDString) each(virEventAddTimeout)         \
-                                    each(virEventRegisterDefaultImpl) each(virEventRemoveTimeout)  \
-                                        each(virEventRunDefaultImpl) each(virGetLastError)         \
-                                            each(virGetLastErrorCode) each(virInitialize)          \
-                                                each(virNodeGetInfo) each(virSetErrorFunc)         \
-                                                    each(virTypedParamsGetBoolean)                 \
-                                                        each(virTypedParamsGetInt)                 \
-                                                            each(virTypedParamsGetString)          \
-                                                                each(virTypedParamsGetULLong)
+        each(virConnectDomainEventDeregisterAny) each(virConnectDomainEventRegisterAny) each(      \
+            virConnectGetCapabilities) each(virConnectGetDomainCapabilities)                       \
+            each(virConnectGetLibVersion) each(virConnectGetVersion) each(virConnectIsAlive) each( \
+                virConnectListAllDomains) each(virConnectOpen) each(virConnectOpenReadOnly)        \
+                each(virConnectRegisterCloseCallback) each(virConnectSetKeepAlive) each(           \
+                    virConnectUnregisterCloseCallback) each(virDomainFree) each(virDomainGetName)  \
+                    each(virDomainGetState) each(virDomainGetUUIDString) each(virDomainGetXMLDesc) \
+                        each(virDomainIsPersistent) each(virDomainLookupByUUIDString)              \
+                            each(virEventAddTimeout) each(virEventRegisterDefaultImpl)             \
+                                each(virEventRemoveTimeout) each(virEventRunDefaultImpl)           \
+                                    each(virGetLastError) each(virGetLastErrorCode)                \
+                                        each(virInitialize) each(virNodeGetInfo)                   \
+                                            each(virSetErrorFunc) each(virTypedParamsGetBoolean)   \
+                                                each(virTypedParamsGetInt)                         \
+                                                    each(virTypedParamsGetString)                  \
+                                                        each(virTypedParamsGetULLong)              \
+                                                            each(virTypedParamsFree)               \
+                                                                each(virDomainRef)                 \
+                                                                    each(virDomainGetJobStats)
 
 // Libvirt's names, not ours.
 // NOLINTBEGIN(bugprone-macro-parentheses,readability-identifier-naming)
@@ -51,5 +53,13 @@ struct Library {
 
 /// Only after prepare_library() has succeeded. Any thread.
 [[nodiscard]] const Library& libvirt() noexcept;
+
+/// libvirt takes callbacks of every kind by one type, and calls each as what its id says. By way of
+/// the type that compilers take for "any function".
+template <class Callback>
+virConnectDomainEventGenericCallback generic(Callback* callback) {
+    return reinterpret_cast<virConnectDomainEventGenericCallback>(
+        reinterpret_cast<void (*)()>(callback));
+}
 
 }  // namespace scout::libvirt_glue

@@ -33,6 +33,7 @@ ANY_LIBRARY = {*LIBRARIES, "proto"}
 MAY_INCLUDE = {
     **LIBRARIES,
     "agent": ANY_LIBRARY,
+    "listener": COMMON | {"libvirt_glue"},
     "aggregator": ANY_LIBRARY - {"libvirt_glue"},
     "cli": ANY_LIBRARY - {"libvirt_glue"},
 }

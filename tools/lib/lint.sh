@@ -3,7 +3,7 @@
 # The static checks: format, linters, GCC and clang-tidy. Needs common.sh, packages.sh, build.sh and conda.sh.
 : "${root:?}" "${cache:?}" "${tidy_packages:?}"
 
-readonly source_folders=(agent aggregator bench cli lib libvirt_glue tests)
+readonly source_folders=(agent aggregator bench cli lib libvirt_glue listener tests)
 readonly lint_base=96bd070
 readonly lint_tools=$cache/lint-tools
 readonly biome_version=2.2.4
