@@ -11,6 +11,8 @@ namespace scout::agent {
 
 /// Only this one is ever vetoed (dossier §16: one of PreMigrationSource blocks the migration).
 inline constexpr std::string_view pre_vm_stop = "PreVMStop";
+/// Its name after KubeVirt 1.9.
+inline constexpr std::string_view on_vm_stop = "OnVMStop";
 
 /// What virt-handler sends with a call of PreVMStop: the VMI's JSON, `kind` and `apiVersion` may be
 /// missing. Any thread. Errors: invalid (no such JSON, over 4 MiB, no UID).

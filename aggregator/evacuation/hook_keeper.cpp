@@ -23,6 +23,8 @@ using namespace std::chrono_literals;
 
 constexpr std::chrono::milliseconds hook_poll_interval = 1s;
 constexpr std::chrono::milliseconds write_limit = 10s;
+constexpr std::chrono::milliseconds dry_run_limit = 3s;
+constexpr auto between_form_checks = 60s;
 constexpr auto between_writes = 5s;
 /// A node without an agent must be left out before its guests' time is over: some 45 s.
 constexpr auto try_again_after = 3s;
@@ -40,6 +42,13 @@ kube::Target plugin_target() {
 template <class T>
 bool is_known(const kube::Informer<T>& informer) {
     return informer.synced() || informer.reflector().state() == kube::ReflectorState::absent;
+}
+
+/// KubeVirt's CRD or admission policy rejects a hook point with 422. Its webhook rejects a
+/// condition with 400, but also every new Plugin while the feature gate is off.
+bool rejects_form(const kube::ApiResult<void>& answer, const cluster::HookForm& form) {
+    const bool is_first = &form == &cluster::hook_forms.front();
+    return !answer && (answer.error().status == 422 || (answer.error().status == 400 && !is_first));
 }
 
 cluster::Protection no(std::string reason, std::string message) {
@@ -137,6 +146,7 @@ Task<> HookKeeper::turn() {
     if (!std::exchange(led_, leads) && leads) {
         cover_.begin(cluster::left_out_by(plugin().get()), clock_.steady());
         led_since_ = clock_.steady();
+        form_checked_at_ = led_since_;
         let_go_.clear();
         not_before_.reset();
         changed_at_ = clock_.steady();  // by whoever led before
@@ -249,13 +259,22 @@ Task<> HookKeeper::keep(bool there) {
         count(fail(owner.error()));
         co_return;
     }
-    auto condition = cluster::hook_condition(cover_.left_out());
-    if (known && cluster::is_hook_plugin(*known, owner->uid, condition)) {
+    if (known && cluster::is_hook_plugin(*known, owner->uid, cover_.left_out())) {
         trouble_.clear();
-        co_return;
+    } else {
+        const auto done = co_await apply(*owner);
+        count(done);
+        if (done) {
+            co_return;
+        }
     }
-    const auto done = co_await apply(*owner, std::move(condition));
-    count(done);
+    // The next turn creates it in the form that KubeVirt accepts now, if there is one.
+    const bool outdated = co_await is_outdated(*owner);
+    if (outdated && known && !known->deletion) {
+        auto uid = known->meta.uid;
+        const auto done = co_await remove(std::move(uid));
+        count(done);
+    }
 }
 
 void HookKeeper::count(const Status& done) {
@@ -305,22 +324,60 @@ Task<Result<cluster::HookOwner>> HookKeeper::find_owner() {
     co_return found;
 }
 
-Task<Status> HookKeeper::apply(cluster::HookOwner owner, std::string condition) {
-    const auto options = leader_call(sources_.elector.may_write_for(), write_limit);
+Task<kube::ApiResult<void>> HookKeeper::send(std::string body, bool dry_run) {
+    auto options =
+        leader_call(sources_.elector.may_write_for(), dry_run ? dry_run_limit : write_limit);
     if (!options) {
-        co_return fail(options.error());
+        kube::ApiError refused;
+        refused.error = options.error();
+        co_return tl::make_unexpected(std::move(refused));
     }
-    auto body = cluster::hook_plugin_body(owner, condition);
+    options->dry_run = dry_run;
     kube::ApplyOptions apply;
     apply.force = true;
     auto answer =
         co_await client_.apply(plugin_target(), std::move(body), std::move(apply), *options);
-    if (answer) {
-        spdlog::info(
-            "node hook enabled: virt-handler calls the agent before it stops a VM left_out={}",
-            cover_.left_out().size());
+    co_return kube::without_body(std::move(answer));
+}
+
+Task<Status> HookKeeper::apply(cluster::HookOwner owner) {
+    kube::ApiResult<void> answer;
+    for (const auto& form : cluster::hook_forms) {
+        auto body = cluster::hook_plugin_body(
+            owner, cluster::hook_condition(cover_.left_out(), form), form);
+        answer = co_await send(std::move(body), false);
+        if (answer) {
+            spdlog::info(
+                "node hook enabled: virt-handler calls the agent before it stops a VM left_out={} "
+                "hook={}",
+                cover_.left_out().size(), form.point);
+        }
+        // An older agent would allow every stop, while its VMs counted as protected.
+        if (!rejects_form(answer, form) || !sources_.desk.all_answer_on_vm_stop()) {
+            break;
+        }
     }
-    co_return kube::plain(kube::without_body(std::move(answer)));
+    co_return kube::plain(std::move(answer));
+}
+
+/// A stored Plugin survives a KubeVirt upgrade that renames its hook, and is then never called.
+Task<bool> HookKeeper::is_outdated(cluster::HookOwner owner) {
+    const auto* const form = cluster::hook_form_of(plugin().get());
+    if (form == nullptr) {
+        co_return false;
+    }
+    if (form != &cluster::hook_forms.front() && !sources_.desk.all_answer_on_vm_stop()) {
+        co_return true;
+    }
+    if (clock_.steady() - form_checked_at_ < between_form_checks) {
+        co_return false;
+    }
+    form_checked_at_ = clock_.steady();
+    // The API server does not validate a field that stays the same, so the condition must differ.
+    auto body = cluster::hook_plugin_body(
+        owner, cluster::hook_condition({"dry-run.virt-scout.io"}, *form), *form);
+    const auto answer = co_await send(std::move(body), true);
+    co_return rejects_form(answer, *form);
 }
 
 Task<Status> HookKeeper::remove(std::string uid) {

@@ -88,7 +88,9 @@ private:
     [[nodiscard]] Wish wish() const;
     [[nodiscard]] Task<> turn();
     [[nodiscard]] Task<Result<cluster::HookOwner>> find_owner();
-    [[nodiscard]] Task<Status> apply(cluster::HookOwner owner, std::string condition);
+    [[nodiscard]] Task<kube::ApiResult<void>> send(std::string body, bool dry_run);
+    [[nodiscard]] Task<Status> apply(cluster::HookOwner owner);
+    [[nodiscard]] Task<bool> is_outdated(cluster::HookOwner owner);
     [[nodiscard]] Task<Status> remove(std::string uid);
     [[nodiscard]] Task<> keep(bool there);
     void leave_out(const std::string& node);
@@ -109,6 +111,7 @@ private:
     cluster::HookCover cover_;
     bool led_ = false;
     SteadyTime led_since_{};
+    SteadyTime form_checked_at_{};
     std::optional<cluster::HookOwner> owner_;
     std::optional<SteadyTime> not_before_;  ///< of the next write
     SteadyTime

@@ -38,7 +38,10 @@ bool is_stopped_by_hook(const kube::Vmi& vmi) {
         return false;
     }
     const auto text = condition->message.view();
-    return text.find("PreVMStop") != std::string_view::npos &&
+    const auto is_named = [text](const auto& form) {
+        return text.find(form.point) != std::string_view::npos;
+    };
+    return std::ranges::any_of(cluster::hook_forms, is_named) &&
            text.find(cluster::hook_plugin_name) != std::string_view::npos;
 }
 

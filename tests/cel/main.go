@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Cel evaluates the condition of a node hook as virt-handler does (pkg/plugins/cel of KubeVirt): with
-// `vmi` of KubeVirt's own Go types by their JSON names. Each line of the file that it is given is
+// `vmi` of KubeVirt's own Go types by their JSON names, or with -go-names by their Go names. Each line of the file is
 // {"condition": "…", "vmi": {…}}, each line of standard output "true", "false" or "error: …".
 package main
 
 import (
 	"bufio"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -25,9 +26,13 @@ type question struct {
 	VMI       kubevirt.VirtualMachineInstance `json:"vmi"`
 }
 
-func environment() (*cel.Env, error) {
+func environment(goNames bool) (*cel.Env, error) {
+	native := []any{reflect.TypeOf(&kubevirt.VirtualMachineInstance{})}
+	if !goNames {
+		native = append(native, ext.ParseStructTag("json"))
+	}
 	return cel.NewEnv(
-		ext.NativeTypes(reflect.TypeOf(&kubevirt.VirtualMachineInstance{}), ext.ParseStructTag("json")),
+		ext.NativeTypes(native...),
 		ext.Strings(), ext.Math(), ext.Lists(),
 		cel.Variable("vmi", cel.ObjectType("v1.VirtualMachineInstance")))
 }
@@ -57,14 +62,16 @@ func evaluate(env *cel.Env, line []byte) (bool, error) {
 }
 
 func run() error {
-	env, err := environment()
+	goNames := flag.Bool("go-names", false, "name fields as Go does")
+	flag.Parse()
+	env, err := environment(*goNames)
 	if err != nil {
 		return err
 	}
-	if len(os.Args) != 2 {
-		return fmt.Errorf("expected: cel FILE")
+	if flag.NArg() != 1 {
+		return fmt.Errorf("expected: cel [-go-names] FILE")
 	}
-	file, err := os.Open(os.Args[1])
+	file, err := os.Open(flag.Arg(0))
 	if err != nil {
 		return err
 	}

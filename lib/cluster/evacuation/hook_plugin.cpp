@@ -23,24 +23,26 @@ constexpr auto back_after = 60s;
 
 constexpr std::string_view running =
     R"(vmi.status.phase == "Running" && !has(vmi.metadata.deletionTimestamp))";
-constexpr std::string_view list_begin = " && !(vmi.status.nodeName in [";
+constexpr std::string_view running_in_go =
+    R"(vmi.Status.Phase == "Running" && !has(vmi.DeletionTimestamp))";
+constexpr std::string_view list_begin = " in [";
 constexpr std::string_view list_end = "])";
 /// A stop waits that long for an agent that hangs, and one of virt-handler's ten workers with it.
 constexpr const char* timeout = "5s";
-constexpr const char* hook_point = "PreVMStop";
 constexpr const char* on_failure = "Fail";
 
 }  // namespace
 
-std::string hook_condition(const NodeNames& left_out) {
+std::string hook_condition(const NodeNames& left_out, HookForm form) {
     std::string names;
     for (const auto& name : left_out) {
         if (is_node_name(name)) {
             names += (names.empty() ? "\"" : ", \"") + name + "\"";
         }
     }
-    std::string condition{running};
+    std::string condition{form.go_names ? running_in_go : running};
     if (!names.empty()) {
+        condition += form.go_names ? " && !(vmi.Status.NodeName" : " && !(vmi.status.nodeName";
         condition += std::string{list_begin} + names + std::string{list_end};
     }
     return condition;
@@ -65,14 +67,14 @@ NodeNames left_out_by(std::string_view condition) {
     return names;
 }
 
-std::string hook_plugin_body(const HookOwner& owner, const std::string& condition) {
+std::string hook_plugin_body(const HookOwner& owner, const std::string& condition, HookForm form) {
     const auto& resource = kube::resources::plugins();
     const json::object owned{{"apiVersion", owner.api_version},
                              {"kind", owner.kind},
                              {"name", owner.name},
                              {"uid", owner.uid}};
     const json::object hook{{"socket", hook_socket},
-                            {"permittedHooks", json::array{hook_point}},
+                            {"permittedHooks", json::array{form.point}},
                             {"condition", condition},
                             {"failureStrategy", on_failure},
                             {"timeout", timeout}};
@@ -98,13 +100,28 @@ NodeNames left_out_by(const kube::Plugin* plugin) {
     return ours == nullptr ? NodeNames{} : left_out_by(ours->condition);
 }
 
+const HookForm* hook_form_of(const kube::Plugin* plugin) {
+    const auto* const ours = own_hook(plugin);
+    if (ours == nullptr || ours->permitted.size() != 1) {
+        return nullptr;
+    }
+    for (const auto& form : hook_forms) {
+        if (ours->permitted.front() == form.point &&
+            ours->condition.starts_with(hook_condition({}, form))) {
+            return &form;
+        }
+    }
+    return nullptr;
+}
+
 bool is_hook_plugin(const kube::Plugin& plugin, std::string_view owner_uid,
-                    std::string_view condition) {
+                    const NodeNames& left_out) {
     const bool owned = std::any_of(plugin.owners.begin(), plugin.owners.end(),
                                    [owner_uid](const auto& uid) { return uid == owner_uid; });
     const auto* const ours = own_hook(&plugin);
-    return owned && ours != nullptr && ours->permitted.size() == 1 &&
-           ours->permitted.front() == hook_point && ours->condition == condition &&
+    const auto* const form = hook_form_of(&plugin);
+    return owned && ours != nullptr && form != nullptr &&
+           ours->condition == hook_condition(left_out, *form) &&
            ours->failure_strategy == on_failure && ours->timeout == timeout;
 }
 

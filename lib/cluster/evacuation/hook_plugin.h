@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -26,9 +27,18 @@ inline constexpr const char* hook_socket = "/var/run/kubevirt/plugins/virt-scout
 /// Each name costs in every stop, and virt-handler keeps every condition that it has seen for ever.
 inline constexpr std::size_t most_left_out = 200;
 
+/// How a KubeVirt release spells the hook (docs/design/kubevirt.md, "Hook points").
+struct HookForm {
+    const char* point = "PreVMStop";
+    bool go_names = false;  ///< the condition has Go's field names instead of JSON's
+};
+/// In the order in which the leader offers them. Agents of 0.8.0 answer only the first.
+inline constexpr std::array<HookForm, 3> hook_forms{
+    {{}, {.point = "OnVMStop", .go_names = true}, {.point = "OnVMStop", .go_names = false}}};
+
 /// CEL over `vmi`, as simple as can be: an error at run time blocks every stop and every delete.
 /// Names that no node can have are not in it.
-[[nodiscard]] std::string hook_condition(const NodeNames& left_out);
+[[nodiscard]] std::string hook_condition(const NodeNames& left_out, HookForm form = {});
 /// The names in a condition of ours.
 [[nodiscard]] NodeNames left_out_by(std::string_view condition);
 
@@ -36,6 +46,9 @@ inline constexpr std::size_t most_left_out = 200;
 [[nodiscard]] const kube::NodeHook* own_hook(const kube::Plugin* plugin);
 /// The nodes that it leaves out; none without it.
 [[nodiscard]] NodeNames left_out_by(const kube::Plugin* plugin);
+
+/// The entry of hook_forms that our hook has. Null if it has none of them.
+[[nodiscard]] const HookForm* hook_form_of(const kube::Plugin* plugin);
 
 /// The cluster-scoped object with which the Plugin goes.
 struct HookOwner {
@@ -46,10 +59,11 @@ struct HookOwner {
 };
 
 /// The server-side apply of it.
-[[nodiscard]] std::string hook_plugin_body(const HookOwner& owner, const std::string& condition);
+[[nodiscard]] std::string hook_plugin_body(const HookOwner& owner, const std::string& condition,
+                                           HookForm form = {});
 /// Whether the API server has it so already.
 [[nodiscard]] bool is_hook_plugin(const kube::Plugin& plugin, std::string_view owner_uid,
-                                  std::string_view condition);
+                                  const NodeNames& left_out);
 
 /// Which nodes are to be left out, by who of their agents was heard of when.
 ///

@@ -119,6 +119,8 @@ TEST_F(BedMovingFencesTest, OfPluginsTheHookThatAsksOurAgentsIsLeft) {
     EXPECT_THAT(apply(with("timeout", "300s")), HasSubstr("node hook may only call"));
     EXPECT_THAT(apply(with("permittedHooks", {"PreVMStop", "PreVMStart"})),
                 HasSubstr("node hook may only call"));
+    const json::string in_go{cluster::hook_condition({}, {.go_names = true})};
+    EXPECT_THAT(apply(with("condition", in_go)), HasSubstr("node hook may only call"));
     auto more = good;
     more.at("spec").as_object()["domainHooks"] = json::array{json::object{}};
     EXPECT_NE(apply(more), "");

@@ -46,6 +46,11 @@ protected:
             if (refusal != 0) {
                 response.head.status = refusal;
                 response.body = scout::test::status_json(refusal, "Invalid");
+            } else if (const auto code = validate(request); code != 0) {
+                response.head.status = code;
+                response.body = scout::test::status_json(code, "Invalid");
+            } else if (request.target.find("dryRun=All") != std::string::npos) {
+                ++dry_runs;
             } else if (request.method == "PATCH") {
                 ++applied;
                 api.put("plugins", json::parse(request.body).as_object());
@@ -59,6 +64,29 @@ protected:
             }
         }
         return response;
+    }
+    /// The CRD checks the hook point, and then virt-api compiles the condition.
+    [[nodiscard]] unsigned validate(const kube::HttpRequest& request) const {
+        const auto has = [&request](const char* text) {
+            return request.body.find(text) != std::string::npos;
+        };
+        if (request.method != "PATCH") {
+            return 0;
+        }
+        if (!has(accepted.point)) {
+            return 422;
+        }
+        return has("vmi.Status") == accepted.go_names ? 0 : 400;
+    }
+    [[nodiscard]] const cluster::HookForm* form() const {
+        return cluster::hook_form_of(objects.plugins.find({}, "virt-scout").get());
+    }
+    void connect(SessionId session, const std::string& node, bool answers_on_vm_stop) {
+        v1::Evacuations message;
+        message.set_hook_served(true);
+        message.set_answers_on_vm_stop(answers_on_vm_stop);
+        desk->open(session, node, sink);
+        ASSERT_TRUE(desk->take(session, message));
     }
     [[nodiscard]] std::string condition() const {
         const auto plugin = objects.plugins.find({}, "virt-scout");
@@ -108,6 +136,8 @@ protected:
     std::string role = "role-uid";
     unsigned refusal = 0;           ///< HTTP code
     bool answers_are_lost = false;  ///< of what was done
+    cluster::HookForm accepted;
+    int dry_runs = 0;
     int applied = 0;
     int removed = 0;
 };
@@ -130,6 +160,59 @@ TEST_F(HookKeeperTest, ComesWithTheFirstAgentAndGoesWithTheMode) {
     EXPECT_TRUE(run_until([this] { return condition() == "none"; }));
     EXPECT_TRUE(run_until([this] { return told() == "NotActing"; })) << told();
     EXPECT_EQ(removed, 1);
+}
+
+TEST_F(HookKeeperTest, TheFormFollowsKubeVirtsUpgrades) {
+    lead();
+    connect(1, "n1", true);
+    connect(2, "n2", true);
+    ASSERT_TRUE(run_until([this] { return form() == &cluster::hook_forms.front(); }));
+    pass(60s, {1, 2});
+    ASSERT_TRUE(run_until([this] { return dry_runs == 1; }));
+    settle();
+    EXPECT_EQ(removed, 0);
+
+    for (const auto index : {2U, 1U, 0U}) {
+        accepted = cluster::hook_forms.at(index);
+        pass(60s, {1, 2});
+        ASSERT_TRUE(run_until([this] { return form() == nullptr; })) << index;
+        settle();
+        pass(5s, {1, 2});
+        ASSERT_TRUE(run_until([this, index] { return form() == &cluster::hook_forms.at(index); }));
+        settle();
+    }
+    EXPECT_EQ(applied, 4);
+}
+
+TEST_F(HookKeeperTest, AnOutageDoesNotRemoveThePlugin) {
+    lead();
+    connect(1, "n1", true);
+    ASSERT_TRUE(run_until([this] { return form() != nullptr; }));
+    refusal = 500;
+    pass(60s, {1});
+    let_it_look();
+    for (const auto& request : api.calls()) {
+        EXPECT_NE(request.method, "DELETE");
+    }
+}
+
+TEST_F(HookKeeperTest, TheNewNameIsRegisteredOnlyWhileEveryAgentKnowsIt) {
+    accepted = cluster::hook_forms.at(1);
+    lead();
+    connect(1, "n1", true);
+    connect(2, "n2", false);
+    ASSERT_TRUE(run_until([this] { return told() == "NotWritten"; })) << told();
+    EXPECT_EQ(applied, 0);
+
+    desk->close(2);
+    connect(3, "n2", true);
+    pass(30s, {1, 3});
+    ASSERT_TRUE(run_until([this] { return told() == "NodeHook"; })) << told();
+
+    desk->close(3);
+    connect(4, "n2", false);
+    pass(5s, {1, 4});
+    EXPECT_TRUE(run_until([this] { return condition() == "none"; }));
 }
 
 TEST_F(HookKeeperTest, AnAgentThatCannotAnswerVirtHandlerCountsAsNone) {
@@ -169,7 +252,7 @@ TEST_F(HookKeeperTest, WhatIsHeldOnANodeWithoutAgentIsLetGoOnce) {
             {{"conditions",
               {{{"type", "Synchronized"},
                 {"status", "False"},
-                {"message", "node hook PreVMStop from plugin virt-scout failed: dialing"}}}}});
+                {"message", "node hook OnVMStop from plugin virt-scout failed: dialing"}}}}});
     put_vmi("idle", "n1");
     lead();
     open(1, "n1");

@@ -33,13 +33,13 @@ protected:
     }
     /// What the condition says of each VMI.
     std::vector<std::string> evaluate(const std::string& condition,
-                                      const std::vector<std::string>& vmis) {
+                                      const std::vector<std::string>& vmis, bool go_names = false) {
         std::vector<std::string> questions;
         for (const auto& vmi : vmis) {
             questions.push_back(
                 json::serialize(json::object{{"condition", condition}, {"vmi", json::parse(vmi)}}));
         }
-        return test::ask_program({program}, questions);
+        return test::ask_program({program, go_names ? "-go-names" : "-go-names=false"}, questions);
     }
 
     std::string program;
@@ -60,6 +60,19 @@ TEST_F(HookConditionTest, OnlyRunningVmsThatNobodyDeletesAreAskedAbout) {
                          {vmi_on("n1"), vmi_on("n1", "Scheduled"), vmi_on("n1", "Succeeded"),
                           vmi_on("n1", "Running", "2026-11-28T10:00:00Z")}),
                 ElementsAre("true", "false", "false", "false"));
+}
+
+TEST_F(HookConditionTest, EveryFormSelectsTheSameVmis) {
+    for (const auto& form : hook_forms) {
+        const auto condition = hook_condition({"n2"}, form);
+        EXPECT_EQ(left_out_by(condition), NodeNames{"n2"});
+        EXPECT_THAT(evaluate(condition,
+                             {vmi_on("n1"), vmi_on("n2"), vmi_on("n1", "Scheduled"),
+                              vmi_on("n1", "Running", "2026-11-28T10:00:00Z"), "{}"},
+                             form.go_names),
+                    ElementsAre("true", "false", "false", "false", "false"))
+            << condition;
+    }
 }
 
 TEST_F(HookConditionTest, ABareVmiIsNotAskedAboutAndIsNoError) {

@@ -18,9 +18,9 @@ import (
 // as conditions have a use for them. A member that is not here does not compile, as there.
 type (
 	conditionVMI struct {
-		Metadata metav1.ObjectMeta `json:"metadata"`
-		Spec     conditionSpec     `json:"spec"`
-		Status   conditionStatus   `json:"status"`
+		metav1.ObjectMeta `json:"metadata"`
+		Spec              conditionSpec   `json:"spec"`
+		Status            conditionStatus `json:"status"`
 	}
 	conditionSpec struct {
 		EvictionStrategy              *string           `json:"evictionStrategy,omitempty"`
@@ -63,10 +63,14 @@ type conditions struct {
 	programs map[string]cel.Program
 }
 
-func newConditions() (*conditions, error) {
+func newConditions(goNames bool) (*conditions, error) {
 	of := reflect.TypeFor[conditionVMI]()
+	native := []any{of}
+	if !goNames {
+		native = append(native, ext.ParseStructTag("json"))
+	}
 	env, err := cel.NewEnv(
-		ext.NativeTypes(of, ext.ParseStructTag("json")),
+		ext.NativeTypes(native...),
 		// As the evaluator names it: in a test the package's path is another one.
 		cel.Variable("vmi", cel.ObjectType(path.Base(of.PkgPath())+"."+of.Name())),
 		ext.Strings(), ext.Math(), ext.Lists())

@@ -42,6 +42,9 @@ func (h *hooks) call(ctx context.Context, point string, vmi object) error {
 	if !h.cluster.callsNodeHooks() {
 		return nil
 	}
+	if point == "PreVMStop" && h.cluster.hasRenamedHook() {
+		point = "OnVMStop"
+	}
 	matching, err := h.matching(point, vmi)
 	if err != nil {
 		h.journal.tell(happening{Event: "hook-condition-failed", VMI: keyOf(vmi), Node: h.node, Text: err.Error()})

@@ -160,7 +160,7 @@ func (s *standin) deploy(ctx context.Context) error {
 }
 
 func (s *standin) makeHandlers(times *moveTimes) error {
-	evaluator, err := newConditions()
+	evaluator, err := newConditions(s.cluster.hasRenamedHook())
 	if err != nil {
 		return err
 	}

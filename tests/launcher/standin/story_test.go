@@ -336,7 +336,7 @@ func TestAMigrationOfAVMIUnderDeletionStaysPending(t *testing.T) {
 }
 
 func TestConditionsOfHooks(t *testing.T) {
-	evaluator, err := newConditions()
+	evaluator, err := newConditions(false)
 	if err != nil {
 		t.Fatal(err)
 	}

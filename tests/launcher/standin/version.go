@@ -29,6 +29,11 @@ func (c *cluster) playVersion(ctx context.Context, version string) error {
 	return nil
 }
 
+// hasRenamedHook reports whether PreVMStop is OnVMStop, and conditions have Go's field names.
+func (c *cluster) hasRenamedHook() bool {
+	return c.minor.Load() >= 10
+}
+
 // isAtLeast reports whether the played release is 1.MINOR or later.
 func (c *cluster) isAtLeast(minor int64) bool {
 	played := c.minor.Load()
