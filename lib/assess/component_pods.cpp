@@ -105,8 +105,11 @@ PodHealth health_of(const Facts& facts, const kube::PodRecord& pod) {
         return facts.is_overdue(pod.deletion, usual::reaction) ? PodHealth::failing
                                                                : PodHealth::changing;
     }
-    if (crashing_container(facts, pod) != nullptr) {
-        return PodHealth::failing;
+    if (const auto* crashing = crashing_container(facts, pod)) {
+        // virt-scout's agent, which is listed first, protects VMs without its listener.
+        const bool agent_works = pod.app == "virt-scout-agent" && crashing->name == "listener" &&
+                                 !pod.containers.empty() && pod.containers.front().running;
+        return agent_works ? PodHealth::working : PodHealth::failing;
     }
     const auto is_stopped = [](const kube::ContainerRecord& each) {
         return !each.waiting.empty() || each.exit_code.value_or(0) != 0;

@@ -33,16 +33,6 @@ bool is_node_down(const kube::Node& node) {
     return ready != nullptr && !kube::is_true(ready);
 }
 
-/// By node. A ready pod wins over another one.
-ByName<const Object*> agent_pods(const Installation& installation) {
-    ByName<const Object*> pods;
-    for (const auto* pod : installation.pods(agent_name)) {
-        auto& kept = pods[node_of_agent(*pod)];
-        kept = kept == nullptr || is_ready(*pod) ? pod : kept;
-    }
-    return pods;
-}
-
 /// Whether a node without an agent pod in the input really has none.
 bool has_agent_pods(const Installation& installation, Check& check) {
     if (!check.has_read("Pod")) {
@@ -302,6 +292,15 @@ void compare_agent_images(const Installation& installation, Check& check) {
 
 }  // namespace
 
+ByName<const Object*> agent_pods(const Installation& installation) {
+    ByName<const Object*> pods;
+    for (const auto* pod : installation.pods(agent_name)) {
+        auto& kept = pods[node_of_agent(*pod)];
+        kept = kept == nullptr || is_ready(*pod) ? pod : kept;
+    }
+    return pods;
+}
+
 std::optional<ByName<const fleet::AgentStatus*>> reported_agents(const Input& input) {
     if (!input.status || !input.status->hears_agents) {
         return std::nullopt;
@@ -333,7 +332,7 @@ void check_agents(const Installation& installation, Check& check) {
             check.add(agent_excluded(installation, *node));
         } else if (is_node_down(*node)) {
             check.add(agent_node_down(installation, name));
-        } else if (pod != nullptr && is_ready(*pod)) {
+        } else if (pod != nullptr && (is_ready(*pod) || lacks_only_listener(*pod))) {
             check_agent_reports(installation, reported, *pod, check);
         } else if (failed.contains(name) &&
                    (pod == nullptr || text(*pod, "/spec/nodeName").empty())) {

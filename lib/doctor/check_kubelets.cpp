@@ -158,25 +158,6 @@ ByName<ThresholdPlan> plan_nodes(const Installation& installation,
     return plans;
 }
 
-void report_no_status(const Installation& installation, Check& check) {
-    const auto& input = installation.input;
-    if (input.status) {
-        check.unknown("an aggregator replica that is not the leader answered the status query",
-                      Fix{.text = "Run the check, or collect the dump, again."});
-    } else if (input.find("APIService", api_service_name) == nullptr &&
-               !input.why_unread("APIService")) {
-        check.unknown("only the aggregator knows them, and the query API is not registered",
-                      apply_query_api(installation));
-    } else if (input.live) {
-        check.unknown(input.status.error().message,
-                      Fix{.text = "The status query needs the query API, an aggregator of "
-                                  "scoutctl's version, and the ClusterRole "
-                                  "virt-scout-fleet-viewer. It is not sent with --live."});
-    } else {
-        check.unknown(input.status.error().message);
-    }
-}
-
 Finding kubelet_unread(const Installation& installation, const fleet::AgentStatus& agent) {
     auto fix = apply_manifests(installation);
     fix.text = fmt::format(
@@ -196,6 +177,25 @@ Finding kubelet_unread(const Installation& installation, const fleet::AgentStatu
 }
 
 }  // namespace
+
+void report_no_status(const Installation& installation, Check& check) {
+    const auto& input = installation.input;
+    if (input.status) {
+        check.unknown("an aggregator replica that is not the leader answered the status query",
+                      Fix{.text = "Run the check, or collect the dump, again."});
+    } else if (input.find("APIService", api_service_name) == nullptr &&
+               !input.why_unread("APIService")) {
+        check.unknown("only the aggregator knows them, and the query API is not registered",
+                      apply_query_api(installation));
+    } else if (input.live) {
+        check.unknown(input.status.error().message,
+                      Fix{.text = "The status query needs the query API, an aggregator of "
+                                  "scoutctl's version, and the ClusterRole "
+                                  "virt-scout-fleet-viewer. It is not sent with --live."});
+    } else {
+        check.unknown(input.status.error().message);
+    }
+}
 
 void check_kubelets(const Installation& installation, Check& check) {
     const auto excluded = std::ranges::count_if(

@@ -16,6 +16,9 @@ void check_agents(const Installation& installation, Check& check);
 void check_versions(const Installation& installation, Check& check);
 void check_overlay(const Installation& installation, Check& check);
 
+// check_events.cpp
+void check_events(const Installation& installation, Check& check);
+
 // check_admission.cpp
 void check_webhooks(const Installation& installation, Check& check);
 void check_admission_policies(const Installation& installation, Check& check);
@@ -34,6 +37,10 @@ void check_components(const Installation& installation, Check& check);
 // check_kubelets.cpp
 void check_kubelets(const Installation& installation, Check& check);
 
+/// The agents' pods by node. A ready pod wins over another one.
+[[nodiscard]] ByName<const Object*> agent_pods(const Installation& installation);
+/// Adds NAME-unknown, with the reason why the leader's status is missing.
+void report_no_status(const Installation& installation, Check& check);
 /// The agents by node, as the leader reports them. Nothing if the leader did not answer.
 [[nodiscard]] std::optional<ByName<const fleet::AgentStatus*>> reported_agents(const Input& input);
 

@@ -133,13 +133,28 @@ bool is_ready(const Object& pod) {
     return text(condition(pod, "Ready"), "/status") == "True";
 }
 
+bool lacks_only_listener(const Object& pod) {
+    const auto containers = items(pod, "/status/containerStatuses");
+    return part(entry(containers, "/name", "agent"), "/ready") == Object(true) &&
+           part(entry(containers, "/name", "listener"), "/ready") == Object(false);
+}
+
+bool disables_listener(const Object* daemon_set) {
+    return has_argument(daemon_set, "--events-socket=") &&
+           !has_argument(daemon_set, "--events-socket=/");
+}
+
 std::string pod_state(const Object& pod) {
     if (const auto& scheduled = condition(pod, "PodScheduled");
         text(scheduled, "/status") == "False") {
         return "not scheduled: " + text(scheduled, "/message");
     }
-    const auto waiting = text(pod, "/status/containerStatuses/0/state/waiting/reason");
-    return waiting.empty() ? "not ready" : waiting;
+    for (const auto& container : items(pod, "/status/containerStatuses")) {
+        if (auto waiting = text(container, "/state/waiting/reason"); !waiting.empty()) {
+            return waiting;
+        }
+    }
+    return "not ready";
 }
 
 std::string image_of(const Object* workload) {

@@ -75,6 +75,10 @@ private:
 };
 
 [[nodiscard]] bool is_ready(const Object& pod);
+/// Whether the agent's container is ready and the listener's is not. VMs are then still protected.
+[[nodiscard]] bool lacks_only_listener(const Object& pod);
+/// Whether the DaemonSet turns the listener off. Manifests from before the listener do not.
+[[nodiscard]] bool disables_listener(const Object* daemon_set);
 /// What Kubernetes says about a pod that is not ready, such as "ImagePullBackOff".
 [[nodiscard]] std::string pod_state(const Object& pod);
 /// The image of a Deployment or DaemonSet, which may be null.

@@ -40,6 +40,7 @@ constexpr auto all_checks = std::to_array<CheckInfo>({
     {"mechanism", "what delays the stop of VMs", &check_mechanism},
     {"eviction-strategy", "the eviction strategy", &check_eviction_strategy},
     {"kubelets", "the kubelet settings", &check_kubelets},
+    {"events", "libvirt's domain events", &check_events},
 });
 
 using Namespaces = std::set<std::string>;

@@ -87,6 +87,9 @@ Fix apply_rendered_chart(const Installation& installation, bool with_query_api) 
     if (has_argument(installation.deployment, "--listen-peers")) {
         values += ",preflight.enabled=true";
     }
+    if (disables_listener(installation.daemon_set)) {
+        values += ",listener.enabled=false";
+    }
     if (!with_query_api) {
         values += ",queryApi.enabled=false";
     }

@@ -140,6 +140,14 @@ class ComponentTest(HealthTest):
         self.expect(("scout-down", "component/virt-scout-aggregator"), exit_code=1)
         self.assertIn("scoutctl doctor", self.scoutctl("check", *self.source()).stdout)
 
+    def test_virt_scout_is_not_down_while_only_its_listener_crashes(self):
+        pod = self.add_pod("agent", {"app.kubernetes.io/name": "virt-scout-agent"}, "virt-scout")
+        pod["spec"]["containers"] = [{"name": name, "image": "virt-scout"} for name in ("agent", "listener")]
+        crash(pod)
+        self.expect(("scout-down", "component/virt-scout-agent"), exit_code=1)
+        pod["status"]["containerStatuses"][0] = {"name": "agent", "state": {"running": {}}}
+        self.expect(exit_code=0)
+
     def test_virt_scout_without_any_pod(self):
         self.cluster.config["status"] = {}
         self.expect()

@@ -85,7 +85,7 @@ class Installed(Cluster):
         set_condition(self.config, "InForce", True, 60, reason="Obeyed")
         set_condition(self.config, "Protecting", True, 60, reason="PreStopHook")
         self.reports = {node: {"node": node, "version": "0.7.0", "fresh": True, "kubeletConfigRead": True,
-                               "kubelet": dict(TUNED_KUBELET)} for node in NODES}
+                               "kubelet": dict(TUNED_KUBELET), "listener": {"state": "listening"}} for node in NODES}
         self.status = self.add("query.virt-scout.io/v1alpha1", "AggregatorStatus", "status", None)
         self.status["status"] = {"version": "0.7.0", "hearsAgents": True, "agents": list(self.reports.values())}
 
@@ -198,7 +198,7 @@ class DoctorTest(DoctorCase):
         self.assertEqual(list(self.report.items())[:5], [
             ("schema", 1), ("status", "ok"), ("installed", True), ("installedNamespace", "virt-scout"),
             ("distribution", "other")])
-        self.assertEqual(len(self.report["findings"]), 16)
+        self.assertEqual(len(self.report["findings"]), 17)
         self.assertTrue(self.table().startswith("virt-scout is healthy.\n"))
         self.assertIn("ok agents-ok\n", self.table("-o", "wide"))
 
@@ -214,6 +214,37 @@ class DoctorTest(DoctorCase):
         self.assertEqual(json.loads(manifest)["metadata"], {"name": "default"})
         self.assertEqual(self.found[2]["nodes"], NODES)
         self.assertTrue(self.table().startswith("virt-scout is healthy, but VM protection is off: 4 warnings.\n"))
+
+    def test_each_cause_of_missing_domain_events(self):
+        def launchers(state, count=2):
+            return {"state": "listening", "launchers": [{"state": state, "count": count}]}
+        cases = [(None, "old-agent"), ({"state": "off"}, "old-agent"), ({"state": "no-listener"}, "listener-down"),
+                 ({"state": "no-libvirt"}, "no-libvirt"), ({"state": "a-later-state"}, "unread"),
+                 *((launchers(state), state) for state in ("refused", "permission-denied", "hanging")),
+                 *((launchers(state), "unread") for state in ("throttled", "invalid"))]
+        for self.cluster.reports["n2"]["listener"], code in cases:
+            self.assertEqual(self.expect(0, f"events-{code}")["nodes"], ["n2"])
+        for self.cluster.reports["n2"]["listener"] in (launchers("connected"), launchers("connecting"), launchers("hanging", 0)):
+            self.expect(0)
+
+    def test_a_crashed_listener_does_not_make_the_agent_unready(self):
+        pod = self.cluster.get("Pod", f"{AGENT}-n2")
+        set_condition(pod, "Ready", False, 60)
+        agent, _ = pod["status"]["containerStatuses"] = [
+            {"name": "agent", "ready": True},
+            {"name": "listener", "ready": False, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]
+        self.assertEqual(self.expect(0, "events-listener-down")["details"], ["n2: CrashLoopBackOff"])
+        agent["ready"] = False
+        self.expect(1, "agent-not-ready")
+
+    def test_other_fixes_leave_the_listener_off_unless_the_chart_is_too_old_for_the_value(self):
+        self.cluster = Installed("overlays/no-listener")
+        self.cluster.remove("Service", AGGREGATOR)
+        fix = self.expect(1, "service-missing", "events-off")["fix"]
+        self.assertEqual(helm_values(*fix["commands"])["listener.enabled"], "false")
+        self.cluster.agents["spec"]["template"]["spec"]["containers"][0]["args"].remove("--events-socket=")
+        fix = self.expect(1, "service-missing", "events-old-agent")["fix"]
+        self.assertNotIn("listener.enabled", helm_values(*fix["commands"]))
 
     def test_nothing_installed_is_one_finding(self):
         self.cluster = Cluster()
@@ -234,7 +265,7 @@ class DoctorTest(DoctorCase):
             with self.subTest(kind):
                 report = self.answer("doctor", "--from", self.write([kind]), exit_code=3)
                 self.assertEqual({each["status"] for each in report["findings"]}, {"ok", "unknown"})
-        self.expect(3, "leader-unknown", "kubelets-unknown", unread=["Lease", "AggregatorStatus"])
+        self.expect(3, "leader-unknown", "kubelets-unknown", "events-unknown", unread=["Lease", "AggregatorStatus"])
 
     def test_an_unreadable_file_may_hold_what_is_missing(self):
         self.cluster.remove("Service", AGGREGATOR)
@@ -289,11 +320,11 @@ class DoctorTest(DoctorCase):
         set_condition(self.cluster.api, "Available", False, 5, reason="FailedDiscoveryCheck", message="timeout")
         del self.cluster.status["status"]
         self.cluster.status["error"] = "HTTP 503"
-        self.assertEqual(self.expect(1, "api-service-unavailable", "kubelets-unknown")["details"],
+        self.assertEqual(self.expect(1, "api-service-unavailable", "kubelets-unknown", "events-unknown")["details"],
                          ["FailedDiscoveryCheck: timeout"])
         self.assertIn("HTTP 503", self.found[1]["message"])
         self.cluster.remove("APIService", API)
-        unknown = self.expect(3, "kubelets-unknown", "api-service-missing")
+        unknown = self.expect(3, "kubelets-unknown", "events-unknown", "api-service-missing")
         self.assertNotIn("queryApi.enabled", helm_values(*unknown["fix"]["commands"]))
         # Other fixes must not register it: a firewall may be the reason why it is absent.
         self.cluster.remove("Service", AGGREGATOR)
@@ -310,11 +341,11 @@ class DoctorTest(DoctorCase):
 
     def test_the_lease_shows_the_leader_if_another_replica_answered(self):
         self.cluster.status["status"] |= {"hearsAgents": False, "agents": []}
-        self.expect(3, "kubelets-unknown")
+        self.expect(3, "kubelets-unknown", "events-unknown")
         healthy = self.cluster.lease["spec"]
         for change in ({"holderIdentity": ""}, {"holderIdentity": "gone_00ff"}, {"renewTime": ago(3600)}):
             self.cluster.lease["spec"] = healthy | change
-            self.expect(1, "no-leader", "kubelets-unknown")
+            self.expect(1, "no-leader", "kubelets-unknown", "events-unknown")
 
     def test_nodes_without_an_agent_are_grouped(self):
         for node in ("n2", "n3"):
@@ -455,7 +486,7 @@ class DoctorTest(DoctorCase):
     def test_without_the_status_query_objects_show_silent_and_old_agents(self):
         self.cluster.config["status"]["nodesWithoutAgent"] = ["n2"]
         self.cluster.get("Pod", f"{AGENT}-n3")["spec"]["containers"][0]["image"] = "virt-scout:0.5.0"
-        self.expect(1, "agent-silent", "kubelets-unknown", "agent-image", unread=["AggregatorStatus"])
+        self.expect(1, "agent-silent", "kubelets-unknown", "events-unknown", "agent-image", unread=["AggregatorStatus"])
 
     def test_the_scoutconfig(self):
         config = self.cluster.config
