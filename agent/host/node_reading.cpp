@@ -87,9 +87,13 @@ Result<std::optional<NodeReading>> read_labeller(const std::filesystem::path& la
 }
 
 bool is_libvirt_missing(const Error& probe_error) {
-    // The dynamic loader's words. A library that is present but broken gives other ones.
-    return probe_error.message.find("libvirt.so.0: cannot open shared object file: No such file") !=
-           std::string::npos;
+    // The words of the dynamic loader and of libvirt. A file that is present but broken gives
+    // others.
+    const auto says = [&probe_error](const char* words) {
+        return probe_error.message.find(words) != std::string::npos;
+    };
+    return says("libvirt.so.0: cannot open shared object file: No such file") ||
+           says("no connection driver available for qemu:///embed");
 }
 
 Recorded record_host(const std::filesystem::path& root, const std::filesystem::path& state_dir) {

@@ -44,7 +44,8 @@ struct NodeReading {
 [[nodiscard]] Result<std::optional<NodeReading>> read_labeller(
     const std::filesystem::path& labeller_dir, const std::filesystem::path& root);
 
-/// True if a probe failed because libvirt is not installed, as in the default image.
+/// True if a probe failed because libvirt is not installed, or only its client, as in the default
+/// image.
 [[nodiscard]] bool is_libvirt_missing(const Error& probe_error);
 
 /// Without a probe: how microcode, kernel and BIOS changed since the last call. Blocking.

@@ -40,9 +40,10 @@ void tell_profile(const HostPart& now, const HostPart& before) {
 
 std::string no_source_error(const std::filesystem::path& labeller_dir) {
     return fmt::format(
-        "KubeVirt's node-labeller files are missing from {}, and libvirt is not installed. "
+        "KubeVirt's node-labeller files are missing from {}, and libvirt's driver is not "
+        "installed. "
         "virt-handler writes the files when it starts. Without KubeVirt, use the -libvirt image "
-        "or install libvirt (Debian: libvirt0)",
+        "or install it (Debian: libvirt-daemon-driver-qemu)",
         labeller_dir.string());
 }
 

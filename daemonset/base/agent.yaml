@@ -22,6 +22,8 @@ spec:
       labels:
         app.kubernetes.io/name: virt-scout-agent
         virt-scout.io/backoff: agent
+      annotations:
+        kubectl.kubernetes.io/default-container: agent
     spec:
       serviceAccountName: virt-scout-agent
       automountServiceAccountToken: false
@@ -56,6 +58,7 @@ spec:
             - --token-file=/var/run/secrets/virt-scout/token
             - --pods-dir=/pods
             - --hook-socket=/var/run/kubevirt/plugins/virt-scout.sock
+            - --events-socket=/run/virt-scout-events/events.sock
             - --kubelet-root=/pods
             - --kubelet-address=$(NODE_IP)
             - --kubelet-token-file=/var/run/secrets/kubelet/token
@@ -172,6 +175,39 @@ spec:
             - name: kubelet-token
               mountPath: /var/run/secrets/kubelet
               readOnly: true
+            - name: events
+              mountPath: /run/virt-scout-events
+        # Receives libvirt's domain events from sockets that tenants control. The agent passes it each socket, because
+        # a mount of the pods' folder would bring every pod's tokens and disks. A probe could make the agent unready.
+        - name: listener
+          image: virt-scout:0.8.0
+          imagePullPolicy: IfNotPresent
+          command: [virt-scout-listener]
+          args:
+            - --agent-socket=/run/virt-scout-events/events.sock
+          resources:
+            requests:
+              cpu: 5m
+              memory: 24Mi
+            limits:
+              memory: 128Mi
+          securityContext:
+            # The sockets belong to this user, and libvirt accepts only users and groups of the launcher's image.
+            runAsUser: 107
+            runAsGroup: 0
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+            seLinuxOptions:
+              type: spc_t
+            seccompProfile:
+              type: RuntimeDefault
+            readOnlyRootFilesystem: true
+          volumeMounts:
+            - name: events
+              mountPath: /run/virt-scout-events
+              readOnly: true
       volumes:
         - name: machine-id
           hostPath:
@@ -209,6 +245,9 @@ spec:
             type: DirectoryOrCreate
         - name: scratch
           emptyDir: {}
+        - name: events
+          emptyDir:
+            medium: Memory
         # The leader creates it. It is not optional, because the kubelet would take over a minute to fill the volume later.
         - name: ca
           configMap:

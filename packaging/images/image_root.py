@@ -10,15 +10,16 @@ from pathlib import Path
 from debian_files import ImageError, System, copyright_of
 
 LICENSE = Path(__file__).resolve().parents[2] / "LICENSE"
-PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator")
+PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator", "virt-scout-listener")
+LOADED_LIBRARIES = {"libarchive13": r"\.so\.13$", "libc6": r"/gconv/UTF-16\.so$", "libvirt0": r"/libvirt\.so\.0$"}
 DATA_FILES = {
     "base-files": "^/etc/(os-release|debian_version)$|/common-licenses/",
     "libc6": "/gconv/gconv-modules$",
     "libc-bin": r"/C\.utf8/LC_CTYPE$",
     "libvirt0": "/cpu_map/",
 }
-# The agent runs as nobody, and the aggregator as nonroot.
-USERS = {"root": 0, "nonroot": 65532, "nobody": 65534}
+# The agent runs as nobody, the aggregator as nonroot, and the listener as qemu.
+USERS = {"root": 0, "qemu": 107, "nonroot": 65532, "nobody": 65534}
 # libvirt's driver does not start as root without these.
 DRIVER_USERS = {"libvirt-qemu": 64055}
 DRIVER_GROUPS = {"kvm": 64056}
@@ -84,10 +85,11 @@ def add_programs(root: Root, bin_dir: Path) -> None:
 
 
 def add_runtime_files(root: Root) -> None:
-    """What the programs open while they run: libarchive and iconv's UTF-16 module for dumps, and data files."""
+    """What the programs open while they run: libvirt's client, libarchive, iconv's UTF-16 module and data files."""
     package_files = root.system.package_files
-    for library in package_files("libarchive13", r"\.so\.13$") + package_files("libc6", r"/gconv/UTF-16\.so$"):
-        root.copy_with_libraries(library)
+    for package, pattern in LOADED_LIBRARIES.items():
+        for library in package_files(package, pattern):
+            root.copy_with_libraries(library)
     for package, pattern in DATA_FILES.items():
         for file in package_files(package, pattern):
             root.copy(file)
@@ -99,7 +101,7 @@ def add_embedded_driver(root: Root) -> None:
     # Without /dev/kvm, libvirt probes QEMU's emulator. On x86 that is a module.
     emulator = Path("/usr/lib").glob(f"*/qemu/accel-tcg-{platform.machine()}.so")
     driver = package_files("libvirt-daemon-driver-qemu", r"/libvirt_driver_qemu\.so$")
-    for file in (*package_files("libvirt0", r"/libvirt\.so\.0$"), *driver, qemu, *emulator):
+    for file in (*driver, qemu, *emulator):
         root.copy_with_libraries(file)
 
 

@@ -80,6 +80,7 @@ class ChartTest(unittest.TestCase):
             ("kubelet.rootDir=/var/lib/k0s/kubelet/", "overlays/kubelet-root"),
             ("kubelet.configFile=/etc/kubernetes/kubelet.conf", "overlays/kubelet-config"),
             ("distribution=kubeadm,kubelet.configFile=/etc/kubernetes/kubelet.conf", "overlays/kubelet-config"),
+            ("listener.enabled=false", "overlays/no-listener"),
             ("preflight.enabled=true", "overlays/preflight"), (image, "overlays/image"),
             (f"{image},namespace.name=infra-virt-scout", "overlays/namespace")]
         self.assertLessEqual({f"overlays/{each.name}" for each in (DAEMONSET / "overlays").iterdir()},
@@ -114,8 +115,17 @@ class ChartTest(unittest.TestCase):
             found = self.rendered(f"{settings},image.repository=r.example/s,image.pullPolicy=Always,image.pullSecrets={{a,b}}",
                                   "--set", WITH_JOB)
             for pod in (pod_of(found[key]) for key in (AGENT, AGGREGATOR, JOB)):
-                self.assertEqual((pod["containers"][0]["image"], pod["containers"][0]["imagePullPolicy"]), (image, "Always"))
+                self.assertEqual({(each["image"], each["imagePullPolicy"]) for each in pod["containers"]}, {(image, "Always")})
                 self.assertEqual(pod["imagePullSecrets"], [{"name": "a"}, {"name": "b"}])
+
+    def test_values_from_before_the_listener_turn_it_on(self):
+        for helm in HELMS:
+            self.expect_same(f"{BARE},listener=null", "base", helm=helm)
+            self.expect_same(f"{BARE},listener.resources=null,listener.enabled=false", "overlays/no-listener", helm=helm)
+
+    def test_the_listener_has_its_own_resources(self):
+        containers = pod_of(self.rendered("listener.resources.limits.memory=1Gi")[AGENT])["containers"]
+        self.assertEqual([each["resources"]["limits"]["memory"] for each in containers], ["256Mi", "1Gi"])
 
     def test_settings_of_the_pods(self):
         found = self.rendered("agent.extraArgs={--log-level=debug},aggregator.resources.limits.memory=2Gi,"
@@ -199,7 +209,8 @@ class ChartTest(unittest.TestCase):
                 self.assertLessEqual(labels.items(), found[key]["metadata"]["labels"].items())
                 self.assertLessEqual(labels.items(), template["metadata"]["labels"].items())
                 self.assertEqual((template["spec"]["nodeSelector"], template["spec"]["tolerations"]), (labels, pod["tolerations"]))
-                self.assertEqual(template["metadata"].get("annotations"), None if key == JOB else annotations)
+                own = {"kubectl.kubernetes.io/default-container": "agent"} if key == AGENT else {}
+                self.assertEqual(template["metadata"].get("annotations"), None if key == JOB else annotations | own)
 
     def test_the_values_of_0_7_0_are_enough(self):
         """`helm upgrade --reuse-values` ignores the new chart's defaults."""

@@ -400,6 +400,7 @@ class ClusterTest(DaemonsTest):
         (cls.state / "ca.crt").write_text(trust["data"]["ca.crt"])
         places = {"$(NODE_NAME)": node, "=/etc/virt-scout/ca/ca.crt": f"={cls.state}/ca.crt",
                   "=/var/run/secrets/virt-scout/token": f"={token}", "=/pods": f"={cls.disks}/{node}/pods",
+                  "=/run/virt-scout-events": f"={cls.disks}/{node}",
                   "=/var/run/kubevirt/plugins": f"={cls.disks}/{node}/plugins"}
         given = []
         for each in cls.arguments_of("daemonsets", "virt-scout-agent"):

@@ -50,6 +50,21 @@ class ManifestsTest(unittest.TestCase):
         self.assertTrue(mount["readOnly"])
         self.assertIn("--pods-dir=/pods", agent["args"])
 
+    def test_the_listener_has_no_rights_and_sees_only_the_agents_socket(self):
+        template = objects_of("base", "DaemonSet")[0]["spec"]["template"]
+        agent, listener = template["spec"]["containers"]
+        self.assertEqual(template["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"], agent["name"])
+        self.assertIs(template["spec"]["automountServiceAccountToken"], False)
+        wanted = {"runAsUser": 107, "runAsGroup": 0, "capabilities": {"drop": ["ALL"]}, "readOnlyRootFilesystem": True,
+                  "allowPrivilegeEscalation": False}
+        self.assertEqual({key: listener["securityContext"][key] for key in wanted}, wanted)
+        self.assertEqual([key for key in listener if key.endswith("Probe")], [])
+        (mount,) = listener["volumeMounts"]
+        self.assertTrue(mount.pop("readOnly"))
+        self.assertIn(mount, agent["volumeMounts"])
+        self.assertIn(f"--events-socket={mount['mountPath']}/events.sock", agent["args"])
+        self.assertIn(f"--agent-socket={mount['mountPath']}/events.sock", listener["args"])
+
     def test_virt_handler_finds_the_hook_where_the_agent_puts_it(self):
         pod = agent_of("base")
         agent = pod["containers"][0]
@@ -105,8 +120,8 @@ class ManifestsTest(unittest.TestCase):
         version = re.search(r"project\(virt_scout VERSION (\S+)", text)[1]
         pods = [each["spec"]["template"]["spec"] for kind in ("DaemonSet", "Deployment")
                 for each in objects_of("base", kind)]
-        self.assertEqual([pod["containers"][0]["image"] for pod in pods],
-                         [f"{IMAGE}:{version}"] * 2)
+        self.assertEqual([each["image"] for pod in pods for each in pod["containers"]],
+                         [f"{IMAGE}:{version}"] * 3)
 
     def test_a_users_overlay_names_the_image_virt_scout(self):
         tag = agent_of("base")["containers"][0]["image"].rpartition(":")[2]
@@ -120,7 +135,7 @@ class ManifestsTest(unittest.TestCase):
                     "namespace": "infra", "resources": ["daemonset/overlays/harvester"],
                     "images": [{"name": "virt-scout"} | change]}))
                 text = "\n".join(built(folder))
-                self.assertEqual(re.findall(r" image: (\S+)", text), [image] * 2)
+                self.assertEqual(re.findall(r" image: (\S+)", text), [image] * 3)
                 self.assertNotIn("ImageName", text)
 
     def test_a_starved_program_gets_cpu_time_and_is_not_restarted(self):

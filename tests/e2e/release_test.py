@@ -71,7 +71,9 @@ class ReleaseTest(ClusterTest):
 
     def test_2_upgrades_keep_what_others_wrote(self):
         for self.program in HELMS:
-            self.helm("install", "--create-namespace --set webhooks.enabled=false,queryApi.enabled=false")
+            self.helm("install", "--create-namespace --set webhooks.enabled=false,queryApi.enabled=false,listener.enabled=false")
+            self.fix("events-off")
+            self.assertIn("agent,listener", self.kubectl("get", "daemonset", "-n", SPACE, "-o", "wide"))
             self.fix("webhook-missing")
             self.fix("api-service-missing")
             self.write_like_the_leader(WEBHOOK, [{"op": "add", "path": "/webhooks/0/clientConfig/caBundle", "value": BUNDLE}])

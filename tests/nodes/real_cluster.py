@@ -210,4 +210,5 @@ class RealCluster:
         return next((pod for pod in found if pod["spec"].get("nodeName") == node.name), None)
 
     def log_of(self, pod):
-        return self.api.text(f"/api/v1/namespaces/{SPACE}/pods/{pod['metadata']['name']}/log")
+        container = pod["spec"]["containers"][0]["name"]
+        return self.api.text(f"/api/v1/namespaces/{SPACE}/pods/{pod['metadata']['name']}/log?container={container}")

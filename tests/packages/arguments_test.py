@@ -34,7 +34,7 @@ class ArgumentsTest(unittest.TestCase):
 
     def test_programs_for_arm64(self):
         with tempfile.TemporaryDirectory() as folder:
-            for program in PROGRAMS:
+            for program in (*PROGRAMS, "virt-scout-listener"):
                 write(Path(folder) / program, "", 0o755)
             self.assert_refused("--bin-arm64 needs --bin", "--bin-arm64", folder)
             self.assert_refused("exclude each other", "--bin", folder, "--bin-arm64", folder, "--no-arm64")

@@ -28,7 +28,7 @@ ROOT = Path(__file__).resolve().parents[2]
 VERSION = re.search(r"image: virt-scout:(\S+)", (ROOT / "daemonset/base/agent.yaml").read_text())[1]
 TAGS = {"default": VERSION, "libvirt": f"{VERSION}-libvirt", "arm64": f"{VERSION}-arm64"}
 FULL_NAME = f"docker.io/library/virt-scout:{VERSION}"
-PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator")
+PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator", "virt-scout-listener")
 SIZE_LIMIT = 90_000_000
 # As in a pod: a read-only root, with writable folders for state and scratch files.
 ENTER = """set -e
@@ -139,7 +139,8 @@ class ImageChecks:
 
     def test_the_default_image_is_small_and_has_no_hypervisor_or_shell(self):
         self.assertLessEqual(self.default.size, SIZE_LIMIT)
-        self.assertEqual([path for path in self.default.files if re.search(r"qemu-|libvirt.*\.so", path.name)], [])
+        self.assertEqual([path for path in self.default.files if re.search(r"qemu|libvirt_driver", path.name)], [])
+        self.assertIn("libvirt.so.0", [path.name for path in self.default.files])
         self.assertEqual(self.default.programs, sorted(PROGRAMS))
 
     def test_both_archive_formats_give_the_name_that_the_manifests_use(self):

@@ -149,7 +149,8 @@ start_cluster_agent() {
     kubectl get configmap -n virt-scout virt-scout-ca -o 'jsonpath={.data.ca\.crt}' >"$state/ca.crt"
     mapfile -t arguments < <(arguments_of daemonset/virt-scout-agent | sed \
         -e "s|\$(NODE_NAME)|$node|" -e "s|\$(NODE_IP)||" -e "s|=/etc/virt-scout/ca/ca.crt|=$state/ca.crt|" \
-        -e "s|=/var/run/secrets/virt-scout/token|=$state/token|" -e "s|=/pods$|=$state/pods|")
+        -e "s|=/var/run/secrets/virt-scout/token|=$state/token|" -e "s|=/pods$|=$state/pods|" \
+        -e "s|=/run/virt-scout-events|=$state|")
     server=$(printf '%s\n' "${arguments[@]}" | sed -n 's/^--aggregator-address=\(.*\):.*/\1/p')
     mkdir -p "$state/agent" "$state/pods"
     setsid "$bin/virt-scout-agent" "${arguments[@]/#--aggregator-address=*/--aggregator-address=$address}" \

@@ -24,6 +24,8 @@ patches:
       # spc_t is a type of container-selinux, which Talos does not use.
       - op: remove
         path: /spec/template/spec/containers/0/securityContext/seLinuxOptions
+      - op: remove
+        path: /spec/template/spec/containers/1/securityContext/seLinuxOptions
   - patch: |-
       apiVersion: apps/v1
       kind: DaemonSet

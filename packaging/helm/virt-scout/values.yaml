@@ -78,6 +78,11 @@ agent:
   tolerations:
     - operator: Exists
 
+# The container of the agent's pod that receives libvirt's domain events
+listener:
+  enabled: true
+  resources: {}
+
 aggregator:
   # One replica leads. With a single replica, no VM is protected while it restarts.
   replicas: 2

@@ -50,7 +50,8 @@
   {{- $pod := index . 1 -}}
   {{- with $root.Values.image -}}
     {{- $version := ternary (print ":" (.tag | default $root.Chart.AppVersion)) (print "@" .digest) (empty .digest) -}}
-    {{- $_ := mergeOverwrite (first $pod.containers) (dict "image" (print .repository $version) "imagePullPolicy" .pullPolicy) -}}
+    {{- $image := dict "image" (print .repository $version) "imagePullPolicy" .pullPolicy -}}
+    {{- range $pod.containers -}}{{- $_ := mergeOverwrite . $image -}}{{- end -}}
     {{- range .pullSecrets -}}
       {{- $_ := set $pod "imagePullSecrets" (append ($pod.imagePullSecrets | default list) (dict "name" .)) -}}
     {{- end -}}

@@ -54,6 +54,22 @@
   {{- $_ := set (index $ 0) (index $ 1) $kept -}}
 {{- end -}}
 
+{{/* Changes or removes the listener's container. Takes (list POD VALUES). */}}
+{{- define "virt-scout.listener" -}}
+  {{- $pod := index . 0 -}}
+  {{- $values := index . 1 -}}
+  {{- $_ := mergeOverwrite (last $pod.containers).resources ($values.resources | default dict) -}}
+  {{- if not (dig "enabled" true $values) -}}
+    {{- include "virt-scout.remove" (list $pod "containers" "listener") -}}
+    {{- /* By the empty flag, `scoutctl doctor` tells this from older manifests. */ -}}
+    {{- $args := list -}}
+    {{- range (first $pod.containers).args -}}
+      {{- $args = append $args (regexReplaceAll "^--events-socket=.*" . "--events-socket=") -}}
+    {{- end -}}
+    {{- $_ := set (first $pod.containers) "args" $args -}}
+  {{- end -}}
+{{- end -}}
+
 {{/* Changes the agent's DaemonSet. Takes (list $ DAEMONSET). */}}
 {{- define "virt-scout.agent" -}}
   {{- $root := index . 0 -}}
@@ -82,8 +98,10 @@
   {{- if eq $values.distribution "talos" -}}
     {{- include "virt-scout.remove" (list $pod "volumes" "dbus") -}}
     {{- include "virt-scout.remove" (list $container "volumeMounts" "dbus") -}}
-    {{- $_ := unset $container.securityContext "seLinuxOptions" -}}
+    {{- range $pod.containers -}}{{- $_ := unset .securityContext "seLinuxOptions" -}}{{- end -}}
   {{- end -}}
+  {{- /* After --reuse-values from 0.8.0, there is no such value. */ -}}
+  {{- include "virt-scout.listener" (list $pod ($values.listener | default dict)) -}}
   {{- if $values.preflight.enabled -}}
     {{- include "virt-scout.append" (list $container "args" "--listen-grpc=[::]:9290") -}}
     {{- include "virt-scout.append" (list $container "ports" (dict "name" "probes" "containerPort" 9290)) -}}
