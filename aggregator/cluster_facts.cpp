@@ -29,6 +29,7 @@ void add_causes(const auto& causes, const CauseHistory& history, ClusterFacts& f
     facts.migrations = causes.moves.counters();
     facts.policies = causes.drift.counters();
     facts.landings = causes.landings.counters();
+    facts.domain_events = causes.domain_events.counters();
     facts.causes_unwritten = causes.moves.failed();
     facts.history_entries = history.size();
     facts.history_bytes = history.bytes();

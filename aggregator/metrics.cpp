@@ -2,6 +2,7 @@
 #include "aggregator/metrics.h"
 
 #include <chrono>
+#include <limits>
 #include <string>
 
 #include <prometheus/metric_family.h>
@@ -229,9 +230,37 @@ MetricFamily migrations(const MoveCounters& counters) {
     return out;
 }
 
+void add_domain_event_metrics(const DomainEventCounters& counters, std::vector<MetricFamily>& out) {
+    const auto seconds = [](std::uint64_t ms) { return static_cast<double>(ms) / 1000; };
+    const auto& bounds = DomainEventCounters::downtime_bounds_ms;
+    out.push_back(family("virt_scout_migration_downtime_seconds",
+                         "How long migrations paused their guests, as libvirt measured it.",
+                         MetricType::Histogram, {}));
+    auto& histogram = out.back().metric.emplace_back().histogram;
+    histogram.sample_count = counters.downtime_buckets.back();
+    histogram.sample_sum = seconds(counters.downtime_ms);
+    for (std::size_t i = 0; i <= bounds.size(); ++i) {
+        histogram.bucket.push_back({.cumulative_count = counters.downtime_buckets.at(i),
+                                    .upper_bound = i < bounds.size()
+                                                       ? seconds(bounds.at(i))
+                                                       : std::numeric_limits<double>::infinity()});
+    }
+    out.push_back(
+        family("virt_scout_migration_sent_bytes_total",
+               "Bytes that completed migrations sent, by kind.", MetricType::Counter,
+               {{"kind", "memory", counters.memory_bytes}, {"kind", "disk", counters.disk_bytes}}));
+    out.push_back(counter("virt_scout_migration_iterations_total",
+                          "Passes over guest memory in completed migrations.",
+                          counters.iterations));
+    out.push_back(counter("virt_scout_domain_events_unrecorded_total",
+                          "Domain events from agents that were not stored in the cluster.",
+                          counters.dropped));
+}
+
 void add_cause_metrics(const ClusterFacts& facts, std::vector<MetricFamily>& out) {
     out.push_back(launcher_ends(facts.launcher_ends));
     out.push_back(migrations(facts.migrations));
+    add_domain_event_metrics(facts.domain_events, out);
     out.push_back(family("virt_scout_policy_choices_total",
                          "Migrations handed off while this process was leader, by whether KubeVirt "
                          "chose the policy that virt-scout predicted.",

@@ -42,6 +42,9 @@ std::vector<MoveWatch::Source> MoveWatch::sources() const {
     for (const auto& [pod_uid, one] : parts_.launchers.launchers().launchers()) {
         auto job = one.domain ? running_job(*one.domain) : std::nullopt;
         if (job && out.size() < migration::most_move_jobs) {
+            if (parts_.domain_events != nullptr) {
+                job->disks = parts_.domain_events->disk_progress(pod_uid);
+            }
             out.push_back({.pod_uid = pod_uid, .job = *std::move(job)});
         }
     }
@@ -66,6 +69,10 @@ Task<> MoveWatch::run() {
                               log_value(source.pod_uid), log_value(stats.error().message));
             } else if (const auto& told = *stats; told && told->job.data_remaining) {
                 jobs.push_back(with_numbers(source.job, told->job));
+                continue;
+            }
+            if (source.job.disks) {
+                jobs.push_back(source.job);
             }
         }
         take(std::move(jobs));

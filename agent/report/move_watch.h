@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "agent/report/domain_event_log.h"
 #include "agent/state/messages.h"
 #include "agent/state/pacer.h"
 #include "base/async/task.h"
@@ -21,8 +22,9 @@ class MoveWatch {
 public:
     struct Parts {
         launcher::Launchers& launchers;
-        Pacer& pacer;                ///< its own
-        std::function<void()> tell;  ///< there is a message for the leader
+        Pacer& pacer;                                   ///< its own
+        std::function<void()> tell;                     ///< there is a message for the leader
+        const DomainEventLog* domain_events = nullptr;  ///< null: no progress of disks is known
     };
     explicit MoveWatch(Parts parts) : parts_(std::move(parts)) {}
 

@@ -6,6 +6,7 @@
 #include "agent/report/evacuation_messages.h"
 #include "wire/messages/checks.h"
 #include "wire/messages/convert.h"
+#include "wire/messages/event_messages.h"
 #include "wire/messages/move_messages.h"
 #include "wire/messages/pressure_messages.h"
 
@@ -147,6 +148,9 @@ struct ToWire {
     }
     void operator()(const MoveJobsMessage& moves) const {
         *out.mutable_moves() = wire::to_wire(moves.jobs);
+    }
+    void operator()(const DomainEventsMessage& message) const {
+        *out.mutable_domain_events() = wire::to_wire(message.events, message.health);
     }
     void operator()(const DirtyRatesMessage& message) const {
         auto& reply = *out.mutable_dirty_rates();

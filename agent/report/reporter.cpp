@@ -14,6 +14,7 @@
 #include "agent/evacuation/evacuations.h"
 #include "agent/pressure/pressure_teller.h"
 #include "agent/report/dirty_rate_reader.h"
+#include "agent/report/domain_event_log.h"
 #include "agent/report/move_watch.h"
 #include "agent/report/node_certificate.h"
 #include "base/logging.h"
@@ -147,6 +148,9 @@ Task<Reporter::Ended> Reporter::session() {
     if (parts_.moves != nullptr) {
         parts_.moves->connected();
     }
+    if (parts_.domain_events != nullptr) {
+        parts_.domain_events->connected();
+    }
     auto ended = co_await (guarded(send_all(stream.get())) || guarded(receive_all(stream.get())));
     co_return std::visit([](Ended& half) { return std::move(half); }, ended);
 }
@@ -174,6 +178,11 @@ std::optional<Message> Reporter::next() {
     if (!message && parts_.dirty_rates != nullptr) {
         if (auto rates = parts_.dirty_rates->next()) {
             message = *std::move(rates);
+        }
+    }
+    if (!message && connected_ && parts_.domain_events != nullptr) {
+        if (auto events = parts_.domain_events->next()) {
+            message = *std::move(events);
         }
     }
     if (!message && parts_.certificate != nullptr) {
@@ -256,6 +265,9 @@ void Reporter::set_connected(bool connected) {
     if (connected && !connected_) {
         spdlog::info("the aggregator is accepting reports");
         quick_retries_ = 0;
+        if (parts_.domain_events != nullptr) {
+            parts_.pacer.wake();  // They are sent only to an aggregator that has responded.
+        }
         if (told_) {
             told_->reason.clear();
         }

@@ -17,6 +17,7 @@
 namespace scout::agent {
 
 class DirtyRateReader;
+class DomainEventLog;
 class Evacuations;
 class MoveWatch;
 class NodeCertificate;
@@ -41,6 +42,7 @@ public:
         DirtyRateReader* dirty_rates = nullptr;  ///< null: there are no launchers
         /// What the leader knows of the launchers here; empty: nobody wants it.
         std::function<void(migration::PodStandings)> take_standings = {};
+        DomainEventLog* domain_events = nullptr;  ///< null: there are no launchers
     };
 
     Reporter(HelloMessage hello, ReportPolicy policy, Parts parts, std::uint64_t seed);

@@ -12,7 +12,9 @@
 
 #include "agent/state/snapshot.h"
 #include "base/clock.h"
-#include "migration/evacuation/evacuation.h"
+#include "migration/evacuation/evacuation_types.h"
+#include "migration/events/domain_event.h"
+#include "migration/events/listener_health.h"
 #include "migration/policy/dirty_rate.h"
 #include "migration/policy/migration_settings.h"
 #include "migration/policy/move_job.h"
@@ -99,10 +101,15 @@ struct DirtyRatesMessage {
     std::vector<migration::DirtyRate> rates;
 };
 
+struct DomainEventsMessage {
+    std::vector<migration::DomainEvent> events;
+    migration::ListenerHealth health;
+};
+
 using Message =
     std::variant<HelloMessage, FullMessage, DeltaMessage, HeartbeatMessage, ProfileMessage,
                  SigningRequestMessage, EvacuationsMessage, EvacuationOrderMessage, PressureMessage,
-                 MoveJobsMessage, DirtyRatesMessage>;
+                 MoveJobsMessage, DirtyRatesMessage, DomainEventsMessage>;
 
 struct Welcome {
     std::string aggregator_version;

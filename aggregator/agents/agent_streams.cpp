@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "wire/messages/checks.h"
 #include "wire/messages/convert.h"
+#include "wire/messages/event_messages.h"
 
 namespace scout::aggregator {
 namespace {
@@ -131,6 +132,10 @@ Status AgentStreams::dispatch(SessionId id, Session& session, const v1::AgentMes
             return moves(session, message.moves(), now);
         case v1::AgentMessage::kDirtyRates:
             return dirty_rates(id, session, message.dirty_rates());
+        case v1::AgentMessage::kDomainEvents:
+            registry_.report_domain_events(session.node, wire::health_of(message.domain_events()),
+                                           wire::events_of(message.domain_events()));
+            return {};
         case v1::AgentMessage::kEvacuations:
             return desk_ == nullptr ? Status{} : desk_->take(id, message.evacuations());
         case v1::AgentMessage::kEvacuationOrder:
@@ -192,6 +197,8 @@ Status AgentStreams::hello(SessionId id, Session& session, const v1::Hello& hell
     session.node = hello.node();
     session.reads_dirty_rates = hello.reads_dirty_rates();
     by_node_[session.node] = id;
+    registry_.report_domain_events(session.node, std::nullopt,
+                                   {});  // It may be an older agent now.
     v1::AggregatorMessage welcome;
     welcome.mutable_welcome()->set_aggregator_version(std::string{version});
     sink_.send(id, welcome);

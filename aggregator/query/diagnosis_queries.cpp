@@ -139,7 +139,8 @@ fleet::AgentStatus agent_status(const Node& node, SteadyTime now) {
         .fresh = node.freshness == Freshness::fresh,
         .age_seconds = std::chrono::floor<std::chrono::seconds>(age(node, now)).count(),
         .probe_error = null_if_empty(node.host.probe_error),
-        .guests_error = null_if_empty(node.host.guests_error)};
+        .guests_error = null_if_empty(node.host.guests_error),
+        .listener = node.listener};
     if (const auto& report = node.pressure.report) {
         out.kubelet_config_read = report->graces.has_value();
         out.kubelet_error = null_if_empty(report->trouble);

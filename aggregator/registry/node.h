@@ -5,12 +5,14 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "migration/cpu/guest.h"
 #include "migration/cpu/profile.h"
+#include "migration/events/listener_health.h"
 #include "migration/policy/move_job.h"
 #include "migration/pressure/pressure_report.h"
 
@@ -104,7 +106,8 @@ struct Node {
     SeenProfile before;     ///< the one that `latest` took the place of
     SeenPressure pressure;
     SeenMoves moves;
-    std::map<std::string, Guest, std::less<>> guests;  ///< by UUID
+    std::optional<migration::ListenerHealth> listener;  ///< of the present stream
+    std::map<std::string, Guest, std::less<>> guests;   ///< by UUID
 };
 
 /// Never negative; zero for documents.

@@ -149,6 +149,21 @@ Status Registry::report_moves(std::string_view node, std::vector<migration::Move
     return {};
 }
 
+void Registry::report_domain_events(std::string_view node,
+                                    std::optional<migration::ListenerHealth> health,
+                                    const std::vector<migration::DomainEvent>& events) {
+    auto* found = known(node);
+    if (found == nullptr) {
+        return;
+    }
+    found->listener = std::move(health);
+    if (domain_event_observer_) {
+        for (const auto& event : events) {
+            domain_event_observer_(found->name, event);
+        }
+    }
+}
+
 Status Registry::add_document(const Document& document, SteadyTime now) {
     if (!is_node_name(document.name)) {
         return fail(Errc::invalid, document.path + ": the node is named after its file; expected " +

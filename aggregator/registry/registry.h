@@ -13,6 +13,7 @@
 #include "aggregator/registry/node.h"
 #include "aggregator/registry/shared_values.h"
 #include "base/result.h"
+#include "migration/events/domain_event.h"
 
 namespace scout::aggregator {
 
@@ -107,6 +108,16 @@ public:
     [[nodiscard]] Status report_moves(std::string_view node, std::vector<migration::MoveJob> jobs,
                                       SteadyTime now);
 
+    /// Keeps the health, and passes the events on.
+    void report_domain_events(std::string_view node,
+                              std::optional<migration::ListenerHealth> health,
+                              const std::vector<migration::DomainEvent>& events);
+    using DomainEventObserver =
+        std::function<void(const std::string& node, const migration::DomainEvent&)>;
+    void observe_domain_events(DomainEventObserver observer) {
+        domain_event_observer_ = std::move(observer);
+    }
+
     /// A node out of a document. Errc::refused if the name is taken, Errc::invalid if it is none.
     struct Document {
         std::string name;
@@ -153,6 +164,7 @@ private:
     std::vector<Observer> observers_;
     std::vector<std::function<void(const Node&)>> report_observers_;
     std::vector<PressureObserver> pressure_observers_;
+    DomainEventObserver domain_event_observer_;
     std::map<std::string, Node, std::less<>> nodes_;
     SharedValues<StoredProfile> profiles_;
     SharedValues<migration::GuestCpu> cpus_;

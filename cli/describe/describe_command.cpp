@@ -15,6 +15,7 @@
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
 #include "cli/session/needs.h"
+#include "cluster/model/domain_records.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/name_list.h"
 
@@ -38,6 +39,19 @@ NameSet described_vm_names(const cluster::Records& records) {
     return names;
 }
 
+/// The VMIs of that name of which libvirt's events remain.
+std::vector<std::string> deleted_vm_names(const cluster::Records& records,
+                                          const std::string& name) {
+    NameSet names;
+    for (const auto& event : records.events) {
+        const auto vm = fmt::format("{}/{}", event.space.view(), event.name.view());
+        if ((vm == name || event.name == name) && cluster::guest_event(event)) {
+            names.insert(vm);
+        }
+    }
+    return {names.begin(), names.end()};
+}
+
 /// `name` is NAMESPACE/NAME, or a NAME in any namespace.
 Result<std::string> find_described_vm(const cluster::Dump& dump, const std::string& name) {
     std::vector<std::string> found;
@@ -47,6 +61,9 @@ Result<std::string> find_described_vm(const cluster::Dump& dump, const std::stri
             found.push_back(each);
         }
         known.insert(known.end(), {each, each.substr(each.find('/') + 1)});
+    }
+    if (found.empty()) {
+        found = deleted_vm_names(dump.records, name);
     }
     if (found.size() > 1) {
         return fail(Errc::invalid,

@@ -26,6 +26,7 @@ struct HistoryEntry {
     std::string reason;
     std::string text;
     bool warning = false;
+    bool by_libvirt = false;
 };
 
 /// What happened to a VM, its pods and its migrations, or to a node. The newest entry comes first.
@@ -37,7 +38,7 @@ using VmHistories = std::map<std::string, std::vector<HistoryEntry>>;
 [[nodiscard]] VmHistories vm_histories(const cluster::Records& records,
                                        const cluster::VmSelector& selects);
 
-/// The newest entry of each reason, for the five newest reasons.
+/// The newest entry of each reason, for the five newest reasons. libvirt's events count apart.
 [[nodiscard]] std::vector<HistoryEntry> brief_history(const std::vector<HistoryEntry>& history);
 
 /// The name of the policy that KubeVirt applies, "none" or "unknown".

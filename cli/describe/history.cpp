@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "cli/describe/description.h"
+#include "cluster/model/domain_records.h"
 #include "kube/kubevirt/records.h"
 
 namespace scout::cli {
@@ -32,6 +33,10 @@ HistoryEntry history_entry(const kube::MoveRecord& migration) {
             fmt::format(" from {} to {}{}{}", state->source_node.view(), state->target_node.view(),
                         state->failure.empty() ? "" : ": ", state->failure.view());
     }
+    if (const auto stats = cluster::recorded_stats(migration.annotations);
+        stats && migration.phase == "Succeeded") {
+        entry.text += ", " + stats_text(*stats);
+    }
     return entry;
 }
 
@@ -40,7 +45,8 @@ HistoryEntry history_entry(const kube::SeenEvent& event) {
             .object = fmt::format("{}/{}", event.kind.view(), event.name.view()),
             .reason = event.reason.str(),
             .text = event.message.str(),
-            .warning = event.warning};
+            .warning = event.warning,
+            .by_libvirt = cluster::guest_event(event).has_value()};
 }
 
 std::vector<HistoryEntry> node_history(const cluster::Records& records, std::string_view node) {
@@ -106,11 +112,12 @@ std::vector<HistoryEntry> history_of(const cluster::Records& records,
 }
 
 std::vector<HistoryEntry> brief_history(const std::vector<HistoryEntry>& history) {
-    constexpr std::size_t max_entries = 5;
+    constexpr std::ptrdiff_t max_entries = 5;
     std::vector<HistoryEntry> out;
     for (const auto& entry : history) {
-        if (out.size() < max_entries &&
-            std::ranges::count(out, entry.reason, &HistoryEntry::reason) == 0) {
+        const auto key = entry.by_libvirt ? &HistoryEntry::text : &HistoryEntry::reason;
+        if (std::ranges::count(out, entry.by_libvirt, &HistoryEntry::by_libvirt) < max_entries &&
+            std::ranges::count(out, entry.*key, key) == 0) {
             out.push_back(entry);
         }
     }

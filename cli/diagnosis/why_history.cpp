@@ -34,6 +34,9 @@ bool history_knows_better(const cluster::CauseStory& story, const cluster::Cause
             seen.by_neighbour) {
             return false;
         }
+        if (seen.guest_end == "qemu-died" && kept.resource == "memory") {
+            return true;  // Only the pod showed the OOM kill.
+        }
         // The aggregator saw the pod while it existed.
         const bool pod_gone = story.pod_phase.empty();
         return names_cause(kept) &&

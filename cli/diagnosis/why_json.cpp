@@ -85,6 +85,19 @@ boost::json::value json_present_problems(const check::PresentState& present) {
     return list;
 }
 
+boost::json::array json_guest_events(const cluster::CauseStory& story) {
+    boost::json::array list;
+    for (const auto& [pod, event] : story.guest_events) {
+        list.emplace_back(boost::json::object{{"time", json_text(rfc3339(event.at))},
+                                              {"pod", json_text(pod)},
+                                              {"kind", json_text(to_string(event.kind))},
+                                              {"detail", json_text_or_null(event.detail)},
+                                              {"disk", json_text_or_null(event.disk)},
+                                              {"text", json_text(describe_event(event).text)}});
+    }
+    return list;
+}
+
 boost::json::object json_story(const cluster::CauseStory& answer) {
     auto object = json_answer();
     object["vmi"] = json_text(answer.vmi);
@@ -109,6 +122,12 @@ boost::json::object json_story(const cluster::CauseStory& answer) {
         acts.push_back(json_act(act));
     }
     object["virtScout"] = std::move(acts);
+    if (!answer.answer.guest_end.empty()) {
+        object["guestEnd"] = json_text(answer.answer.guest_end);
+    }
+    if (!answer.guest_events.empty()) {
+        object["guestEvents"] = json_guest_events(answer);
+    }
     return object;
 }
 

@@ -190,6 +190,22 @@ std::string full_history(const CauseStory& story, const TableStyle& style) {
     return out;
 }
 
+/// Without -o wide, only the latest of equal events, and no end that the cause already is.
+std::string guest_event_lines(const CauseStory& story, const TableStyle& style) {
+    std::string out;
+    std::set<std::string> seen;
+    for (const auto& [pod, event] : story.guest_events) {
+        const auto text = describe_event(event).text;
+        const bool is_exit = event.kind == migration::DomainEventKind::shutdown ||
+                             event.kind == migration::DomainEventKind::stopped;
+        if (style.wide ||
+            ((!is_exit || story.answer.guest_end.empty()) && seen.insert(text).second)) {
+            out += prose_field("Guest", fmt::format("{} at {}", text, rfc3339(event.at)), style);
+        }
+    }
+    return out;
+}
+
 std::string vmi_state_text(const CauseStory& story, const TableStyle& style) {
     if (story.vmi_phase.empty()) {
         return style.incomplete ? "not in the input" : "does not exist";
@@ -250,7 +266,8 @@ std::string launcher_lines(const VmWhy& answer, const CauseText& cause, const Ta
     auto out = prose_field("Cause", is_explained ? "" : cause_code_text(story.answer), style) +
                prose_field("VMI", vmi_state_text(story, style), style) +
                prose_field("Launcher", launcher_text(story), style) +
-               (style.wide ? full_history(story, style) : short_history(story, style));
+               (style.wide ? full_history(story, style) : short_history(story, style)) +
+               guest_event_lines(story, style);
     if (!answer.not_started) {
         out += prose_field("Next step", cause.next_step, style) +
                command_field("Run", cause.command, style);

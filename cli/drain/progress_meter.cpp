@@ -45,6 +45,11 @@ MigrationProgress ProgressMeter::measure(const drain::Mover::Job& job,
         if (const auto left = migration::outlook_of(*numbers).left; left > seconds{0}) {
             out.seconds_left = left.count();
         }
+    } else if (const auto disks = numbers && numbers->move_uid == migration.meta.uid
+                                      ? numbers->disks
+                                      : std::nullopt) {
+        out.is_measured = true;
+        out.fraction = static_cast<double>(disks->copied) / static_cast<double>(disks->total);
     } else if (const auto expected = job.vm.seconds.value_or(0); expected > 0) {
         const auto spent = std::chrono::floor<seconds>(now - job.since).count();
         out.fraction =

@@ -18,6 +18,7 @@
 #include "cli/output/json_parts.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
+#include "cluster/model/domain_records.h"
 #include "kube/json/json_pointer.h"
 
 namespace scout::cli {
@@ -172,6 +173,7 @@ boost::json::value disk_end_json(const DiskMoveEnd& end) {
                                {"node", json_text_or_null(summary.node)},
                                {"guestEnded", summary.guest_ended},
                                {"seconds", end.took.count()},
+                               {"stats", cluster::stats_json(end.stats)},
                                {"oldClaims", json_list(summary.old_claims)},
                                {"unusedClaims", json_list(summary.unused_claims)},
                                {"commands", std::move(commands)}};
@@ -183,6 +185,9 @@ std::string disk_end_text(const DiskMoveEnd& end, const TableStyle& style) {
     auto out = prose(
         fmt::format("{} after {}: {}", end_word(summary.end), age_text(end.took), summary.text),
         style, 0, is_clean ? Tone::good : Tone::doubtful);
+    if (end.stats) {
+        out += prose(fmt::format("The migration had {}.", stats_text(*end.stats)), style);
+    }
     if (summary.end == drain::disks::End::moved) {
         out += prose(
             "Put the new claims into the VM's manifest before you apply it again. The old names "

@@ -10,6 +10,7 @@
 #include "cli/output/style.h"
 #include "cluster/migrate/disk_forecast.h"
 #include "drain/disks/request.h"
+#include "migration/events/migration_stats.h"
 
 /// Shows the plan and the end of `migrate --move-disks`.
 namespace scout::cli {
@@ -28,6 +29,7 @@ struct DiskMoveEnd {
     std::chrono::seconds took{0};
     std::vector<std::string> migrations = {};  ///< that this run has seen copying
     std::vector<NextCommand> next = {};
+    std::optional<migration::MigrationStats> stats = {};
 };
 
 [[nodiscard]] boost::json::value disk_end_json(const DiskMoveEnd& end);

@@ -22,6 +22,7 @@
 #include "cli/output/json_parts.h"
 #include "cli/session/printed_commands.h"
 #include "cluster/migrate/running_move.h"
+#include "cluster/model/domain_records.h"
 #include "drain/disks/reconciler.h"
 #include "drain/disks/view.h"
 #include "drain/lookup.h"
@@ -238,6 +239,13 @@ int run_disk_move(Session& session, LiveCluster& cluster, DiskRun run) {
     session.ignore_gaps();
     auto end = DiskMoveLoop(session, cluster, run).run();
     check_arrival(run, end.summary);
+    if (end.summary.end == DiskEnd::moved && !end.migrations.empty()) {
+        const auto last =
+            cluster.find("VirtualMachineInstanceMigration",
+                         drain::object_name(run.request.vm).space, end.migrations.back());
+        end.stats = cluster::parse_stats(
+            kube::pointer::text(last, "/metadata/annotations/virt-scout.io~1migration-stats"));
+    }
     end.next = next_commands(printed_commands(session.input()), run.request.vm, end.summary);
     const int code = disk_exit_code(run, end.summary);
     if (session.for_people()) {

@@ -10,6 +10,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "migration/diagnosis/requester.h"
+
 namespace scout::cli {
 namespace {
 
@@ -117,6 +119,12 @@ void MoveFollower::look() {
         final_since_ = now;
     }
     progress.ended = progress.ended || gone || (final_since_ && now - *final_since_ > lag);
+    // Where an aggregator runs, libvirt's measurements may be a moment behind.
+    if (progress.ended && progress.moved && !progress.stats && !gone && final_since_ &&
+        now - *final_since_ < 500ms && last_->annotations.contains(migration::cause_annotation)) {
+        out_.progress = std::move(progress);
+        return;
+    }
     const bool ended = progress.ended;
     tell(std::move(progress));
     if (ended) {

@@ -13,6 +13,7 @@
 #include "cli/migrate/forecast_output.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/text.h"
+#include "cluster/model/domain_records.h"
 
 namespace scout::cli {
 namespace {
@@ -57,12 +58,22 @@ json::value job_json(const std::optional<migration::MoveJob>& job) {
     out["dirtiedBytesPerSecond"] = number_or_null(job->dirty_rate);
     out["secondsLeft"] =
         outlook.left.count() > 0 ? json::value(outlook.left.count()) : json::value(nullptr);
+    if (job->disks) {
+        out["diskCopiedBytes"] = job->disks->copied;
+        out["diskTotalBytes"] = job->disks->total;
+    }
     const bool told = outlook.kind == Kind::ends || outlook.kind == Kind::never;
     out["converges"] = told ? json::value(outlook.kind == Kind::ends) : json::value(nullptr);
     return out;
 }
 
 std::string job_text(const migration::MoveJob& job) {
+    // The memory follows once the disks are copied.
+    if (job.disks && (!job.remaining ||
+                      (job.disks->copied < job.disks->total && job.copy_rate.value_or(0) == 0))) {
+        return byte_text(job.disks->copied) + " of " + byte_text(job.disks->total) +
+               " of its disks copied";
+    }
     std::string text = job.remaining ? byte_text(*job.remaining) : "an unknown amount";
     if (job.total) {
         text += " of " + byte_text(*job.total);
@@ -115,6 +126,9 @@ json::value to_json(const MadeMove& move) {
     end["trouble"] =
         json_text_or_null(shortened(move.end->lost.empty() ? progress.trouble : move.end->lost));
     end["job"] = job_json(move.end->job);
+    if (progress.stats) {
+        end["stats"] = cluster::stats_json(progress.stats);
+    }
     end["followed"] = move.end->lost.empty() && !move.end->interrupted;
     object["end"] = std::move(end);
     return object;
@@ -148,7 +162,8 @@ std::string to_table(const MadeMove& move, const TableStyle& style) {
         candidates.empty() || std::ranges::find(candidates, progress.node) != candidates.end();
     return paint("migrated", Tone::good, style.colour) + " to " + shown(progress.node) + after +
            (progress.mode.empty() ? "" : " (" + shown(progress.mode) + ")") +
-           (expected ? "" : ", which was not one of the candidates") + "\n";
+           (expected ? "" : ", which was not one of the candidates") +
+           (progress.stats ? "; " + stats_text(*progress.stats) : "") + "\n";
 }
 
 }  // namespace scout::cli

@@ -106,6 +106,8 @@ void ActivityDisplay::add_migration_events(const ActivityReport& report) {
         const auto old = before.extract(row.uid);
         if (!is_first_ && (old.empty() || old.mapped().phase != row.phase)) {
             add_event("ended", migration_row_text(row, now_), migration_row_json(row));
+        } else if (!is_first_ && row.stats && !old.mapped().stats) {
+            add_event("measured", migration_row_text(row, now_), migration_row_json(row));
         }
         migrations_.emplace(row.uid, row);
     }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/byte_text.h"
 #include "base/text/duration.h"
 #include "cli/diagnosis/report_parts.h"
 #include "cli/migrate/move_output.h"
@@ -19,6 +21,7 @@
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cluster/guard/disk_text.h"
+#include "cluster/model/domain_records.h"
 #include "kube/objects/meta.h"
 
 namespace scout::cli {
@@ -79,6 +82,43 @@ std::string active_migrations_table(const ActivityReport& report, const TableSty
     return table.text(style);
 }
 
+/// The finished migrations that libvirt measured, the newest first.
+std::vector<const cluster::MigrationRow*> measured_migrations(const ActivityReport& report) {
+    std::vector<const cluster::MigrationRow*> rows;
+    for (const auto& row : report.activity.finished) {
+        if (row.stats) {
+            rows.push_back(&row);
+        }
+    }
+    std::ranges::stable_sort(rows, std::greater{}, &cluster::MigrationRow::created);
+    return rows;
+}
+
+std::string measured_migrations_table(const ActivityReport& report, const TableStyle& style) {
+    constexpr std::size_t max_rows = 5;
+    auto rows = measured_migrations(report);
+    if (rows.empty()) {
+        return {};
+    }
+    const auto hidden = style.wide ? 0 : rows.size() - std::min(rows.size(), max_rows);
+    rows.resize(rows.size() - hidden);
+    Table table({"MIGRATED", "SOURCE", "TARGET", "AGE", "DOWNTIME", "SENT", "ITERATIONS"});
+    for (const auto* row : rows) {
+        const auto stats = row->stats.value_or(migration::MigrationStats{});
+        table.add({{.text = row->vmi, .tone = Tone::strong},
+                   {.text = row->source},
+                   {.text = row->target},
+                   {.text = elapsed_since(row->created, report.at)},
+                   {.text = stats.downtime_ms ? fmt::format("{} ms", *stats.downtime_ms) : ""},
+                   {.text = byte_text(stats.memory_bytes + stats.disk_bytes)},
+                   {.text = std::to_string(stats.iterations)}});
+    }
+    return "\n" + table.text(style) +
+           (hidden == 0
+                ? ""
+                : prose(fmt::format("Use -o wide to see {} more.", hidden), style, 0, Tone::faint));
+}
+
 }  // namespace
 
 std::string migration_progress_text(const cluster::MigrationRow& row, WallTime now) {
@@ -106,6 +146,9 @@ boost::json::object migration_row_json(const cluster::MigrationRow& row) {
     object["transferStart"] = json_rfc3339(row.transfer_start);
     if (row.phase.empty() || kube::is_final_phase(row.phase)) {
         object["failure"] = json_text_or_null(shortened(row.failure));
+        if (row.stats) {
+            object["stats"] = cluster::stats_json(row.stats);
+        }
         return object;
     }
     object["queued"] = row.queued;
@@ -137,6 +180,13 @@ boost::json::value activity_json(const ActivityReport& report) {
     object["time"] = json_text(rfc3339(report.at));
     object["migrations"] = std::move(migrations);
     object["drains"] = std::move(drains);
+    boost::json::array measured;
+    for (const auto* row : measured_migrations(report)) {
+        measured.push_back(migration_row_json(*row));
+    }
+    if (!measured.empty()) {
+        object["measured"] = std::move(measured);
+    }
     boost::json::array moves;
     for (const auto& [vm, disks] : report.disk_moves) {
         moves.emplace_back(
@@ -154,6 +204,7 @@ std::string migration_row_text(const cluster::MigrationRow& row, WallTime now) {
                     row.source.empty() ? "" : " from " + row.source,
                     row.target.empty() ? "" : " to " + row.target);
     if (row.phase.empty() || kube::is_final_phase(row.phase)) {
+        text += row.stats ? "; " + stats_text(*row.stats) : "";
         return row.failure.empty() ? text : text + ": " + row.failure;
     }
     const auto progress = migration_progress_text(row, now);
@@ -197,7 +248,7 @@ std::string activity_tables(const ActivityReport& report, const TableStyle& styl
             "\n" +
             prose(fmt::format("{} ({}): {}", vm, to_string(disks.cause), disk_text(disks)), style);
     }
-    return text;
+    return text + measured_migrations_table(report, style);
 }
 
 }  // namespace scout::cli

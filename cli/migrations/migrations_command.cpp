@@ -70,7 +70,9 @@ int list_migrations(Session& session) {
         .all_migrations = has_no_gap_in(session, migrations.kind),
         .all_vms = has_no_gap_in(session, needs::all_vmis.kind) && !has_one_namespace};
     auto& rows = report.activity.migrations;
-    std::erase_if(rows, [&filter](const auto& row) { return !filter->includes(row.vmi); });
+    const auto is_hidden = [&filter](const auto& row) { return !filter->includes(row.vmi); };
+    std::erase_if(rows, is_hidden);
+    std::erase_if(report.activity.finished, is_hidden);
     if (session.format() == Format::name) {
         return show_migration_names(session, rows, *filter);
     }

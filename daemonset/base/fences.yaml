@@ -260,7 +260,7 @@ spec:
     - name: ours
       expression: >-
         ['virt-scout.io/migration-cause', 'virt-scout.io/requested-by', 'virt-scout.io/migration-mode',
-        'virt-scout.io/preflight-result']
+        'virt-scout.io/migration-stats', 'virt-scout.io/preflight-result']
     - name: notesBefore
       expression: oldObject.?metadata.annotations.orValue({})
     - name: notesAfter
@@ -403,10 +403,13 @@ spec:
       reason: Forbidden
     - expression: >-
         variables.hooks.size() == 1 && variables.hooks.all(h,
-        h.socket == '/var/run/kubevirt/plugins/virt-scout.sock' && h.permittedHooks == ['PreVMStop']
+        h.socket == '/var/run/kubevirt/plugins/virt-scout.sock' && h.permittedHooks in [['PreVMStop'], ['OnVMStop']]
         && h.?failureStrategy.orValue('') == 'Fail' && h.?timeout.orValue('') == '5s'
-        && h.?condition.orValue('').matches('^vmi[.]status[.]phase == "Running" && !has[(]vmi[.]metadata[.]deletionTimestamp[)]( &&
-        ![(]vmi[.]status[.]nodeName in \\[("[a-z0-9.-]+"(, )?)+\\][)])?$'))
+        && (h.?condition.orValue('').matches('^vmi[.]status[.]phase == "Running" && !has[(]vmi[.]metadata[.]deletionTimestamp[)]( &&
+        ![(]vmi[.]status[.]nodeName in \\[("[a-z0-9.-]+"(, )?)+\\][)])?$')
+        || h.permittedHooks == ['OnVMStop']
+        && h.?condition.orValue('').matches('^vmi[.]Status[.]Phase == "Running" && !has[(]vmi[.]DeletionTimestamp[)]( &&
+        ![(]vmi[.]Status[.]NodeName in \\[("[a-z0-9.-]+"(, )?)+\\][)])?$')))
       message: virt-scout's node hook may only call its agents about running VMs that are being stopped
       reason: Forbidden
 ---

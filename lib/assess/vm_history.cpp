@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "cluster/diagnosis/cause_story.h"
 #include "cluster/history/migration_history.h"
+#include "cluster/model/domain_records.h"
 #include "kube/kubevirt/records.h"
 #include "kube/objects/meta.h"
 
@@ -46,9 +47,67 @@ bool is_recent_crash(const VmFacts& vm, const kube::SeenEvent& event) {
            std::ranges::none_of(vm.all->events_of("VirtualMachine", vm.vm->meta), stopped_before);
 }
 
-void assess_crashes(const VmFacts& vm, Subject& out) {
+/// The recent events of libvirt about the VM's guests, the newest first.
+std::vector<const kube::SeenEvent*> recent_guest_events(const VmFacts& vm) {
+    auto events = events_of_all_vmis(vm);
+    std::erase_if(events, [&vm](const auto* each) {
+        return vm.all->is_overdue(each->at, recent) || !cluster::guest_event(*each);
+    });
+    return events;
+}
+
+/// The diagnosis of `why` decides what the event of an end means.
+std::string guest_end_of(const VmFacts& vm) {
+    const auto story = cluster::find_story(vm.all->records(), vm.name());
+    return story ? story->answer.guest_end : "";
+}
+
+/// KubeVirt can miss a poweroff, and then reports a crash.
+std::vector<const kube::SeenEvent*> recent_crashes(const VmFacts& vm) {
     auto crashes = events_of_all_vmis(vm);
     std::erase_if(crashes, [&vm](const auto* each) { return !is_recent_crash(vm, *each); });
+    const auto ended_it = [&crashes](const auto* each) {
+        return each->reason == "GuestPoweredOff" && each->uid == crashes.front()->uid;
+    };
+    if (!crashes.empty() && std::ranges::any_of(recent_guest_events(vm), ended_it) &&
+        guest_end_of(vm) == "powered-off") {
+        crashes.erase(crashes.begin());
+    }
+    return crashes;
+}
+
+/// Reports what KubeVirt does not count as a crash, such as a reset by the watchdog.
+void assess_guest_events(const VmFacts& vm, Subject& out) {
+    auto events = recent_guest_events(vm);
+    std::erase_if(events, [](const auto* each) { return !each->warning; });
+    if (events.empty() || (vm.vm != nullptr && vm.vm->run_strategy == "Halted")) {
+        return;
+    }
+    const auto crash = std::ranges::find(out.problems, "crashed", &Problem::cause);
+    if (crash != out.problems.end()) {
+        crash->evidence.insert(crash->evidence.begin(), quote(*events.front()));
+        return;
+    }
+    // A stop can kill QEMU too.
+    const auto is_death = [](const auto* each) { return each->reason == "QEMUDied"; };
+    if (is_death(events.front()) && guest_end_of(vm) != "qemu-died") {
+        std::erase_if(events, is_death);
+    }
+    if (const auto guest = events.empty() ? std::nullopt : cluster::guest_event(*events.front())) {
+        out.add(
+            {.code = Code::vm_unhealthy,
+             .cause = "guest-event",
+             .summary = "a recent failure that libvirt reported",
+             .text = fmt::format("Within the last hour, {}.", describe_event(guest->event).text),
+             .remedy = {.text = "find the cause before it happens again",
+                        .actions = {vm.query("why")}},
+             .since = guest->event.at,
+             .evidence = {quote(*events.front())}});
+    }
+}
+
+void assess_crashes(const VmFacts& vm, Subject& out) {
+    const auto crashes = recent_crashes(vm);
     // KubeVirt deletes a failed VMI in order to replace it.
     const bool is_down = vm.vmi != nullptr && vm.vmi->phase == "Failed" && vm.vm != nullptr &&
                          (!vm.vmi->deletion || vm.phase_time() <= vm.vmi->deletion) &&
@@ -204,6 +263,7 @@ void assess_history(const VmFacts& vm, Subject& out) {
         assess_crashes(vm, out);
         assess_eviction(vm, out);
         assess_pod_removal(vm, out);
+        assess_guest_events(vm, out);
     }
     if (vm.vmi != nullptr && vm.vmi->phase == "Running" && !vm.vmi->deletion) {
         assess_failed_migrations(vm, has_no_error, out);

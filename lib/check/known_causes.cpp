@@ -26,7 +26,7 @@ constexpr const char* rule_causes =
     "launcher-gone launcher-left launcher-terminating launcher-unhealthy memory-limit "
     "migration-failed no-handler no-update-method not-created not-deleted not-finished "
     "not-restarted not-stopped off paused protection repeated-failures restart-required "
-    "state stop-causes two-launchers unexpected-status warning-event "
+    "state stop-causes two-launchers unexpected-status warning-event guest-event "
     "disk-move-abandoned disk-move-unreadable disk-moved disk-unused "
     // Drains
     "budget-ignored cordoned-target dirty-rate drain may-not-converge migrating no-controller "

@@ -10,6 +10,7 @@
 #include <boost/describe/class.hpp>
 
 #include "base/result.h"
+#include "migration/events/listener_health.h"
 
 /// The response to the `status` query. Member names, in camelCase, are the JSON keys.
 namespace scout::fleet {
@@ -72,10 +73,12 @@ struct AgentStatus {
     std::optional<std::string> kubelet_error;
     std::optional<std::string> probe_error;   ///< why the node's CPU is unknown
     std::optional<std::string> guests_error;  ///< why the node's running VMs are unknown
+    /// Null: the agent has not reported on libvirt's events. 0.8.0 never does.
+    std::optional<migration::ListenerHealth> listener = {};
 };
 BOOST_DESCRIBE_STRUCT(AgentStatus, (),
                       (node, version, fresh, age_seconds, kubelet_config_read, kubelet,
-                       kubelet_error, probe_error, guests_error))
+                       kubelet_error, probe_error, guests_error, listener))
 
 struct AggregatorStatus {
     std::string version;

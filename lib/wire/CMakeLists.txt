@@ -4,6 +4,7 @@ scout_library(wire GRPC
         grpc/bearer_token.cpp grpc/credentials.cpp grpc/endpoint.cpp grpc/grpc_logs.cpp grpc/status.cpp
         grpc/tls_memory.cpp grpc/unary_channel.cpp grpc/unix_socket.cpp
         messages/checks.cpp messages/convert.cpp messages/convert_answers.cpp messages/json.cpp
+        messages/event_messages.cpp
         messages/move_messages.cpp messages/pressure_messages.cpp
     PUBLIC scout::base scout::migration scout::proto
     PRIVATE OpenSSL::SSL)

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from cluster_builder import Cluster, set_condition, uid_of
 from harness import AnswerTest
+from histories import SECONDS_PER_GIB, add_attempt
 from static_disks import add_class, add_free_volume, add_local_vm
 
 SIZE = 40 << 30
@@ -94,6 +95,13 @@ class DryRunTest(AnswerTest):
         self.assertEqual(answer["disks"][0]["accessMode"], "ReadWriteMany")
         offered = self.scoutctl("__complete", "", "migrate", *self.source(), "--storage-class").stdout
         self.assertEqual(offered.split(), ["local", "shared"])
+
+    def test_the_time_follows_the_speed_that_libvirt_measured(self):
+        self.cluster.kubevirt["spec"]["configuration"]["migrations"] = {"completionTimeoutPerGiB": SECONDS_PER_GIB}
+        past = add_attempt(self.cluster, self.cluster.get("VirtualMachineInstance", "db"), "slow", 600)
+        stats = f'{{"durationMs": 140000, "diskBytes": {140 * (32 << 20)}}}'
+        past["metadata"]["annotations"] = {"virt-scout.io/migration-stats": stats}
+        self.assertAlmostEqual(self.move()["seconds"], SIZE / (32 << 20), delta=30)
 
     def test_a_copy_that_outlasts_the_timeout_needs_force(self):
         for may_pause in (False, True):

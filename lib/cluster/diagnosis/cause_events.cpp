@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "cluster/diagnosis/launcher_names.h"
+#include "cluster/model/domain_records.h"
 #include "migration/diagnosis/cause_order.h"
 
 namespace scout::cluster {
@@ -58,8 +59,10 @@ std::string launcher_owner(const Records& records, const LauncherSeen& launcher,
             (vmi != nullptr && event.uid == vmi->meta.uid)) {
             continue;
         }
+        const auto guest = guest_event(event);
         if (!launcher.name.empty() &&
-            event.message.view().find(launcher.name) != std::string_view::npos) {
+            (guest ? guest->pod == launcher.name
+                   : event.message.view().find(launcher.name) != std::string_view::npos)) {
             return event.uid.str();
         }
         best = best == nullptr || is_better(event, *best) ? &event : best;
@@ -208,6 +211,14 @@ void read_lifetime(migration::CauseFacts& facts, const std::string& uid) {
     }
 }
 
+void add_vmi_event(migration::CauseFacts& facts, const kube::SeenEvent& event) {
+    if (auto guest = guest_event(event); !guest) {
+        facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, event));
+    } else if (facts.pod.empty() || facts.pod == guest->pod) {
+        facts.domain_events.push_back(std::move(guest->event));
+    }
+}
+
 }  // namespace
 
 migration::Evidence event_evidence(migration::EvidenceObject object, const kube::SeenEvent& event) {
@@ -288,7 +299,7 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
         if (is_about_launcher(event, launcher)) {
             facts.events.push_back(event_evidence(migration::EvidenceObject::pod, event));
         } else if (is_about_vmi(event, launcher, uid)) {
-            facts.events.push_back(event_evidence(migration::EvidenceObject::vmi, event));
+            add_vmi_event(facts, event);
         } else if (is_about_vm(event, "VirtualMachine", launcher)) {
             facts.events.push_back(event_evidence(migration::EvidenceObject::vm, event));
         } else if (event.kind == "Node" && !facts.node.empty() && event.name == facts.node) {
@@ -297,6 +308,10 @@ void add_cause_events(migration::CauseFacts& facts, const Records& records,
     }
     std::stable_sort(facts.events.begin(), facts.events.end(),
                      [](const auto& a, const auto& b) { return a.at < b.at; });
+    // Within one millisecond, a panic or the watchdog comes before the exit that it causes.
+    std::ranges::sort(facts.domain_events, [](const auto& a, const auto& b) {
+        return a.at != b.at ? a.at < b.at : a.kind > b.kind;
+    });
     add_interrupted_migration(facts, records, launcher);
     read_vmi_history(facts, uid);
     read_lifetime(facts, uid);

@@ -47,6 +47,7 @@ struct CauseStory {
     std::vector<OwnAct> acts;     ///< the latest first
     bool survived = false;        ///< the guest left that launcher by migration
     bool replaced = false;        ///< that launcher belonged to a VMI before the present one
+    std::vector<GuestEvent> guest_events = {};  ///< the latest first
 };
 
 /// Of a VM ("NAMESPACE/NAME", a name that only one has, or a uid) or one of its launcher pods, also

@@ -14,6 +14,7 @@
 #include "cluster/diagnosis/move_evidence.h"
 #include "cluster/diagnosis/stuck_moves.h"
 #include "cluster/diagnosis/watched_records.h"
+#include "cluster/model/domain_records.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/model/objects.h"
 #include "cluster/source/records.h"
@@ -121,6 +122,7 @@ MigrationRow basic_migration_row(const kube::MoveRecord& move, const kube::VmiRe
     row.queued =
         row.phase == "Pending" || row.phase == "WaitingForSync" || row.phase == "Synchronizing";
     row.created = move.creation;
+    row.stats = row.phase == "Succeeded" ? recorded_stats(move.annotations) : std::nullopt;
     if (const auto* state = state_of_move(move, vmi)) {
         row.source = state->source_node.empty() ? row.source : state->source_node.str();
         row.target = state->target_node.str();

@@ -11,6 +11,7 @@
 #include "kube/kubevirt/records.h"
 #include "kube/objects/node.h"
 #include "migration/diagnosis/requester.h"
+#include "migration/events/migration_stats.h"
 #include "migration/policy/move_job.h"
 
 /// The migrations and drains that are in progress in a cluster. Pure.
@@ -39,6 +40,7 @@ struct MigrationRow {
     std::optional<WallTime> created;
     std::optional<WallTime> transfer_start;
     std::string failure;
+    std::optional<migration::MigrationStats> stats;  ///< only if it succeeded
 
     // Only for unfinished migrations.
     migration::RequestAnswer request;

@@ -12,7 +12,8 @@ std::vector<OwnAct> own_acts(const Records& records, std::string_view space,
     std::vector<OwnAct> acts;
     for (const auto& event : records.events) {
         if (event.kind == "VirtualMachineInstance" && event.space == space &&
-            event.name == vmi_name && event.reporter.view().starts_with("virt-scout")) {
+            event.name == vmi_name && event.domain_event.empty() &&
+            event.reporter.view().starts_with("virt-scout")) {
             acts.push_back(
                 {.at = event.at, .reason = event.reason.str(), .text = event.message.str()});
         }
@@ -21,6 +22,23 @@ std::vector<OwnAct> own_acts(const Records& records, std::string_view space,
                      [](const OwnAct& a, const OwnAct& b) { return a.at > b.at; });
     acts.resize(std::min(acts.size(), most_own_acts));
     return acts;
+}
+
+std::vector<GuestEvent> guest_events(const Records& records, std::string_view ns,
+                                     std::string_view vmi_name) {
+    std::vector<GuestEvent> out;
+    for (const auto& event : records.events) {
+        if (auto guest =
+                event.space == ns && event.name == vmi_name ? guest_event(event) : std::nullopt) {
+            out.push_back(*std::move(guest));
+        }
+    }
+    std::ranges::stable_sort(out,
+                             [](const auto& a, const auto& b) { return a.event.at > b.event.at; });
+    const auto repeats = std::ranges::unique(
+        out, [](const auto& a, const auto& b) { return is_repeat(a.event, b.event); });
+    out.resize(std::min(out.size() - repeats.size(), most_own_acts));
+    return out;
 }
 
 std::string_view deed_of(std::string_view reason) noexcept {

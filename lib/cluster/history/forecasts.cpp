@@ -151,6 +151,32 @@ std::uint64_t transfer_speed(std::uint64_t bytes, std::chrono::seconds transfer)
     return bytes / static_cast<std::uint64_t>(copy.count());
 }
 
+/// A migration that copied disks says how long its memory alone would take.
+std::chrono::seconds memory_transfer(std::chrono::seconds transfer,
+                                     const migration::MigrationStats& stats) {
+    const auto bytes = std::max<std::uint64_t>(stats.memory_bytes + stats.disk_bytes, 1);
+    const std::chrono::duration<double, std::milli> disks{static_cast<double>(stats.duration_ms) *
+                                                          static_cast<double>(stats.disk_bytes) /
+                                                          static_cast<double>(bytes)};
+    return std::max(transfer - std::chrono::floor<std::chrono::seconds>(disks),
+                    std::min(transfer, qemu_start_time));
+}
+
+/// A tenant controls these values, so they count only for its own VM.
+Basis add_own_stats(const std::optional<migration::MigrationStats>& stats, Basis basis,
+                    migration::MigrationLoad& load) {
+    if (!stats || stats->memory_bytes + stats->disk_bytes < least_sample_bytes) {
+        return basis;
+    }
+    load.bandwidth =
+        speed_range({(stats->memory_bytes + stats->disk_bytes) / stats->duration_ms * 1000});
+    if (basis == Basis::measured) {
+        return basis;
+    }
+    load.memory.likely = std::clamp(stats->memory_bytes, load.memory.least, load.memory.most);
+    return Basis::own;
+}
+
 /// No setting helps then.
 bool meets_broken_network(const Objects& objects, const MigrationHistory& history,
                           const kube::Vmi& vmi) {
@@ -206,7 +232,12 @@ Forecasts::Past Forecasts::past_of(const kube::Vmi& vmi, const Settings& next) c
         }
         out.timeout = each.outcome == Attempt::Outcome::timed_out ? &each : nullptr;
         if (out.timeout == nullptr) {
-            out.transfers.push_back(each.transfer());
+            const auto stats = each.stats();
+            const bool memory_only = vmi.copied_disks.empty() && !vmi.copies_unnamed &&
+                                     vmi.traits.unshared_claims.empty();
+            out.transfers.push_back(stats && memory_only ? memory_transfer(each.transfer(), *stats)
+                                                         : each.transfer());
+            out.stats = stats ? stats : out.stats;
         }
     }
     std::ranges::sort(out.transfers);
@@ -308,12 +339,12 @@ Forecast Forecasts::of(const kube::Vmi& vmi, std::uint64_t disk_bytes) const {
     const auto next = settings_of(vmi);
     const auto& [numbers, policy] = next;
     auto load = assumed_load(memory_of(vmi), numbers.disks, disk_bytes);
-    const auto basis = add_evidence(vmi, policy, load);
+    const auto [transfers, timeout, stats] = past_of(vmi, next);
+    const auto basis = add_own_stats(stats, add_evidence(vmi, policy, load), load);
     auto out = load.memory.most == 0 ? Forecast{} : from_model(load, numbers, basis);
     // A guest that now writes faster than its limit is not helped by its past successes.
     const auto limit = binding_limit(numbers.settings);
     const bool outruns_limit = !out.converges && limit && load.dirty_rate.likely >= *limit;
-    const auto [transfers, timeout] = past_of(vmi, next);
     const auto bytes = load.memory.most + load.disks.bytes.likely;
     if (timeout != nullptr && !out.certain) {
         const auto rate = dirty_rate_of_timeout(assumptions.bandwidth, numbers.settings);
@@ -331,6 +362,7 @@ Forecast Forecasts::of(const kube::Vmi& vmi, std::uint64_t disk_bytes) const {
         }
     }
     out.disk_bytes = load.disks.counted;
+    out.last = stats;
     if (!out.converges && meets_broken_network(*objects_, history_, vmi)) {
         out.advice.fix = "repair the network or the firewall that broke the VM's last migration";
     } else if (!out.converges && claims_outlast_timeout(load, numbers.settings)) {

@@ -41,6 +41,8 @@ struct Forecast {
     TuneAdvice advice = {};
 
     std::uint64_t disk_bytes = 0;  ///< of the claims that it copies
+    /// Of the VM's last migration under the same settings.
+    std::optional<migration::MigrationStats> last = {};
 };
 
 /// Forecasts each VM from the best evidence that the objects have. Refers to the objects. Pure.
@@ -66,8 +68,9 @@ private:
     };
     /// A VM's migrations that are comparable to its next one.
     struct Past {
-        std::vector<std::chrono::seconds> transfers;  ///< of those that succeeded, sorted
-        const Attempt* timeout = nullptr;             ///< the last one, if it timed out
+        std::vector<std::chrono::seconds> transfers;     ///< of those that succeeded, sorted
+        const Attempt* timeout = nullptr;                ///< the last one, if it timed out
+        std::optional<migration::MigrationStats> stats;  ///< the latest
     };
 
     void learn_speeds();

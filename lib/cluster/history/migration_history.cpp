@@ -6,6 +6,7 @@
 #include <unordered_set>
 
 #include "cluster/history/migration_overhead.h"
+#include "cluster/model/domain_records.h"
 #include "cluster/model/kubevirt_version.h"
 #include "cluster/policy/migration_numbers.h"
 #include "migration/cpu/libvirt_refusal.h"
@@ -126,6 +127,14 @@ std::chrono::seconds Attempt::transfer() const {
     const auto& end = state->end;
     return start && end && *end > *start ? std::chrono::ceil<std::chrono::seconds>(*end - *start)
                                          : std::chrono::seconds{0};
+}
+
+std::optional<migration::MigrationStats> Attempt::stats() const {
+    const auto found = object != nullptr && outcome == Outcome::succeeded
+                           ? recorded_stats(object->annotations)
+                           : std::nullopt;
+    const std::chrono::milliseconds longest = transfer() + std::chrono::seconds{5};
+    return found && std::cmp_less_equal(found->duration_ms, longest.count()) ? found : std::nullopt;
 }
 
 MigrationHistory::MigrationHistory(const Objects& objects)

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <unordered_map>
@@ -18,6 +19,7 @@
 #include "kube/kubevirt/vmi.h"
 #include "kube/objects/meta.h"
 #include "migration/evacuation/vm_protection.h"
+#include "migration/events/migration_stats.h"
 
 namespace scout::cluster {
 
@@ -41,6 +43,8 @@ struct Attempt {
 
     /// From the start of the transfer to its end. Zero if that is not known.
     [[nodiscard]] std::chrono::seconds transfer() const;
+    /// What libvirt measured of a success, if that fits KubeVirt's times.
+    [[nodiscard]] std::optional<migration::MigrationStats> stats() const;
 };
 
 /// A VMI's failures and timeouts within a day, and since its last success.

@@ -381,6 +381,9 @@ private:
             tell(timeout_rule,
                  std::string{"the migration "} + (times_out_ ? "is expected to" : "may") +
                      " time out: " + next.evidence + "; 'scoutctl check' shows the fix");
+        } else if (next.last) {
+            add_note(out_, migration::NoteKind::assumption, "last-migration",
+                     "its last migration had " + stats_text(*next.last));
         }
     }
 

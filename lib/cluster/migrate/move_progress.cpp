@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/evacuation/evacuation_facts.h"
+#include "cluster/model/domain_records.h"
 
 namespace scout::cluster {
 namespace {
@@ -29,6 +30,7 @@ MoveProgress move_progress(const kube::Migration& move, const kube::Vmi* vmi) {
                      .moved = move.phase == "Succeeded",
                      .node = {},
                      .trouble = trouble_in(move)};
+    out.stats = out.moved ? recorded_stats(move.annotations) : std::nullopt;
     const auto* const state = vmi != nullptr && vmi->migration ? &*vmi->migration : nullptr;
     out.node = vmi != nullptr ? vmi->node.str() : std::string{};
     if (state == nullptr || state->uid != move.meta.uid) {

@@ -5,6 +5,7 @@
 
 #include "kube/kubevirt/migration.h"
 #include "kube/kubevirt/vmi.h"
+#include "migration/events/migration_stats.h"
 
 namespace scout::cluster {
 
@@ -17,6 +18,7 @@ struct MoveProgress {
     bool moved = false;   ///< it ended well
     std::string node;     ///< where the VM runs by now; empty: not known
     std::string trouble;  ///< why it failed, or what keeps it; empty: nothing is told
+    std::optional<migration::MigrationStats> stats = {};
 
     friend bool operator==(const MoveProgress&, const MoveProgress&) = default;
 };

@@ -52,13 +52,16 @@ Result<RunningMove> read_running_move(std::string json) {
     std::string remaining;
     std::string copied;
     std::string written;
+    std::string disk_copied;
+    std::string disk_total;
     std::string age;
     RunningMove out;
     auto read = object->read(
         Nested{"job", Field{"vmiUid", job.vmi_uid}, Field{"migrationUid", job.move_uid},
                Field{"sourceStopped", job.source_stopped}, Field{"totalBytes", total},
                Field{"remainingBytes", remaining}, Field{"copiedBytesPerSecond", copied},
-               Field{"dirtiedBytesPerSecond", written}},
+               Field{"dirtiedBytesPerSecond", written}, Field{"diskCopiedBytes", disk_copied},
+               Field{"diskTotalBytes", disk_total}},
         Field{"vmi", out.vmi}, Field{"ageMs", age}, Field{"why", out.why});
     if (!read) {
         return fail(std::move(read.error()));
@@ -68,6 +71,10 @@ Result<RunningMove> read_running_move(std::string json) {
         job.remaining = number(remaining);
         job.copy_rate = number(copied);
         job.dirty_rate = number(written);
+        if (const auto size = number(disk_total).value_or(0); size > 0) {
+            job.disks = migration::DiskProgress{
+                .copied = std::min(number(disk_copied).value_or(0), size), .total = size};
+        }
         out.job = std::move(job);
     }
     constexpr std::uint64_t longest_age = 3'600'000;

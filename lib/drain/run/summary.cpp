@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drain/run/summary.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <boost/json/array.hpp>
@@ -14,6 +17,7 @@
 
 #include "base/text/shell_word.h"
 #include "cluster/model/disk_move_record.h"
+#include "cluster/model/domain_records.h"
 #include "cluster/model/find_vmi.h"
 #include "cluster/scheduler/scheduling_objects.h"
 #include "drain/lookup.h"
@@ -92,6 +96,41 @@ void add_claims(const RunState& run, Event& out) {
     }
 }
 
+/// The last migration of each VM that was moved. The longest downtime comes first.
+void add_migration_stats(const RunState& run, Event& out) {
+    constexpr std::size_t max_lines = 10;
+    std::vector<std::pair<std::string, migration::MigrationStats>> rows;
+    for (const auto& move : run.objects().migrations) {
+        const auto vm = fmt::format("{}/{}", move.meta.space.view(), move.vmi_name.view());
+        const auto fate = run.fates.find(vm);
+        const auto stats = cluster::recorded_stats(move.annotations);
+        if (!stats || fate == run.fates.end() || fate->second != Fate::moved) {
+            continue;
+        }
+        const auto* vmi = find_named(run.objects().vmis, vm);
+        if (vmi != nullptr && vmi->migration && vmi->migration->uid == move.meta.uid &&
+            !vmi->migration->failed) {
+            rows.emplace_back(vm, *stats);
+        }
+    }
+    std::ranges::stable_sort(rows, std::greater{},
+                             [](const auto& row) { return row.second.downtime_ms; });
+    boost::json::array list;
+    for (const auto& [vm, stats] : rows) {
+        if (list.size() < max_lines) {
+            out.text += fmt::format("\n{} migrated with {}", vm, stats_text(stats));
+        }
+        list.emplace_back(boost::json::object{{"vmi", vm}, {"stats", cluster::stats_json(stats)}});
+    }
+    if (rows.size() > max_lines) {
+        out.text += fmt::format("\n'scoutctl migrations -A -o wide' shows {} more",
+                                rows.size() - max_lines);
+    }
+    if (!rows.empty()) {
+        out.more["measured"] = std::move(list);
+    }
+}
+
 }  // namespace
 
 Event summary_of(const RunState& run) {
@@ -116,6 +155,7 @@ Event summary_of(const RunState& run) {
         }
     }
     out.text = lines.empty() ? "no VM was affected" : fmt::format("{}", fmt::join(lines, "\n"));
+    add_migration_stats(run, out);
     add_claims(run, out);
     return out;
 }

@@ -46,6 +46,12 @@ std::string event_json(const EventRecord& record, const EventReporter& reporter)
                        {"action", note.action},
                        {"note", note.note},
                        {"regarding", reference_json(note.regarding)}};
+    if (!record.annotations.empty()) {
+        auto& annotations = event["metadata"].as_object()["annotations"].emplace_object();
+        for (const auto& [key, value] : record.annotations) {
+            annotations[key] = value;
+        }
+    }
     if (note.related) {
         event["related"] = reference_json(*note.related);
     }

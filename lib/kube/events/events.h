@@ -44,6 +44,7 @@ struct EventRecord {
     WallTime time;
     std::int64_t count = 1;  ///< above 1: a series
     WallTime last;           ///< of the series
+    std::map<std::string, std::string> annotations = {};
 };
 
 struct EventWrite {

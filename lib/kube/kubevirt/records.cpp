@@ -346,7 +346,8 @@ Result<SeenEvent> decode_seen_event(JsonObject& object) {
         return Nested{name, Field{"component", event.source}, Field{"host", event.host}};
     };
     auto status = object.read(
-        metadata(event.meta, Nested{"annotations", Field{"starved_resource", event.starved}}),
+        metadata(event.meta, Nested{"annotations", Field{"starved_resource", event.starved},
+                                    Field{"virt-scout.io/domain-event", event.domain_event}}),
         Field{"involvedObject", about}, Field{"regarding", about}, Field{"reason", event.reason},
         Field{"type", type}, Field{"message", event.message}, Field{"note", event.message},
         Field{"reportingComponent", event.reporter}, Field{"reportingController", event.reporter},

@@ -180,13 +180,14 @@ struct SeenEvent {
     SharedText uid;
     SharedText reason;
     SharedText message;
-    SharedText starved;    ///< annotation starved_resource of kubelet's evictions
-    SharedText source;     ///< the component that tells it, by the older field
-    SharedText reporter;   ///< the same by the newer one
-    WallTime at;           ///< the last time that it happened; the epoch if not told
-    WallTime first = {};   ///< the first time
-    SharedText host = {};  ///< the node of the component that reports it
-    bool warning = false;  ///< its type is Warning
+    SharedText starved;            ///< annotation starved_resource of kubelet's evictions
+    SharedText source;             ///< the component that tells it, by the older field
+    SharedText reporter;           ///< the same by the newer one
+    WallTime at;                   ///< the last time that it happened; the epoch if not told
+    WallTime first = {};           ///< the first time
+    SharedText host = {};          ///< the node of the component that reports it
+    bool warning = false;          ///< its type is Warning
+    SharedText domain_event = {};  ///< annotation virt-scout.io/domain-event
 
     bool operator==(const SeenEvent&) const = default;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "migration/diagnosis/cause_deletion.h"
+#include "migration/diagnosis/cause_domain.h"
 #include "migration/diagnosis/cause_order.h"
 #include "migration/diagnosis/cause_timeline.h"
 #include "migration/diagnosis/cause_votes.h"
@@ -252,6 +253,7 @@ CauseAnswer Judgement::judge() {
     answer_.ended = said_.ended;
     answer_.evidence = std::move(said_.evidence);
     weigh_timeline(facts_, said_, answer_);
+    weigh_domain_events(facts_, said_, answer_);
     return std::move(answer_);
 }
 

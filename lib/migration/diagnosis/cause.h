@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "migration/diagnosis/evidence.h"
+#include "migration/events/domain_event.h"
 
 /// What ended a VM's launcher, or is ending it (design §6; dossier §9.2, §12, §16; cases 15, 17).
 /// Pure: what objects and Events say is passed in. Any thread; nothing here fails.
@@ -157,7 +158,8 @@ struct CauseFacts {
     bool held_guest = true;  ///< false: the guest ran in another launcher when this one ended
     WallTime guest_started;  ///< in this launcher; the epoch: not known
     WallTime ended_by;       ///< when KubeVirt cleaned up after the VMI; the epoch: not known
-    std::vector<TimelineEntry> timeline;  ///< the oldest first
+    std::vector<TimelineEntry> timeline;     ///< the oldest first
+    std::vector<DomainEvent> domain_events;  ///< of this launcher, the oldest first
 };
 
 struct CauseAnswer {
@@ -174,6 +176,8 @@ struct CauseAnswer {
     bool by_neighbour = false;      ///< the cause is from the timeline
     /// The pod or claim at fault, as NAMESPACE/NAME or in the VM's namespace. May be empty.
     std::string object = {};
+    /// If libvirt's events decided the cause: powered-off, panic, watchdog or qemu-died.
+    std::string guest_end = {};
 };
 
 [[nodiscard]] CauseAnswer find_cause(const CauseFacts& facts);

@@ -117,6 +117,9 @@ std::string object_command(const CauseAnswer& answer, std::string_view ns,
 /// The row of the end's cause, or the variant that its evidence or its resource selects.
 remedy::Match end_row(const CauseAnswer& answer) {
     const std::string name{to_string(answer.cause.value_or(Cause::unknown))};
+    if (const auto* row = remedy::cause_row(Situation::end, name + "/" + answer.guest_end)) {
+        return {.cause = row};
+    }
     const bool never_ran = answer.cause == Cause::start_failure;
     const auto match =
         remedy::match_messages(never_ran ? Situation::start : Situation::end, answer.evidence);

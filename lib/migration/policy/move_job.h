@@ -13,6 +13,14 @@ namespace scout::migration {
 /// More than KubeVirt runs out of one node in any sane configuration.
 inline constexpr std::size_t most_move_jobs = 64;
 
+/// Of all disks that a migration copies, in bytes.
+struct DiskProgress {
+    std::uint64_t copied = 0;
+    std::uint64_t total = 0;
+
+    friend bool operator==(const DiskProgress&, const DiskProgress&) = default;
+};
+
 /// Sizes in bytes, rates in bytes per second; none: not told.
 struct MoveJob {
     std::string vmi_uid;
@@ -22,6 +30,7 @@ struct MoveJob {
     std::optional<std::uint64_t> remaining;
     std::optional<std::uint64_t> copy_rate;
     std::optional<std::uint64_t> dirty_rate;  ///< that the guest writes to
+    std::optional<DiskProgress> disks = {};
 
     friend bool operator==(const MoveJob&, const MoveJob&) = default;
 };

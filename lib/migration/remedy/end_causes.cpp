@@ -91,6 +91,16 @@ constexpr auto end_rows = std::to_array<Cause>({
     {.key = "guest-crash",
      .summary = "the guest OS or QEMU crashed",
      .fix = "read the guest's logs, and the launcher pod's log if the pod still exists"},
+    {.key = "guest-crash/panic",
+     .summary = "the guest OS panicked",
+     .fix = "read the guest's console log or its crash dump"},
+    {.key = "guest-crash/watchdog",
+     .summary = "the guest's watchdog fired",
+     .fix = "find out from the guest's logs why it stopped responding"},
+    {.key = "guest-crash/qemu-died",
+     .summary = "QEMU crashed or was killed",
+     .fix = "read the launcher's log, and look for an OOM kill in the node's kernel log "
+            "(journalctl -k)[, because the launcher has a memory limit of {name}]"},
     {.key = "guest-crash/unexplained",
      .fix = "look for an OOM kill or a crash of QEMU in the node's kernel log (journalctl -k)[, "
             "because the launcher has a memory limit of {name}]; then read virt-handler's log and "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "wire/messages/move_messages.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -28,6 +29,10 @@ migration::MoveJob job_from(const v1::MoveJob& message, Checks& checks) {
         .copy_rate = told(message.has_copied_bytes_per_second(), message.copied_bytes_per_second()),
         .dirty_rate =
             told(message.has_dirtied_bytes_per_second(), message.dirtied_bytes_per_second())};
+    if (const auto total = message.disk_total_bytes(); total > 0) {
+        job.disks = migration::DiskProgress{.copied = std::min(message.disk_copied_bytes(), total),
+                                            .total = total};
+    }
     if (job.vmi_uid.empty()) {
         checks.fault("jobs.vmi_uid", "a UID", "nothing");
     }
@@ -41,6 +46,10 @@ v1::MoveJob to_wire(const migration::MoveJob& job) {
     out.set_vmi_uid(clean(job.vmi_uid));
     out.set_migration_uid(clean(job.move_uid));
     out.set_source_stopped(job.source_stopped);
+    if (job.disks) {
+        out.set_disk_copied_bytes(job.disks->copied);
+        out.set_disk_total_bytes(job.disks->total);
+    }
     if (job.total) {
         out.set_total_bytes(*job.total);
     }

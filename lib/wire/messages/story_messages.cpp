@@ -130,6 +130,7 @@ void take_cause(const v1::WhyResponse& response, migration::CauseAnswer& answer,
         }
     }
     answer.advice = cut(response.advice(), text_limit);
+    answer.guest_end = cut(response.guest_end());
     answer.certain = response.certain();
     answer.ended = response.ended();
 }
@@ -179,6 +180,9 @@ v1::WhyResponse to_wire(const cluster::CauseStory& story) {
     }
     if (!story.answer.advice.empty()) {
         out.set_advice(story.answer.advice);
+    }
+    if (!story.answer.guest_end.empty()) {
+        out.set_guest_end(story.answer.guest_end);
     }
     out.set_certain(story.answer.certain);
     out.set_ended(story.answer.ended);

@@ -59,7 +59,7 @@ TEST_F(StatusQueryTest, ReportsTheKubeletSettingsOfEachAgent) {
                     "hardThresholds": ["memory.available", "nodefs.available"],
                     "hardOnlyThresholds": ["nodefs.available"], "shutdownGraceSeconds": 45,
                     "handlerStopsWithVms": true, "signals": [], "shutdownDelay": null},
-        "kubeletError": null, "probeError": null, "guestsError": null})"));
+        "kubeletError": null, "probeError": null, "guestsError": null, "listener": null})"));
     const auto parsed = status();
     EXPECT_EQ(parsed.version, version);
     EXPECT_TRUE(parsed.hears_agents);
@@ -96,7 +96,7 @@ TEST_F(StatusQueryTest, UnreportedValuesAreNull) {
 
     EXPECT_EQ(json::value(first_agent()), json::parse(R"({
         "node": "east", "version": null, "fresh": true, "kubeletConfigRead": null, "kubelet": null,
-        "kubeletError": null, "probeError": null, "guestsError": null})"));
+        "kubeletError": null, "probeError": null, "guestsError": null, "listener": null})"));
 }
 
 TEST_F(StatusQueryTest, AssumedThresholdsAreNotReportedAsSettings) {
