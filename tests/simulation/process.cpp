@@ -130,7 +130,8 @@ private:
 Process::Process(Scheduler& scheduler, std::string name)
     : scheduler_(&scheduler), name_(std::move(name)), loop_(std::make_unique<VirtualLoop>()) {
     loop_->scheduler = scheduler_;
-    asio::make_service<VirtualTime>(loop_->context, loop_.get());
+    // make_service() would register it under its own type. The context owns it.
+    asio::add_service<TimeSource>(loop_->context, new VirtualTime(loop_->context, loop_.get()));
     scheduler_->processes_.push_back(this);
     set_paused(false);
 }

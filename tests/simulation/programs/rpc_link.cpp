@@ -58,7 +58,11 @@ public:
         } else {
             co_await asio::post(process_.loop(), asio::use_awaitable);
         }
-        co_return take();
+        auto request = take();
+        if (request && process_.alive() && network_.on_leader_message) {
+            network_.on_leader_message(node_, *request);
+        }
+        co_return request;
     }
 
 private:

@@ -50,6 +50,8 @@ public:
     /// As with the real Service, a connection may go to the standby, which refuses it.
     bool reaches_standby = true;
     std::function<void(const std::string& node, const agent::Message&)> on_agent_message;
+    /// Called just before the agent handles the message.
+    std::function<void(const std::string& node, const agent::Request&)> on_leader_message;
 
     /// Holds all packets from and to a Program until the partition heals. A sender gives up its
     /// stream after 20 s.

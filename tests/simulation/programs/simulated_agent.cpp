@@ -48,7 +48,7 @@ public:
         co_await protection_.stop();
     }
 
-    [[nodiscard]] const agent::Evacuations& evacuations() const { return evacuations_; }
+    [[nodiscard]] agent::Evacuations& evacuations() const { return evacuations_; }
 
 private:
     static agent::Protection::Ports ports(SimulatedAgent& owner, Process& process) {
@@ -110,7 +110,7 @@ std::unique_ptr<Program::Instance> SimulatedAgent::launch(Process& process, Rand
     return std::make_unique<Daemon>(*this, process, random.next(), takes_over);
 }
 
-const agent::Evacuations* SimulatedAgent::evacuations() const {
+agent::Evacuations* SimulatedAgent::evacuations() const {
     return running() ? &static_cast<const Daemon*>(instance())->evacuations() : nullptr;
 }
 

@@ -32,7 +32,7 @@ public:
     SimulatedAgent& operator=(SimulatedAgent&&) = delete;
 
     /// Null unless it runs.
-    [[nodiscard]] const agent::Evacuations* evacuations() const;
+    [[nodiscard]] agent::Evacuations* evacuations() const;
 
 private:
     class Daemon;
