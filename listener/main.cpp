@@ -83,7 +83,7 @@ void prepare_process() {
 int run(const std::vector<std::string_view>& arguments) {
     const auto only = arguments.size() == 1 ? arguments.front() : "";
     if (only == "--version") {
-        fmt::print("virt-scout-listener {} ({})\n", version, commit);
+        fmt::print("virt-scout-listener {} (commit {})\n", version, commit);
     } else if (only == "--help" || only == "-h") {
         fmt::print("{}", help_text);
     } else if (const auto options = parse_options(arguments)) {

@@ -6,11 +6,13 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <utility>
 #include <variant>
 
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <boost/asio/multiple_exceptions.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fcntl.h>
 #include <spdlog/spdlog.h>
@@ -104,7 +106,11 @@ Task<Error> ListenerServer::serve() {
             peer && is_listener(peer->credentials)) {
             listener_.assign(peer->socket.release());
             last_packet_ = parts_.clock.steady();
-            co_await (receive() || offer_sockets());
+            try {
+                co_await (receive() || offer_sockets());
+            } catch (const asio::multiple_exceptions& both) {
+                std::rethrow_exception(both.first_exception());  // a cancellation ends both
+            }
             listener_.close();
             received_ = {.state = no_listener};
             publish_health();
