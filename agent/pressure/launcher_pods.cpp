@@ -16,6 +16,7 @@ std::function<std::vector<LauncherPod>()> launcher_pods(const launcher::Launcher
             if (one.domain) {
                 pod.guest = one.domain->space + "/" + one.domain->name;
                 pod.vm_grace = one.domain->grace;
+                pod.guest_memory = one.domain->huge_pages ? 0 : one.domain->memory_kib * 1024;
             }
             pods.push_back(std::move(pod));
         }

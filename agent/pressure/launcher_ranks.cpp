@@ -153,10 +153,9 @@ std::map<std::string, std::uint64_t> LauncherRanks::headroom() const {
 }
 
 bool LauncherRanks::knows_limits() const {
-    return std::ranges::all_of(pods, [this](const LauncherPod& pod) {
-        const auto* usage = find(usages, pod.pod_uid);
-        return pod.guest.empty() || (usage != nullptr && usage->largest_container);
-    });
+    return pods.empty() || std::ranges::any_of(usages, [](const auto& usage) {
+               return usage.second.largest_container.has_value();
+           });
 }
 
 }  // namespace scout::agent

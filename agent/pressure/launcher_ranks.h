@@ -22,6 +22,7 @@ struct LauncherPod {
     std::string pod_uid;
     std::string guest;                             ///< "NAMESPACE/NAME"; empty: not told yet
     std::optional<std::chrono::seconds> vm_grace;  ///< what its owner lets it take to shut down
+    std::uint64_t guest_memory = 0;                ///< bytes, without huge pages; 0: unknown
 };
 
 /// What is known of the launchers of this node, and the order in which the kubelet is expected to
@@ -52,7 +53,7 @@ struct LauncherRanks {
 
     /// By VM, the bytes left below the launcher's memory limit. VMs without a limit are omitted.
     [[nodiscard]] std::map<std::string, std::uint64_t> headroom() const;
-    /// Whether the containers of every launcher with a guest were measured.
+    /// Whether containers can be measured. A single launcher without them has just ended.
     [[nodiscard]] bool knows_limits() const;
 
 private:

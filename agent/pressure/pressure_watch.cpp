@@ -48,6 +48,19 @@ bool has_newcomer(const std::vector<LauncherPod>& before, const std::vector<Laun
     return std::any_of(now.begin(), now.end(), is_new);
 }
 
+/// An overcommitted launcher grows past its request, to its guest's size and its own overhead.
+migration::PodStandings with_overcommit(migration::PodStandings standings,
+                                        const std::vector<LauncherPod>& pods) {
+    constexpr std::uint64_t overhead = std::uint64_t{256} << 20U;
+    for (const auto& pod : pods) {
+        if (pod.guest_memory > 0) {
+            auto& request = standings[pod.pod_uid].memory_request;
+            request = std::max(request, pod.guest_memory + overhead);
+        }
+    }
+    return standings;
+}
+
 }  // namespace
 
 PressureWatch::Reading PressureWatch::Order::carry_out() const {
@@ -200,7 +213,8 @@ PressureWatch::Order PressureWatch::next_order(SteadyTime now) {
     order.with_pods_memory = has_looked_at_kubelet();
     const bool close = next_look() < migration::PressurePolicy{}.quiet_look;
     if (close) {
-        order.requests = launchers_.standings;
+        order.requests = with_overcommit(launchers_.standings,
+                                         parts_.launchers ? parts_.launchers() : launchers_.pods);
     }
     order.with_pods = now >= pods_due_ || (close && now >= pods_due_ - quiet_pods + close_pods);
     if (order.with_pods) {

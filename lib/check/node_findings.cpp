@@ -122,8 +122,36 @@ std::set<std::string> full_launchers(const migration::PressureReport& report,
     return vms;
 }
 
+/// Reports a node on which a running launcher has a memory limit and an unknown usage.
+void find_unmeasured_launchers(const std::string& node, const migration::PressureReport& report,
+                               const std::set<std::string_view>& limited, Findings& out) {
+    auto unmeasured = limited;
+    for (const auto& order : report.order) {
+        for (const auto& launcher : order.first) {
+            if (order.signal == migration::PressureSignal::memory_available && launcher.usage) {
+                unmeasured.erase(launcher.pod_uid);
+            }
+        }
+    }
+    if (!report.limits_checked && !unmeasured.empty()) {
+        out.add({.code = Code::not_checked,
+                 .cause = "memory-limit",
+                 .summary = "launchers whose memory usage is unknown",
+                 .text = "The agent did not compare every launcher with its memory limit.",
+                 .remedy = {.text = "upgrade the agent, and let it read the node's cgroups",
+                            .actions = {remedy::scoutctl("doctor")}}},
+                "node/" + node);
+    }
+}
+
 void find_full_launchers(const Evaluation& input, Findings& out) {
     const auto limits = launcher_limits(input.dump.records);
+    std::map<std::string_view, std::set<std::string_view>> limited_by_node;
+    for (const auto& pod : input.dump.records.launchers) {
+        if (pod.phase == "Running" && limits.contains(pod.meta.uid)) {
+            limited_by_node[pod.node.view()].insert(pod.meta.uid);
+        }
+    }
     Problem problem{
         .code = Code::launcher_near_limit,
         .cause = "memory-limit",
@@ -137,6 +165,7 @@ void find_full_launchers(const Evaluation& input, Findings& out) {
         if (!node.told || node.told->freshness != "fresh") {
             continue;
         }
+        find_unmeasured_launchers(node.name, *node.told->report, limited_by_node[node.name], out);
         for (const auto& vm : full_launchers(*node.told->report, limits)) {
             problem.remedy.actions = remedy::change_and_restart(vm);
             out.add_vm(problem, vm);

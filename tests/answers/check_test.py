@@ -201,8 +201,12 @@ class ClusterTest(Findings, SourceTest):
         self.install({"/pressure": {"nodes": [node], "hearsAgents": True}, "/protection": {"vms": []}})
         self.expect(0, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/full")])
 
-        # The agent's own comparison covers every launcher, and does not count the page cache.
         launcher("sixth", 0)
+        self.expect(
+            3, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/full"), ("not-checked", "node/n1")]
+        )
+
+        # The agent's own comparison covers every launcher, and does not count the page cache.
         node["pressure"] |= {"nearLimit": ["prod/sixth"], "limitsChecked": True}
         self.install({"/pressure": {"nodes": [node], "hearsAgents": True}, "/protection": {"vms": []}})
         self.expect(0, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/sixth")])

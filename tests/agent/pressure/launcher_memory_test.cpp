@@ -52,6 +52,11 @@ TEST_F(ArrivingVmTest, GrowthWithinTheRequestIsSilent) {
     EXPECT_THAT(warnings({.request = 4400, .size = 4096}, 500), IsEmpty());
 }
 
+TEST_F(ArrivingVmTest, AnOvercommittedGuestMayGrowToItsSize) {
+    launchers = {{.pod_uid = "aa-2", .guest = "shop/db", .guest_memory = 4000 * mib}};
+    EXPECT_THAT(warnings({.request = 1024, .size = 4096}), IsEmpty());
+}
+
 TEST_F(ArrivingVmTest, AHarmlessLeakBesideItIsSilent) {
     EXPECT_THAT(warnings({.request = 4400, .size = 4096, .leak = 2}), IsEmpty());
 }
