@@ -213,6 +213,12 @@ std::string described_policy(const cluster::PolicyAnswer& policy) {
 std::string description_text(const Description& answer, const TableStyle& style) {
     const auto& subject = answer.subject;
     const bool is_node = subject.kind == assess::Kind::node;
+    if (!is_node && answer.vms.empty() &&
+        std::ranges::any_of(answer.history, &HistoryEntry::by_libvirt)) {
+        return prose(fmt::format("vm/{} was not found. These Events remain of it.", subject.name()),
+                     style, 0, Tone::doubtful) +
+               described_history_lines(answer, style);
+    }
     auto out = described_headline(subject, style) + described_problem_lines(answer, style) + "\n" +
                prose_field("Status",
                            is_node || subject.node.empty()

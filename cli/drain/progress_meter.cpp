@@ -15,6 +15,19 @@
 #include "cluster/policy/migration_numbers.h"
 
 namespace scout::cli {
+namespace {
+
+std::optional<double> copied_fraction(const migration::MoveJob& job) {
+    if (job.total && *job.total > 0 && job.remaining) {
+        return 1 - (static_cast<double>(*job.remaining) / static_cast<double>(*job.total));
+    }
+    if (job.disks) {
+        return static_cast<double>(job.disks->copied) / static_cast<double>(job.disks->total);
+    }
+    return std::nullopt;
+}
+
+}  // namespace
 
 MigrationProgress ProgressMeter::measure(const drain::Mover::Job& job,
                                          const kube::Migration& migration) {
@@ -31,25 +44,20 @@ MigrationProgress ProgressMeter::measure(const drain::Mover::Job& job,
         const auto report = response ? cluster::read_running_move(*std::move(response))
                                      : fail(response.error().error);
         misses_ = report ? 0 : misses_ + 1;
-        sample = {.asked_at = now, .numbers = report ? report->job : std::nullopt};
+        // A standby replica has no figures, so the last ones stand.
+        const auto fresh = report ? report->job : std::nullopt;
+        sample = {.asked_at = now, .numbers = report && !fresh ? sample.numbers : fresh};
     }
     MigrationProgress out{.vmi = job.vm.vmi,
                           .target = job.vm.target.value_or(""),
                           .phase = migration.phase.empty() ? "Pending" : migration.phase.str()};
     const auto& numbers = sample.numbers;
-    if (numbers && numbers->move_uid == migration.meta.uid && numbers->total > 0U &&
-        numbers->remaining) {
+    if (numbers && numbers->move_uid == migration.meta.uid && copied_fraction(*numbers)) {
         out.is_measured = true;
-        out.fraction = 1 - (static_cast<double>(numbers->remaining.value_or(0)) /
-                            static_cast<double>(numbers->total.value_or(1)));
+        out.fraction = copied_fraction(*numbers).value_or(0);
         if (const auto left = migration::outlook_of(*numbers).left; left > seconds{0}) {
             out.seconds_left = left.count();
         }
-    } else if (const auto disks = numbers && numbers->move_uid == migration.meta.uid
-                                      ? numbers->disks
-                                      : std::nullopt) {
-        out.is_measured = true;
-        out.fraction = static_cast<double>(disks->copied) / static_cast<double>(disks->total);
     } else if (const auto expected = job.vm.seconds.value_or(0); expected > 0) {
         const auto spent = std::chrono::floor<seconds>(now - job.since).count();
         out.fraction =

@@ -121,8 +121,14 @@ private:
         const auto report = response ? cluster::read_running_move(*std::move(response))
                                      : fail(response.error().error);
         misses_ = report ? 0 : misses_ + 1;
-        const auto job = report ? report->job : std::nullopt;
-        return job && job->move_uid == uid ? job : std::nullopt;
+        // A standby replica has no figures, so the last ones stand for a while.
+        if (report && report->job) {
+            job_ = report->job;
+            job_at_ = cluster_.now();
+        }
+        return job_ && job_->move_uid == uid && since(job_at_) < std::chrono::minutes{2}
+                   ? job_
+                   : std::nullopt;
     }
 
     void show_progress() {
@@ -156,6 +162,8 @@ private:
     SteadyTime said_at_ = began_;
     SteadyTime copy_began_ = began_;
     std::vector<std::string> migrations_;
+    std::optional<migration::MoveJob> job_;
+    SteadyTime job_at_;
     int misses_ = 0;  ///< requests in a row that the aggregator has not answered
 };
 

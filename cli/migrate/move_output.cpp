@@ -69,10 +69,13 @@ json::value job_json(const std::optional<migration::MoveJob>& job) {
 
 std::string job_text(const migration::MoveJob& job) {
     // The memory follows once the disks are copied.
-    if (job.disks && (!job.remaining ||
+    if (job.disks && (!job.remaining || job.total == 0U ||
                       (job.disks->copied < job.disks->total && job.copy_rate.value_or(0) == 0))) {
         return byte_text(job.disks->copied) + " of " + byte_text(job.disks->total) +
                " of its disks copied";
+    }
+    if (job.total == 0U) {
+        return "the transfer is starting";
     }
     std::string text = job.remaining ? byte_text(*job.remaining) : "an unknown amount";
     if (job.total) {

@@ -105,10 +105,12 @@ std::string measured_migrations_table(const ActivityReport& report, const TableS
     Table table({"MIGRATED", "SOURCE", "TARGET", "AGE", "DOWNTIME", "SENT", "ITERATIONS"});
     for (const auto* row : rows) {
         const auto stats = row->stats.value_or(migration::MigrationStats{});
+        const auto start = row->transfer_start ? row->transfer_start : row->created;
+        const std::chrono::milliseconds took{stats.duration_ms};
         table.add({{.text = row->vmi, .tone = Tone::strong},
                    {.text = row->source},
                    {.text = row->target},
-                   {.text = elapsed_since(row->created, report.at)},
+                   {.text = elapsed_since(start, report.at - took)},
                    {.text = stats.downtime_ms ? fmt::format("{} ms", *stats.downtime_ms) : ""},
                    {.text = byte_text(stats.memory_bytes + stats.disk_bytes)},
                    {.text = std::to_string(stats.iterations)}});

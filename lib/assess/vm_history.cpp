@@ -115,6 +115,9 @@ void assess_crashes(const VmFacts& vm, Subject& out) {
     if (!is_down && (crashes.empty() || out.status == "stopped")) {
         return;
     }
+    if (crashes.empty() && !recent_guest_events(vm).empty() && guest_end_of(vm) == "powered-off") {
+        return;
+    }
     Problem problem{
         .code = is_down ? Code::vm_down : Code::vm_unhealthy,
         .cause = "crashed",

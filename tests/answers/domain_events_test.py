@@ -64,6 +64,11 @@ class GuestTest(AnswerTest):
                 self.assertEqual(self.expect(scene.restart_elsewhere(), cause, end)["outcome"], "restarted")
                 self.assertEqual(self.alarms(scene), alarms)
 
+    def test_the_first_line_tells_the_crashes_apart(self):
+        ends = (("stopped", "failed"), ("crashed", "panicked"), ("watchdog", "poweroff"))
+        runs = [self.scoutctl("why", "db", "--from", self.dump(Guest().libvirt(*end).fail().objects)) for end in ends]
+        self.assertEqual(len({run.stdout.splitlines()[0] for run in runs}), len(ends))
+
     def test_one_event_is_enough_after_everything_is_deleted(self):
         scene = Guest().libvirt("stopped", "failed")
         scene.objects[:-1] = [each for each in scene.objects[:-1] if "db" not in name_of(each)]

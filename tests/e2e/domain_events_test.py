@@ -12,6 +12,7 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
+from cluster import moves
 from move_stories import MoveStories
 from stories import LONGER_THAN_ANY, TAKES, TwoReplicasTest, run_stories
 
@@ -78,8 +79,9 @@ class DomainEventsTest(MoveStories, TwoReplicasTest):
         self.assertEqual(self.recorded(), ["GuestRebooted"])
 
     def test_2_a_drain_ends_with_the_downtime(self):
+        self.api.merge("/api/v1/nodes/n2/status", {"status": {"conditions": [{"type": "Ready", "status": "True"}]}})
         self.addCleanup(self.scoutctl, "n1", command="undrain")
-        lines = map(json.loads, self.migrate_with("drain", "n1", "--yes", "-o", "json").splitlines())
+        lines = map(json.loads, self.migrate_with("drain", "n1", "--yes", "--timeout=90s", "-o", "json").splitlines())
         (summary,) = [each for each in lines if each.get("event") == "summary"]
         self.assertEqual(summary["measured"], [{"vmi": self.name, "stats": STATS}])
 
@@ -91,7 +93,8 @@ class DomainEventsTest(MoveStories, TwoReplicasTest):
         health = {"state": "listening", "launchers": [{"state": "refused", "count": 2}], "gaps": 0}
         self.send("n1", {"health": health})
         self.until(lambda: self.api.get(f"{QUERIES}/status")["agents"][0]["listener"] == health)
-        self.scoutctl(self.name)
+        migration = {"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceMigration"}
+        self.api.make(moves(self.space), migration | {"metadata": {"name": "copy"}, "spec": {"vmiName": "vm"}})
 
         def shows_progress():
             self.libvirt("copy-progress", copiedBytes=64, totalBytes=256)

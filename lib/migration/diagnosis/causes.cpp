@@ -228,7 +228,9 @@ CauseText describe_cause(const CauseAnswer& answer, const CauseSubject& subject,
                               .ns = subject.vmi.substr(0, subject.vmi.find('/'))};
     const auto query = exact ? "" : advice_command(row.cause->query, subject, commands);
     return {
-        .reason = remedy::fill(general->summary, {.name = answer.resource, .node = subject.node}),
+        .reason = remedy::fill(
+            (answer.guest_end.empty() || row.cause->summary.empty() ? general : row.cause)->summary,
+            {.name = answer.resource, .node = subject.node}),
         .next_step = exact ? answer.advice : remedy::fill(row.cause->fix, names),
         .command = answer.object.empty() ? query : object_command(answer, names.ns, commands)};
 }
