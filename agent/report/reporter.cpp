@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "agent/report/reporter.h"
 
+#include <algorithm>
 #include <exception>
 #include <string_view>
 #include <utility>
@@ -33,6 +34,9 @@ constexpr BackoffRange again_range{.least = std::chrono::seconds{1},
                                    .most = std::chrono::seconds{10}};
 
 constexpr std::chrono::milliseconds quick_retry{250};
+constexpr unsigned quick_retries_per_backoff = 8;
+/// For this long, an agent that has no rules yet assumes mode act.
+constexpr std::chrono::minutes startup_time{2};
 
 /// Trouble of one kind whose reason is worded anew each time is told no more often.
 constexpr std::chrono::minutes tell_again{1};
@@ -78,6 +82,7 @@ Reporter::Reporter(HelloMessage hello, ReportPolicy policy, Parts parts, std::ui
       backoff_(seed, again_range) {}
 
 Task<> Reporter::run() {
+    started_ = parts_.pacer.now();
     for (;;) {
         const auto begun = parts_.pacer.now();
         const Ended ended = co_await session();
@@ -101,16 +106,29 @@ Task<> Reporter::run() {
         } else {
             again += backoff_.next();
         }
-        while (parts_.pacer.now() < again) {
-            co_await parts_.pacer.wait_until(again);
-        }
+        co_await wait_to_retry(again, ended.error.code);
         parts_.metrics.reconnects.Increment();
+    }
+}
+
+/// A stopping VM cuts the wait to a second, unless the aggregator has rejected this agent.
+Task<> Reporter::wait_to_retry(SteadyTime until, Errc cause) {
+    const bool may_shorten = parts_.evacuations != nullptr && cause == Errc::unavailable;
+    const auto earliest = parts_.pacer.now() + again_range.least;
+    for (auto now = parts_.pacer.now(); now < until; now = parts_.pacer.now()) {
+        if (may_shorten && now >= earliest && !parts_.evacuations->followed().empty()) {
+            break;
+        }
+        const SteadyTime next = may_shorten ? std::min(until, now + again_range.least) : until;
+        co_await parts_.pacer.wait_until(next);
     }
 }
 
 /// The Service sends every second connection to the standby, whose port is closed. With back-off,
 /// finding the leader can then take longer than a stopping VM has. A refused connection costs the
 /// aggregators nothing, so an agent that has just started or has a stopping VM does not back off.
+/// In mode act, any other tries several times after each back-off, because a new leader excludes
+/// a node from the Plugin if its agent is late. The back-off still spreads a fleet's handshakes.
 bool Reporter::retries_quickly(const Ended& ended) {
     // gRPC reports the cause only as text.
     if (parts_.evacuations == nullptr ||
@@ -120,6 +138,10 @@ bool Reporter::retries_quickly(const Ended& ended) {
     if (quick_retries_ > 0) {
         --quick_retries_;
         return true;
+    }
+    const auto& rules = parts_.evacuations->rules();
+    if (rules ? rules->mode == EvacuationMode::act : parts_.pacer.now() - started_ < startup_time) {
+        quick_retries_ = quick_retries_per_backoff;
     }
     return !parts_.evacuations->followed().empty();
 }

@@ -73,6 +73,7 @@ private:
     [[nodiscard]] std::optional<Message> next();
     [[nodiscard]] Task<Error> send_all(ReportStream* stream);
     [[nodiscard]] Task<Error> receive_all(ReportStream* stream);
+    [[nodiscard]] Task<> wait_to_retry(SteadyTime until, Errc cause);
     [[nodiscard]] bool retries_quickly(const Ended& ended);
     void take(Request request);
     void set_connected(bool connected);
@@ -82,7 +83,8 @@ private:
     ReportState state_;
     Backoff backoff_;
     bool connected_ = false;
-    unsigned quick_retries_ = 40;  ///< left for the first connection
+    unsigned quick_retries_ = 40;  ///< left before the next back-off
+    SteadyTime started_;
     std::optional<Told> told_;
 };
 
