@@ -126,7 +126,8 @@ FollowedLauncher* Evacuations::adopt(const std::string& pod_uid, const launcher:
 /// 0.8.0 lists none.
 std::optional<ToldPod> Evacuations::listed_pod(const std::string& pod_uid) const {
     if (!listed_pods_) {
-        return std::nullopt;
+        const auto kept = inherited_pods_.find(pod_uid);
+        return kept == inherited_pods_.end() ? std::nullopt : std::optional{kept->second};
     }
     const auto found = listed_pods_->find(pod_uid);
     if (found == listed_pods_->end()) {
@@ -317,7 +318,12 @@ void Evacuations::look_ahead(SteadyTime now) {
         }
     }
     const auto turns = migration::queue_turns(candidates, slots_);
+    const bool busy =
+        slots_ == 0 || std::ranges::any_of(candidates, &migration::MoveCandidate::running);
     for (std::size_t i = 0; i < open.size(); ++i) {
+        if (busy) {
+            open[i]->machine().saw_busy_node(now);
+        }
         open[i]->set_turn(turns[i], now);
     }
 }

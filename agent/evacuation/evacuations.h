@@ -195,6 +195,7 @@ private:
     SteadyTime last_turn_;
     SteadyTime interrupted_at_;  ///< when the agent last had no leader, or woke from a pause
     std::optional<migration::PodStandings> listed_pods_;  ///< none: no leader has listed them
+    std::map<std::string, ToldPod> inherited_pods_;       ///< from the previous agent
     PowerButtons power_buttons_;
     std::size_t stopping_guests_ = 0;  ///< as of the last turn
     RunningStopHooks stop_hooks_;

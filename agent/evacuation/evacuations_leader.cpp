@@ -56,10 +56,30 @@ std::optional<Handover> Evacuations::handover() const {
     if (!rules_ || !heard_ || !is_mode(EvacuationMode::act)) {
         return std::nullopt;
     }
-    return Handover{.rules = *rules_, .leader_heard = there_ ? clock_.steady() : *heard_};
+    Handover handover{.rules = *rules_, .leader_heard = there_ ? clock_.steady() : *heard_};
+    for (const auto& [pod, each] : followed_) {
+        if (each.is_told()) {
+            handover.pods.emplace_back(pod, each.grace_periods(clock_.steady()));
+        }
+    }
+    if (!listed_pods_) {
+        handover.pods.insert(handover.pods.end(), inherited_pods_.begin(), inherited_pods_.end());
+        return handover;
+    }
+    for (const auto& [uid, pod] : *listed_pods_) {
+        handover.pods.emplace_back(
+            uid, ToldPod{.grace = pod.grace, .launcher_grace = pod.launcher_grace});
+    }
+    return handover;
 }
 
 void Evacuations::take(const Handover& handover) {
+    if (rules_) {
+        return;
+    }
+    for (const auto& [uid, pod] : handover.pods) {
+        inherited_pods_.try_emplace(uid, pod);
+    }
     heard_ = handover.leader_heard;
     take(handover.rules);
 }

@@ -178,10 +178,12 @@ bool FollowedLauncher::take_cancel_turn(SteadyTime now) {
                            machine_.state() == EvacuationState::suspected ||
                            (machine_.state() == EvacuationState::released &&
                             machine_.why() != migration::EvacuationWhy::unwanted);
+    // The launcher's timer ends later than assumed if SIGTERM came while no agent was running.
+    const bool has_time = now < marked_at_ + outlook_.budget.ends ||
+                          outlook_.budget.limit == migration::StopLimit::launcher;
     // Without the pod's grace periods the deadline is a guess, and the migration may have time.
     const bool overdue = abortable_ && abandoned && (has_leader_facts() || listed_pod_) &&
-                         now >= machine_.cancel_at() + own_abort_delay &&
-                         now < marked_at_ + outlook_.budget.ends;
+                         now >= machine_.cancel_at() + own_abort_delay && has_time;
     if (observed_ || !(overdue || machine_.blocks_owner_stop()) || now < next_cancel_at_) {
         return false;
     }
@@ -400,6 +402,12 @@ migration::StopTimes FollowedLauncher::times(SteadyTime now) const {
         times.kubelet_grace = std::min(times.kubelet_grace.value_or(ends), ends);
     }
     return times;
+}
+
+ToldPod FollowedLauncher::grace_periods(SteadyTime now) const {
+    auto periods = times(now);
+    periods.prestop = true;  // leaves out the launcher's own limit
+    return {.grace = migration::stop_budget(periods).ends, .launcher_grace = launcher_grace()};
 }
 
 /// Its launcher knows what is in use, and its leader how much that may become.

@@ -84,6 +84,8 @@ public:
                        std::optional<std::chrono::seconds> soft, SteadyTime now);
     /// Its pod's terminationGracePeriodSeconds, or what KubeVirt would set.
     [[nodiscard]] std::chrono::seconds pod_grace() const noexcept;
+    /// The periods that apply to this stop, for the next agent.
+    [[nodiscard]] ToldPod grace_periods(SteadyTime now) const;
     /// The slowest abort that was seen on this node, from the next look_ahead() on.
     void set_slowest_abort(std::chrono::milliseconds slowest) noexcept { slowest_abort_ = slowest; }
     /// How long aborting its migration took; once, after it ended.

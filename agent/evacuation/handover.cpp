@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "agent/evacuation/handover.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <fstream>
@@ -15,11 +16,32 @@
 #include "migration/policy/escalation.h"
 
 namespace scout::agent {
+namespace {
+
+/// 0.8.0 reads no larger file.
+constexpr std::size_t max_handover_bytes = 4096;
+constexpr std::uint32_t max_seconds = 24 * 3600;
+
+/// Lines of "UID GRACE LAUNCHER_GRACE", with 0 for a launcher's default. A cut line is ignored.
+void parse_pod_lines(std::istream& in, Handover& handover) {
+    std::string uid;
+    std::getline(in, uid);
+    std::uint32_t grace = 0;
+    std::uint32_t launcher = 0;
+    while (in >> uid >> grace >> launcher && in.get() == '\n') {
+        ToldPod pod{.grace = std::chrono::seconds{std::min(grace, max_seconds)}};
+        if (launcher > 0) {
+            pod.launcher_grace = std::chrono::seconds{std::min(launcher, max_seconds)};
+        }
+        handover.pods.emplace_back(uid, pod);
+    }
+}
+
+}  // namespace
 
 /// Later versions may append fields.
 Result<Handover> parse_handover(const std::string& text, SteadyTime now) {
     constexpr std::int64_t max_milliseconds = std::int64_t{1} << 42U;
-    constexpr std::uint32_t max_seconds = 24 * 3600;
     std::istringstream in(text);
     std::int64_t heard = 0;
     std::uint32_t reserve = 0;
@@ -42,7 +64,9 @@ Result<Handover> parse_handover(const std::string& text, SteadyTime now) {
     if (leader_heard > now || now - leader_heard >= rules.patience) {
         return fail(Errc::not_found, "the handover is out of date");
     }
-    return Handover{.rules = rules, .leader_heard = leader_heard};
+    Handover handover{.rules = rules, .leader_heard = leader_heard};
+    parse_pod_lines(in, handover);
+    return handover;
 }
 
 std::string format_handover(const Handover& handover) {
@@ -54,7 +78,16 @@ std::string format_handover(const Handover& handover) {
                        rules.reserve.count(), rules.patience.count(), rules.stamp,
                        rules.cancellable, migration::to_string(rules.escalation))
         << std::quoted(rules.eviction_strategy) << '\n';
-    return out.str();
+    auto text = out.str();
+    for (const auto& [uid, pod] : handover.pods) {
+        constexpr std::chrono::seconds none{0};
+        const auto line = fmt::format("{} {} {}\n", uid, pod.grace.value_or(none).count(),
+                                      pod.launcher_grace.value_or(none).count());
+        if (pod.grace && text.size() + line.size() < max_handover_bytes) {
+            text += line;
+        }
+    }
+    return text;
 }
 
 Status write_handover(const std::filesystem::path& file, const Handover& handover) {
@@ -68,8 +101,7 @@ Status write_handover(const std::filesystem::path& file, const Handover& handove
 }
 
 Result<Handover> take_handover(const std::filesystem::path& file, SteadyTime now) {
-    constexpr std::size_t max_bytes = 4096;
-    const auto text = read_file(file, max_bytes);
+    const auto text = read_file(file, max_handover_bytes);
     std::error_code ignored;
     std::filesystem::remove(file, ignored);
     return text ? parse_handover(*text, now) : fail(text.error());

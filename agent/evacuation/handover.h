@@ -3,6 +3,8 @@
 
 #include <filesystem>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "agent/state/messages.h"
 #include "base/clock.h"
@@ -10,11 +12,13 @@
 
 namespace scout::agent {
 
-/// What a stopping agent leaves for its replacement. With it, the replacement holds stops before
+/// What an agent leaves for its replacement. With it, the replacement holds stops before
 /// it has reached a leader, which may be restarting too.
 struct Handover {
     EvacuationRules rules;    ///< in mode act
     SteadyTime leader_heard;  ///< the steady clock is the same for all processes of one boot
+    /// Grace periods by pod UID, stopping pods first. The file keeps about 90 of them.
+    std::vector<std::pair<std::string, ToldPod>> pods = {};
 };
 
 [[nodiscard]] std::string format_handover(const Handover& handover);

@@ -20,6 +20,9 @@ constexpr std::chrono::seconds launchers_limit{10};
 constexpr std::chrono::milliseconds poll_interval{20};
 /// No agent answers preStop hooks during a handover, and they wait only 3 s.
 constexpr std::chrono::milliseconds handover_timeout{500};
+/// A leader's rules are better than saved ones, so it gets this long to respond after a start.
+constexpr std::chrono::seconds handover_interval{2};
+using HandoverAge = std::chrono::duration<std::int64_t, std::deca>;
 
 Protection::Ports real_ports(const Protection::Options& options, const Protection::Parts& parts) {
     Protection::Ports ports{.state = state_files_in(options.state_dir),
@@ -62,6 +65,9 @@ Protection::Protection(const Evacuations::Options& options, Parts parts, Ports p
 
 void Protection::spawn(TaskScope& scope) {
     scope.spawn("evacuations", [this] { return evacuator_.run(); });
+    if (state_) {
+        scope.spawn("handover", [this] { return keep_handover(); });
+    }
     if (server_) {
         scope.spawn("node hook", [this] { return serve_hook(); });
     }
@@ -109,6 +115,34 @@ Task<> Protection::hand_over() {
     if (!written) {
         spdlog::warn("failed to save the evacuation rules for the next agent reason={}",
                      log_value(written.error().message));
+    }
+}
+
+/// Keeps the file current, so that an agent that is killed also leaves its rules behind.
+Task<> Protection::keep_handover() {
+    Timer timer(parts_.loop);
+    timer.expires_after(handover_interval);
+    co_await timer.wait();
+    co_await take_over();
+    std::string saved;
+    for (;;) {
+        auto handover = evacuations().handover();
+        if (handover) {
+            // An idle agent then writes only every ten seconds.
+            handover->leader_heard = std::chrono::floor<HandoverAge>(handover->leader_heard);
+        }
+        const auto text = handover ? format_handover(*handover) : std::string{};
+        if (text != saved) {
+            auto work = [state = state_, handover] {
+                return handover ? state->write_handover(*handover)
+                                : state->take_handover({}).map([](const Handover&) {});
+            };
+            // Evacuator already warns about a state folder that cannot be written.
+            const auto written = co_await offload(parts_.pool, handover_timeout, std::move(work));
+            saved = written || !handover ? text : saved;
+        }
+        timer.expires_after(handover_interval);
+        co_await timer.wait();
     }
 }
 

@@ -66,6 +66,7 @@ public:
 private:
     [[nodiscard]] Task<> serve_hook();
     [[nodiscard]] Task<> hand_over();
+    [[nodiscard]] Task<> keep_handover();
 
     std::shared_ptr<StateFiles> state_;
     Parts parts_;

@@ -109,7 +109,7 @@ class SchemaTest(unittest.TestCase):
             self.assertEqual(set(current.FindMessageTypeByName(old.full_name).fields_by_name), set(old.fields_by_name))
 
     def test_the_release_knows_every_word(self):
-        source = (ROOT / "lib/migration/evacuation/evacuation_steps.cpp").read_text()
+        source = (ROOT / "lib/migration/evacuation/evacuation_types.cpp").read_text()
         bodies = dict(re.findall(r"to_string\((\w+) \w+\)(.*?)\n}", source, re.DOTALL))
         signals = (ROOT / "lib/migration/pressure/eviction_thresholds.cpp").read_text()
         for field, pattern, text in (

@@ -131,7 +131,7 @@ void Evacuation::saw_vmi(VmiFacts facts, SteadyTime now) {
     }
     if (is_of_here(facts)) {
         vmi_ = std::move(facts);
-        note_late_mark(is_marked_by_kubevirt());
+        note_late_mark(is_marked_by_kubevirt(), now);
     }
     judge(now);
 }
@@ -154,6 +154,11 @@ void Evacuation::read_vmi(std::optional<VmiFacts> facts, SteadyTime now) {
     pause_ = milliseconds{0};
     read_live_ = true;
     if (!vmi_gone_) {
+        if (state_ == EvacuationState::moving && has_succeeded() && launcher_.alive &&
+            !launcher_.migrating) {
+            followed_.clear();
+            enter(EvacuationState::held, {Why::going_on, "waiting to migrate the VM"});
+        }
         vmi_ = std::move(facts);
     }
     judge(now);
@@ -172,9 +177,12 @@ void Evacuation::saw_moves(std::vector<MoveFacts> moves, SteadyTime now) {
         // A watch does not show it: it may be deleted, or the watch behind. A live list tells.
         moves_known_ = false;
     } else {
-        note_late_mark(std::any_of(moves.begin(), moves.end(), [this](const auto& move) {
-            return move.backs_off && !move.is_final() && !is_known(move.name);
-        }));
+        note_late_mark(std::any_of(moves.begin(), moves.end(),
+                                   [this](const auto& move) {
+                                       return move.backs_off && !move.is_final() &&
+                                              !is_known(move.name);
+                                   }),
+                       now);
         moves_ = std::move(moves);
         moves_known_ = true;
     }

@@ -41,6 +41,8 @@ public:
     /// All VMIMs of this VMI that there are, from a watch, which may lag, or as the answer to
     /// list_moves.
     void saw_moves(std::vector<MoveFacts> moves, SteadyTime now);
+    /// The node has migrations or no slot. Older KubeVirt versions then delay further evacuations.
+    void saw_busy_node(SteadyTime now) { node_busy_at_ = now; }
     void saw_outlook(const Outlook& outlook, SteadyTime now);
     /// By whom steps are done; its age counts.
     void heard_leader(SteadyTime now);
@@ -118,7 +120,7 @@ private:
     [[nodiscard]] bool is_known(const std::string& move) const;
     [[nodiscard]] bool was_deleted(const std::string& move) const;
     void note_deleted(const std::string& move);
-    void note_late_mark(bool seen) noexcept;
+    void note_late_mark(bool seen, SteadyTime now) noexcept;
     [[nodiscard]] bool is_left_alone(const MoveFacts& move) const noexcept;
     [[nodiscard]] const MoveFacts* in_the_way() const;
     [[nodiscard]] std::optional<EvacuationOrder> removal() const;
@@ -211,11 +213,11 @@ private:
     bool escalation_useless_ = false;  ///< refused, or failed with it
 
     bool mark_cancelled_ = false;
-    bool cancel_refused_ = false;               ///< so the mark is still set
-    std::vector<std::string> taken_back_;       ///< names of migrations
-    std::vector<std::string> targets_removed_;  ///< names of pods
-    bool listed_again_ = false;                 ///< nothing new was found then
-    bool cut_short_ = false;                    ///< released before all was taken back
+    bool cancel_refused_ = false;          ///< so the mark is still set
+    std::vector<std::string> taken_back_;  ///< names of migrations
+    SteadyTime marks_land_by_{};
+    bool listed_again_ = false;  ///< nothing new was found then
+    bool cut_short_ = false;     ///< released before all was taken back
     bool vetoed_ = false;
     bool touched_ = false;
 
@@ -227,6 +229,7 @@ private:
     std::optional<EvacuationOrder> in_flight_;
     SteadyTime not_before_{};
     std::chrono::milliseconds pause_{0};
+    SteadyTime node_busy_at_{};
 };
 
 }  // namespace scout::migration

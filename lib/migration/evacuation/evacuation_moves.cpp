@@ -17,6 +17,8 @@ constexpr std::chrono::seconds our_pause{1};
 constexpr std::chrono::seconds replacing_limit{5};
 /// How long KubeVirt gets to retry by itself after a failure.
 constexpr milliseconds kubevirt_retry_timeout{2'000};
+/// The same for its first attempt, if the VM has migrated before.
+constexpr std::chrono::seconds kubevirt_start_timeout{5};
 /// How long its evacuation controller may still act on a cancelled mark. KubeVirt admits two
 /// migrations that are created at the same moment.
 constexpr milliseconds stale_mark_timeout{3'000};
@@ -126,14 +128,16 @@ void Evacuation::plan_escalation(SteadyTime now) {
     escalation_due_ = !escalated_ && !fits(now) && may_escalate();
 }
 
-/// KubeVirt's evacuation controller skips a VMI while the target pod of a failed migration lives,
+/// KubeVirt's evacuation controller skips a VMI while another pod of its last migration lives,
 /// and nothing wakes it when that pod ends. A migration of ours needs no wake-up and no back-off.
 /// The controller can wake at any time while the mark is set, so the mark is cancelled first.
 void Evacuation::note_stall(SteadyTime now) {
     const bool failed = std::any_of(moves_.begin(), moves_.end(), [](const auto& move) {
         return move.phase == MovePhase::failed;
     });
-    const bool idle = state_ == EvacuationState::held && failed && !ours_ && vmi_ &&
+    const bool skipped =
+        !moves_.empty() && (is_replacing() || (now > node_busy_at_ && may_replace(now)));
+    const bool idle = state_ == EvacuationState::held && (failed || skipped) && !ours_ && vmi_ &&
                       vmi_->is_to_be_moved() && unfinished() == nullptr;
     if (idle && is_marked_by_kubevirt() && retry_at_ && now >= *retry_at_ && may_replace(now)) {
         replace(now, "KubeVirt does not retry, so virt-scout creates its own migration");
@@ -143,6 +147,8 @@ void Evacuation::note_stall(SteadyTime now) {
         is_replacing() ? mark_cancelled_ && taken_back_.empty() : is_marked_by_kubevirt();
     if (!idle || !may_react) {
         retry_at_.reset();
+    } else if (!retry_at_ && !failed && !is_replacing()) {
+        retry_at_ = now + kubevirt_start_timeout;
     } else if (!retry_at_) {
         // Saving the VM matters more than the race, so a wait takes at most half the spare time.
         const auto spare = std::chrono::floor<milliseconds>(cancel_at() - now) -

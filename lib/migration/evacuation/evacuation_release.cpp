@@ -47,10 +47,10 @@ void Evacuation::note_deleted(const std::string& move) {
 /// What was asked for in a call that nobody has answered may be done after the mark was cancelled:
 /// by a mark, or by an evacuation that is made for it, this is seen. Once for each such call, so
 /// that a mark that others set again and again is not fought for ever.
-void Evacuation::note_late_mark(bool seen) noexcept {
+void Evacuation::note_late_mark(bool seen, SteadyTime now) noexcept {
     const bool ends = state_ == EvacuationState::given_up || state_ == EvacuationState::released;
     if (seen && ends && mark_cancelled_ && !cancel_refused_ && marks_unanswered_ > 0) {
-        --marks_unanswered_;
+        marks_unanswered_ -= now >= marks_land_by_ ? 1 : 0;
         mark_cancelled_ = false;
         listed_again_ = false;
     }
@@ -58,7 +58,8 @@ void Evacuation::note_late_mark(bool seen) noexcept {
 
 /// One that was not handed off keeps no guest from shutting down.
 bool Evacuation::is_left_alone(const MoveFacts& move) const noexcept {
-    return mark_stays() && move.phase < MovePhase::prepared;
+    return move.phase == MovePhase::prepared ? was_deleted(move.name)
+                                             : mark_stays() && move.phase < MovePhase::prepared;
 }
 
 /// A migration for which the stop waits.
@@ -81,15 +82,7 @@ std::optional<EvacuationOrder> Evacuation::removal() const {
         if (move.is_final() || is_left_alone(move)) {
             continue;
         }
-        // Also of one that was deleted just before: it may have been handed off meanwhile.
-        if (move.phase == MovePhase::prepared && !move.target_pod.empty() &&
-            !has(targets_removed_, move.target_pod)) {
-            return EvacuationOrder{EvacuationStep::delete_target, move.target_pod};
-        }
-        // It had started when its target pod was removed: of its own deletion it hears then.
-        const bool started =
-            move.phase == MovePhase::running && has(targets_removed_, move.target_pod);
-        if (started || !was_deleted(move.name)) {
+        if (!was_deleted(move.name)) {
             return EvacuationOrder{EvacuationStep::delete_move, move.name};
         }
     }

@@ -35,6 +35,11 @@ std::optional<EvacuationOrder> Evacuation::due(SteadyTime now) const {
         case EvacuationState::moved:
             break;
         case EvacuationState::moving:
+            if (has_succeeded() && launcher_.alive && !launcher_.migrating) {
+                // It may be the migration that brought the guest here. Only an uncached read can
+                // tell.
+                return EvacuationOrder{EvacuationStep::read_vmi, {}};
+            }
             // KubeVirt may have created an evacuation at the same moment as our own migration. The
             // one that waits would migrate the VM a second time.
             for (const auto& move : moves_) {
@@ -178,6 +183,9 @@ void Evacuation::answered(const EvacuationOrder& order, StepOutcome outcome, Ste
     }
     if (outcome == StepOutcome::unavailable) {
         take_no_answer(order);
+        if (order.step == EvacuationStep::stamp || order.step == EvacuationStep::evict) {
+            marks_land_by_ = now + std::chrono::seconds{20};
+        }
     }
     if (outcome == StepOutcome::unavailable || outcome == StepOutcome::unsent) {
         read_failed_ = read_failed_ || order.step == EvacuationStep::read_vmi;
@@ -225,15 +233,6 @@ void Evacuation::take_removal(const EvacuationOrder& order) {
             cancelled_running_ = launcher_.migrating || is_running();
         }
         note_deleted(order.object);
-    } else {
-        targets_removed_.push_back(order.object);
-    }
-    for (const auto& move : moves_) {
-        if (order.step == EvacuationStep::delete_target && move.target_pod == order.object) {
-            note_deleted(move.name);
-        } else if (move.name == order.object && move.phase == MovePhase::running) {
-            std::erase(targets_removed_, move.target_pod);
-        }
     }
 }
 

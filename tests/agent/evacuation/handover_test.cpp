@@ -131,5 +131,41 @@ TEST_F(HandoverTest, ADamagedFileIsAnError) {
     }
 }
 
+TEST_F(HandoverTest, TheGracePeriodOfAStopIsKeptOnACrowdedNode) {
+    hear_rules();
+    migration::PodStandings pods{{"p1", {.grace = 60s}}};
+    for (int i = 0; i < 1'000; ++i) {
+        pods["other-" + std::to_string(i)] = {.grace = 60s};
+    }
+    evacuations->take(pods);
+    say("p1", marked("a"));
+    turn();
+    evacuations->take(EvacuationFacts{
+        .vmi_uid = "uid-a", .vmi = vm("a").vmi, .pod = ToldPod{.deletion_grace = 25s}});
+    save();
+    start_agent();
+
+    evacuations->take(take_handover(file, clock.steady()).value());
+    turn();
+
+    EXPECT_EQ(evacuations->followed().at("p1").machine().stop_by(), clock.steady() + 15s);
+}
+
+TEST_F(HandoverTest, ACutLineGivesNoShorterGracePeriod) {
+    const auto text = format_handover({.leader_heard = clock.steady(),
+                                       .pods = {{"p1", {.grace = 300s, .launcher_grace = 285s}}}});
+    EXPECT_EQ(parse_handover(text, clock.steady()).value().pods.size(), 1U);
+    for (std::size_t size = 0; size < text.size(); ++size) {
+        EXPECT_TRUE(
+            parse_handover(text.substr(0, size), clock.steady()).value_or(Handover{}).pods.empty());
+    }
+}
+
+TEST_F(HandoverTest, SavedRulesDoNotOverrideALeaders) {
+    hear_rules(EvacuationMode::observe);
+    evacuations->take(Handover{.rules = {.mode = EvacuationMode::act}});
+    EXPECT_FALSE(evacuations->handover());
+}
+
 }  // namespace
 }  // namespace scout::agent::handover_test

@@ -201,6 +201,9 @@ TEST_F(EvacuationLateTest, WhatComesOfAnUnansweredCallAfterAllWasTakenBackIsTake
 
 TEST_F(EvacuationLateTest, AMarkThatComesOfItIsCancelledOnce) {
     release_unanswered();
+    kubevirt_marks();  // a stale watch, which must not use up that one cancellation
+    expect(Step::cancel_mark, StepOutcome::done);
+    pass(20s);
     kubevirt_marks();
     expect(Step::cancel_mark, StepOutcome::done);
     kubevirt_moves("k-1", MovePhase::pending);
@@ -267,12 +270,11 @@ TEST_F(EvacuationEndTest, AMigrationThatIsBeingDeletedIsNotTakenForOneThatFailed
     }
 }
 
-/// Dossier §16, cancel by phase: the mark first, and between hand-off and start the target pod.
+/// Dossier §16, cancel by phase: the mark first.
 TEST_F(EvacuationEndTest, InTimeForTheGuestWhatDoesNotEndIsTakenBack) {
     for (const auto& [phase, step, object] :
          {std::tuple{MovePhase::pending, Step::delete_move, "k-1"},
           std::tuple{MovePhase::scheduling, Step::delete_move, "k-1"},
-          std::tuple{MovePhase::prepared, Step::delete_target, "p-1"},
           std::tuple{MovePhase::running, Step::delete_move, "k-1"}}) {
         use(settings());
         on_its_way(phase);
@@ -471,27 +473,21 @@ TEST_F(EvacuationEndTest, TheLongerAnAbortTakesTheEarlierItIsCancelled) {
     expect(Step::cancel_mark, StepOutcome::done);
 }
 
-/// What is deleted between hand-off and start hears of it only when it has started.
-TEST_F(EvacuationEndTest, OneThatWasHandedOffWhileItWasDeletedLosesItsTargetToo) {
-    on_its_way(MovePhase::scheduling);
-    pass(32s);
-    expect(Step::cancel_mark, StepOutcome::done);
-    expect(Step::delete_move, StepOutcome::done, "k-1");
-    moves({{.name = "k-1", .phase = MovePhase::prepared, .target_pod = "p-1", .deleting = true}});
-    expect(Step::delete_target, StepOutcome::done, "p-1");
-    EXPECT_FALSE(next());
-}
-
-/// It runs into a target that ends some time, and its guest is asked to shut down only then.
-TEST_F(EvacuationEndTest, OneThatHadStartedWhenItsTargetWasRemovedIsDeletedToo) {
-    on_its_way(MovePhase::prepared);
-    pass(32s);
-    expect(Step::cancel_mark, StepOutcome::done);
-    expect(Step::delete_target, StepOutcome::done, "p-1");
-    EXPECT_FALSE(next());
-    moves({{.name = "k-1", .phase = MovePhase::running, .target_pod = "p-1"}});
-    expect(Step::delete_move, StepOutcome::done, "k-1");
-    EXPECT_FALSE(next()) << "once";
+/// The guest may already run in the target pod, and a deleted migration may never start or end.
+TEST_F(EvacuationEndTest, AHandedOffMigrationIsDeletedAndKeepsItsTargetPod) {
+    for (const auto phase : {MovePhase::scheduling, MovePhase::prepared}) {
+        use(settings());
+        on_its_way(phase);
+        pass(32s);
+        expect(Step::cancel_mark, StepOutcome::done);
+        expect(Step::delete_move, StepOutcome::done, "k-1");
+        const MoveFacts waiting{
+            .name = "k-1", .phase = MovePhase::prepared, .target_pod = "p-1", .deleting = true};
+        moves({waiting});
+        expect_list({waiting});
+        EXPECT_EQ(machine.state(), State::released);
+        EXPECT_FALSE(next());
+    }
 }
 
 }  // namespace

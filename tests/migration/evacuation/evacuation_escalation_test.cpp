@@ -79,7 +79,7 @@ TEST_F(EvacuationEscalationTest, OneThatWasHandedOffIsNot) {
     expect_read(movable());
     expect_list({{.name = "k-1", .phase = MovePhase::prepared, .target_pod = "p-1"}});
     EXPECT_EQ(machine.state(), State::given_up);
-    expect(Step::delete_target, StepOutcome::done, "p-1");
+    expect(Step::delete_move, StepOutcome::done, "k-1");
 }
 
 /// The watch of its VMI tells so before that of its migrations, or the other way round.

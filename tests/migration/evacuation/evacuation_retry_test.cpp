@@ -159,5 +159,36 @@ TEST_F(EvacuationRetryTest, ALateRefusalDoesNotReopenAReleasedStop) {
     EXPECT_EQ(machine.why(), EvacuationWhy::stopped);
 }
 
+TEST_F(EvacuationRetryTest, AnUncachedReadTellsAnIncomingMigrationFromAnOutgoingOne) {
+    for (const auto* node : {"n1", "n2"}) {
+        use(settings());
+        mark();
+        expect_read(movable());
+        expect_list({{.name = "k-0", .phase = MovePhase::running}});
+        moves({{.name = "k-0", .phase = MovePhase::succeeded}});
+        auto vmi = movable();
+        vmi.node = node;
+        expect_read(vmi);
+        EXPECT_EQ(machine.state(), vmi.node == "n1" ? State::held : State::moved);
+        EXPECT_EQ(next().has_value(), vmi.node == "n1");
+    }
+}
+
+TEST_F(EvacuationRetryTest, AMarkWithoutAMigrationIsReplacedOnlyOnAnIdleNode) {
+    mark();
+    expect_read(movable());
+    expect_list({{.name = "k-0", .phase = MovePhase::succeeded}});
+    kubevirt_marks();
+    for (int second = 0; second < 15; ++second) {
+        pass(1s);
+        if (second < 10) {
+            machine.saw_busy_node(now);
+        }
+        EXPECT_FALSE(next());
+    }
+    pass(1s);
+    expect(Step::cancel_mark, StepOutcome::done);
+}
+
 }  // namespace
 }  // namespace scout::migration::evacuation_retry_test

@@ -244,7 +244,7 @@ TEST_F(EvacuationTest, WhatWasLeftAloneAndBeginsAllTheSameIsTakenBack) {
     expect_list({{.name = "k-1", .phase = MovePhase::pending}});
     ASSERT_EQ(machine.state(), State::released);
     moves({{.name = "k-1", .phase = MovePhase::prepared, .target_pod = "p-1"}});
-    expect(Step::delete_target, StepOutcome::done, "p-1");
+    expect(Step::delete_move, StepOutcome::done, "k-1");
     EXPECT_FALSE(next());
     moves({{.name = "k-2", .phase = MovePhase::running, .target_pod = "p-2"}});
     machine.saw_launcher({.alive = true, .marked = true, .post_copy = true, .migrating = true},

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gtest/gtest.h>
+
+#include "simulation/scripted/script.h"
+
+namespace scout::simulation::scripted::agent_test {
+namespace {
+
+const VmSpec slow{.name = "a", .node = "n1", .memory_mib = 64, .copy_time = 100s};
+
+TEST(ScriptedAgentTest, AVmIsSavedWhileItsPreviousSourcePodStillRuns) {
+    EXPECT_TRUE(
+        passes({.quiet = {.vms = {{.name = "a", .node = "n1", .report_time = 100ms}},
+                          .steps = {{.action = evict},
+                                    {.action = evict, .after = migration_ended, .delay = 804ms}}},
+                .must_survive = {"a"}}));
+}
+
+TEST(ScriptedAgentTest, ARestartedAgentAbortsAfterItsGuessOfTheLaunchersLimit) {
+    EXPECT_FALSE(
+        play({.faults = {.vms = {slow},
+                         .steps = {{.action = evict, .delay = 5s},
+                                   {.action = kill_leader, .delay = 30s, .lasts = 23s},
+                                   {.action = kill_agent, .delay = 32s, .lasts = 20744ms}}}})
+            .violation);
+}
+
+TEST(ScriptedAgentTest, AnAgentThatRestartsWithoutALeaderAbortsASlowMigration) {
+    EXPECT_TRUE(passes({.faults = {.vms = {slow},
+                                   .steps = {{.action = evict},
+                                             {.action = partition_api, .delay = 20s, .lasts = 50s},
+                                             {.action = kill_agent, .delay = 35s, .lasts = 2s}}}}));
+}
+
+}  // namespace
+}  // namespace scout::simulation::scripted::agent_test
