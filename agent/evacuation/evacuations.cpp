@@ -220,7 +220,10 @@ void Evacuations::forget_abandoned_stops(const launcher::LauncherTable& launcher
 void Evacuations::follow(const launcher::LauncherTable& launchers, SteadyTime now) {
     const auto& all = launchers.launchers();
     for (auto& [pod, each] : followed_) {
-        each.saw_stop_hook(stop_hooks_.contains(pod), now);
+        // After a pause of the agent, a hook is still listed although it ended with its lease.
+        const auto hook = stop_hooks_.find(pod);
+        const bool hooked = hook != stop_hooks_.end();
+        each.saw_stop_hook(hooked, hooked ? std::min(now, hook->second.lease_ends) : now);
         const auto* const domain = domain_of(launchers, pod);
         each.saw(domain, domain != nullptr && all.at(pod).misses == 0, now);
     }

@@ -16,6 +16,7 @@ inline constexpr std::chrono::seconds default_hook_lease{4};
 struct RunningStopHook {
     SteadyTime started;  ///< the pod's grace period counts from here
     SteadyTime found;    ///< by this agent
+    SteadyTime lease_ends = SteadyTime::max();
 };
 
 /// The preStop hooks that run now, by pod UID.

@@ -102,6 +102,7 @@ bool StopHooks::write_line(const std::string& pod_uid, Pipe& pipe,
     }
     pipe.held_at = now;
     pipe.lease = lease;
+    pipe.times.lease_ends = now + lease.value_or(std::chrono::seconds{0});
     return !ended;
 }
 

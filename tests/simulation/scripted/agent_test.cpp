@@ -32,5 +32,12 @@ TEST(ScriptedAgentTest, AnAgentThatRestartsWithoutALeaderAbortsASlowMigration) {
                                              {.action = kill_agent, .delay = 35s, .lasts = 2s}}}}));
 }
 
+TEST(ScriptedAgentTest, AfterAPauseSigtermCountsFromTheEndOfTheLease) {
+    EXPECT_TRUE(passes({.faults = {.vms = {slow},
+                                   .steps = {{.action = pause_agent, .delay = 11s, .lasts = 16s},
+                                             {.action = kill_leader, .lasts = 34s},
+                                             {.action = evict, .delay = 5s}}}}));
+}
+
 }  // namespace
 }  // namespace scout::simulation::scripted::agent_test
