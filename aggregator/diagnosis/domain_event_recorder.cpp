@@ -2,6 +2,7 @@
 #include "aggregator/diagnosis/domain_event_recorder.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cstddef>
 #include <utility>
@@ -168,8 +169,10 @@ Task<> DomainEventRecorder::run() {
             if (outcome == Outcome::retry && age < migration::event_replay_period) {
                 job.due = clock_.steady() + first_retry + (age / 2);
                 enqueue(std::move(job));
-            } else if (outcome != Outcome::done) {
-                ++counters_.dropped;
+            } else if (outcome != Outcome::done && std::has_single_bit(++counters_.dropped)) {
+                spdlog::info("a domain event was not recorded node={} pod_uid={} kind={} total={}",
+                             log_value(job.node), log_value(job.event.pod_uid),
+                             to_string(job.event.kind), counters_.dropped);
             }
         }
         std::erase_if(recent_, [now = clock_.steady()](const auto& each) {

@@ -77,15 +77,19 @@ std::vector<const kube::SeenEvent*> recent_crashes(const VmFacts& vm) {
 }
 
 /// Reports what KubeVirt does not count as a crash, such as a reset by the watchdog.
-void assess_guest_events(const VmFacts& vm, Subject& out) {
+void assess_guest_events(const VmFacts& vm, bool has_no_error, Subject& out) {
     auto events = recent_guest_events(vm);
     std::erase_if(events, [](const auto* each) { return !each->warning; });
     if (events.empty() || (vm.vm != nullptr && vm.vm->run_strategy == "Halted")) {
         return;
     }
-    const auto crash = std::ranges::find(out.problems, "crashed", &Problem::cause);
+    const auto crash = std::ranges::find_if(out.problems, [](const Problem& each) {
+        return each.cause == "crashed" || each.cause == "ended";
+    });
     if (crash != out.problems.end()) {
         crash->evidence.insert(crash->evidence.begin(), quote(*events.front()));
+    }
+    if (crash != out.problems.end() || !has_no_error) {
         return;
     }
     // A stop can kill QEMU too.
@@ -266,8 +270,8 @@ void assess_history(const VmFacts& vm, Subject& out) {
         assess_crashes(vm, out);
         assess_eviction(vm, out);
         assess_pod_removal(vm, out);
-        assess_guest_events(vm, out);
     }
+    assess_guest_events(vm, has_no_error, out);
     if (vm.vmi != nullptr && vm.vmi->phase == "Running" && !vm.vmi->deletion) {
         assess_failed_migrations(vm, has_no_error, out);
     }

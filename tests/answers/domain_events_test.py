@@ -69,6 +69,16 @@ class GuestTest(AnswerTest):
         runs = [self.scoutctl("why", "db", "--from", self.dump(Guest().libvirt(*end).fail().objects)) for end in ends]
         self.assertEqual(len({run.stdout.splitlines()[0] for run in runs}), len(ends))
 
+    def test_a_reset_explains_only_an_immediate_poweroff(self):
+        for before, cause, end in ((1, "guest-crash", "watchdog"), (60, "guest-shutdown", "powered-off")):
+            self.expect(Guest().libvirt("watchdog", "reset", before).libvirt("shutdown", "guest").succeed(), cause, end)
+
+    def test_check_cites_the_event_for_a_vm_that_stays_down(self):
+        scene = Guest().libvirt("crashed", "panicked").fail()
+        scene.get("VirtualMachine", "db")["spec"]["runStrategy"] = "Manual"
+        (finding,) = self.ask(scene, "check", "--code", "vm-down")["findings"]
+        self.assertIn("GuestCrashed", json.dumps(finding))
+
     def test_one_event_is_enough_after_everything_is_deleted(self):
         scene = Guest().libvirt("stopped", "failed")
         scene.objects[:-1] = [each for each in scene.objects[:-1] if "db" not in name_of(each)]

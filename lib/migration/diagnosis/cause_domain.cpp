@@ -26,12 +26,18 @@ const DomainEvent* deciding_event(const CauseFacts& facts) {
             return &each;
         }
         if (each.kind == Kind::shutdown || each.kind == Kind::stopped) {
-            const bool follows = fatal != nullptr && each.at - fatal->at <= longest_shutdown &&
-                                 (fatal->kind == Kind::crashed || each.kind == Kind::shutdown);
+            // With rebootPolicy Terminate, QEMU turns a reset into a shutdown.
+            const bool follows =
+                fatal != nullptr &&
+                each.at - fatal->at <=
+                    (fatal->detail == "reset" ? std::chrono::seconds{2} : longest_shutdown) &&
+                (fatal->kind == Kind::crashed || each.kind == Kind::shutdown);
             return follows ? fatal : &each;
         }
         if (each.kind != Kind::io_error) {
-            fatal = each.detail == "panicked" || each.detail == "shutdown" ? &each : nullptr;
+            const bool may_end =
+                each.detail == "panicked" || each.detail == "shutdown" || each.detail == "reset";
+            fatal = may_end ? &each : nullptr;
         }
     }
     const bool panicked = fatal != nullptr && fatal->kind == Kind::crashed &&

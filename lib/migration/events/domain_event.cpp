@@ -99,7 +99,10 @@ EventDescription describe_event(const DomainEvent& event) {
     if (const auto* row = shown_event(event)) {
         return {.reason = row->reason, .text = std::string{row->text}, .warning = row->warning};
     }
-    const std::string reason = event.detail == "enospc" ? "enospc, no space left" : event.detail;
+    std::string reason = event.detail == "enospc" ? "enospc, no space left" : event.detail;
+    if (reason == "message") {
+        reason = "QEMU's message is not recorded";
+    }
     return {.reason = "DiskIOError",
             .text = fmt::format("{} had an I/O error{}",
                                 event.disk.empty() ? "a disk" : "disk " + event.disk,

@@ -85,6 +85,9 @@ constexpr auto end_rows = std::to_array<Cause>({
     {.key = "guest-shutdown",
      .summary = "the guest OS powered off",
      .fix = "if that was not intended, read the guest's logs"},
+    {.key = "guest-shutdown/powered-off",
+     .fix = "if that was not intended, read the guest's logs; with rebootPolicy Terminate, a "
+            "reboot also ends this way"},
     {.key = "pod-delete",
      .summary = "its launcher pod was deleted",
      .fix = "if that was not intended, find the request in the API server's audit log"},
