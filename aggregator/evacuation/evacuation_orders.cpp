@@ -107,19 +107,17 @@ Task<StepOutcome> EvacuationOrders::act(OrderLeave leave, migration::EvacuationO
         co_return co_await acts_.escalate(std::move(leave.subject), std::move(leave.policy));
     }
     if (order.step == EvacuationStep::delete_target) {
-        // What was the target of a move that has ended since is the launcher of the VM.
-        auto subject = leave.subject;
-        subject.pod.clear();  // its Events are not needed
-        const auto answer = co_await acts_.read_vmi(std::move(subject));
-        const bool waits = answer.facts && answer.facts->uid == leave.subject.vmi_uid &&
-                           answer.facts->node == leave.subject.node &&
-                           answer.waiting_target == order.object;
-        if (answer.outcome != StepOutcome::done || !waits) {
-            result->set_text(
-                "the VMI has not been read, or none of its migrations is waiting for that pod");
-            co_return answer.outcome == StepOutcome::done ? StepOutcome::unavailable
-                                                          : answer.outcome;
+        // Agents up to 0.8.0 send this. The guest may run in that pod before the VMI shows a start,
+        // so its migration is deleted instead.
+        const auto listed = co_await acts_.list_moves(leave.subject);
+        const auto found =
+            std::ranges::find(listed.moves, order.object, &migration::MoveFacts::target_pod);
+        if (found == listed.moves.end() || found->phase != migration::MovePhase::prepared) {
+            result->set_text("no migration is known to be waiting for that pod");
+            co_return listed.outcome == StepOutcome::done ? StepOutcome::unavailable
+                                                          : listed.outcome;
         }
+        order = {.step = EvacuationStep::delete_move, .object = found->name};
     }
     if (leave.dry_run_first) {
         migration::EvacuationOrder trial{.step = EvacuationStep::dry_run, .object = {}};

@@ -40,7 +40,8 @@ json::value cancelled_json(const CancelledMoves& answer) {
     object["vmi"] = json_text(answer.vmi);
     object["migrations"] = json_list(answer.done.moves);
     object["mark"] = answer.done.mark;
-    object["targetPod"] = json_text_or_null(answer.done.target_pod);
+    object["targetPod"] = nullptr;
+    object["waitingTargetPod"] = json_text_or_null(answer.done.target_pod);
     if (answer.volumes_pending) {
         object["volumesPending"] = true;
     }
@@ -62,8 +63,11 @@ std::string cancelled_text(const CancelledMoves& answer, const TableStyle& style
             "again\n";
     }
     if (!target.empty()) {
-        out += fmt::format("  deleted the target pod {}, because nothing else would stop it\n",
-                           shown(target));
+        out += fmt::format(
+            "  KubeVirt aborts the migration once it starts. If it never starts, make sure that "
+            "the guest is not being copied to the target pod {} and does not run there, then "
+            "delete that pod.\n",
+            shown(target));
     }
     return out;
 }

@@ -87,7 +87,6 @@ Task<EvacuationActs::VmiAnswer> EvacuationActs::read_vmi(EvacuationSubject subje
     } else if (const auto& seen = *vmi) {
         answer.facts = vmi_facts(*seen, subject.strategy, subject.holds_shares);
         answer.grace = grace_of(*seen);
-        answer.waiting_target = waiting_target(*seen);
         if (!subject.pod.empty() && !subject.pod_deleting && !seen->deletion) {
             EventSubject pod{.kind = "Pod", .space = subject.space, .name = subject.pod};
             const auto events = co_await told_.about(std::move(pod), events_limit);
@@ -134,6 +133,7 @@ Task<StepOutcome> EvacuationActs::carry_out(EvacuationSubject subject,
         case EvacuationStep::read_vmi:
         case EvacuationStep::list_moves:
         case EvacuationStep::escalate:
+        case EvacuationStep::delete_target:
             break;
         case EvacuationStep::stamp:
             return stamp(std::move(subject));
@@ -149,14 +149,10 @@ Task<StepOutcome> EvacuationActs::carry_out(EvacuationSubject subject,
             return remove({.resource = kube::resources::migrations(),
                            .object = {.space = subject.space, .name = order.object}},
                           {});
-        case EvacuationStep::delete_target:
-            return remove({.resource = kube::resources::pods(),
-                           .object = {.space = subject.space, .name = order.object}},
-                          {});
         case EvacuationStep::touch:
             return touch(std::move(subject));
     }
-    throw std::logic_error("reads and policy changes use separate functions");
+    throw std::logic_error("this step is not a single write");
 }
 
 /// KubeVirt's webhook undoes it for everybody but its own accounts, and answers 200: what counts is

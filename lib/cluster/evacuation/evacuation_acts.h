@@ -46,8 +46,6 @@ public:
         migration::StepOutcome outcome{};
         std::optional<migration::VmiFacts> facts;  ///< done, and none: there is no such VMI
         std::chrono::seconds grace{0};             ///< grace_of() it
-        /// Of a migration that was handed off and has not started; empty: there is none.
-        std::string waiting_target;
         /// It has a liveness probe, and the kubelet's Events say that its launcher is killed for
         /// it: a moved guest would be as ill. False also where they do not say why, cannot be read
         /// or come too late.

@@ -75,12 +75,11 @@ void interrupts_migration(Step& step) {
     if (!is_part_of_migration(step)) {
         return;
     }
-    const auto& state = step.vm.vmi->migration;
     const bool copies = compare_disks(step.vm).state == DiskState::copying;
     if (is_in_post_copy(step.vm.vmi)) {
         step.add(Cost::refused, "The migration is in post-copy, so an interruption loses the VM.",
                  "Wait until it ends.");
-    } else if (is_pod && state && state->start) {
+    } else if (is_pod) {
         step.add(copies ? Cost::refused : Cost::downtime,
                  "The migration can still succeed while the pod terminates, and the guest is then "
                  "shut down.",

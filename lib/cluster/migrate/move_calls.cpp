@@ -72,10 +72,8 @@ Task<ApiResult<void>> MoveCalls::remove(kube::Target target, kube::Preconditions
     co_return done;
 }
 
-/// What was true before the migrations were deleted need not be: it is read anew, and acted on at
-/// once.
-Task<ApiResult<std::string>> MoveCalls::remove_target(kube::Vmi before,
-                                                      std::vector<std::string> moves) {
+Task<ApiResult<std::string>> MoveCalls::find_waiting_target(kube::Vmi before,
+                                                            std::vector<std::string> moves) {
     const auto now = co_await vmi(before.meta.space.str(), before.meta.name);
     if (!now) {
         co_return tl::unexpected(now.error());
@@ -86,13 +84,6 @@ Task<ApiResult<std::string>> MoveCalls::remove_target(kube::Vmi before,
     if (target.empty() || !same || !migration ||
         std::find(moves.begin(), moves.end(), migration->uid) == moves.end()) {
         co_return std::string{};
-    }
-    kube::Target pod{.resource = kube::resources::pods(),
-                     .object = {.space = before.meta.space.str(), .name = target}};
-    kube::Preconditions none;
-    auto done = co_await remove(std::move(pod), std::move(none));
-    if (!done) {
-        co_return tl::unexpected(std::move(done.error()));
     }
     co_return target;
 }
@@ -160,7 +151,7 @@ Task<ApiResult<MovesCancelled>> MoveCalls::cancel(std::string space, std::string
         uids.push_back(meta.uid);
     }
     if (!uids.empty()) {
-        auto target = co_await remove_target(*seen, std::move(uids));
+        auto target = co_await find_waiting_target(*seen, std::move(uids));
         if (!target) {
             co_return tl::unexpected(std::move(target.error()));
         }

@@ -17,7 +17,7 @@ namespace scout::cluster {
 struct MovesCancelled {
     std::vector<std::string> moves;  ///< names of those that had not ended
     bool mark = false;               ///< KubeVirt was evacuating it, and does not any more
-    std::string target_pod;          ///< was deleted too; empty: none had to be
+    std::string target_pod;          ///< of one that is handed off, and ends only once it starts
 };
 
 /// Loop thread; the client must outlive it, and it must outlive its calls.
@@ -33,10 +33,10 @@ public:
 
     /// Takes back every migration of the VMI that has not ended, in the order that KubeVirt hears
     /// (dossier §16): the mark of an evacuation first, for else it makes another one at once; then
-    /// the migrations, the target pod of one between hand-off and start, which hears of nothing
-    /// else, and newcomers. The VMI stays where it runs; how each ends is told by follow-up reads.
-    /// Errors: not_found, without such a VMI; refused, in post-copy, whose abort loses the guest;
-    /// as of each call, with what was done until then undone by nobody.
+    /// the migrations, and newcomers. No target pod is deleted, because the guest may run in it
+    /// before the VMI shows a start. Errors: not_found, without such a VMI; refused, in post-copy,
+    /// whose abort loses the guest; as of each call, with what was done until then undone by
+    /// nobody.
     [[nodiscard]] Task<kube::ApiResult<MovesCancelled>> cancel(std::string space, std::string vmi);
 
     [[nodiscard]] Task<kube::ApiResult<kube::Vmi>> vmi(std::string space, std::string name);
@@ -53,8 +53,8 @@ private:
     [[nodiscard]] Task<kube::ApiResult<std::vector<kube::ObjectMeta>>> remove_all(
         std::string space, std::string vmi, std::vector<kube::Migration> moves);
     /// Its name, if one of these migrations waits for it; `moves` are their uids.
-    [[nodiscard]] Task<kube::ApiResult<std::string>> remove_target(kube::Vmi before,
-                                                                   std::vector<std::string> moves);
+    [[nodiscard]] Task<kube::ApiResult<std::string>> find_waiting_target(
+        kube::Vmi before, std::vector<std::string> moves);
 
     kube::Client& client_;
 };

@@ -61,8 +61,8 @@ bool StuckJudge::judge_deletion() {
     return set(StuckState::deleting,
                "the deletion of VMIM " + move_->name + " (" + move_->phase + ")" +
                    (handed_off ? ", which takes effect only after the migration starts" : ""),
-               handed_off ? "to end the migration, delete the target pod, unless the VMI's "
-                            "status.migrationState has a startTimestamp"
+               handed_off ? "to end the migration, make sure that the guest is not being copied to "
+                            "the target pod and does not run there, then delete that pod"
                           : "see virt-handler's log on node " + vm_.node);
 }
 
@@ -245,7 +245,8 @@ bool StuckJudge::judge_handed_off() {
     const bool sends = move_->crosses && !move_->receives;
     auto advice =
         (has_plain_fix(move_->diagnosis) ? move_->diagnosis.next_step : "see the log of " + whose) +
-        "; KubeVirt has no timeout in this phase. To end the migration, delete its target pod" +
+        "; KubeVirt has no timeout in this phase. To end the migration, make sure that the guest "
+        "is not being copied and has not left, then delete its target pod" +
         (move_->target_pod.empty() ? "" : " " + move_->target_pod) +
         (sends ? ", which is in the other cluster" : "");
     if (move_->crosses) {

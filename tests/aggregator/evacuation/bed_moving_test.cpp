@@ -85,7 +85,7 @@ TEST_F(BedMovingTest, AnotherNodesVmIsRefused) {
     EXPECT_EQ(side->facts().evacuations.foreign, 3U);
 }
 
-TEST_F(BedMovingTest, TheTargetOfItsMigrationMayBeRemovedAndNoOtherPod) {
+TEST_F(BedMovingTest, ACommandToDeleteATargetDeletesItsMigrationAndNoPod) {
     const std::string target = "virt-launcher-web-target";
     auto agent = agent_on(one);
     name(*agent, {"web"});
@@ -112,6 +112,10 @@ TEST_F(BedMovingTest, TheTargetOfItsMigrationMayBeRemovedAndNoOtherPod) {
     done(client->merge_patch({.resource = kube::resources::virtual_machine_instances(),
                               .object = {.space = shop, .name = "web"}},
                              json::serialize(state)));
+    done(client->merge_patch({.resource = kube::resources::migrations(),
+                              .object = {.space = shop, .name = move},
+                              .subresource = "status"},
+                             R"({"status":{"phase":"TargetReady"}})"));
     ASSERT_TRUE(run_until([&] {
         return facts(*agent).moves_size() == 1 && facts(*agent).moves(0).target_pod() == target;
     }));
@@ -120,10 +124,9 @@ TEST_F(BedMovingTest, TheTargetOfItsMigrationMayBeRemovedAndNoOtherPod) {
     EXPECT_EQ(order(*agent, "web", "delete-target", "virt-launcher-web").outcome(),
               Result::REFUSED);
     EXPECT_EQ(order(*agent, "web", "delete-target", target).outcome(), Result::DONE);
-    EXPECT_TRUE(run_until([&] {
-        return !call(client->get(
-            {.resource = kube::resources::pods(), .object = {.space = shop, .name = target}}));
-    }));
+    EXPECT_TRUE(run_until([&] { return facts(*agent).moves_size() == 0; }));
+    EXPECT_TRUE(call(client->get(
+        {.resource = kube::resources::pods(), .object = {.space = shop, .name = target}})));
 }
 
 TEST_F(BedMovingTest, TheHookComesWithAnAgentAndGoesWithTheModeAndLeavesOthersFieldsAlone) {

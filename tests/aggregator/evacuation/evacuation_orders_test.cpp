@@ -207,7 +207,7 @@ TEST_F(EvacuationOrdersTest, OnlyItsOwnMigrationsAreDeleted) {
     EXPECT_THAT(calls(), ElementsAre(HasSubstr("DELETE")));
 }
 
-TEST_F(EvacuationOrdersTest, OnlyTheTargetOfItsMigrationIsDeletedWhileItStays) {
+TEST_F(EvacuationOrdersTest, ACommandToDeleteAWaitingTargetDeletesItsMigration) {
     put_vmi(
         "web", "n1",
         {{"migrationState", {{"migrationUid", "move m"}, {"targetPod", "virt-launcher-web-b"}}}});
@@ -221,25 +221,32 @@ TEST_F(EvacuationOrdersTest, OnlyTheTargetOfItsMigrationIsDeletedWhileItStays) {
     }
     EXPECT_THAT(calls(), IsEmpty());
 
-    std::string node = "n2";
-    std::string start = R"("startTimestamp":"2026-11-27T10:00:00Z",)";
-    api.answer = [&node, &start](const auto& /*request*/) {
+    std::string phase = "Succeeded";
+    api.answer = [&phase](const auto& request) {
+        if (request.target.find("instancemigrations") != std::string::npos) {
+            return respond(200,
+                           R"({"metadata":{"resourceVersion":"9"},"items":[{"metadata":{)"
+                           R"("name":"m","namespace":"shop","uid":"move m","resourceVersion":"8"},)"
+                           R"("spec":{"vmiName":"web"},"status":{"phase":")" +
+                               phase + R"("}}]})");
+        }
         return respond(200, R"({"metadata":{"name":"web","namespace":"shop","uid":"vmi web",)"
-                            R"("resourceVersion":"7"},"status":{"migrationState":{)" +
-                                start + R"("targetPod":"virt-launcher-web-b"},"nodeName":")" +
-                                node + R"("}})");
+                            R"("resourceVersion":"7"},"status":{"migrationState":{)"
+                            R"("migrationUid":"move m","targetPod":"virt-launcher-web-b"}}})");
     };
     order(1, 2, "delete-target", "virt-launcher-web-b");
     EXPECT_EQ(result(1, 2).outcome(), Result::UNAVAILABLE) << "the move ended: it is the VM by now";
-    node = "n1";
+    phase = "Running";
     order(1, 3, "delete-target", "virt-launcher-web-b");
     EXPECT_EQ(result(1, 3).outcome(), Result::UNAVAILABLE) << "it runs: the guest may be there";
     EXPECT_THAT(calls(), Each(HasSubstr("GET")));
-    start.clear();
+    phase = "TargetReady";
     order(1, 4, "delete-target", "virt-launcher-web-b");
     EXPECT_EQ(result(1, 4).outcome(), Result::DONE);
-    EXPECT_THAT(calls().back(),
-                HasSubstr("DELETE /api/v1/namespaces/shop/pods/virt-launcher-web-b"));
+    EXPECT_THAT(
+        calls().back(),
+        HasSubstr(
+            "DELETE /apis/kubevirt.io/v1/namespaces/shop/virtualmachineinstancemigrations/m"));
 }
 
 TEST_F(EvacuationOrdersTest, AWordThatIsNoStepIsRefused) {

@@ -321,11 +321,11 @@ TEST_F(EvacuationActsTest, WhatIsGoneNeedsNoDeletion) {
     answer(404, scout::test::status_json(404, "NotFound"));
 
     EXPECT_EQ(carry_out(EvacuationStep::delete_move, "k-1"), StepOutcome::done);
-    EXPECT_EQ(carry_out(EvacuationStep::delete_target, "virt-launcher-vm1-y"), StepOutcome::done);
+    EXPECT_EQ(carry_out(EvacuationStep::delete_move, "k-2"), StepOutcome::done);
 
     EXPECT_EQ(request(0).method, "DELETE");
     EXPECT_THAT(request(0).target, HasSubstr("/virtualmachineinstancemigrations/k-1"));
-    EXPECT_EQ(request(1).target, "/api/v1/namespaces/ns/pods/virt-launcher-vm1-y");
+    EXPECT_THAT(request(1).target, HasSubstr("/virtualmachineinstancemigrations/k-2"));
 }
 
 TEST_F(EvacuationActsTest, ATouchIsOfThisVmiAlone) {

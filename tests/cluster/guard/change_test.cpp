@@ -80,6 +80,13 @@ TEST_F(GuardTest, PostCopyNeedsASoundNetwork) {
     EXPECT_EQ(cost(tune), "refused post-copy");
 }
 
+TEST_F(GuardTest, ATargetPodMayHaveTheGuestBeforeTheVmiShowsAStart) {
+    start_migration();
+    set("vmi/status/migrationState",
+        R"({"migrationUid":"vmim","sourceNode":"n1","targetNode":"n2"})");
+    EXPECT_EQ(cost(deletion("Pod", "target")), "downtime interrupts-migration");
+}
+
 TEST_F(GuardTest, NothingMayInterruptPostCopy) {
     const auto cancel = deletion("VirtualMachineInstanceMigration", "vmim");
     const auto roll = kubevirt_patch(R"({"workloads":{"nodePlacement":{"tolerations":[]}}})");

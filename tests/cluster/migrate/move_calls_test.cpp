@@ -117,21 +117,19 @@ TEST_F(MoveCallsTest, TakesTheMarkAwayBeforeTheMigrationAndNewcomersAfterIt) {
     EXPECT_THAT(transport.requests().at(3).body, HasSubstr("of evacuation"));
 }
 
-/// Between hand-off and start nothing else reaches it.
-TEST_F(MoveCallsTest, DeletesTheTargetPodOfOneThatHasNotStarted) {
+/// An outage of virt-api can hide that the guest already runs in it.
+TEST_F(MoveCallsTest, OnlyNamesTheTargetPodOfOneThatShowsNoStart) {
     answer(200, vmi());
     answer(200, list({move("m", "Scheduled")}));
     answer(200);
     answer(200, list({move("m", "TargetReady", "2026-03-01T10:00:00Z")}));
     answer(200, vmi(R"({"migrationState":{"migrationUid":"of m","targetPod":"virt-launcher-t"}})"));
-    answer(404, scout::test::status_json(404, "NotFound"));
 
     const auto cancelled = cancel();
 
     ASSERT_TRUE(cancelled);
     EXPECT_EQ(cancelled->target_pod, "virt-launcher-t");
-    EXPECT_THAT(done(), ElementsAre(std::string{"DELETE "} + moves + "/m",
-                                    "DELETE /api/v1/namespaces/ns/pods/virt-launcher-t"));
+    EXPECT_THAT(done(), ElementsAre(std::string{"DELETE "} + moves + "/m"));
 }
 
 /// It is the VM's own launcher soon.
