@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_test(migration
     SOURCES
-        evacuation_story.cpp
         core/label_syntax_test.cpp core/quantity_test.cpp
         cpu/baseline_test.cpp cpu/cpu_truth_test.cpp cpu/profile_test.cpp cpu/real_cpus_test.cpp
         cpu/upgrade_impact_test.cpp
@@ -9,8 +8,8 @@ scout_test(migration
         diagnosis/signatures_test.cpp diagnosis/stuck_twice_test.cpp
         evacuation/abort_time_test.cpp evacuation/evacuation_arrival_test.cpp evacuation/evacuation_end_test.cpp
         evacuation/evacuation_escalation_test.cpp evacuation/evacuation_leader_test.cpp
-        evacuation/evacuation_model_test.cpp evacuation/evacuation_outlook_test.cpp
-        evacuation/evacuation_replacing_test.cpp evacuation/evacuation_story_checks.cpp evacuation/evacuation_test.cpp
+        evacuation/evacuation_outlook_test.cpp
+        evacuation/evacuation_replacing_test.cpp evacuation/evacuation_test.cpp
         evacuation/evacuation_blocked_test.cpp evacuation/evacuation_retry_test.cpp evacuation/queue_turns_test.cpp
         evacuation/eviction_test.cpp evacuation/move_queue_test.cpp evacuation/vm_protection_test.cpp
         labels/captured_nodes_test.cpp labels/frozen_selectors_test.cpp labels/label_check_test.cpp

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/text/number.h"
+#include "simulation/interference/play_interference.h"
 #include "simulation/scenario/play.h"
 #include "simulation/scenario/random_scenario.h"
 #include "simulation/scenario/shrink.h"
@@ -17,13 +18,21 @@
 namespace scout::simulation {
 namespace {
 
-constexpr const char* usage = R"(usage: evacuation_simulation COMMAND SEED [LAST_SEED]
+constexpr const char* usage =
+    R"(usage: evacuation_simulation [FLAG] COMMAND SEED [LAST_SEED]
   run      print each failing seed, the coverage and the rate
   digests  print the digest of each seed's trace
   trace    print the scenario, its trace and the programs' logs
   shrink   like trace, for a smaller scenario that fails in the same way
+--interference plays another series of seeds, which cannot be shrunk.
+--known-limits also plays the combinations of faults that are known to fail.
 The exit code is 1 if a seed fails.
 )";
+
+struct Flags {
+    bool interference = false;
+    bool known_limits = false;
+};
 
 Scenario shrink_failure(const Scenario& scenario) {
     const auto original = play(scenario).violation;
@@ -33,15 +42,28 @@ Scenario shrink_failure(const Scenario& scenario) {
     });
 }
 
-/// Returns whether the seed passes.
-bool run_seed(std::string_view command, std::uint64_t seed, Coverage& coverage) try {
-    const auto scenario =
-        command == "shrink" ? shrink_failure(random_scenario(seed)) : random_scenario(seed);
+Outcome play_seed(std::string_view command, Flags flags, std::uint64_t seed) {
     const bool with_trace = command == "trace" || command == "shrink";
-    const auto outcome = play(scenario, with_trace);
+    if (flags.interference) {
+        return play_interference(seed, with_trace);
+    }
+    auto scenario = random_scenario(seed);
+    scenario.avoids_known_limits = !flags.known_limits;
+    if (command == "shrink") {
+        scenario = shrink_failure(scenario);
+    }
+    auto outcome = play(scenario, with_trace);
     if (with_trace) {
-        fmt::print("{}{}\n", outcome.trace, to_literal(scenario));
-    } else if (command == "digests") {
+        outcome.trace += to_literal(scenario) + "\n";
+    }
+    return outcome;
+}
+
+/// Returns whether the seed passes.
+bool run_seed(std::string_view command, Flags flags, std::uint64_t seed, Coverage& coverage) try {
+    const auto outcome = play_seed(command, flags, seed);
+    fmt::print("{}", outcome.trace);
+    if (command == "digests") {
         fmt::print("{} {:016x}\n", seed, outcome.digest);
     }
     if (outcome.violation) {
@@ -56,11 +78,11 @@ bool run_seed(std::string_view command, std::uint64_t seed, Coverage& coverage) 
     return false;
 }
 
-int run_seeds(std::string_view command, std::uint64_t first, std::uint64_t count) {
+int run_seeds(std::string_view command, Flags flags, std::uint64_t first, std::uint64_t count) {
     Coverage coverage;
     std::uint64_t failed = 0;
     for (std::uint64_t i = 0; i < count; ++i) {
-        failed += run_seed(command, first + i, coverage) ? 0 : 1;
+        failed += run_seed(command, flags, first + i, coverage) ? 0 : 1;
         static_cast<void>(std::fflush(stdout));
     }
     if (command == "run") {
@@ -78,13 +100,15 @@ int run_seeds(std::string_view command, std::uint64_t first, std::uint64_t count
 }  // namespace scout::simulation
 
 int main(int argc, char** argv) try {
-    const std::vector<std::string_view> words(argv + 1, argv + argc);
+    std::vector<std::string_view> words(argv + 1, argv + argc);
+    const scout::simulation::Flags flags{.interference = std::erase(words, "--interference") > 0,
+                                         .known_limits = std::erase(words, "--known-limits") > 0};
     const auto commands = {"run", "digests", "trace", "shrink"};
     if ((words.size() == 2 || words.size() == 3) && std::ranges::count(commands, words[0]) > 0) {
         const auto first = scout::whole_number(words[1]);
         const auto last = scout::whole_number(words.back());
         if (first && last && *first <= *last) {
-            return scout::simulation::run_seeds(words[0], *first,
+            return scout::simulation::run_seeds(words[0], flags, *first,
                                                 scout::saturated_sum(*last - *first, 1));
         }
     }

@@ -81,7 +81,11 @@ bool HandlerLifecycle::plugin_applies() const {
         return false;
     }
     const auto& hook = plugin->json.at("spec").at("nodeHooks").at(0).as_object();
-    return !cluster::left_out_by(string_at(hook, {"condition"})).contains(node_.name);
+    const auto& points = hook.at("permittedHooks").as_array();
+    // The model evaluates no CEL. It takes only the excluded nodes from the condition.
+    return std::ranges::count(points, boost::json::value("PreVMStop")) > 0 &&
+           string_at(hook, {"failureStrategy"}) != "Ignore" &&
+           !cluster::left_out_by(string_at(hook, {"condition"})).contains(node_.name);
 }
 
 void HandlerLifecycle::call_plugin() {
