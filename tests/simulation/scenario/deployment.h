@@ -23,6 +23,9 @@ public:
     Deployment(Scheduler& scheduler, Trace& trace, const Scenario& scenario);
 
     [[nodiscard]] ClusterModel& model() { return model_; }
+    [[nodiscard]] ApiServer& api() { return api_; }
+    [[nodiscard]] RpcNetwork& network() { return network_; }
+    [[nodiscard]] SimulatedAgent& agent(const std::string& node) { return agents_.at(node); }
     /// Begins a fault, and returns what ends it.
     [[nodiscard]] std::function<void()> inject(const Step& step, const std::string& node);
     /// Marks, policies, unfinished migrations and exclusions from the Plugin.

@@ -22,6 +22,8 @@ public:
     VmSpec quick_vm(const std::string& name);
     /// The stop of its launcher pod.
     Step stop(const std::string& vm, Duration delay);
+
+    bool plugins = true;  ///< without the Plugin, every VM gets the preStop hook
 };
 
 /// From the stop until the guest must be asked to shut down.

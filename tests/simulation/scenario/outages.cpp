@@ -34,12 +34,17 @@ void Outages::add(const Event& event) {
                            .node = event.node,
                            .began = event.at,
                            .ended = event.at + event.span});
+    } else if (event.what == Happened::fault_ended &&
+               boost::describe::enum_from_string(event.detail.c_str(), action)) {
+        for (auto& fault : faults_) {
+            fault.ended = fault.action == action ? std::min(fault.ended, event.at) : fault.ended;
+        }
     }
 }
 
 bool Outages::excuses(const std::string& node, Duration deadline) const {
     return std::ranges::any_of(of_agent(node), [this, deadline](const Fault& fault) {
-        return fault.action != Action::partition_agent &&
+        return fault.stops_agent() &&
                was_leaderless(std::max(fault.began, deadline - excuse_window),
                               std::min(fault.ended, deadline));
     });

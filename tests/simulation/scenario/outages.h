@@ -17,6 +17,10 @@ public:
         std::string node;
         Duration began{0};
         Duration ended{0};
+
+        [[nodiscard]] bool stops_agent() const {
+            return action == Action::kill_agent || action == Action::pause_agent;
+        }
     };
 
     void add(const Event& event);
@@ -25,6 +29,7 @@ public:
     /// node's agent was dead or paused, and a fault had left the Lease unrenewed for 3 s.
     [[nodiscard]] bool excuses(const std::string& node, Duration deadline) const;
     [[nodiscard]] std::vector<Fault> of_agent(const std::string& node) const;
+    [[nodiscard]] const std::vector<Fault>& faults() const { return faults_; }
     /// When the Lease's present holder took it.
     [[nodiscard]] Duration leader_since() const { return leader_since_; }
 

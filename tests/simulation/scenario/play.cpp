@@ -12,20 +12,21 @@
 #include <boost/describe/enum_to_string.hpp>
 
 #include "simulation/scenario/deployment.h"
+#include "simulation/scenario/known_limits.h"
 #include "simulation/scenario/log_capture.h"
 
 namespace scout::simulation {
 namespace {
 
-/// For the agents to find a leader and the new launchers.
+/// The first leader creates the Plugin after 25 s, which this and the first warm-up cover.
+constexpr std::chrono::seconds install_time{15};
+/// For the agents to find the new launchers.
 constexpr std::chrono::seconds warm_up_time{15};
 /// After a fault, for a takeover and the programs' back-off.
 constexpr std::chrono::seconds recovery_time{30};
 /// After a migration, for the deletion of its source pod and for late commands.
 constexpr std::chrono::seconds linger_time{12};
 constexpr std::chrono::minutes phase_limit{8};
-/// Longer than any pod's own grace period.
-constexpr std::chrono::minutes eviction_max_grace{10};
 
 class Player {
 public:
@@ -39,10 +40,12 @@ public:
     }
 
     Outcome run() {
-        run_phase(scenario_.faults);
+        scheduler_.run_for(install_time);
+
         for (const auto& vm : scenario_.must_survive) {
             trace_.record({.what = Happened::must_survive, .vm = vm});
         }
+        run_phase(scenario_.faults);
         run_phase(scenario_.quiet);
         coverage_["excused"] = properties_.excused();
         return {.violation = properties_.violation(),
@@ -57,6 +60,7 @@ private:
             return;
         }
         waiting_.clear();
+        eviction_grace_ = phase.eviction_grace;
         for (const auto& vm : phase.vms) {
             vms_[vm.name] = vm;
             deployment_.model().add_vm(vm);
@@ -72,6 +76,7 @@ private:
         const auto limit = scheduler_.now() + phase_limit;
         while (!properties_.violation() && !has_settled() && scheduler_.now() < limit) {
             scheduler_.run_for(std::chrono::seconds{1});
+            avoid_known_limits();
         }
         properties_.check_settled(trace_.now(), deployment_.leftovers());
     }
@@ -85,6 +90,7 @@ private:
 
     void receive(const Event& event) {
         properties_.check(event);
+        limits_.add(event);
         ++coverage_[boost::describe::enum_to_string(event.what, "?")];
         if (event.what == Happened::migration_ended) {
             stay_busy(linger_time);
@@ -110,6 +116,7 @@ private:
     }
 
     void act(const Step& step, const VmSpec& vm) {
+        ++coverage_["steps"];
         ++coverage_[boost::describe::enum_to_string(step.action, "?")];
         if (step.action == Action::evict || step.action == Action::delete_pod) {
             trace_.record({.what = Happened::stop_requested, .vm = vm.name});
@@ -118,7 +125,7 @@ private:
 
         switch (step.action) {
             case Action::evict:
-                return model.evict(vm.name, eviction_max_grace);
+                return model.evict(vm.name, eviction_grace_);
             case Action::delete_pod:
                 return model.delete_pod(vm.name);
             case Action::migrate:
@@ -131,37 +138,71 @@ private:
     }
 
     void begin_fault(const Step& step, const std::string& node) {
-        auto& lane_busy_until = lanes_[lane_of(step.action)];
-        if (scheduler_.now() <= lane_busy_until) {
+        const auto lane = lane_of(step.action);
+        if (faults_.contains(lane)) {
             return;
         }
-        lane_busy_until = scheduler_.now() + step.lasts;
+        if (scenario_.avoids_known_limits &&
+            limits_.forbids({.action = step.action, .node = node, .began = trace_.now()})) {
+            ++coverage_["avoided"];
+            return;
+        }
         stay_busy(step.lasts + recovery_time);
         const std::string name = boost::describe::enum_to_string(step.action, "?");
         ++coverage_[name];
-        trace_.record({.what = Happened::fault_began,
-                       .vm = step.vm,
-                       .node = node,
-                       .detail = name,
-                       .span = step.lasts});
-        const Event ended{
-            .what = Happened::fault_ended, .vm = step.vm, .node = node, .detail = name};
-        scheduler_.after(step.lasts, [this, ended, heal = deployment_.inject(step, node)] {
-            trace_.record(ended);
-            heal();
-        });
+        ++coverage_["steps"];
+        const Event event{.what = Happened::fault_began,
+                          .vm = step.vm,
+                          .node = node,
+                          .detail = name,
+                          .span = step.lasts};
+        trace_.record(event);
+        faults_[lane] = {.event = event,
+                         .heal = deployment_.inject(step, node),
+                         .end = scheduler_.after(step.lasts, [this, lane] { end_fault(lane); })};
     }
+
+    void end_fault(Lane lane) {
+        auto fault = std::move(faults_.extract(lane).mapped());
+        scheduler_.cancel(fault.end);
+        fault.event.what = Happened::fault_ended;
+        trace_.record(fault.event);
+        fault.heal();
+    }
+
+    void avoid_known_limits() {
+        for (const auto lane : {Lane::agent, Lane::leader}) {
+            const auto fault = faults_.find(lane);
+            if (!scenario_.avoids_known_limits || fault == faults_.end()) {
+                continue;
+            }
+            const auto& event = fault->second.event;
+            if (lane == Lane::agent ? limits_.needs_agent(event.node, trace_.now())
+                                    : event.detail == "pause_leader" && limits_.needs_webhooks()) {
+                ++coverage_["avoided"];
+                end_fault(lane);
+            }
+        }
+    }
+
+    struct ActiveFault {
+        Event event;
+        std::function<void()> heal;
+        Scheduler::EventId end;
+    };
 
     const Scenario& scenario_;
     Scheduler scheduler_;
     Trace trace_;
     LogCapture logs_;
     Properties properties_;
+    KnownLimits limits_{properties_, scenario_.cluster.plugins};
     Coverage coverage_;
     std::map<std::string, VmSpec> vms_;
     std::vector<Step> waiting_;  ///< for their events
-    std::map<Lane, SteadyTime> lanes_;
+    std::map<Lane, ActiveFault> faults_;
     SteadyTime busy_until_;
+    std::chrono::seconds eviction_grace_{0};
     Deployment deployment_;
 };
 

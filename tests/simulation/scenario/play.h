@@ -11,7 +11,7 @@
 
 namespace scout::simulation {
 
-/// How often each event and each action happened, by name, and "excused" shutdowns.
+/// How often each event and each action happened, by name. Also "steps", "excused" and "avoided".
 using Coverage = std::map<std::string, std::uint64_t>;
 
 struct Outcome {

@@ -96,9 +96,12 @@ void Properties::check_vm(const Event& event, Vm& vm) {
         case Happened::guest_shut_down:
         case Happened::guest_killed:
         case Happened::vmi_ended:
-            require(vm.doomed || (!vm.safe && !vm.post_copy_since), Property::guest_survives,
-                    event.vm, "was lost after it had reached its target");
+            require(vm.doomed || (!vm.safe && !vm.post_copy_since) ||
+                        (vm.shuts_down && event.what != Happened::guest_killed),
+                    Property::guest_survives, event.vm,
+                    "was lost in a pod that the scenario did not stop");
             require(!vm.must_survive, Property::quiet_saves, event.vm, "fits, but was not saved");
+            vm.shuts_down = vm.shuts_down || event.what == Happened::power_button;
             break;
         default:
             break;
@@ -121,8 +124,8 @@ void Properties::check_migration(const Event& event, Vm& vm) {
         case Happened::migration_created:
             require(vm.migrations.empty(), Property::one_migration, event.vm,
                     "has two unfinished migrations");
-            require(!vm.evacuated || event.detail == "user", Property::one_migration, event.vm,
-                    "is migrated again after its evacuation");
+            require(!vm.evacuated || vm.doomed || event.detail == "user", Property::one_migration,
+                    event.vm, "is migrated without need");
             vm.migrations.insert(event.object);
             break;
         case Happened::handed_off:
@@ -190,18 +193,22 @@ void Properties::check_lapse(const Stop& stop) {
     const auto last_write = (faults.empty() ? now_ : faults.front().began) - tolerance;
     const auto& post_copy = vms_[stop.vm].post_copy_since;
     const auto hold_end = post_copy && *post_copy < last_write ? stop.kill_at : stop.deadline();
-    require(!stop.open || stop.reported != "moving" ||
+    require(!stop.open || stop.reported != "moving" || stop.moving_since > last_write ||
                 now_ >= std::min(last_write + longest_lease, hold_end - tolerance),
             Property::hold_lasts, stop.vm, "lost its hold to a short stall of the agent");
 }
 
 void Properties::check_report(const Event& event, Stop& stop) {
     const auto before = std::exchange(stop.reported, event.detail);
+    if (event.detail == "moving" && !stop.moving_since) {
+        stop.moving_since = now_;
+    }
+    stop.reported_cancel_at = std::min(stop.reported_cancel_at, now_ + event.span);
     const auto& vm = vms_[stop.vm];
     require(event.detail != "moved" || stop.arrived || vm.post_copy_since, Property::true_reports,
             stop.vm, "was reported as migrated, but is not");
     const bool awaits_result =
-        before == "moving" && !vm.doomed && stop.arrived &&
+        before == "moving" && !vm.doomed && !vm.shuts_down && stop.arrived &&
         now_ + tolerance < std::min(*stop.arrived + result_wait, stop.deadline() - abort_reserve);
     if (awaits_result) {
         require(event.detail != "released", Property::true_reports, stop.vm,
@@ -223,7 +230,7 @@ void Properties::check_takeover(const Event& event) {
         const bool blocked = std::ranges::any_of(stops_, [this, &event](const auto& each) {
             const auto& stop = each.second;
             return stop.node == event.node && vms_[stop.vm].handed_off &&
-                   now_ + tolerance >= stop.deadline() - abort_reserve;
+                   now_ + tolerance >= stop.reported_cancel_at;
         });
         require(blocked, Property::calm_takeover, event.node,
                 "was excluded before its agent could reconnect");

@@ -18,7 +18,7 @@ namespace scout::simulation {
 /// README.md states each one.
 BOOST_DEFINE_FIXED_ENUM_CLASS(Property, std::uint8_t, one_migration, hold_ends, hold_lasts,
                               shutdown_in_time, guest_survives, true_reports, calm_takeover,
-                              quiet_saves, settles)
+                              quiet_saves, settles, commands, withdrawal)
 
 struct Violation {
     Property property{};
@@ -31,17 +31,6 @@ struct Violation {
 /// Checks a history event by event. It shares no code or constant with the product.
 class Properties {
 public:
-    void check(const Event& event);
-    /// Ends a phase. `leftovers` names what should be gone by now.
-    void check_settled(Duration now, const std::vector<std::string>& leftovers);
-
-    /// The first one.
-    [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
-    /// No guest is in a stopping pod, and no migration is unfinished.
-    [[nodiscard]] bool is_idle() const;
-    [[nodiscard]] unsigned excused() const { return excused_; }
-
-private:
     /// The stop of the pod that runs a guest.
     struct Stop {
         std::string vm;
@@ -52,16 +41,36 @@ private:
         bool judged = false;  ///< its shutdown
         std::optional<Duration> arrived;
         std::string reported;
+        Duration reported_cancel_at = Duration::max();  ///< the earliest
+        std::optional<Duration> moving_since;           ///< the first report of that state
 
         [[nodiscard]] Duration deadline() const;
     };
+
+    void check(const Event& event);
+    /// Ends a phase. `leftovers` names what should be gone by now.
+    void check_settled(Duration now, const std::vector<std::string>& leftovers);
+
+    /// The first one.
+    [[nodiscard]] const std::optional<Violation>& violation() const { return violation_; }
+    /// No guest is in a stopping pod, and no migration is unfinished.
+    [[nodiscard]] bool is_idle() const;
+    [[nodiscard]] unsigned excused() const { return excused_; }
+    [[nodiscard]] const Outages& outages() const { return outages_; }
+    [[nodiscard]] const std::map<std::string, Stop>& stops() const { return stops_; }
+    [[nodiscard]] bool was_handed_off(const std::string& vm) const {
+        return vms_.at(vm).handed_off;
+    }
+
+private:
     struct Vm {
         std::set<std::string> migrations;  ///< the unfinished ones
         std::optional<Duration> post_copy_since;
         bool handed_off = false;  ///< ever
-        bool safe = false;        ///< it has migrated, and the scenario has not stopped it since
+        bool safe = true;         ///< the scenario has not stopped the pod that runs the guest
         bool evacuated = false;   ///< safe after a stop
         bool doomed = false;      ///< by its owner or by a crash
+        bool shuts_down = false;
         bool must_survive = false;
     };
 

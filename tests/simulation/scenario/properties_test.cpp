@@ -31,6 +31,7 @@ Event at(Duration time, Happened what, const std::string& detail = {}, Duration 
 /// The stop begins at 0 s, so its deadline is at 50 s.
 std::optional<Property> violated(std::vector<Event> events) {
     Properties properties;
+    properties.check(at(0s, stop_requested));
     properties.check(at(0s, stop_began, {}, 60s));
     std::ranges::stable_sort(events, {}, &Event::at);
     for (const auto& event : events) {
@@ -107,6 +108,11 @@ TEST(PropertiesTest, OnlyTheScenarioMayStopAMigratedGuest) {
     const auto arrived = at(9s, guest_arrived);
     EXPECT_EQ(violated({arrived, at(10s, stop_requested), at(11s, power_button)}), nothing);
     EXPECT_EQ(violated({arrived, at(10s, stop_began), at(11s, power_button)}), guest_survives);
+    EXPECT_EQ(violated({at(1s, power_button), arrived, at(10s, guest_shut_down)}), nothing);
+    EXPECT_EQ(violated({at(1s, power_button), arrived, at(10s, guest_killed)}), guest_survives);
+    auto untouched = at(1s, power_button);
+    untouched.vm = "b";
+    EXPECT_EQ(violated({untouched}), guest_survives);
 }
 
 TEST(PropertiesTest, ReportsMatchWhatHappened) {

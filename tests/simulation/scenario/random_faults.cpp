@@ -24,15 +24,25 @@ public:
     void fill() {
         phase_.vms.push_back(dice_.quick_vm("a"));
         phase_.steps.push_back(dice_.stop("a", first_stop));
+        if (dice_.chance(0.08)) {
+            harmless_fault();
+            return;
+        }
         const auto theme = dice_.one_of(
             {&FaultPhase::mixed_faults, &FaultPhase::mixed_faults, &FaultPhase::mixed_faults,
              &FaultPhase::late_takeover, &FaultPhase::late_takeover, &FaultPhase::unreported_start,
              &FaultPhase::stale_caches, &FaultPhase::stall_at_deadline});
         (this->*theme)();
         for (const auto* const name : {"b", "c", "d"}) {
-            if (dice_.chance(0.4)) {
+            // After a wait for a slot, post-copy would outlast the grace period.
+            if (!a().post_copy_after && dice_.chance(0.25)) {
                 add_bystander(name);
             }
+        }
+        // Otherwise every stop would meet the same moment of the agent's polls.
+        const auto shift = dice_.between(0s, 10s);
+        for (auto& step : phase_.steps) {
+            step.delay += step.after ? 0ms : shift;
         }
     }
 
@@ -66,8 +76,19 @@ private:
         phase_.steps.push_back(step);
     }
 
+    /// A VM with time to spare survives one short fault.
+    void harmless_fault() {
+        a().grace = 90s;
+        scenario_.must_survive.push_back(a().name);
+        auto step = fault(dice_.one_of({Lane::agent, Lane::leader, Lane::api}));
+        step.lasts = dice_.between(1s, 8s);
+        add_at(step, first_stop + dice_.between(2s, 6s));
+    }
+
     /// Each lane has its own rate. Its faults begin at, end at or span one moment.
     void mixed_faults() {
+        a().grace = dice_.one_of({15s, 30s, 30s, 60s});
+        phase_.eviction_grace = dice_.one_of({40s, 600s, 600s});
         vary(a());
         const auto copy = first_stop + start_up_of(a());
         const auto moment = dice_.one_of(
@@ -96,13 +117,13 @@ private:
     /// A new leader inherits a stop that is about to run out of time.
     void late_takeover() {
         make_late(a());
-        if (dice_.chance(0.3)) {
+        if (!a().prestop && dice_.chance(0.7)) {
             a().target_start_time = 100s;
         }
         auto leader = fault(Lane::leader);
         leader.lasts = dice_.between(18s, 35s);
-        add_at(leader, deadline() - takeover_time - dice_.between(2s, 24s));
-        if (dice_.chance(0.7)) {
+        add_at(leader, deadline() - takeover_time - dice_.between(-2s, dice_.one_of({10s, 24s})));
+        if (dice_.chance(0.65)) {
             auto agent = fault(Lane::agent);
             agent.lasts = dice_.between(20s, 35s);
             add_at(agent, deadline() - agent.lasts + dice_.between(-5s, 10s));
@@ -139,13 +160,13 @@ private:
     void stall_at_deadline() {
         a().prestop = true;
         make_late(a());
-        if (dice_.chance(0.5)) {
+        if (scenario_.escalation == "none" && dice_.chance(0.5)) {
             a().post_copy_after = 30s;
             a().final_copy_time = deadline_of(a()) - start_up_of(a()) - 30s + dice_.between(0s, 4s);
         } else {
             a().abort_time = dice_.between(1s, 3s);
         }
-        add_at(fault(Lane::agent), deadline() - dice_.between(0s, 5s));
+        add_at(fault(Lane::agent), deadline() - dice_.between(0s, dice_.one_of({2s, 5s})));
     }
 
     /// Its migration looks on time until the deadline.
@@ -174,6 +195,9 @@ private:
         vm.node = dice_.one_of({"n1", "n1", "n1", "n2"});
         vary(vm);
         phase_.vms.push_back(vm);
+        if (dice_.chance(0.1)) {
+            return;
+        }
         const auto stop = first_stop + dice_.one_of({0ms, dice_.between(0s, 20s)});
         phase_.steps.push_back(dice_.stop(name, stop));
         if (dice_.chance(0.2)) {
@@ -185,7 +209,7 @@ private:
     }
 
     Dice& dice_;
-    const Scenario& scenario_;
+    Scenario& scenario_;
     Phase& phase_;
 };
 

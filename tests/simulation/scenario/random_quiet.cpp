@@ -22,6 +22,7 @@ void quiet_burst(Dice& dice, Scenario& scenario) {
         if (scenario.quiet.vms.size() < count) {
             auto vm = dice.quick_vm(name);
             vm.grace += scenario.escalation == "none" ? 0s : 7s;  // for the dirty rate
+            vm.grace += vm.prestop ? 0s : 10s;  // a poll can date its SIGTERM that much too early
             add_survivor(scenario, vm, dice.stop(name, dice.between(0s, 2s)));
         }
     }
@@ -54,33 +55,30 @@ void quiet_retry(Dice& dice, Scenario& scenario) {
     add_survivor(scenario, patient, stop);
 }
 
-/// A VM that needs most of its time is stopped while another one backs off.
-void quiet_back_off(Dice& dice, Scenario& scenario) {
-    auto failing = dice.quick_vm("p");
-    failing.prestop = true;
-    failing.grace = 90s;
-    failing.failing_copies = 10;
-    failing.failed_target_time = 1s;
-    scenario.quiet.vms.push_back(failing);
-    scenario.quiet.steps.push_back(dice.stop("p", 0s));
-    auto large = dice.quick_vm("q");
-    large.prestop = true;
-    large.grace = 70s;
-    large.copy_time = deadline_of(large) - start_up_of(large) - dice.between(7s, 12s);
-    auto stop = dice.stop("q", dice.between(1s, 3s));
-    stop.after = Happened::migration_ended;
-    stop.of = "p";
-    stop.occurrence = 5;
-    add_survivor(scenario, large, stop);
+/// Two VMs retry on two slots. The urgent one waits for its failed target pod to end, and the other
+/// needs most of its time.
+void quiet_two_retries(Dice& dice, Scenario& scenario) {
+    auto vm = dice.quick_vm("p");
+    vm.prestop = true;
+    vm.memory_mib = 64;
+    vm.earlier_failures = 5;
+    vm.failing_copies = 1;
+    vm.failure_time = 1s;
+    vm.failed_target_time = dice.between(8s, 15s);
+    add_survivor(scenario, vm, dice.stop("p", 0s));
+    vm.name = "q";
+    vm.grace = 45s;
+    vm.failed_target_time = 1s;
+    vm.copy_time = deadline_of(vm) - 2 * start_up_of(vm) - dice.between(12s, 14s);
+    add_survivor(scenario, vm, dice.stop("q", dice.between(0s, 1s)));
 }
 
 }  // namespace
 
 void add_quiet_phase(Dice& dice, Scenario& scenario) {
-    const bool contended = scenario.cluster.slots_per_node == 1 && scenario.escalation == "none";
-    if (contended && dice.chance(0.3)) {
-        dice.one_of({quiet_retry, quiet_retry, quiet_back_off})(dice, scenario);
-    } else if (dice.chance(0.15)) {
+    if (scenario.escalation == "none" && dice.chance(0.2)) {
+        (scenario.cluster.slots_per_node == 1 ? quiet_retry : quiet_two_retries)(dice, scenario);
+    } else if (dice.chance(0.3)) {
         quiet_round_trip(dice, scenario);
     } else {
         quiet_burst(dice, scenario);

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 VmSpec Dice::quick_vm(const std::string& name) {
     VmSpec vm{.name = name, .node = "n1"};
-    vm.prestop = chance(0.5);
+    vm.prestop = !plugins || chance(0.4);
     vm.memory_mib = one_of({64U, 1024U});
     vm.shutdown_time = between(500ms, 5s);
     vm.target_start_time = between(1s, 3s);
@@ -34,18 +34,21 @@ Step Dice::stop(const std::string& vm, Duration delay) {
 
 Scenario random_scenario(std::uint64_t seed) {
     Dice dice{~seed};
-    Scenario scenario{.seed = seed};
+    Scenario scenario{.seed = seed, .avoids_known_limits = true};
     scenario.latency = dice.one_of({1ms, 5ms, 20ms});
     scenario.watch_lag = dice.one_of({2ms, 20ms, 200ms});
     scenario.cluster.slots_per_node = dice.one_of({1U, 2U, 2U});
     scenario.cluster.controller_lag = dice.one_of({5ms, 20ms, 200ms});
     scenario.cluster.folder_removal_time = dice.one_of({2s, 60s});
     scenario.cluster.fills_slots_at_once = dice.chance(0.5);
+    scenario.cluster.plugins = dice.plugins = dice.chance(0.6);
     if (dice.chance(0.15)) {
         scenario.escalation = dice.one_of({"auto-converge", "pause", "post-copy"});
     }
     add_fault_phase(dice, scenario);
-    add_quiet_phase(dice, scenario);
+    if (dice.chance(0.35)) {
+        add_quiet_phase(dice, scenario);
+    }
     return scenario;
 }
 

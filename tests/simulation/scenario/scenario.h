@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -57,6 +58,7 @@ struct Step {
 struct Phase {
     std::vector<VmSpec> vms;
     std::vector<Step> steps;
+    std::chrono::seconds eviction_grace{600};  ///< the kubelets' evictionMaxPodGracePeriod
 };
 
 /// Everything that decides a run.
@@ -68,7 +70,8 @@ struct Scenario {
     Duration watch_lag{20};
     Phase faults;
     Phase quiet;                            ///< begins when the programs have recovered
-    std::vector<std::string> must_survive;  ///< the VMs of the quiet phase that fit
+    std::vector<std::string> must_survive;  ///< the VMs whose migrations fit
+    bool avoids_known_limits = false;       ///< by skipping a fault, or ending it early
 };
 
 }  // namespace scout::simulation

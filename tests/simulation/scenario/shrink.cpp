@@ -19,15 +19,17 @@ namespace scout::simulation {
 BOOST_DESCRIBE_STRUCT(VmSpec, (),
                       (name, node, prestop, grace, migratable, schedulable, memory_mib, dirty_mib_s,
                        shutdown_time, target_start_time, prepare_time, copy_time,
-                       converged_copy_time, final_copy_time, failing_copies, earlier_failures,
-                       post_copy_after, abort_time, report_time, source_exit_time,
+                       converged_copy_time, final_copy_time, failing_copies, failure_time,
+                       earlier_failures, post_copy_after, abort_time, report_time, source_exit_time,
                        failed_target_time, undefine_time, descending_pod_uids))
 BOOST_DESCRIBE_STRUCT(ClusterSpec, (),
-                      (slots_per_node, controller_lag, folder_removal_time, fills_slots_at_once))
+                      (slots_per_node, plugins, controller_lag, folder_removal_time,
+                       fills_slots_at_once))
 BOOST_DESCRIBE_STRUCT(Step, (), (action, vm, after, of, occurrence, delay, lasts, reset))
-BOOST_DESCRIBE_STRUCT(Phase, (), (vms, steps))
+BOOST_DESCRIBE_STRUCT(Phase, (), (vms, steps, eviction_grace))
 BOOST_DESCRIBE_STRUCT(Scenario, (),
-                      (seed, cluster, escalation, latency, watch_lag, faults, quiet, must_survive))
+                      (seed, cluster, escalation, latency, watch_lag, faults, quiet, must_survive,
+                       avoids_known_limits))
 
 namespace {
 
@@ -112,7 +114,7 @@ struct Shrinker {
 Scenario shrink(Scenario scenario, const std::function<bool(const Scenario&)>& fails) {
     Shrinker shrinker{.scenario = std::move(scenario), .fails = fails};
     auto& small = shrinker.scenario;
-    shrinker.simplify_members(small, {});
+    shrinker.simplify_members(small, {.avoids_known_limits = small.avoids_known_limits});
     shrinker.remove_parts(small.faults);
     shrinker.remove_parts(small.quiet);
     shrinker.simplify_members(small.cluster, {});

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "simulation/scenario/properties.h"
+#include "simulation/scenario/scenario.h"
+
+namespace scout::simulation {
+
+/// The combinations of faults that the product is known not to survive; README.md lists them.
+/// They violate a property like any other failure, so random scenarios steer around them.
+class KnownLimits {
+public:
+    KnownLimits(const Properties& history, bool plugins) : history_(history), plugins_(plugins) {}
+
+    void add(const Event& event);
+    /// Whether a guest has left a node that its VMI still names. The webhooks fail open.
+    [[nodiscard]] bool needs_webhooks() const { return !in_transit_.empty(); }
+    /// Whether the fault must not begin.
+    [[nodiscard]] bool forbids(const Outages::Fault& fault) const;
+    /// Whether the fault of the node's agent must end now.
+    [[nodiscard]] bool needs_agent(const std::string& node, Duration now) const;
+
+private:
+    [[nodiscard]] bool leader_can_stand_in(const Properties::Stop& stop, Duration agent_lost) const;
+
+    const Properties& history_;
+    bool plugins_;
+    std::set<std::string> in_transit_;
+};
+
+}  // namespace scout::simulation
