@@ -30,14 +30,12 @@ constexpr std::chrono::minutes max_cancel_time{2};
 
 /// The step that ends a migration. While the VMI keeps its mark, KubeVirt replaces a deleted one;
 /// one that is not handed off does not block the shutdown, so it is left alone.
+/// The target pod is never deleted: an outage can hide that the guest already runs in it.
 std::optional<migration::EvacuationOrder> cancel_step(const migration::MoveFacts& move,
-                                                      const std::string& waiting_target,
+
                                                       bool mark_stays) {
     using migration::EvacuationStep;
     using migration::MovePhase;
-    if (move.phase == MovePhase::prepared && !waiting_target.empty()) {
-        return {{.step = EvacuationStep::delete_target, .object = waiting_target}};
-    }
     if (move.is_final() || move.deleting || (mark_stays && move.phase < MovePhase::prepared)) {
         return std::nullopt;
     }
@@ -45,6 +43,13 @@ std::optional<migration::EvacuationOrder> cancel_step(const migration::MoveFacts
 }
 
 }  // namespace
+
+bool is_shutting_down(const EvacuationView& view, const NamedEvacuation& named) {
+    const auto vmi = view.vmi(named);
+    const auto pod = view.pod(named.pod_uid);
+    return vmi && pod && vmi->phase == "Running" && !vmi->deletion && !pod->is_final() &&
+           vmi->node == pod->node;
+}
 
 AbandonedMigrations::AbandonedMigrations(const asio::any_io_executor& loop, Parts parts)
     : parts_(std::move(parts)), scope_(loop) {}
@@ -59,6 +64,10 @@ void AbandonedMigrations::add(const NamedEvacuation& named, const std::string& n
 bool AbandonedMigrations::is_needed(const Entry& entry) const {
     const auto vmi = parts_.view.vmi(entry.named);
     if (!vmi || vmi->node != entry.node || vmi->phase != "Running") {
+        return false;
+    }
+    if (entry.named.state == migration::EvacuationState::released &&
+        !is_shutting_down(parts_.view, entry.named)) {
         return false;
     }
     const auto& state = vmi->migration;
@@ -79,6 +88,9 @@ void AbandonedMigrations::poll() {
         }
         if (parts_.on_overdue) {
             parts_.on_overdue(entry.node);
+        }
+        if (entry.named.state == migration::EvacuationState::released) {
+            continue;  // the agent has left nothing to cancel
         }
         entry.busy = true;
         entry.next_try = now + cancel_retry_interval;
@@ -127,7 +139,7 @@ Task<bool> AbandonedMigrations::cancel(cluster::EvacuationSubject subject) {
     bool finished = !marked;
     for (const auto& move : listed.moves) {
         finished = finished && move.is_final();
-        if (auto order = cancel_step(move, vmi.waiting_target, mark_stays)) {
+        if (auto order = cancel_step(move, mark_stays)) {
             report(subject);
             static_cast<void>(co_await parts_.acts.carry_out(subject, *std::move(order)));
         }

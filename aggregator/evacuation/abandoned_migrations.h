@@ -19,6 +19,9 @@
 
 namespace scout::aggregator {
 
+/// Whether the guest of a released stop still runs in its pod, and the Plugin applies to it.
+[[nodiscard]] bool is_shutting_down(const EvacuationView& view, const NamedEvacuation& named);
+
 /// Cancels the migrations of evacuations whose agent is gone.
 ///
 /// KubeVirt does not shut a guest down while it migrates. Without its agent, a migration that takes

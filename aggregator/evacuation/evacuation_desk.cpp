@@ -18,8 +18,13 @@ using namespace std::chrono_literals;
 /// An agent counts on one of these being lost.
 constexpr auto tell_every = 10s;
 constexpr auto look_every = 1s;
-/// A live agent reports within half a second that it has given up.
-constexpr auto deadline_report_timeout = 2s;
+/// Near a deadline, an agent is probed after a short silence. After both times it counts as hung.
+constexpr auto probe_interval = 500ms;
+constexpr auto probe_timeout = 1500ms;
+constexpr auto probe_lead = probe_interval + probe_timeout;
+constexpr auto probe_poll_interval = 250ms;
+/// An agent that outlives a release by this time has seen to the power button.
+constexpr auto power_button_time = 3s;
 /// Of all nodes; more names are left out until others are gone.
 constexpr std::size_t most_entries = 20'000;
 
@@ -112,6 +117,7 @@ void EvacuationDesk::heard(SessionId session) {
         return;
     }
     found->second.heard_at = clock_.steady();
+    found->second.probed_at.reset();
     for (auto& [uid, entry] : found->second.entries) {
         entry.missed_deadline = false;
     }
@@ -131,12 +137,10 @@ void EvacuationDesk::close(SessionId session) {
     }
     for (const auto& [uid, entry] : found->second.entries) {
         const auto& named = entry.named;
-        if (entry.proven && named.cancel_in && sources_.elector.leads() &&
-            (is_held(named.state) || named.state == EvacuationState::given_up)) {
-            const auto cancel_at = std::min(entry.named_at + *named.cancel_in,
-                                            clock_.steady() + named.cancel_after_loss);
-            abandoned_.add(named, found->second.node,
-                           is_held(named.state) ? cancel_at : clock_.steady());
+        if (const auto deadline = deadline_of(found->second, entry)) {
+            const auto left =
+                named.state == EvacuationState::given_up ? 0ms : named.cancel_after_loss;
+            abandoned_.add(named, found->second.node, std::min(*deadline, clock_.steady() + left));
         }
     }
     orders_.forget(session);
@@ -162,24 +166,55 @@ bool EvacuationDesk::is_watched_by_agent(std::string_view vmi_uid) const {
     return any_proven(vmi_uid, [](const Entry& entry) { return !entry.missed_deadline; });
 }
 
+/// When the leader must act for a lost agent. A released stop needs the agent until the first
+/// press of the power button, because virt-handler calls it before that.
+std::optional<SteadyTime> EvacuationDesk::deadline_of(const Session& session,
+                                                      const Entry& entry) const {
+    const auto& named = entry.named;
+    const bool needs_agent = is_held(named.state) || named.state == EvacuationState::given_up ||
+                             (named.state == EvacuationState::released &&
+                              session.heard_at < entry.state_since + power_button_time &&
+                              is_shutting_down(view_, named));
+    if (!needs_agent || !entry.proven || !named.cancel_in || !sources_.elector.leads()) {
+        return std::nullopt;
+    }
+    return entry.named_at + *named.cancel_in;
+}
+
+/// Agents of every version respond to a request for a full report.
+bool EvacuationDesk::probe(SessionId id, Session& session) {
+    const auto now = clock_.steady();
+    if (!session.probed_at && now - session.heard_at >= probe_interval) {
+        session.probed_at = now;
+        v1::AggregatorMessage message;
+        message.mutable_want_full();
+        session.sink->send(id, message);
+    }
+    return session.probed_at && now - *session.probed_at >= probe_timeout;
+}
+
+bool EvacuationDesk::has_near_deadline() const {
+    const auto soon = clock_.steady() + probe_lead + look_every;
+    return std::ranges::any_of(naming_, [this, soon](SessionId id) {
+        return std::ranges::any_of(sessions_.at(id).entries, [this, id, soon](const auto& each) {
+            return deadline_of(sessions_.at(id), each.second).value_or(SteadyTime::max()) <= soon;
+        });
+    });
+}
+
 /// An agent that hangs keeps its stream open for longer than a guest's reserve lasts.
 void EvacuationDesk::take_over_missed_deadlines() {
-    if (!sources_.elector.leads()) {
-        return;
-    }
     const auto now = clock_.steady();
     for (const auto id : naming_) {
         auto& session = sessions_.at(id);
         for (auto& [uid, entry] : session.entries) {
-            const auto& named = entry.named;
-            if (!entry.proven || entry.missed_deadline || !named.cancel_in ||
-                !is_held(named.state)) {
+            const auto deadline = deadline_of(session, entry);
+            if (!deadline || entry.missed_deadline || now + probe_lead < *deadline) {
                 continue;
             }
-            const auto deadline = entry.named_at + *named.cancel_in;
-            if (now >= std::max(deadline, session.heard_at) + deadline_report_timeout) {
+            if (probe(id, session) && now >= *deadline) {
                 entry.missed_deadline = true;
-                abandoned_.add(named, session.node, deadline);
+                abandoned_.add(entry.named, session.node, *deadline);
             }
         }
     }
@@ -187,7 +222,7 @@ void EvacuationDesk::take_over_missed_deadlines() {
 
 bool EvacuationDesk::has_given_up(std::string_view vmi_uid) const {
     return any_proven(vmi_uid, [](const Entry& entry) {
-        return !entry.given_up_for.empty() || entry.missed_deadline;
+        return !entry.given_up_for.empty() || (entry.missed_deadline && is_held(entry.named.state));
     });
 }
 
@@ -274,6 +309,9 @@ bool EvacuationDesk::replace(SessionId id, Session& session, std::vector<NamedEv
         if (known != before.end() && is_same(known->second.named, named)) {
             entry = std::move(known->second);
             named_before = entry.named;
+        }
+        if (!named_before || named_before->state != named.state) {
+            entry.state_since = clock_.steady();
         }
         entry.named = std::move(named);
         entry.named_at = clock_.steady();
@@ -393,7 +431,8 @@ void EvacuationDesk::take_rules() {
 Task<> EvacuationDesk::run() {
     for (;;) {
         look_again();
-        const bool goes_on = co_await alarm_.wait(look_every);
+        const auto delay = has_near_deadline() ? probe_poll_interval : look_every;
+        const bool goes_on = co_await alarm_.wait(delay);
         if (!goes_on) {
             co_return;
         }

@@ -128,6 +128,7 @@ private:
         std::string told;     ///< the last facts
         SteadyTime told_at{};
         SteadyTime named_at{};
+        SteadyTime state_since{};
         /// The agent was silent at its deadline. Its next message clears this.
         bool missed_deadline = false;
         std::string given_up_for;  ///< the agent's last reason in the state given-up
@@ -141,6 +142,7 @@ private:
         std::string node;
         SessionSink* sink = nullptr;
         SteadyTime heard_at{};
+        std::optional<SteadyTime> probed_at;                ///< and not heard since
         std::map<std::string, Entry, std::less<>> entries;  ///< by uid of the VMI
         std::deque<v1::EvacuationResult> results;
         bool hook_served = false;  ///< virt-handler is answered on its node
@@ -179,6 +181,11 @@ private:
     template <class Predicate>
     [[nodiscard]] bool any_proven(std::string_view vmi_uid, Predicate matches) const;
     [[nodiscard]] bool is_watched_by_agent(std::string_view vmi_uid) const;
+    [[nodiscard]] std::optional<SteadyTime> deadline_of(const Session& session,
+                                                        const Entry& entry) const;
+    /// Returns whether the agent has failed to respond.
+    [[nodiscard]] bool probe(SessionId id, Session& session);
+    [[nodiscard]] bool has_near_deadline() const;
     void take_over_missed_deadlines();
     void look_again();
     void sweep_policies();

@@ -193,8 +193,7 @@ void InheritedDeadlines::note_deadline(const kube::Vmi& vmi,
 }
 
 /// Whether the migration still blocks the guest's shutdown after its final deadline.
-/// One without a reported start is cancelled by deleting its target pod. Right after an API
-/// outage, that status may be stale and the guest may already run in that pod.
+/// One without a reported start may already have finished, so its agent gets time to reconnect.
 bool InheritedDeadlines::is_overdue(const Deadline& deadline) const {
     const auto& due = deadline.times.with_agent;
     if (!due || parts_.clock.wall() < *due) {

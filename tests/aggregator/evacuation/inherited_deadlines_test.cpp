@@ -199,7 +199,8 @@ TEST_F(InheritedDeadlinesTest, TakesOverFromAnAgentThatIsSilentAtItsDeadline) {
     desk->on_overdue([&overdue](const std::string& node) { overdue = node; });
     open(1, "n1");
     name(1, "moving", {"web"}, "", {.cancel_in = 5s});
-    pass(6s);
+    pass(3s);
+    pass(1s);
     EXPECT_FALSE(is_cancelled());
     EXPECT_EQ(overdue, "");
     pass(1s);

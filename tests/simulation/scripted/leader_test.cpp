@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <map>
+#include <utility>
+
+#include "simulation/scenario/deployment.h"
+#include "simulation/scenario/log_capture.h"
+#include "simulation/scripted/script.h"
+
+namespace scout::simulation::scripted::leader_test {
+
+/// The migration is cancelled 47 s after the deletion, and the guest's deadline is 3 s later.
+Scenario late_migration(Duration abort_time, Step fault) {
+    return {.faults = {.vms = {{.name = "a",
+                                .node = "n1",
+                                .memory_mib = 64,
+                                .copy_time = 100s,
+                                .abort_time = abort_time}},
+                       .steps = {{.action = delete_pod}, std::move(fault)}}};
+}
+
+TEST(HungAgent, TheLeaderLeavesTheAbortItsPlannedTime) {
+    EXPECT_TRUE(passes(late_migration(3s, {.action = pause_agent, .delay = 46s, .lasts = 30s})));
+}
+
+TEST(HungAgent, TheLeaderReleasesAStopThatWasGivenUp) {
+    EXPECT_TRUE(
+        passes(late_migration(500ms, {.action = pause_agent, .delay = 47'800ms, .lasts = 30s})));
+}
+
+TEST(HungAgent, AShortStallExcludesNoNode) {
+    auto outcome = play(late_migration(3s, {.action = pause_agent, .delay = 48s, .lasts = 1s}));
+    EXPECT_FALSE(outcome.violation);
+    EXPECT_EQ(outcome.coverage["node_excluded"], 0U);
+}
+
+TEST(HungAgent, AGuestThatIsShuttingDownCostsNoOtherVmItsHold) {
+    VmSpec slow{.name = "a", .node = "n1", .prestop = false};
+    slow.migratable = false;
+    slow.grace = 120s;
+    slow.shutdown_time = 55s;
+    VmSpec waiting{.name = "b", .node = "n1", .prestop = false};
+    waiting.grace = 120s;
+    waiting.target_start_time = 60s;
+    auto outcome = play({.faults = {.vms = {slow, waiting},
+                                    .steps = {{.action = evict},
+                                              {.action = delete_pod, .vm = "b"},
+                                              {.action = pause_agent, .delay = 46s, .lasts = 4s}},
+                                    .eviction_grace = 60s}});
+    EXPECT_FALSE(outcome.violation);
+    EXPECT_EQ(outcome.coverage["node_excluded"], 0U);
+    EXPECT_EQ(outcome.coverage["guest_arrived"], 1U);
+}
+
+TEST(RollingUpdate, TheNextAgentKeepsTheHold) {
+    Scheduler scheduler{1};
+    Trace trace{scheduler, false};
+    const LogCapture logs{scheduler, trace};
+    std::map<Happened, unsigned> counts;
+    trace.subscribe([&counts](const Event& event) { ++counts[event.what]; });
+    const Scenario scenario;
+    Deployment deployment{scheduler, trace, scenario};
+    scheduler.run_for(30s);
+    deployment.model().add_vm({.name = "a", .node = "n1", .memory_mib = 64, .copy_time = 20s});
+    scheduler.run_for(5s);
+    deployment.model().delete_pod("a");
+    scheduler.run_for(2s);
+    deployment.agent("n1").replace();
+    scheduler.run_for(60s);
+    EXPECT_EQ(counts[hook_lapsed], 0U);
+    EXPECT_EQ(counts[migration_created], 1U);
+    EXPECT_EQ(counts[vmi_switched], 1U);
+}
+
+}  // namespace scout::simulation::scripted::leader_test
