@@ -41,8 +41,9 @@ build() {
 }
 
 # Builds the programs in the quickest way, into build/dev/bin.
+# shellcheck disable=SC2120  # the arguments are optional further targets
 build_programs() {
-    build dev scoutctl virt-scout-agent virt-scout-aggregator -- -DBUILD_TESTING=OFF -DSCOUT_BENCH=OFF
+    build dev scoutctl virt-scout-agent virt-scout-aggregator "$@" -- -DBUILD_TESTING=OFF -DSCOUT_BENCH=OFF
 }
 
 # The JUnit reports of this run, for summarise_tests.
