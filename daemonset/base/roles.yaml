@@ -58,7 +58,7 @@ rules:
   - apiGroups: [subresources.kubevirt.io]
     resources: [virtualmachineinstances/evacuate, virtualmachineinstances/evacuate/cancel]
     verbs: [update]
-  # ... a migration that was handed off and has not started ends with its target pod alone
+  # ... only replicas of 0.8.0 use this, during an upgrade: they delete the target pod of a cancelled migration
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]

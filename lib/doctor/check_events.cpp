@@ -2,6 +2,7 @@
 // Why libvirt's domain events are missing. All are warnings, because no VM's protection needs them.
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,6 +49,12 @@ constexpr auto events_obstacles = std::to_array<EventsObstacle>({
      .cause = "the libvirt of some launchers does not respond",
      .cure = "The listener keeps trying, and the logs name the launchers. Check their storage and "
              "CPU limits."},
+    {.state = "no-socket",
+     .code = "events-no-socket",
+     .cause = "the listener is not connected to the libvirt of some running VMs",
+     .cure = "If a VM has just started or stopped, check again. Otherwise check that "
+             "kubelet.rootDir is the kubelet's folder, and that the launchers have the socket "
+             "/run/libvirt/virtqemud-sock."},
     {.state = "",
      .code = "events-unread",
      .cause = "the listener cannot use the libvirt socket of some launchers",
@@ -108,26 +115,42 @@ struct NodeEvents {
         check->add(std::move(finding));
     }
 
-    void examine(const fleet::AgentStatus& agent) const {
+    void examine(const fleet::AgentStatus& agent, std::int64_t vms) const {
         const auto health = agent.listener.value_or(migration::ListenerHealth{});
         if (health.state == "off") {
             auto finding = events_old_agent(*installation);
             finding.nodes = {node};
             check->add(std::move(finding));
         } else if (health.state != "listening") {
-            report(health.state, health.state);
+            report(health.state == "pods-unreadable" ? "no-socket" : health.state, health.state);
         }
         for (const auto& [state, count] : health.launchers) {
+            vms -= state == "connecting" ? 0 : count;
             if (count > 0 && state != "connected" && state != "connecting") {
                 report(state, fmt::format("{} {}", count, state));
             }
         }
+        if (health.state == "listening" && vms > 0) {
+            report("no-socket", fmt::format("{} not connected", vms));
+        }
     }
 };
+
+/// A migrating VM is left out, because its source's libvirt ends before its node name changes.
+ByName<std::int64_t> settled_vms_by_node(const Input& input) {
+    ByName<std::int64_t> counts;
+    for (const auto& vmi : input.dump.objects.vmis) {
+        if (vmi.phase == "Running" && !(vmi.migration && vmi.migration->is_under_way())) {
+            ++counts[std::string{vmi.node.view()}];
+        }
+    }
+    return counts;
+}
 
 void check_listeners(const Installation& installation, Check& check) {
     const auto reported = reported_agents(installation.input);
     const auto pods = agent_pods(installation);
+    auto vms = settled_vms_by_node(installation.input);
     unsigned reporting = 0;
     // check_agents() reports the nodes whose agent is absent or silent.
     for (const auto* node : installation.vm_nodes) {
@@ -139,7 +162,7 @@ void check_listeners(const Installation& installation, Check& check) {
         if (events.pod != nullptr && lacks_only_listener(*events.pod)) {
             events.report("no-listener", pod_state(*events.pod));
         } else if (reported && reported->contains(name) && reported->at(name)->fresh) {
-            events.examine(*reported->at(name));
+            events.examine(*reported->at(name), vms[name]);
             ++reporting;
         }
     }

@@ -36,6 +36,7 @@ DEFAULT_KUBELET = {"hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": MEMOR
                    "signals": SIGNALS}
 TUNED_KUBELET = {"evictionMaxPodGraceSeconds": 300, "softThresholds": MEMORY + DISKS, "shutdownGraceSeconds": 300,
                  "hardThresholds": MEMORY + DISKS, "hardOnlyThresholds": ["nodefs.inodesFree"]}
+LISTENING = {"state": "listening", "launchers": [{"state": "connected", "count": 100}]}
 HOOK = {"preStop": {"exec": {"command": ["/bin/bash", "-c", "# virt-scout: delay SIGTERM while the VM migrates\n"]}}}
 
 
@@ -85,7 +86,7 @@ class Installed(Cluster):
         set_condition(self.config, "InForce", True, 60, reason="Obeyed")
         set_condition(self.config, "Protecting", True, 60, reason="PreStopHook")
         self.reports = {node: {"node": node, "version": "0.7.0", "fresh": True, "kubeletConfigRead": True,
-                               "kubelet": dict(TUNED_KUBELET), "listener": {"state": "listening"}} for node in NODES}
+                               "kubelet": dict(TUNED_KUBELET), "listener": LISTENING} for node in NODES}
         self.status = self.add("query.virt-scout.io/v1alpha1", "AggregatorStatus", "status", None)
         self.status["status"] = {"version": "0.7.0", "hearsAgents": True, "agents": list(self.reports.values())}
 
@@ -226,6 +227,15 @@ class DoctorTest(DoctorCase):
             self.assertEqual(self.expect(0, f"events-{code}")["nodes"], ["n2"])
         for self.cluster.reports["n2"]["listener"] in (launchers("connected"), launchers("connecting"), launchers("hanging", 0)):
             self.expect(0)
+
+    def test_a_running_vm_needs_a_connected_socket(self):
+        self.cluster.reports["n2"]["listener"] = {"state": "listening"}
+        for self.cluster.reports["n1"]["listener"] in (
+                {"state": "listening"}, {"state": "pods-unreadable"},
+                {"state": "listening", "launchers": [{"state": "connecting", "count": 1}]}):
+            self.assertEqual(self.expect(0, "events-no-socket")["nodes"], ["n1"])
+        self.cluster.reports["n1"]["listener"]["launchers"][0]["state"] = "connected"
+        self.expect(0)
 
     def test_a_crashed_listener_does_not_make_the_agent_unready(self):
         pod = self.cluster.get("Pod", f"{AGENT}-n2")

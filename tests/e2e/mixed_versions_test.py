@@ -164,7 +164,8 @@ class OldAgentsTest(MixedTest):
             return [(each["code"], each["status"]) for each in self.scoutctl("doctor")["findings"]
                     if each["check"] == "versions"]
         # This tree has the previous release's version until the next release is prepared.
-        old, new = (subprocess.check_output([folder / "virt-scout-agent", "--version"]) for folder in (OLD, self.bin))
+        old, new = (subprocess.check_output([folder / "virt-scout-agent", "--version"]).split()[1]
+                    for folder in (OLD, self.bin))
         self.until(lambda: versions() == [("versions-ok", "ok") if old == new else ("agent-rollout", "warning")])
 
     def test_6_an_old_agent_measures_dirty_rates(self):

@@ -174,7 +174,9 @@ class HelmTest(unittest.TestCase):
                               timeout=120, check=False)
         if done.returncode == 2:
             return [{"code": done.stderr}]
-        return [each for each in json.loads(done.stdout)["findings"] if each["status"] != "ok"]
+        # The stand-in's launchers have no libvirt.
+        return [each for each in json.loads(done.stdout)["findings"]
+                if each["status"] != "ok" and each["code"] != "events-no-socket"]
 
     def inventory(self):
         """Every object but Events and the VMs' own, and the labels and annotations of nodes and namespaces."""

@@ -29,7 +29,7 @@ VERSION = re.search(r"image: virt-scout:(\S+)", (ROOT / "daemonset/base/agent.ya
 TAGS = {"default": VERSION, "libvirt": f"{VERSION}-libvirt", "arm64": f"{VERSION}-arm64"}
 FULL_NAME = f"docker.io/library/virt-scout:{VERSION}"
 PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator", "virt-scout-listener")
-SIZE_LIMIT = 90_000_000
+SIZE_LIMIT = 112_000_000  # libvirt's client and its libraries take 22 MB
 # As in a pod: a read-only root, with writable folders for state and scratch files.
 ENTER = """set -e
 root=$1 work=$2 && shift 2
