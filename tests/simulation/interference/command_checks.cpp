@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <utility>
 #include <variant>
 
 namespace scout::simulation {
@@ -12,7 +13,7 @@ using migration::EvacuationStep;
 using migration::StepOutcome;
 
 void CommandChecks::received(const agent::Request& request) {
-    known_.heard_at = scheduler_.now();
+    known_.heard_at = known_.received_at = scheduler_.now();
     if (const auto* const rules = std::get_if<agent::EvacuationRules>(&request)) {
         known_.rules = *rules;
     } else if (const auto* const result = std::get_if<agent::EvacuationResult>(&request)) {
@@ -45,7 +46,7 @@ void CommandChecks::take(const agent::EvacuationResult& result) {
         take(result.moves);
     } else if (done && step == EvacuationStep::read_vmi &&
                (!result.vmi || result.vmi->facts.deleting)) {
-        known_.deleted_at = scheduler_.now();
+        known_.deleted = true;
     } else if (done && step == EvacuationStep::cancel_mark) {
         known_.unanswered_marks -= known_.mark_cancelled && known_.unanswered_marks > 0 &&
                                            scheduler_.now() > known_.marks_land_by
@@ -65,9 +66,16 @@ void CommandChecks::sent(const agent::EvacuationOrderMessage& command,
     if (step == EvacuationStep::stamp || step == EvacuationStep::evict ||
         step == EvacuationStep::create_move || step == EvacuationStep::escalate) {
         check_request(command.order, evacuation.cancel_at());
-    } else if (step == EvacuationStep::cancel_mark && known_.mark_cancelled) {
-        findings_.count("late marks");
-        require(known_.unanswered_marks > 0, "has its mark cancelled twice");
+    } else if (step == EvacuationStep::cancel_mark) {
+        // Replacing KubeVirt's evacuation and giving up each cancel the mark once.
+        const bool replaces = evacuation.state() == migration::EvacuationState::held;
+        if (std::exchange(known_.replaces, replaces) != replaces) {
+            known_.mark_cancelled = false;
+        }
+        if (known_.mark_cancelled) {
+            findings_.count("late marks");
+            require(known_.unanswered_marks > 0, "has its mark cancelled twice");
+        }
     } else if (step == EvacuationStep::touch) {
         require(refused_ && known_.touches == 0, "is touched without need");
     }
@@ -77,7 +85,7 @@ void CommandChecks::sent(const agent::EvacuationOrderMessage& command,
 }
 
 void CommandChecks::check_request(const migration::EvacuationOrder& command, SteadyTime cancel_at) {
-    require(!known_.deleted_at, "is migrated after its deletion");
+    require(!known_.deleted, "is migrated after its deletion");
     require(scheduler_.now() < cancel_at, "is migrated when no time is left");
     if (command.step == EvacuationStep::escalate) {
         require(vm_.spec.eviction_strategy != "External" &&
@@ -104,7 +112,10 @@ void CommandChecks::check_request(const migration::EvacuationOrder& command, Ste
 void CommandChecks::vetoed(const migration::Evacuation& evacuation) {
     const auto now = scheduler_.now();
     refused_ = true;
-    require(!known_.deleted_at || now == *known_.deleted_at, "is held after its deletion");
+    if (now == known_.received_at) {
+        return;  // the agent may have responded just before that message
+    }
+    require(!known_.deleted, "is held after its deletion");
     require(now < evacuation.stop_by(), "is held during its reserve");
     require(evacuation.state() == migration::EvacuationState::moving ||
                 now - known_.heard_at < known_.rules.patience,

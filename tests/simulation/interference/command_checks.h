@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "agent/evacuation/followed_launcher.h"
@@ -33,12 +32,14 @@ private:
     struct Knowledge {
         agent::EvacuationRules rules;
         SteadyTime heard_at{};
+        SteadyTime received_at{};
         agent::EvacuationOrderMessage command;  ///< the last one
         SteadyTime sent_at{};
-        std::optional<SteadyTime> deleted_at;  ///< when a read showed the VMI's deletion
-        bool may_migrate = false;              ///< an unfinished migration exists, or may exist
+        bool deleted = false;      ///< a read showed the VMI's deletion
+        bool may_migrate = false;  ///< an unfinished migration exists, or may exist
         bool dry_run_passed = false;
         bool mark_cancelled = false;
+        bool replaces = false;          ///< the purpose of the last cancellation
         unsigned unanswered_marks = 0;  ///< each may set the mark after its cancellation
         SteadyTime marks_land_by{};
         unsigned touches = 0;

@@ -89,7 +89,8 @@ public:
     Outcome run() {
         configure("patienceSeconds", dice_.between(20, 70));
         scheduler_.run_for(30s);  // until the Plugin exists
-        for (const auto& [name, subject] : subjects_) {
+        for (auto& [name, subject] : subjects_) {
+            subject.commands.stream_is_open();
             plan_vm(name);
         }
         plan_cluster();
