@@ -8,6 +8,7 @@ scout_library(agent GRPC
         evacuation/evacuator.cpp evacuation/power_buttons.cpp evacuation/followed_launcher.cpp evacuation/handover.cpp
         evacuation/hook_payload.cpp evacuation/hook_server.cpp evacuation/hook_service.cpp evacuation/mark_times.cpp
         evacuation/protection.cpp evacuation/stop_hooks.cpp evacuation/state_files.cpp evacuation/stop_hook_fifos.cpp
+        evacuation/guest_load.cpp evacuation/launcher_stop.cpp
         events/listener_server.cpp events/socket_offers.cpp
         host/confinement.cpp host/host_history.cpp host/host_identity.cpp host/node_reading.cpp host/prober.cpp
         preflight/probe_service.cpp

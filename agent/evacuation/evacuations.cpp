@@ -56,25 +56,22 @@ bool Evacuations::is_mode(EvacuationMode mode) const noexcept {
     return rules_ && rules_->mode == mode;
 }
 
-/// A leader that is there is heard when there is something to say; so its silence counts from the
-/// mark on.
-FollowedLauncher::Made Evacuations::made(SteadyTime now) const {
+FollowedLauncher::Options Evacuations::launcher_options(SteadyTime now) const {
     const auto rules = rules_.value_or(EvacuationRules{});
-    FollowedLauncher::Made made{.assumed = options_.assumed, .leader_heard = now, .marked_at = now};
-    made.settings.node = options_.node;
-    made.settings.act = rules.mode != EvacuationMode::off;
-    made.settings.stamp = rules.stamp;
-    made.settings.cancellable = rules.cancellable;
-    made.cancel_unknown = rules.cancel_unknown;
-    made.settings.reserve = rules.reserve;
-    made.settings.patience = rules.patience;
-    made.observed = rules.mode == EvacuationMode::observe;
-    made.escalation = rules.escalation;
-    made.leader_lost = !there_;
-    if (!there_) {
-        made.leader_heard = heard_.value_or(now - rules.patience);
-    }
-    return made;
+    // A connected leader sends nothing to an idle node, so its silence counts from the stop.
+    const std::optional lost_at = heard_.value_or(now - rules.patience);
+    return {.settings = {.node = options_.node,
+                         .act = rules.mode != EvacuationMode::off,
+                         .stamp = rules.stamp,
+                         .cancellable = rules.cancellable,
+                         .reserve = rules.reserve,
+                         .patience = rules.patience},
+            .assumed = options_.assumed,
+            .escalation = rules.escalation,
+            .cancel_unknown = rules.cancel_unknown,
+            .leader_lost_at = there_ ? std::nullopt : lost_at,
+            .node_ends = node_ends_,
+            .handler_stops = handler_stops_};
 }
 
 FollowedLauncher* Evacuations::find(std::string_view vmi_uid) {
@@ -95,28 +92,30 @@ FollowedLauncher* Evacuations::adopt(const std::string& pod_uid, const launcher:
     if (!domain || disowned_.contains(pod_uid)) {
         return nullptr;
     }
-    auto how = made(now);
+    const bool observed = is_mode(EvacuationMode::observe);
     const bool hooked = stop_hooks_.contains(pod_uid);
     const bool stops = (hooked || domain->marked) && can_be_evacuated(*domain);
-    if (!stops && !(how.observed && was_signalled(*domain))) {
+    if (!stops && !(observed && was_signalled(*domain))) {
         return nullptr;
     }
     // A pod that only claims to run this VMI must not keep out the real launcher.
     std::erase_if(followed_, [this, &domain](const auto& each) {
-        const bool impostor = each.second.vmi_uid() == domain->vmi_uid && each.second.is_unproven();
+        const bool impostor = each.second.vmi_uid() == domain->vmi_uid && each.second.is_disputed();
         return impostor && disowned_.insert(each.first).second;
     });
     if (const auto* const twin = find(domain->vmi_uid); twin != nullptr && !twin->is_over()) {
         return nullptr;
     }
     // In mode act the hook would have reported the stop at once.
-    how.marked_at = how.observed ? now : marked_at(pod_uid, launcher, now);
-    how.prestop = how.observed || !domain->marked;
-    how.asked_before = how.marked_at < begun_;
-    how.node_ends = node_ends_;
-    how.handler_stops = handler_stops_;
-    how.listed_pod = listed_pod(pod_uid);
-    const auto [at, added] = followed_.try_emplace(pod_uid, pod_uid, *domain, how, now);
+    const auto began = observed ? now : marked_at(pod_uid, launcher, now);
+    using Phase = LauncherStop::Phase;
+    const auto phase = domain->marked ? Phase::signalled : Phase::in_hook;
+    const LauncherStop::Start start{.phase = observed ? Phase::observed : phase,
+                                    .at = began,
+                                    .inherited = began < begun_,
+                                    .listed_pod = listed_pod(pod_uid)};
+    const auto [at, added] =
+        followed_.try_emplace(pod_uid, pod_uid, *domain, start, launcher_options(now), now);
     members_changed_ = members_changed_ || added;
     think(at->second, now);
     return &at->second;
@@ -223,9 +222,9 @@ void Evacuations::follow(const launcher::LauncherTable& launchers, SteadyTime no
         // After a pause of the agent, a hook is still listed although it ended with its lease.
         const auto hook = stop_hooks_.find(pod);
         const bool hooked = hook != stop_hooks_.end();
-        each.saw_stop_hook(hooked, hooked ? std::min(now, hook->second.lease_ends) : now);
+        each.stop().on_hook(hooked, hooked ? std::min(now, hook->second.lease_ends) : now);
         const auto* const domain = domain_of(launchers, pod);
-        each.saw(domain, domain != nullptr && all.at(pod).misses == 0, now);
+        each.on_poll(domain, domain != nullptr && all.at(pod).misses == 0, now);
     }
     forget_abandoned_stops(launchers);
     note_marks(launchers, now);
@@ -259,7 +258,7 @@ void Evacuations::expire(SteadyTime now) {
 void Evacuations::unanswered(const EvacuationOrders::Open& open, SteadyTime now) {
     const auto found = followed_.find(open.pod_uid);
     if (found != followed_.end()) {
-        found->second.answered(open.order, {.outcome = StepOutcome::unavailable}, now);
+        found->second.on_result(open.order, {.outcome = StepOutcome::unavailable}, now);
     }
 }
 
@@ -272,7 +271,7 @@ void Evacuations::node_shuts_down(std::optional<std::chrono::seconds> pods_get,
 
 void Evacuations::tell_node_ends() {
     for (auto& [pod, each] : followed_) {
-        each.node_ends(node_ends_, handler_stops_);
+        each.on_node_shutdown(node_ends_, handler_stops_);
     }
     changed_();
 }
@@ -301,10 +300,11 @@ void Evacuations::think(FollowedLauncher& launcher, SteadyTime now) const {
     if (options_.kubelet_grace) {
         // FollowedLauncher applies the pod's own grace period, once the leader has reported it.
         constexpr std::chrono::hours any{24};
-        launcher.kubelet_gives(options_.kubelet_grace(any),
-                               options_.soft_grace ? options_.soft_grace(any) : std::nullopt, now);
+        launcher.stop().on_pressure(options_.kubelet_grace(any),
+                                    options_.soft_grace ? options_.soft_grace(any) : std::nullopt,
+                                    now);
     }
-    launcher.look_ahead(now);
+    launcher.update_forecast(now);
 }
 
 void Evacuations::look_ahead(SteadyTime now) {
@@ -317,7 +317,7 @@ void Evacuations::look_ahead(SteadyTime now) {
             candidates.push_back(each.candidate(now));
         } else if (!each.is_gone()) {
             // SIGTERM starts the launcher's own timer, which can advance the deadline.
-            each.look_ahead(now);
+            each.update_forecast(now);
         }
     }
     const auto turns = migration::queue_turns(candidates, slots_);
@@ -335,10 +335,10 @@ void Evacuations::look_ahead(SteadyTime now) {
 void Evacuations::give_orders(SteadyTime now) {
     for (auto& [pod, each] : followed_) {
         const bool judged = each.is_observed() && each.is_over();
-        if (judged || each.is_unproven() || orders_.has(each.vmi_uid())) {
+        if (judged || each.is_disputed() || orders_.has(each.vmi_uid())) {
             continue;
         }
-        auto order = each.next(now);
+        auto order = each.machine().next(now);
         if (!order) {
             continue;
         }
@@ -346,7 +346,7 @@ void Evacuations::give_orders(SteadyTime now) {
             const bool decides = each.state() == migration::EvacuationState::suspected;
             orders_.give(each.vmi_uid(), pod, *std::move(order), decides, now);
         } else {
-            each.answered(*order, {.outcome = StepOutcome::unsent}, now);
+            each.on_result(*order, {.outcome = StepOutcome::unsent}, now);
         }
     }
 }
@@ -422,7 +422,7 @@ std::vector<std::string> Evacuations::to_measure() {
 
 void Evacuations::measured(const std::string& pod_uid, const launcher::DomainStats& stats) {
     if (const auto found = followed_.find(pod_uid); found != followed_.end()) {
-        found->second.measured(stats, clock_.steady());
+        found->second.on_stats(stats, clock_.steady());
         changed_();
     }
 }

@@ -154,7 +154,7 @@ public:
 
 private:
     [[nodiscard]] bool is_mode(EvacuationMode mode) const noexcept;
-    [[nodiscard]] FollowedLauncher::Made made(SteadyTime now) const;
+    [[nodiscard]] FollowedLauncher::Options launcher_options(SteadyTime now) const;
     [[nodiscard]] FollowedLauncher* find(std::string_view vmi_uid);
     [[nodiscard]] FollowedLauncher* asked_about(const StopQuestion& question,
                                                 const launcher::LauncherTable& launchers,

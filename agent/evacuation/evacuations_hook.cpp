@@ -83,12 +83,12 @@ std::optional<migration::HookAnswer> Evacuations::answer(const StopQuestion& que
     if (followed == nullptr) {
         return std::nullopt;
     }
-    if (!followed->is_told()) {
+    if (!followed->is_confirmed()) {
         auto facts = question.vmi;
         if (rules_ && !question.strategy_set) {
             facts.strategy = migration::effective_strategy({}, rules_->eviction_strategy);
         }
-        followed->saw_vmi(std::move(facts), now);
+        followed->on_vmi(std::move(facts), now);
     }
     auto answer = followed->answer(now);
     changed_();
@@ -149,7 +149,7 @@ bool Evacuations::holds_stop_hook(const std::string& pod_uid,
 std::chrono::seconds Evacuations::stop_hook_lease(const std::string& pod_uid) const {
     const auto found = followed_.find(pod_uid);
     // Without the leader's facts, the deadline may be much earlier than it seems.
-    if (found == followed_.end() || !found->second.is_told()) {
+    if (found == followed_.end() || !found->second.is_confirmed()) {
         return default_hook_lease;
     }
     const auto left = found->second.machine().holds_until() - clock_.steady();

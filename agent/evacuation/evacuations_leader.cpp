@@ -58,8 +58,8 @@ std::optional<Handover> Evacuations::handover() const {
     }
     Handover handover{.rules = *rules_, .leader_heard = there_ ? clock_.steady() : *heard_};
     for (const auto& [pod, each] : followed_) {
-        if (each.is_told()) {
-            handover.pods.emplace_back(pod, each.grace_periods(clock_.steady()));
+        if (each.is_confirmed()) {
+            handover.pods.emplace_back(pod, each.stop().grace_periods(clock_.steady()));
         }
     }
     if (!listed_pods_) {
@@ -102,10 +102,10 @@ void Evacuations::take(const EvacuationRules& rules) {
         members_changed_ = members_changed_ || gone > 0;
     }
     for (auto& [pod, each] : followed_) {
-        auto settings = made(now);
+        auto options = launcher_options(now);
         // One that is held under `act` is let go by any other mode.
-        settings.settings.act = each.is_observed() || is_mode(EvacuationMode::act);
-        each.use(settings, now);
+        options.settings.act = each.is_observed() || is_mode(EvacuationMode::act);
+        each.configure(options, now);
     }
     changed_();
 }
@@ -116,7 +116,7 @@ void Evacuations::take(const EvacuationFacts& facts) {
         return;
     }
     slots_ = facts.slots;
-    followed->take(facts, clock_);
+    followed->on_report(facts, clock_);
     changed_();
 }
 
@@ -134,7 +134,7 @@ void Evacuations::take(EvacuationResult result) {
     }
     const auto found = followed_.find(open->pod_uid);
     if (found != followed_.end()) {
-        found->second.answered(open->order, std::move(result), clock_.steady());
+        found->second.on_result(open->order, std::move(result), clock_.steady());
     }
     changed_();
 }

@@ -10,10 +10,10 @@ scout_library(migration
         diagnosis/stuck_drains.cpp diagnosis/stuck_hangs.cpp diagnosis/evidence.cpp diagnosis/move_diagnosis.cpp
         diagnosis/signatures.cpp diagnosis/action_commands.cpp diagnosis/cause_timeline.cpp diagnosis/transfer_end.cpp
         diagnosis/cause_domain.cpp
-        evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_moves.cpp
-        evacuation/evacuation_outlook.cpp evacuation/evacuation_reasons.cpp evacuation/evacuation_release.cpp
-        evacuation/evacuation_steps.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/queue_turns.cpp
-        evacuation/vm_protection.cpp evacuation/evacuation_types.cpp
+        evacuation/abort_time.cpp evacuation/evacuation.cpp evacuation/evacuation_outlook.cpp
+        evacuation/evacuation_reasons.cpp evacuation/eviction.cpp evacuation/move_queue.cpp evacuation/queue_turns.cpp
+        evacuation/vm_protection.cpp evacuation/evacuation_types.cpp evacuation/evacuation_commands.cpp
+        evacuation/evacuation_request.cpp evacuation/evacuation_states.cpp evacuation/evacuation_withdrawal.cpp
         events/domain_event.cpp events/migration_stats.cpp
         labels/frozen_selectors.cpp labels/label_check.cpp labels/label_profile.cpp labels/label_rules.cpp
         labels/labels.cpp labels/stock_gate.cpp

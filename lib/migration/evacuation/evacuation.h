@@ -5,230 +5,212 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
+#include <variant>
 #include <vector>
 
-#include "base/clock.h"
-#include "migration/evacuation/evacuation_types.h"
+#include "migration/evacuation/evacuation_withdrawal.h"
 
-/// Moving a VM whose launcher was told to stop (design §6; the proposal on node-pressure eviction).
-/// Pure: time and facts are passed in, what is to be done comes out. Any thread, one at a time;
-/// nothing here fails.
 namespace scout::migration {
 
-/// One launcher, from the mark to the end.
+/// The state machine for one stopping launcher (docs/design/evacuation.md). It does no I/O and
+/// reads no clock.
 ///
-/// Tell it what is seen, then ask next() until it gives nothing; each order is answered before the
-/// next comes. answer() may be asked at any time and costs nothing.
-///
-/// Container disks make no difference. Where they have containers of their own these end at SIGTERM
-/// (KubeVirt's cmd/container-disk-v2alpha/main.c), but the guest's disk is a bind mount that
-/// virt-handler keeps until the VM is over (pkg/virt-handler/container-disk/mount.go), and the
-/// target's pod has containers of its own: docs/design/evacuation.md.
+/// Pass in what was observed, then call next() until it returns nothing. Only one command is in
+/// flight at a time. answer() may be called at any time.
 class Evacuation {
 public:
-    Evacuation(EvacuationSettings settings, SteadyTime leader_heard);
+    using Duration = std::chrono::milliseconds;
 
-    /// `marked_ago`: how long it is marked at least, where that is known from elsewhere.
-    void saw_launcher(const LauncherFacts& facts, SteadyTime now,
-                      std::chrono::milliseconds marked_ago = std::chrono::milliseconds{0});
-    /// From a watch or from the payload of a hook call: may lag.
-    void saw_vmi(VmiFacts facts, SteadyTime now);
-    /// The agent before may have refused virt-handler, so that a release has to be told to it.
-    void was_asked_before() noexcept { vetoed_ = true; }
-    /// The answer to read_vmi; none: there is no such VMI.
-    void read_vmi(std::optional<VmiFacts> facts, SteadyTime now);
-    /// All VMIMs of this VMI that there are, from a watch, which may lag, or as the answer to
-    /// list_moves.
-    void saw_moves(std::vector<MoveFacts> moves, SteadyTime now);
+    Evacuation(EvacuationSettings settings, SteadyTime leader_seen_at);
+
+    /// The node and the VMI must stay the same.
+    void use(EvacuationSettings settings, SteadyTime now);
+    /// `stop_age` is a lower bound for how long the launcher has been stopping.
+    void saw_launcher(const LauncherFacts& launcher, SteadyTime now, Duration stop_age = {});
+    /// From a watch or a hook call, so it may be stale.
+    void saw_vmi(VmiFacts vmi, SteadyTime now);
+    /// The result of read_vmi. None if the VMI does not exist.
+    void read_vmi(std::optional<VmiFacts> vmi, SteadyTime now);
+    /// All of the VMI's migrations: the result of list_moves if that is in flight, else a watch's.
+    void saw_moves(std::vector<MoveFacts> migrations, SteadyTime now);
     /// The node has migrations or no slot. Older KubeVirt versions then delay further evacuations.
     void saw_busy_node(SteadyTime now) { node_busy_at_ = now; }
-    void saw_outlook(const Outlook& outlook, SteadyTime now);
-    /// By whom steps are done; its age counts.
+    void saw_outlook(const Outlook& forecast, SteadyTime now);
     void heard_leader(SteadyTime now);
-    /// Nothing reaches it until it is heard again.
-    void lost_leader() noexcept { leader_lost_ = true; }
-    /// How an order ended. Of read_vmi and list_moves only that it failed.
-    void answered(const EvacuationOrder& order, StepOutcome outcome, SteadyTime now);
+    void lost_leader() { in_.leader_connected = false; }
+    /// The previous agent may have refused virt-handler, so the release must wake it.
+    void was_asked_before() { handler_ = Handler::refused; }
+    /// The result of a write, or the failure of a read.
+    void answered(const EvacuationOrder& sent, StepOutcome outcome, SteadyTime now);
 
     [[nodiscard]] std::optional<EvacuationOrder> next(SteadyTime now);
-    /// When next() is to be asked again though nothing was seen; none: never.
+    /// When to call next() again if nothing is observed.
     [[nodiscard]] std::optional<SteadyTime> wake(SteadyTime now) const;
-    /// To PreVMStop.
+    /// The response to virt-handler's node hook.
     [[nodiscard]] HookAnswer answer(SteadyTime now);
     /// Whether the launcher's preStop hook keeps delaying SIGTERM.
-    [[nodiscard]] bool holds_sigterm(SteadyTime now) const noexcept;
-    /// Whether a migration blocks the shutdown that the VM's owner asked for. virt-handler does not
-    /// abort the migration of a deleted VMI, so only a call to the launcher can.
-    [[nodiscard]] bool blocks_owner_stop() const noexcept;
-
-    /// The cluster's rules changed; node and VMI stay.
-    void use(EvacuationSettings settings, SteadyTime now);
-
-    [[nodiscard]] EvacuationState state() const noexcept { return state_; }
-    [[nodiscard]] bool is_over() const noexcept {
-        return state_ == EvacuationState::moved || state_ == EvacuationState::released;
+    [[nodiscard]] bool holds_sigterm(SteadyTime now) const;
+    /// virt-handler does not abort the migration of a deleted VMI, so only the launcher can.
+    [[nodiscard]] bool blocks_owner_stop() const {
+        return in_.settings.act && in_.is_deleted() && is_abortable();
     }
-    /// Why it is in this state, for people.
-    [[nodiscard]] const std::string& reason() const noexcept { return reason_; }
-    [[nodiscard]] EvacuationWhy why() const noexcept { return why_; }
-    /// Until when its guest must have begun to stop, if it is not moved.
-    [[nodiscard]] SteadyTime stop_by() const noexcept;
-    /// The latest end of the hold: stop_by(), or the end of the grace period in post-copy.
-    [[nodiscard]] SteadyTime holds_until() const noexcept;
-    /// Until when a move of it must have ended: later there is no time left to abort it.
-    [[nodiscard]] SteadyTime cancel_at() const noexcept;
-    /// When the leader should abort the migration if the agent falls silent. That is cancel_at(),
-    /// except after the switch and in post-copy, where nothing is aborted.
-    [[nodiscard]] SteadyTime takeover_at() const noexcept;
-    /// As it was seen last; none: not yet.
-    [[nodiscard]] const std::optional<VmiFacts>& vmi() const noexcept { return vmi_; }
-    /// A move was asked for, or is under way: what it needs of KubeVirt is taken.
-    [[nodiscard]] bool is_begun() const noexcept;
-    /// Its migration is pending, and neither a back-off nor an obstacle explains that.
-    [[nodiscard]] bool awaits_slot(SteadyTime now) const noexcept;
+
+    [[nodiscard]] EvacuationState state() const;
+    [[nodiscard]] bool is_over() const { return is<Migrated, CleaningUp, Released>(); }
+    [[nodiscard]] const std::string& reason() const { return reason_.text; }
+    [[nodiscard]] EvacuationWhy why() const { return reason_.why; }
+    [[nodiscard]] const std::optional<VmiFacts>& vmi() const { return in_.vmi; }
+
+    /// The migration must end by then, to leave time for an abort.
+    [[nodiscard]] SteadyTime cancel_at() const { return in_.cancel_at(); }
+    /// A guest that has not migrated must begin its shutdown by then.
+    [[nodiscard]] SteadyTime stop_by() const { return in_.stop_by(); }
+    /// stop_by(), or the end of the grace period in post-copy.
+    [[nodiscard]] SteadyTime holds_until() const;
+    /// When the leader should abort the migration if the agent falls silent.
+    [[nodiscard]] SteadyTime takeover_at() const;
+
+    /// A migration exists, or may have been requested.
+    [[nodiscard]] bool is_begun() const;
+    /// The migration is pending, and neither a back-off nor an obstacle explains that.
+    [[nodiscard]] bool awaits_slot(SteadyTime now) const;
     /// A migration has failed or is being replaced, and the next one follows within seconds.
-    [[nodiscard]] bool is_retrying(SteadyTime now) const noexcept;
-    /// Its migration counts against KubeVirt's limits.
-    [[nodiscard]] bool has_slot() const noexcept;
-    /// The guest's memory is being copied.
-    [[nodiscard]] bool is_running() const noexcept;
-    /// How long its migration ran on after it was cancelled, until the launcher said that none
-    /// runs; none: it was not, or has not ended.
-    [[nodiscard]] std::optional<std::chrono::milliseconds> abort_took() const noexcept {
-        return abort_took_;
+    [[nodiscard]] bool is_retrying(SteadyTime now) const;
+    [[nodiscard]] bool has_slot() const { return in_.has_reached(MovePhase::scheduling); }
+    [[nodiscard]] bool is_running() const { return in_.has_reached(MovePhase::running); }
+    [[nodiscard]] bool is_abortable() const;
+    [[nodiscard]] bool is_in_flight(EvacuationStep step) const {
+        return sent_ && sent_->step == step;
     }
+    /// How long a cancelled migration kept copying. None until it has ended.
+    [[nodiscard]] std::optional<Duration> abort_took() const;
 
 private:
-    void judge(SteadyTime now);
-    void decide(SteadyTime now);
-    void follow(SteadyTime now);
-    void follow_move(SteadyTime now);
-    void follow_abort(SteadyTime now);
-    void note_abort(bool was_migrating, SteadyTime now);
-    void note_stall(SteadyTime now);
-    void note_obstacle(SteadyTime now);
-    [[nodiscard]] bool has_succeeded() const;
-    [[nodiscard]] bool awaits_migration_result(SteadyTime now) const;
-    [[nodiscard]] bool is_of_here(const VmiFacts& facts) const noexcept;
-    [[nodiscard]] bool is_over(SteadyTime now);
-    [[nodiscard]] bool runs_into_the_reserve(SteadyTime now) const noexcept;
-    [[nodiscard]] bool is_leaderless(SteadyTime now) const noexcept;
-    [[nodiscard]] bool is_last_question(SteadyTime now) const noexcept;
-    [[nodiscard]] bool is_unheard(SteadyTime now) const;
-    [[nodiscard]] bool mark_stays() const noexcept;
-    [[nodiscard]] bool is_known(const std::string& move) const;
-    [[nodiscard]] bool was_deleted(const std::string& move) const;
-    void note_deleted(const std::string& move);
-    void note_late_mark(bool seen, SteadyTime now) noexcept;
-    [[nodiscard]] bool is_left_alone(const MoveFacts& move) const noexcept;
-    [[nodiscard]] const MoveFacts* in_the_way() const;
-    [[nodiscard]] std::optional<EvacuationOrder> removal() const;
-    [[nodiscard]] bool is_taken_back() const;
-    [[nodiscard]] bool is_requesting() const noexcept;
-    [[nodiscard]] bool may_be_requested() const noexcept;
-    /// A reason; empty: there is none.
+    using Command = evacuation::Command;
+    using Why = EvacuationWhy;
     struct Reason {
-        EvacuationWhy why = EvacuationWhy::going_on;
+        Why why = Why::going_on;
         std::string text;
     };
-    [[nodiscard]] Reason why_no_move() const;
-    [[nodiscard]] Reason why_in_vain(SteadyTime now) const;
+
+    struct Idle {};
+    /// Reads the VMI to learn whether its owner stopped it.
+    struct Deciding {};
+    /// Requests a migration, and waits for it to appear.
+    struct Requesting {
+        std::optional<SteadyTime> retry_at;  ///< the end of the wait for KubeVirt's own retry
+    };
+    /// Withdraws KubeVirt's stalled evacuation, and creates a plain migration.
+    struct Replacing {
+        SteadyTime deadline;
+        std::optional<SteadyTime> create_at;  ///< KubeVirt may act on the old mark until then
+    };
+    struct Migrating {};
+    struct Migrated {};
+    struct Withdrawing {};
+    /// The stop had to be released before the withdrawal was complete.
+    struct CleaningUp {};
+    struct Released {};
+    using State = std::variant<Idle, Deciding, Requesting, Replacing, Migrating, Migrated,
+                               Withdrawing, CleaningUp, Released>;
+
+    /// The first migration that the withdrawal deleted.
+    struct Abort {
+        struct NotCopying {};
+        struct Copying {};
+        SteadyTime sent_at;
+        std::variant<NotCopying, Copying, Duration> progress;  ///< the duration, once it has ended
+    };
+    /// A refused virt-handler backs off, so the release wakes it.
+    enum class Handler : std::uint8_t { unaware, refused, woken };
+    struct Attempts {
+        unsigned failed = 0;
+        unsigned refused = 0;
+        unsigned replaced = 0;
+        std::string last_failed;
+    };
+    struct Sent {
+        EvacuationStep step;
+        SteadyTime at;
+    };
+    struct Backoff {
+        Duration delay{0};
+        SteadyTime until{};
+    };
+
+    template <class... States>
+    [[nodiscard]] bool is() const {
+        return (std::holds_alternative<States>(state_) || ...);
+    }
+    [[nodiscard]] bool is_holding() const {
+        return is<Deciding, Requesting, Replacing, Migrating>();
+    }
+    [[nodiscard]] bool is_abandoned() const { return is<Withdrawing, CleaningUp, Released>(); }
+    [[nodiscard]] bool is_request_in_flight() const {
+        return sent_ && evacuation::starts_migration(sent_->step);
+    }
+    [[nodiscard]] bool has_arrived(const VmiFacts& vmi) const;
+
+    // Transitions: evacuation_states.cpp
+    void become(State state, Reason reason);
+    void become_requesting();
+    void become_migrating(const MoveFacts& migration);
+    void become_replacing(const char* reason, SteadyTime now);
+    void become_withdrawing(Reason reason);
+    void release_early(Reason reason);
+    void step(SteadyTime now);
+    [[nodiscard]] bool step_common(SteadyTime now);
+    void step_deciding(SteadyTime now);
+    void step_replacing(Replacing state, SteadyTime now);
+    void step_requesting();
+    void step_migrating(SteadyTime now);
+    void step_withdrawing(SteadyTime now);
+    void retry(SteadyTime now);
+    void replan(SteadyTime now);
+    void schedule_retry(SteadyTime now);
+    [[nodiscard]] bool is_withdrawn() const;
+    [[nodiscard]] bool may_replace(SteadyTime now) const;
+    [[nodiscard]] bool has_replacement_failed(SteadyTime now) const;
+    [[nodiscard]] bool is_back_off_too_long(SteadyTime now) const;
+
+    // Commands and their results: evacuation_commands.cpp
+    [[nodiscard]] Command due(SteadyTime now) const;
+    [[nodiscard]] Command due_request(const Requesting& state, SteadyTime now) const;
+    [[nodiscard]] Command due_replacement(const Replacing& state, SteadyTime now) const;
+    [[nodiscard]] Command due_while_migrating() const;
+    [[nodiscard]] Command due_after_release() const;
+    void on_result(const EvacuationOrder& sent, bool done, SteadyTime sent_at);
+    void on_read_denied(const std::string& kind);
+    void on_created(bool done);
+    void back_off(SteadyTime now);
+
+    // Reasons to give up: evacuation_reasons.cpp
+    static constexpr const char* no_leader = "no aggregator leader is reachable to migrate the VM";
+    [[nodiscard]] static std::string in_seconds(std::chrono::nanoseconds time);
+    [[nodiscard]] std::optional<Reason> why_give_up(SteadyTime now) const;
+    [[nodiscard]] std::optional<Reason> why_ineligible() const;
+    [[nodiscard]] std::optional<Reason> why_blocked(SteadyTime now) const;
+    [[nodiscard]] std::optional<Reason> why_late(SteadyTime now) const;
+    [[nodiscard]] std::optional<Reason> why_queue_is_late(SteadyTime now) const;
     [[nodiscard]] Reason out_of_time(SteadyTime now) const;
     [[nodiscard]] Reason blame_failures(Reason late) const;
+    [[nodiscard]] Reason final_reason(SteadyTime now) const;
     [[nodiscard]] std::string waited_for() const;
-    [[nodiscard]] Reason why_too_late(SteadyTime now) const;
-    [[nodiscard]] Reason closing(SteadyTime now) const;
-    [[nodiscard]] std::optional<std::chrono::milliseconds> planned(SteadyTime now) const;
-    [[nodiscard]] bool fits(SteadyTime now) const noexcept;
-    [[nodiscard]] bool may_escalate() const;
-    [[nodiscard]] bool begins_too_late(SteadyTime now) const;
-    [[nodiscard]] bool waits_too_long(SteadyTime now) const;
-    [[nodiscard]] bool may_replace(SteadyTime now) const;
-    void replace(SteadyTime now, const char* reason);
-    [[nodiscard]] bool has_replacing_failed(SteadyTime now) const;
-    void end_replacing();
-    [[nodiscard]] std::optional<EvacuationOrder> replacement(SteadyTime now) const;
-    [[nodiscard]] bool is_replacing() const noexcept { return replaced_by_.has_value(); }
-    [[nodiscard]] const MoveFacts* to_follow() const;
-    void plan_escalation(SteadyTime now);
-    [[nodiscard]] std::optional<EvacuationOrder> escalation() const;
-    void enter(EvacuationState state, Reason reason);
-    void give_up(Reason reason);
-    void take_failure(SteadyTime now);
-    void take_no_answer(const EvacuationOrder& order);
-    void take_unreadable(EvacuationStep step);
-    void take_move(bool made);
-    void take_removal(const EvacuationOrder& order);
-    void take_outcome(const EvacuationOrder& order, StepOutcome outcome);
-    void try_later(SteadyTime now);
-    [[nodiscard]] bool may_be_read_later(const EvacuationOrder& order, SteadyTime now);
 
-    [[nodiscard]] std::optional<EvacuationOrder> due(SteadyTime now) const;
-    [[nodiscard]] std::optional<EvacuationOrder> request(SteadyTime now) const;
-    [[nodiscard]] std::optional<EvacuationOrder> taking_back() const;
-    [[nodiscard]] std::optional<EvacuationOrder> left_behind() const;
-    [[nodiscard]] SteadyTime ends_at() const noexcept;
-    [[nodiscard]] bool is_marked_by_kubevirt() const noexcept;
-    [[nodiscard]] const MoveFacts* unfinished() const noexcept;
-
-    EvacuationSettings settings_;
-    EvacuationState state_ = EvacuationState::idle;
-    std::string reason_;
-    EvacuationWhy why_ = EvacuationWhy::going_on;
-
-    LauncherFacts launcher_;
-    SteadyTime marked_at_{};
-    std::optional<VmiFacts> vmi_;
-    bool vmi_gone_ = false;
-    bool read_live_ = false;    ///< since the mark
-    bool read_failed_ = false;  ///< the last read was not answered
-    std::vector<MoveFacts> moves_;
-    bool moves_known_ = false;
-    Outlook outlook_;
-    SteadyTime leader_heard_;
-    bool leader_lost_ = false;
-
-    bool stamp_useless_ = false;
-    bool would_be_marked_ = false;  ///< a dry run said so just now
-    bool eviction_useless_ = false;
-    bool requested_ = false;                   ///< a move, and it was accepted
-    bool ours_ = false;                        ///< by a VMIM of ours
-    bool perhaps_requested_ = false;           ///< one, and its answer was lost
-    unsigned marks_unanswered_ = 0;            ///< that may be set yet
-    unsigned refusals_ = 0;                    ///< of one
-    std::optional<SteadyTime> refused_since_;  ///< to be read
-    std::string followed_;                     ///< name of the migration under way
-    unsigned failures_ = 0;
-    std::string last_failed_;               ///< name of the last migration that failed
-    std::optional<SteadyTime> retry_at_;    ///< when to stop waiting for KubeVirt's own retry
-    std::optional<SteadyTime> result_due_;  ///< of a migration during which the guest disappeared
-    std::optional<SteadyTime> blocked_since_;  ///< of an obstacle or a missing virt-handler
-
-    bool replaced_ = false;  ///< a migration that would wait too long, by one of ours
-    std::optional<SteadyTime> replaced_by_;  ///< that must be there then; none: nothing is replaced
-
-    bool escalation_due_ = false;
-    bool escalated_ = false;           ///< its policy is there
-    bool escalation_useless_ = false;  ///< refused, or failed with it
-
-    bool mark_cancelled_ = false;
-    bool cancel_refused_ = false;          ///< so the mark is still set
-    std::vector<std::string> taken_back_;  ///< names of migrations
-    SteadyTime marks_land_by_{};
-    bool listed_again_ = false;  ///< nothing new was found then
-    bool cut_short_ = false;     ///< released before all was taken back
-    bool vetoed_ = false;
-    bool touched_ = false;
-
-    SteadyTime ordered_at_{};                 ///< the order in flight, or the last one
-    std::optional<SteadyTime> cancelled_at_;  ///< the order that ended its migration
-    bool cancelled_running_ = false;          ///< which was copying then
-    std::optional<std::chrono::milliseconds> abort_took_;
-
-    std::optional<EvacuationOrder> in_flight_;
-    SteadyTime not_before_{};
-    std::chrono::milliseconds pause_{0};
+    evacuation::Inputs in_;
+    State state_;
+    Reason reason_;
+    evacuation::Request request_;
+    evacuation::Escalation escalation_;
+    evacuation::Withdrawal withdrawal_;
+    std::optional<Abort> abort_;
+    Handler handler_ = Handler::unaware;
+    Attempts attempts_;
+    std::optional<Sent> sent_;
+    Backoff backoff_;
+    std::optional<SteadyTime> denied_since_;   ///< the first read that the API server refused
+    std::optional<SteadyTime> blocked_since_;  ///< by an obstacle or a missing virt-handler
+    std::optional<SteadyTime> result_due_;     ///< of a migration during which the guest vanished
     SteadyTime node_busy_at_{};
 };
 

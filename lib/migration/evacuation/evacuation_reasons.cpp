@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why a VM is not moved, or not any more.
+// The reasons to give up, with their messages.
 #include <algorithm>
-#include <utility>
 
 #include "migration/evacuation/evacuation.h"
-#include "migration/evacuation/evacuation_text.h"
 
 namespace scout::migration {
 namespace {
-
-using std::chrono::milliseconds;
-using Why = EvacuationWhy;
 
 constexpr const char* no_node =
     "its Node object no longer exists, so KubeVirt migrates no VMs from that node";
 constexpr const char* handler_missing =
     "no virt-handler runs on its node, so no migration can start";
-constexpr const char* no_handler =
+constexpr const char* handler_stopping =
     "its node is shutting down, and virt-handler is presumably stopping too, so no migration can "
     "start; to keep virt-handler running, give it its own step in the kubelet's "
     "shutdownGracePeriodByPodPriority (the kubelet must delay the shutdown, and the agent must be "
@@ -42,12 +37,13 @@ std::chrono::seconds obstacle_timeout(MoveObstacle obstacle) {
     return {};
 }
 
-std::string describe_wait(const MoveFacts& move) {
-    const auto target = "the target pod of migration " + move.name;
-    switch (move.obstacle) {
+std::string describe_wait(const MoveFacts& migration) {
+    const auto target = "the target pod of migration " + migration.name;
+    switch (migration.obstacle) {
         case MoveObstacle::unschedulable:
             return target + " was unschedulable" +
-                   (move.obstacle_detail.empty() ? "" : " (" + move.obstacle_detail + ")");
+                   (migration.obstacle_detail.empty() ? ""
+                                                      : " (" + migration.obstacle_detail + ")");
         case MoveObstacle::quota:
             return "a ResourceQuota rejected " + target;
         case MoveObstacle::zero_limit:
@@ -55,118 +51,177 @@ std::string describe_wait(const MoveFacts& move) {
         case MoveObstacle::none:
             break;
     }
-    if (move.phase == MovePhase::pending) {
-        return "migration " + move.name + " was still pending";
+    if (migration.phase == MovePhase::pending) {
+        return "migration " + migration.name + " was still pending";
     }
-    return move.phase == MovePhase::scheduling
+    return migration.phase == MovePhase::scheduling
                ? target + " was not ready"
-               : "virt-handler had not started the copy of migration " + move.name;
+               : "virt-handler had not started the copy of migration " + migration.name;
 }
 
 }  // namespace
 
-std::string in_seconds(milliseconds time) {
-    const auto tenths = std::max<std::int64_t>(0, time.count() / 100);
+std::string Evacuation::in_seconds(std::chrono::nanoseconds time) {
+    const auto tenths = std::max<std::int64_t>(0, time / std::chrono::milliseconds{100});
     return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
 }
 
-milliseconds left_until(SteadyTime end, SteadyTime now) {
-    return std::chrono::floor<milliseconds>(end - now);
+std::optional<Evacuation::Reason> Evacuation::why_give_up(SteadyTime now) const {
+    if (auto late = why_late(now)) {
+        return blame_failures(*late);
+    }
+    if (auto blocked = why_blocked(now); blocked || is<Migrating>()) {
+        return blocked;
+    }
+    if (auto ineligible = why_ineligible()) {
+        return ineligible;
+    }
+    if (now >= in_.leader_deadline()) {
+        return Reason{Why::leaderless, no_leader};
+    }
+    if (in_.is_fresh() && !request_.is_accepted() && !in_.is_marked() &&
+        !in_.forecast.defers_request(now) && !due_request({}, now)) {
+        return Reason{Why::failed,
+                      "KubeVirt does not mark the VM for evacuation, so no controller migrates it"};
+    }
+    return std::nullopt;
 }
 
-/// Why nobody shall move it, however much time there is.
-Evacuation::Reason Evacuation::why_no_move() const {
-    if (!settings_.act) {
-        return {Why::unwanted, "the VM is only observed: evacuation.mode is not act"};
+/// Why no migration should be requested, however much time is left.
+std::optional<Evacuation::Reason> Evacuation::why_ineligible() const {
+    const auto& vmi = in_.vmi;
+    if (!in_.settings.act) {
+        return Reason{Why::unwanted, "the VM is only observed: evacuation.mode is not act"};
     }
-    if (launcher_.shutting_down) {
-        return {Why::stopped, "its guest was already asked to shut down"};
+    if (in_.launcher.shutting_down) {
+        return Reason{Why::stopped, "its guest was already asked to shut down"};
     }
-    if (outlook_.liveness_kill) {
-        return {Why::unwanted,
-                "its liveness probe failed, and a migration would not fix the guest"};
+    if (in_.forecast.liveness_kill) {
+        return Reason{Why::unwanted,
+                      "its liveness probe failed, and a migration would not fix the guest"};
     }
-    if (outlook_.handler_stops) {
-        return {Why::unwanted, no_handler};
+    if (in_.forecast.handler_stops || in_.source_is(SourceNode::gone)) {
+        return Reason{Why::unwanted, in_.forecast.handler_stops ? handler_stopping : no_node};
     }
-    if (!vmi_) {
-        return {};
+    if (vmi && vmi->strategy == EvictionStrategy::none) {
+        return Reason{Why::unwanted, "its eviction strategy is None"};
     }
-    if (vmi_->source == SourceNode::gone) {
-        return {Why::unwanted, no_node};
+    if (vmi && wanted_move(vmi->strategy, vmi->migratable) == WantedMove::none) {
+        const auto detail = vmi->not_migratable.empty() ? "" : ": " + vmi->not_migratable;
+        return Reason{Why::unwanted, "it cannot be migrated" + detail};
     }
-    if (wanted_move(vmi_->strategy, vmi_->migratable) != WantedMove::none) {
-        // A terminating virt-handler finishes the migrations that are running.
-        const bool stuck = vmi_->source == SourceNode::no_handler && !launcher_.migrating;
-        return stuck ? Reason{Why::failed, handler_missing} : Reason{};
+    // A terminating virt-handler finishes the migrations that are running.
+    if (in_.source_is(SourceNode::no_handler) && !in_.launcher.migrating) {
+        return Reason{Why::failed, handler_missing};
     }
-    if (vmi_->strategy == EvictionStrategy::none) {
-        return {Why::unwanted, "its eviction strategy is None"};
-    }
-    return {Why::unwanted,
-            "it cannot be migrated" +
-                (vmi_->not_migratable.empty() ? std::string{} : ": " + vmi_->not_migratable)};
+    return std::nullopt;
 }
 
-/// Why the one that is under way does not begin.
-Evacuation::Reason Evacuation::why_in_vain(SteadyTime now) const {
-    const auto* const move = unfinished();
+/// Why the migration will not start to copy.
+std::optional<Evacuation::Reason> Evacuation::why_blocked(SteadyTime now) const {
+    const auto* migration = in_.active();
     const auto blocked_for = [this, now](std::chrono::seconds timeout) {
         return blocked_since_ && now >= *blocked_since_ + timeout &&
-               now >= marked_at_ + outlook_.extra_grace;
+               now >= in_.stop_began + in_.forecast.extra_grace;
     };
-    if (vmi_ && vmi_->source == SourceNode::handler_restarting && vmi_->is_to_be_moved() &&
-        !is_running() && !launcher_.migrating && blocked_for(handler_restart_timeout)) {
-        return {Why::failed, handler_missing};
+    if (in_.source_is(SourceNode::handler_restarting) && in_.is_migratable() && !in_.is_copying() &&
+        blocked_for(handler_restart_timeout)) {
+        return Reason{Why::failed, handler_missing};
     }
-    if (move == nullptr) {
-        return {};
+    if (migration != nullptr && !has_slot() && in_.source_is(SourceNode::gone)) {
+        return Reason{Why::unwanted, no_node};
     }
-    if (vmi_ && vmi_->source == SourceNode::gone && move->phase == MovePhase::pending) {
-        return {Why::unwanted, no_node};
+    if (migration == nullptr || in_.is_copying()) {
+        return std::nullopt;
     }
-    if (move->phase == MovePhase::running || launcher_.migrating) {
-        return {};
+    if (in_.forecast.handler_stops) {
+        return Reason{Why::unwanted, handler_stopping};
     }
-    if (outlook_.handler_stops) {
-        return {Why::unwanted, no_handler};
+    if (in_.source_is(SourceNode::no_handler)) {
+        return Reason{Why::failed, handler_missing};
     }
-    if (vmi_ && vmi_->source == SourceNode::no_handler) {
-        return {Why::failed, handler_missing};
+    if (migration->obstacle != MoveObstacle::none &&
+        blocked_for(obstacle_timeout(migration->obstacle))) {
+        return Reason{Why::failed, describe_wait(*migration)};
     }
-    if (move->obstacle != MoveObstacle::none && blocked_for(obstacle_timeout(move->obstacle))) {
-        return {Why::failed, describe_wait(*move)};
-    }
-    return {};
+    return std::nullopt;
 }
 
-/// The step at which the evacuation stands.
+std::optional<Evacuation::Reason> Evacuation::why_late(SteadyTime now) const {
+    if (in_.launcher.post_copy && in_.active() != nullptr) {
+        return std::nullopt;
+    }
+    if (now >= cancel_at()) {
+        return out_of_time(now);
+    }
+    if (in_.vmi && wanted_move(in_.vmi->strategy, in_.vmi->migratable) == WantedMove::announce) {
+        return std::nullopt;  // The forecast does not apply to an external controller.
+    }
+    const auto duration = escalation_.duration(in_, now);
+    if (!duration) {
+        return Reason{Why::too_late, "its migration would not converge"};
+    }
+    if (now + *duration <= cancel_at()) {
+        return why_queue_is_late(now);
+    }
+    if (now - in_.stop_began >= first_decision_time && !in_.is_copying() &&
+        in_.stop_began + *duration <= cancel_at()) {
+        return out_of_time(now);
+    }
+    return Reason{Why::too_late, "its migration needs " + in_seconds(*duration) +
+                                     " at best, but the time left is " +
+                                     in_seconds(cancel_at() - now)};
+}
+
+/// The migration itself would fit, but KubeVirt's back-off or its slots do not allow it.
+std::optional<Evacuation::Reason> Evacuation::why_queue_is_late(SteadyTime now) const {
+    if (has_replacement_failed(now) && is_back_off_too_long(now)) {
+        return Reason{Why::too_late,
+                      "KubeVirt starts its next evacuation too late, and virt-scout cannot replace "
+                      "it with its own migration"};
+    }
+    if (!is<Replacing>() && in_.is_backing_off() && is_back_off_too_long(now)) {
+        return Reason{Why::too_late,
+                      "after failed evacuations, KubeVirt starts the next one in " +
+                          in_seconds(in_.forecast.next_evacuation.value_or(now) - now) +
+                          ", but the time left is " + in_seconds(cancel_at() - now)};
+    }
+    if (in_.forecast.turn == QueueTurn::displaced) {
+        return Reason{
+            Why::too_late,
+            "its migration is too slow to finish in time, and another VM waits to migrate"};
+    }
+    if (in_.forecast.turn == QueueTurn::too_late && in_.active() == nullptr) {
+        return Reason{Why::too_many, "too many VMs on this node are waiting to migrate"};
+    }
+    return std::nullopt;
+}
+
 std::string Evacuation::waited_for() const {
-    const auto* const move = unfinished();
-    if (launcher_.migrating || is_running()) {
+    if (in_.is_copying()) {
         return "its migration was still copying";
     }
-    if (leader_lost_) {
+    if (!in_.leader_connected) {
         return "no aggregator leader was reachable";
     }
-    if (move != nullptr) {
-        return describe_wait(*move);
+    if (const auto* migration = in_.active()) {
+        return describe_wait(*migration);
     }
-    if (!read_live_ || !moves_known_) {
+    if (!in_.is_fresh()) {
         return "the leader could not read the VMI or its migrations";
     }
-    if (!requested_ && !is_marked_by_kubevirt()) {
+    if (!request_.is_accepted() && !in_.is_marked()) {
         return "the API server or virt-api had not accepted the request to migrate it";
     }
-    return vmi_ && !vmi_->is_to_be_moved() ? "no external controller had migrated it"
-                                           : "virt-controller had created no migration";
+    return in_.is_migratable() ? "virt-controller had created no migration"
+                               : "no external controller had migrated it";
 }
 
 Evacuation::Reason Evacuation::out_of_time(SteadyTime now) const {
-    const auto waited = left_until(now, marked_at_);
-    if (waited < first_decision_time && cancel_at() <= marked_at_ + first_decision_time) {
+    const auto waited = now - in_.stop_began;
+    if (waited < first_decision_time && cancel_at() <= in_.stop_began + first_decision_time) {
         return {Why::too_late, "there is no time left to migrate it in a grace period of " +
-                                   in_seconds(outlook_.budget.ends)};
+                                   in_seconds(in_.forecast.budget.ends)};
     }
     return {Why::too_late, "time ran out after " + in_seconds(waited) + " because " + waited_for()};
 }
@@ -174,64 +229,28 @@ Evacuation::Reason Evacuation::out_of_time(SteadyTime now) const {
 /// Retries go on until the time is up, so the failures are the cause. Only a retry that is copying
 /// shows that more time might have helped.
 Evacuation::Reason Evacuation::blame_failures(Reason late) const {
-    if (last_failed_.empty()) {
+    if (attempts_.last_failed.empty()) {
         return late;
     }
-    const auto failed =
-        "migration " + last_failed_ + " failed" +
-        (failures_ > 1 ? " (" + std::to_string(failures_) + " failures in a row)" : "");
-    if (is_running() || (launcher_.migrating && unfinished() != nullptr)) {
+    auto failed = "migration " + attempts_.last_failed + " failed";
+    if (attempts_.failed > 1) {
+        failed += " (" + std::to_string(attempts_.failed) + " failures in a row)";
+    }
+    if (in_.active() != nullptr && in_.is_copying()) {
         return {late.why, failed + ", and during the retry " + late.text};
     }
-    const bool waiting = unfinished() != nullptr || leader_lost_;
-    return {Why::failed,
-            failed + ", and no retry succeeded" + (waiting ? "; " + waited_for() : "")};
+    const auto wait = in_.active() != nullptr || !in_.leader_connected ? "; " + waited_for() : "";
+    return {Why::failed, failed + ", and no retry succeeded" + wait};
 }
 
-/// Why it cannot be moved in time; empty if it can, or if somebody else decides that.
-Evacuation::Reason Evacuation::why_too_late(SteadyTime now) const {
-    if (launcher_.post_copy && unfinished() != nullptr) {
-        return {};
+Evacuation::Reason Evacuation::final_reason(SteadyTime now) const {
+    const auto took = abort_took();
+    if (why() != Why::slow_abort || !took) {
+        return reason_;
     }
-    if (now >= cancel_at()) {
-        return out_of_time(now);
-    }
-    if (vmi_ && wanted_move(vmi_->strategy, vmi_->migratable) == WantedMove::announce) {
-        return {};
-    }
-    const auto duration = planned(now);
-    if (!duration) {
-        return {Why::too_late, "its migration would not converge"};
-    }
-    if (now + *duration > cancel_at()) {
-        const bool waited = now - marked_at_ >= first_decision_time && !launcher_.migrating &&
-                            !is_running() && marked_at_ + *duration <= cancel_at();
-        if (waited) {
-            return out_of_time(now);
-        }
-        return {Why::too_late, "its migration needs " + in_seconds(*duration) +
-                                   " at best, but the time left is " +
-                                   in_seconds(left_until(cancel_at(), now))};
-    }
-    if (has_replacing_failed(now) && begins_too_late(now)) {
-        return {Why::too_late,
-                "KubeVirt starts its next evacuation too late, and virt-scout cannot replace it "
-                "with its own migration"};
-    }
-    if (!is_replacing() && waits_too_long(now)) {
-        return {Why::too_late,
-                "after failed evacuations, KubeVirt starts the next one in " +
-                    in_seconds(left_until(outlook_.next_evacuation.value_or(now), now)) +
-                    ", but the time left is " + in_seconds(left_until(cancel_at(), now))};
-    }
-    if (outlook_.turn == QueueTurn::displaced) {
-        return {Why::too_late,
-                "its migration is too slow to finish in time, and another VM waits to migrate"};
-    }
-    if (outlook_.turn == QueueTurn::too_late && unfinished() == nullptr) {
-        return {Why::too_many, "too many VMs on this node are waiting to migrate"};
-    }
-    return {};
+    return {why(), "aborting its migration took " + in_seconds(*took) + " (" +
+                       in_seconds(in_.forecast.abort_time) + " planned): its guest has " +
+                       in_seconds(in_.killed_at() - now) + " left to shut down"};
 }
 
 }  // namespace scout::migration
