@@ -86,7 +86,9 @@ Evacuation::Command Evacuation::due_request(const Requesting& state, SteadyTime 
     if (state.retry_at && now >= *state.retry_at) {
         return command(EvacuationStep::create_move);
     }
-    return requested ? std::nullopt : request_.next(in_, is_back_off_too_long(now));
+    // An evacuation can be replaced only once, so a second mark could stall for good.
+    const bool avoid_mark = attempts_.replaced > 0 || is_back_off_too_long(now);
+    return requested ? std::nullopt : request_.next(in_, avoid_mark);
 }
 
 /// Each command waits until a watch shows the effect of the previous one.

@@ -5,11 +5,10 @@
 
 namespace scout::migration::evacuation {
 
-Command Request::next(const Inputs& in, bool back_off_too_long) const {
+Command Request::next(const Inputs& in, bool avoid_mark) const {
     using enum EvacuationStep;
     // With a mark that cannot be cancelled, KubeVirt would replace every migration that we delete.
-    if (in.is_migratable() &&
-        (back_off_too_long || !in.settings.cancellable || !in.settings.may_mark)) {
+    if (in.is_migratable() && (avoid_mark || !in.settings.cancellable || !in.settings.may_mark)) {
         return command(create_move);
     }
     if (in.settings.stamp && !refused_.contains(stamp)) {

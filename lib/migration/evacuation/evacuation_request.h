@@ -14,7 +14,7 @@ namespace scout::migration::evacuation {
 class Request {
 public:
     /// The first method that may still work.
-    [[nodiscard]] Command next(const Inputs& in, bool back_off_too_long) const;
+    [[nodiscard]] Command next(const Inputs& in, bool avoid_mark) const;
     void on_result(EvacuationStep step, bool done);
     void on_error(EvacuationStep step, StepOutcome outcome, SteadyTime now);
     void reset() { state_ = State::none; }

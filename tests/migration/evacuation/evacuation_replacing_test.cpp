@@ -236,5 +236,16 @@ TEST_F(EvacuationReplacingTest, ADryRunFromBeforeAnotherRequestIsRepeated) {
     expect(Step::dry_run, StepOutcome::done);
 }
 
+TEST_F(EvacuationReplacingTest, AFailedReplacementIsRetriedWithoutAMark) {
+    wait_too_long();
+    make_room();
+    expect(Step::create_move, StepOutcome::done);
+    machine.saw_outlook(outlook(), now);
+    moves({{.name = "ours", .phase = MovePhase::running}});
+    moves({{.name = "ours", .phase = MovePhase::failed}});
+    pass(1s);
+    expect(Step::create_move, StepOutcome::done);
+}
+
 }  // namespace
 }  // namespace scout::migration::evacuation_replacing_test
