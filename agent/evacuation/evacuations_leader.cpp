@@ -74,11 +74,14 @@ std::optional<Handover> Evacuations::handover() const {
 }
 
 void Evacuations::take(const Handover& handover) {
-    if (rules_) {
-        return;
-    }
     for (const auto& [uid, pod] : handover.pods) {
         inherited_pods_.try_emplace(uid, pod);
+        if (const auto found = followed_.find(uid); found != followed_.end()) {
+            found->second.stop().on_listed(pod);
+        }
+    }
+    if (rules_) {
+        return;
     }
     heard_ = handover.leader_heard;
     take(handover.rules);

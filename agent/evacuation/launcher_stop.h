@@ -33,6 +33,7 @@ public:
     void on_hook(bool running, SteadyTime now);
     void on_domain(bool signalled, std::optional<Seconds> grace);
     void on_vmi(Seconds grace) { vmi_grace_ = grace; }
+    void on_listed(const ToldPod& listed) { pod_ = pod() == nullptr ? Listed{listed} : pod_; }
     void on_pod(const ToldPod& pod, SteadyTime now);
     void on_cause(migration::KubeletStop cause) { cause_ = cause; }
     void on_node_shutdown(std::optional<SteadyTime> ends) { node_ends_ = ends; }

@@ -167,5 +167,12 @@ TEST_F(HandoverTest, SavedRulesDoNotOverrideALeaders) {
     EXPECT_FALSE(evacuations->handover());
 }
 
+TEST_F(HandoverTest, SavedGracePeriodsAlsoApplyToAStopThatIsAlreadyHeld) {
+    inherit_old_stop();
+    evacuations->take(Handover{.pods = {{"p1", {.grace = 60s}}}});
+    turn();
+    EXPECT_EQ(allowed("a"), true);
+}
+
 }  // namespace
 }  // namespace scout::agent::handover_test
