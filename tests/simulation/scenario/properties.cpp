@@ -124,8 +124,8 @@ void Properties::check_migration(const Event& event, Vm& vm) {
         case Happened::migration_created:
             require(vm.migrations.empty(), Property::one_migration, event.vm,
                     "has two unfinished migrations");
-            require(!vm.evacuated || vm.doomed || event.detail == "user", Property::one_migration,
-                    event.vm, "is migrated without need");
+            require(!vm.evacuated || vm.doomed || vm.shuts_down || event.detail == "user",
+                    Property::one_migration, event.vm, "is migrated without need");
             vm.migrations.insert(event.object);
             break;
         case Happened::handed_off:

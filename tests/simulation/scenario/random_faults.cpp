@@ -116,6 +116,10 @@ private:
 
     /// A new leader inherits a stop that is about to run out of time.
     void late_takeover() {
+        if (!a().prestop && dice_.chance(0.25)) {
+            unreported_stop();
+            return;
+        }
         make_late(a());
         if (!a().prestop && dice_.chance(0.7)) {
             a().target_start_time = 100s;
@@ -128,6 +132,16 @@ private:
             agent.lasts = dice_.between(20s, 35s);
             add_at(agent, deadline() - agent.lasts + dice_.between(-5s, 10s));
         }
+    }
+
+    /// The agent fails before any leader has heard of the stop.
+    void unreported_stop() {
+        auto leader = fault(Lane::leader);
+        leader.lasts = dice_.between(18s, 35s);
+        add_at(leader, first_stop - dice_.between(0s, 4s));
+        auto agent = fault(Lane::agent);
+        agent.lasts = 35s;
+        add_at(agent, first_stop + dice_.between(4s, 12s));
     }
 
     /// The guest leaves during an outage that ends near the deadline.

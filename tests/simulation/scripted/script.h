@@ -11,7 +11,9 @@
 /// Tests in this namespace can use the literals that `evacuation_simulation shrink` prints.
 namespace scout::simulation::scripted {
 
-using namespace std::chrono_literals;
+using std::chrono_literals::operator""h;
+using std::chrono_literals::operator""ms;
+using std::chrono_literals::operator""s;
 using enum Action;
 using enum Happened;
 
