@@ -217,6 +217,10 @@ void LauncherTable::date_mark(Launcher& launcher, const Question& question) {
     } else if (!launcher.unmarked || *launcher.unmarked <= first_of_all_) {
         since = first_of_all_;
     }
+    if (migration_in_progress(*launcher.domain)) {
+        // virt-handler calls no hook during a migration, so no call dates this mark.
+        since = std::min(since, launcher.unmarked.value_or(since));
+    }
     last_found_ = question.begun;
     launcher.marked_since = since;
 }

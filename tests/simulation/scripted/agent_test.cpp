@@ -39,5 +39,18 @@ TEST(ScriptedAgentTest, AfterAPauseSigtermCountsFromTheEndOfTheLease) {
                                              {.action = evict, .delay = 5s}}}}));
 }
 
+TEST(ScriptedAgentTest, AnotherVmsHookCallDoesNotDateTheStopOfAMigratingVm) {
+    auto migrating = slow;
+    migrating.node = "n2";
+    migrating.prestop = false;
+    migrating.target_start_time = 1166ms;
+    migrating.prepare_time = 614ms;
+    EXPECT_TRUE(
+        passes({.faults = {.vms = {{.name = "c", .node = "n2", .prestop = false}, migrating},
+                           .steps = {{.action = evict, .vm = "c", .delay = 15s},
+                                     {.action = evict, .delay = 5354ms},
+                                     {.action = migrate, .delay = 3254ms}}}}));
+}
+
 }  // namespace
 }  // namespace scout::simulation::scripted::agent_test
