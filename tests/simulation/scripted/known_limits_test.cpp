@@ -46,6 +46,16 @@ TEST(KnownLimit, TheLeaderCannotCancelWithoutVirtApi) {
                            1);
 }
 
+TEST(KnownLimit, OnlyTheAgentKnowsTheKubeletsShorterGracePeriod) {
+    const auto outcome =
+        play({.faults = {.vms = {{.name = "a", .node = "n1", .grace = 60s}},
+                         .steps = {{.action = evict, .delay = 6s},
+                                   {.action = kill_agent, .delay = 3s, .lasts = 60s},
+                                   {.action = cut_leader_from_api, .delay = 1s, .lasts = 23s}},
+                         .eviction_grace = 40s}});
+    EXPECT_TRUE(outcome.violation && outcome.violation->property == Property::shutdown_in_time);
+}
+
 /// The Service picks a replica at random, so only some seeds call the frozen one.
 TEST(KnownLimit, TheSourcePodWebhookFailsOpenOnAFrozenReplica) {
     Scenario scenario{
