@@ -31,7 +31,7 @@ scout_library(cluster
         model/cpu_profile.cpp model/evacuation_rules.cpp model/find_vmi.cpp model/kubevirt_components.cpp
         model/kubevirt_version.cpp model/name_list.cpp model/node_profile.cpp model/node_state.cpp
         model/object_references.cpp model/objects.cpp model/told_events.cpp model/vmi_calls.cpp model/old_source_pod.cpp
-        model/disk_move_record.cpp
+        model/disk_move_record.cpp model/domain_records.cpp
         placement/move_hindrances.cpp placement/upgrade_answer.cpp placement/vm_placement.cpp placement/vm_reach.cpp
         placement/launcher_upgrade.cpp placement/not_migratable.cpp placement/vm_obstacles.cpp placement/vm_search.cpp
         placement/failed_migrations.cpp placement/pending_vmi.cpp placement/rules.cpp placement/target_conditions.cpp
