@@ -49,7 +49,7 @@ private:
     std::unique_ptr<Backend> backend_;
 };
 
-/// Replaces real time for a loop's Timers. Install it with asio::make_service() before the first.
+/// Replaces real time for a loop's Timers. Add it first, with asio::add_service<TimeSource>().
 class TimeSource : public asio::execution_context::service {
 public:
     using key_type = TimeSource;

@@ -166,7 +166,7 @@ enum class EvacuationStep : std::uint8_t {
     create_move,    ///< create a plain migration
     cancel_mark,    ///< call evacuate/cancel
     delete_move,    ///< delete a migration
-    delete_target,  ///< delete a target pod: nothing else ends a migration in phase `prepared`
+    delete_target,  ///< delete a target pod; only agents up to 0.8.0 send it
     touch,          ///< annotate the VMI, so that virt-handler retries at once
     escalate,       ///< create a MigrationPolicy for this migration alone
 };
