@@ -185,7 +185,13 @@ void Agent::serve_listener() {
         .registry = *registry_,
         .socket = options_.events_socket,
         .pods_dir = options_.pods_dir,
-        .on_event = [this](auto event) { domain_events_.add(std::move(event)); },
+        .on_event =
+            [this](auto event) {
+                if (parts_.launchers != nullptr) {
+                    apply_reboot_policy(event, parts_.launchers->launchers());
+                }
+                domain_events_.add(std::move(event));
+            },
         .on_health = [this](auto health) { domain_events_.set_health(std::move(health)); }});
     scope_.spawn("listener", [this] { return listener_->run(); });
 }

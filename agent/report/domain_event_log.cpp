@@ -10,6 +10,20 @@ namespace scout::agent {
 using migration::DomainEvent;
 using migration::DomainEventKind;
 
+void apply_reboot_policy(DomainEvent& event, const launcher::LauncherTable& table) {
+    if (event.kind != DomainEventKind::shutdown || event.detail != "guest") {
+        return;
+    }
+    if (const auto found = table.launchers().find(event.pod_uid);
+        found != table.launchers().end()) {
+        const auto& domain = found->second.domain;
+        if (domain && domain->on_reboot != "destroy") {
+            return;
+        }
+    }
+    event.detail = "guest-or-reboot";
+}
+
 bool DomainEventLog::Launcher::track(DomainEvent& event) {
     using enum DomainEventKind;
     if (event.kind == started || event.kind == resumed || event.kind == gap) {
@@ -17,7 +31,7 @@ bool DomainEventLog::Launcher::track(DomainEvent& event) {
         signalled = has_ended = false;
     } else if (event.kind == shutdown) {
         signalled = event.detail == "host";
-        has_ended = has_ended || event.detail == "guest";
+        has_ended = has_ended || event.detail == "guest" || event.detail == "guest-or-reboot";
     } else if (event.kind == watchdog) {
         has_ended = has_ended || event.detail == "poweroff";
         reset_at = event.detail == "reset" ? event.at : reset_at;

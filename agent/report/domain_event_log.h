@@ -11,11 +11,16 @@
 
 #include "agent/state/messages.h"
 #include "base/clock.h"
+#include "launcher/launcher_table.h"
 #include "migration/events/domain_event.h"
 #include "migration/events/listener_health.h"
 #include "migration/policy/move_job.h"
 
 namespace scout::agent {
+
+/// With rebootPolicy Terminate, libvirt reports a reboot as a poweroff. Changes the detail to
+/// "guest-or-reboot" unless the launcher's domain is known to survive a reboot.
+void apply_reboot_policy(migration::DomainEvent& event, const launcher::LauncherTable& table);
 
 /// Keeps the recent domain events that the leader should record. Each launcher has its own quota.
 /// Loop thread; the clock must outlive it.

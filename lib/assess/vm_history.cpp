@@ -70,7 +70,7 @@ std::vector<const kube::SeenEvent*> recent_crashes(const VmFacts& vm) {
         return each->reason == "GuestPoweredOff" && each->uid == crashes.front()->uid;
     };
     if (!crashes.empty() && std::ranges::any_of(recent_guest_events(vm), ended_it) &&
-        guest_end_of(vm) == "powered-off") {
+        guest_end_of(vm).starts_with("powered-off")) {
         crashes.erase(crashes.begin());
     }
     return crashes;
@@ -119,7 +119,8 @@ void assess_crashes(const VmFacts& vm, Subject& out) {
     if (!is_down && (crashes.empty() || out.status == "stopped")) {
         return;
     }
-    if (crashes.empty() && !recent_guest_events(vm).empty() && guest_end_of(vm) == "powered-off") {
+    if (crashes.empty() && !recent_guest_events(vm).empty() &&
+        guest_end_of(vm).starts_with("powered-off")) {
         return;
     }
     Problem problem{

@@ -104,6 +104,7 @@ Status read_domain(kube::JsonObject& object, Domain& domain, Hardware& hardware)
     const Nested devices{"Devices", Field{"HostDevices", hostdevs}, Field{"Interfaces", interfaces},
                          Field{"Filesystems", filesystems}};
     const Nested spec{"Spec",
+                      Field{"OnReboot", domain.on_reboot},
                       Field{"Type", hardware.type},
                       Field{"UUID", domain.uuid},
                       Nested{"Memory", Field{"Value", hardware.memory.value},
@@ -232,7 +233,7 @@ Result<GuestCpu> guest_cpu(const Domain& domain, const Hardware& hardware) {
 
 Status describe(Domain& domain, const Hardware& hardware) {
     for (auto* text : {&domain.name, &domain.space, &domain.vmi_uid, &domain.uuid, &domain.status,
-                       &domain.reason}) {
+                       &domain.reason, &domain.on_reboot}) {
         if (!documents::is_plain_name(*text)) {
             return fail(Errc::invalid, documents::name_fault(*text, "the domain"));
         }

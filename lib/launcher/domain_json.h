@@ -45,6 +45,7 @@ struct Domain {
     bool huge_pages = false;       ///< its memory is in these, which no RSS counts
     std::optional<migration::GuestCpu> cpu;
     std::string cpu_error;  ///< why there is no `cpu`
+    std::string on_reboot;  ///< "destroy" with rebootPolicy Terminate
 
     friend bool operator==(const Domain&, const Domain&) = default;
 };

@@ -47,6 +47,8 @@ class GuestTest(AnswerTest):
         for scene, end, alarms in (
             (Guest().libvirt("shutdown", "guest").succeed(), "powered-off", []),
             (Guest().libvirt("shutdown", "guest").fail(), "powered-off", []),
+            (Guest().libvirt("shutdown", "guest-or-reboot").succeed(), "powered-off-or-rebooted", []),
+            (Guest().libvirt("shutdown", "guest-or-reboot").fail(), "powered-off-or-rebooted", []),
             (Guest().libvirt("stopped", "failed").fail(), "qemu-died", ["crashed"]),
             (Guest().libvirt("stopped", "signal").succeed(), "qemu-died", ["guest-event"]),
             (Guest().libvirt("crashed", "panicked").fail(), "panic", ["crashed"]),
@@ -59,13 +61,14 @@ class GuestTest(AnswerTest):
             ),
         ):
             with self.subTest(end, alarms=alarms):
-                cause = "guest-shutdown" if end == "powered-off" else "guest-crash"
+                cause = "guest-shutdown" if end.startswith("powered-off") else "guest-crash"
                 self.expect(scene, cause, end)
                 self.assertEqual(self.expect(scene.restart_elsewhere(), cause, end)["outcome"], "restarted")
                 self.assertEqual(self.alarms(scene), alarms)
 
-    def test_the_first_line_tells_the_crashes_apart(self):
+    def test_the_first_line_tells_the_ends_apart(self):
         ends = (("stopped", "failed"), ("crashed", "panicked"), ("watchdog", "poweroff"))
+        ends += (("shutdown", "guest"), ("shutdown", "guest-or-reboot"))
         runs = [self.scoutctl("why", "db", "--from", self.dump(Guest().libvirt(*end).fail().objects)) for end in ends]
         self.assertEqual(len({run.stdout.splitlines()[0] for run in runs}), len(ends))
 

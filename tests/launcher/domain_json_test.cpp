@@ -28,6 +28,10 @@ Domain of_status(const char* status, const char* reason) {
     return Domain{.status = status, .reason = reason};
 }
 
+TEST(DomainJsonTest, ReadsTheRebootPolicy) {
+    EXPECT_EQ(read(R"({"Spec":{"OnReboot":"destroy"}})").on_reboot, "destroy");
+}
+
 TEST(DomainJsonTest, ReadsIdentityStateAndHardwareByTheirExactKeys) {
     const auto domain = read(test::domain_text({}));
 

@@ -77,7 +77,11 @@ bool is_deeper(const Testimony& said, const CauseAnswer& answer, const DomainEve
            (end.kind == Kind::stopped && std::ranges::count(kill_qemu, cause) > 0);
 }
 
-std::string_view code_of(Kind kind) {
+std::string_view code_of(const DomainEvent& end) {
+    const auto kind = end.kind;
+    if (end.detail == "guest-or-reboot") {
+        return "powered-off-or-rebooted";
+    }
     if (kind == Kind::shutdown || kind == Kind::stopped) {
         return kind == Kind::shutdown ? "powered-off" : "qemu-died";
     }
@@ -112,7 +116,7 @@ void weigh_domain_events(const CauseFacts& facts, const Testimony& said, CauseAn
               .evidence = std::move(evidence),
               .certain = true,
               .ended = answer.ended,
-              .guest_end = std::string{domain_end::code_of(end->kind)}};
+              .guest_end = std::string{domain_end::code_of(*end)}};
     if (end->kind == DomainEventKind::stopped) {
         answer.advice = variant_fix(Cause::guest_crash, answer.guest_end, facts.memory_limit);
     }

@@ -26,6 +26,7 @@ struct ShownEvent {
 // clang-format off
 constexpr auto shown_events = std::to_array<ShownEvent>({
     {DomainEventKind::shutdown, "guest", "GuestPoweredOff", "the guest OS powered off", false},
+    {DomainEventKind::shutdown, "guest-or-reboot", "GuestPoweredOff", "the guest OS powered off or rebooted", false},
     {DomainEventKind::shutdown, "asked", "GuestPoweredOff", "the guest OS powered off after a request to stop", false},
     {DomainEventKind::stopped, "failed", "QEMUDied", "QEMU crashed or was killed"},
     {DomainEventKind::stopped, "signal", "QEMUDied", "QEMU was terminated by a signal"},

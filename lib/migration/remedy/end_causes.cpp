@@ -85,7 +85,8 @@ constexpr auto end_rows = std::to_array<Cause>({
     {.key = "guest-shutdown",
      .summary = "the guest OS powered off",
      .fix = "if that was not intended, read the guest's logs"},
-    {.key = "guest-shutdown/powered-off",
+    {.key = "guest-shutdown/powered-off-or-rebooted",
+     .summary = "the guest OS powered off or rebooted",
      .fix = "if that was not intended, read the guest's logs; with rebootPolicy Terminate, a "
             "reboot also ends this way"},
     {.key = "pod-delete",

@@ -8,6 +8,7 @@
 
 #include <gmock/gmock.h>
 
+#include "tests/agent/fake_launchers.h"
 #include "tests/support/fake_clock.h"
 #include "wire/messages/event_messages.h"
 
@@ -52,6 +53,25 @@ TEST_F(DomainEventLogTest, AnExitThatLibvirtAskedForIsNoDeath) {
         add(Kind::stopped, detail);
     }
     EXPECT_THAT(sent(), IsEmpty());
+}
+
+TEST_F(DomainEventLogTest, APoweroffIsCertainOnlyIfARebootWouldNotEndTheGuest) {
+    test::FakeLaunchers launchers;
+    for (const auto* action : {"destroy", "restart"}) {
+        auto domain = test::domain_of("a", false);
+        domain.on_reboot = action;
+        launchers.say(action, domain);
+    }
+    for (const auto* pod : {"destroy", "restart", "unknown"}) {
+        pod_ = pod;
+        migration::DomainEvent event{
+            .pod_uid = pod, .at = clock_.wall(), .kind = Kind::shutdown, .detail = "guest"};
+        apply_reboot_policy(event, launchers.launchers());
+        log_.add(event);
+        add(Kind::stopped, "failed");
+    }
+    EXPECT_THAT(sent(), ElementsAre("shutdown/guest-or-reboot/", "shutdown/guest/",
+                                    "shutdown/guest-or-reboot/"));
 }
 
 TEST_F(DomainEventLogTest, ASignalIsNotConcludedAcrossAGap) {
