@@ -32,6 +32,12 @@ std::optional<Duration> agent_down_since(const Outages& outages, const std::stri
     return std::nullopt;
 }
 
+/// An agent does not notice a pause of under 5 s, so it would date the stop to the pause's end.
+bool hides_sigterm(const Outages::Fault& fault, const Properties::Stop& stop) {
+    return fault.action == Action::pause_agent && fault.ended - fault.began < 5s && stop.open &&
+           !stop.hook_runs && fault.began < stop.began + 100ms;
+}
+
 }  // namespace
 
 void KnownLimits::add(const Event& event) {
@@ -60,15 +66,18 @@ bool KnownLimits::forbids(const Outages::Fault& fault) const {
 bool KnownLimits::needs_agent(const std::string& node, Duration now) const {
     const auto lost = agent_down_since(history_.outages(), node, now);
     return std::ranges::any_of(history_.stops(), [this, &node, now, lost](const auto& each) {
-        return lost && each.second.node == node && is_urgent(each.second, now) &&
-               !leader_can_stand_in(each.second, *lost);
+        const auto& stop = each.second;
+        return lost && stop.node == node &&
+               (hides_sigterm(history_.outages().of_agent(node).back(), stop) ||
+                (is_urgent(stop, now) && !leader_can_stand_in(stop, *lost)));
     });
 }
 
 bool KnownLimits::leader_can_stand_in(const Properties::Stop& stop, Duration agent_lost) const {
     const auto& outages = history_.outages();
     const auto deadline = stop.deadline();
-    if (plugins_ && agent_lost >= deadline - last_seconds) {
+    if (plugins_ && (agent_lost >= deadline - last_seconds || agent_lost < stop.began + 1s ||
+                     (short_evictions_ && !stop.moving_since))) {
         return false;
     }
     return std::ranges::none_of(outages.faults(), [this, &outages, &stop,

@@ -13,7 +13,10 @@ namespace scout::simulation {
 /// They violate a property like any other failure, so random scenarios steer around them.
 class KnownLimits {
 public:
-    KnownLimits(const Properties& history, bool plugins) : history_(history), plugins_(plugins) {}
+    KnownLimits(const Properties& history, const Scenario& scenario)
+        : history_(history),
+          plugins_(scenario.cluster.plugins),
+          short_evictions_(scenario.faults.eviction_grace < Phase{}.eviction_grace) {}
 
     void add(const Event& event);
     /// Whether a guest has left a node that its VMI still names. The webhooks fail open.
@@ -28,6 +31,7 @@ private:
 
     const Properties& history_;
     bool plugins_;
+    bool short_evictions_;  ///< only an agent knows their grace period
     std::set<std::string> in_transit_;
 };
 

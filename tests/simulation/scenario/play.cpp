@@ -196,7 +196,7 @@ private:
     Trace trace_;
     LogCapture logs_;
     Properties properties_;
-    KnownLimits limits_{properties_, scenario_.cluster.plugins};
+    KnownLimits limits_{properties_, scenario_};
     Coverage coverage_;
     std::map<std::string, VmSpec> vms_;
     std::vector<Step> waiting_;  ///< for their events

@@ -74,9 +74,10 @@ void Properties::check_holds() {
 void Properties::check_vm(const Event& event, Vm& vm) {
     switch (event.what) {
         case Happened::stop_began:
-            stops_.try_emplace(
-                event.object,
-                Stop{.vm = event.vm, .node = event.node, .kill_at = now_ + event.span});
+            stops_.try_emplace(event.object, Stop{.vm = event.vm,
+                                                  .node = event.node,
+                                                  .began = now_,
+                                                  .kill_at = now_ + event.span});
             vm.evacuated = false;
             break;
         case Happened::stop_requested:
@@ -210,7 +211,11 @@ void Properties::check_report(const Event& event, Stop& stop) {
     const bool awaits_result =
         before == "moving" && !vm.doomed && !vm.shuts_down && stop.arrived &&
         now_ + tolerance < std::min(*stop.arrived + result_wait, stop.deadline() - abort_reserve);
-    if (awaits_result) {
+    // Otherwise the report may be an old decision that was delivered late.
+    const auto delays_reports = [](const auto& fault) {
+        return lane_of(fault.action) <= Lane::api;
+    };
+    if (awaits_result && std::ranges::none_of(outages_.faults(), delays_reports)) {
         require(event.detail != "released", Property::true_reports, stop.vm,
                 "has migrated, but was reported as stopped");
         require(event.detail != "moving" || event.span >= Duration{0}, Property::true_reports,

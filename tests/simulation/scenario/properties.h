@@ -35,6 +35,7 @@ public:
     struct Stop {
         std::string vm;
         std::string node;
+        Duration began{0};
         Duration kill_at{0};
         bool open = true;  ///< the guest still runs in the pod
         bool hook_runs = false;
