@@ -24,16 +24,16 @@ using testing::SizeIs;
 class DomainEventLogTest : public testing::Test {
 protected:
     void add(Kind kind, std::string detail = {}, std::string disk = {}) {
-        log_.add({.pod_uid = pod_,
-                  .at = clock_.wall(),
-                  .kind = kind,
-                  .detail = std::move(detail),
-                  .disk = std::move(disk)});
+        event_log.add({.pod_uid = pod_uid,
+                       .at = clock.wall(),
+                       .kind = kind,
+                       .detail = std::move(detail),
+                       .disk = std::move(disk)});
     }
     /// As the aggregator reads them.
     std::vector<std::string> sent() {
         std::vector<std::string> out;
-        for (auto message = log_.next(); message; message = log_.next()) {
+        for (auto message = event_log.next(); message; message = event_log.next()) {
             for (const auto& each : wire::events_of(wire::to_wire(message->events, {}))) {
                 out.push_back(std::string{to_string(each.kind)} + "/" + each.detail + "/" +
                               each.disk);
@@ -42,9 +42,9 @@ protected:
         return out;
     }
 
-    test::FakeClock clock_;
-    DomainEventLog log_{clock_, [] {}};
-    std::string pod_ = "pod";
+    test::FakeClock clock;
+    DomainEventLog event_log{clock, [] {}};
+    std::string pod_uid = "pod";
 };
 
 TEST_F(DomainEventLogTest, AnExitThatLibvirtAskedForIsNoDeath) {
@@ -63,11 +63,11 @@ TEST_F(DomainEventLogTest, APoweroffIsCertainOnlyIfARebootWouldNotEndTheGuest) {
         launchers.say(action, domain);
     }
     for (const auto* pod : {"destroy", "restart", "unknown"}) {
-        pod_ = pod;
+        pod_uid = pod;
         migration::DomainEvent event{
-            .pod_uid = pod, .at = clock_.wall(), .kind = Kind::shutdown, .detail = "guest"};
+            .pod_uid = pod, .at = clock.wall(), .kind = Kind::shutdown, .detail = "guest"};
         apply_reboot_policy(event, launchers.launchers());
-        log_.add(event);
+        event_log.add(event);
         add(Kind::stopped, "failed");
     }
     EXPECT_THAT(sent(), ElementsAre("shutdown/guest-or-reboot/", "shutdown/guest/",
@@ -76,7 +76,7 @@ TEST_F(DomainEventLogTest, APoweroffIsCertainOnlyIfARebootWouldNotEndTheGuest) {
 
 TEST_F(DomainEventLogTest, ASignalIsNotConcludedAcrossAGap) {
     add(Kind::shutdown, "host");
-    log_.add({.kind = Kind::gap});
+    event_log.add({.kind = Kind::gap});
     add(Kind::stopped, "shutdown");
     EXPECT_THAT(sent(), IsEmpty());
     add(Kind::shutdown, "host");
@@ -103,14 +103,14 @@ TEST_F(DomainEventLogTest, WhatAWatchdogCausesIsNotReportedAgain) {
 
 TEST_F(DomainEventLogTest, AFloodHidesNeitherTheEndNorOtherPods) {
     for (int i = 0; i < 100; ++i) {
-        clock_.advance(2s);
+        clock.advance(2s);
         add(Kind::reboot, std::to_string(i));
         add(Kind::io_error, std::to_string(i));
     }
     EXPECT_THAT(sent(), SizeIs(8));
     add(Kind::shutdown, "guest");
     for (int i = 0; i < 100; ++i) {
-        pod_ = std::to_string(i);
+        pod_uid = std::to_string(i);
         add(Kind::reboot);
     }
     EXPECT_THAT(sent(), SizeIs(101));
@@ -118,7 +118,7 @@ TEST_F(DomainEventLogTest, AFloodHidesNeitherTheEndNorOtherPods) {
 
 TEST_F(DomainEventLogTest, AnIoErrorIsReportedOnceInShortWords) {
     for (int i = 0; i < 3; ++i) {
-        clock_.advance(10s);
+        clock.advance(10s);
         add(Kind::io_error, "enospc", "ua-root");
     }
     add(Kind::io_error, "a\n\xff;", std::string(500, 'x'));
@@ -128,26 +128,27 @@ TEST_F(DomainEventLogTest, AnIoErrorIsReportedOnceInShortWords) {
 
 TEST_F(DomainEventLogTest, ANewStreamGetsUnsentAndRecentEvents) {
     add(Kind::reboot);
-    log_.connected();
+    event_log.connected();
     EXPECT_THAT(sent(), SizeIs(1));
-    log_.connected();
+    event_log.connected();
     EXPECT_THAT(sent(), SizeIs(1));
     add(Kind::shutdown, "guest");
-    clock_.advance(11min);
-    log_.connected();
+    clock.advance(11min);
+    event_log.connected();
     EXPECT_THAT(sent(), ElementsAre("shutdown/guest/"));
 }
 
 TEST_F(DomainEventLogTest, ProgressIsBoundedAndExpires) {
-    log_.add({.pod_uid = pod_, .kind = Kind::copy_progress, .copied_bytes = 9, .total_bytes = 5});
-    EXPECT_EQ(log_.disk_progress(pod_), (migration::DiskProgress{.copied = 5, .total = 5}));
-    clock_.advance(1min);
-    EXPECT_FALSE(log_.disk_progress(pod_));
+    event_log.add(
+        {.pod_uid = pod_uid, .kind = Kind::copy_progress, .copied_bytes = 9, .total_bytes = 5});
+    EXPECT_EQ(event_log.disk_progress(pod_uid), (migration::DiskProgress{.copied = 5, .total = 5}));
+    clock.advance(1min);
+    EXPECT_FALSE(event_log.disk_progress(pod_uid));
 }
 
 TEST_F(DomainEventLogTest, TheAggregatorSkipsWhatItCannotRead) {
-    const migration::DomainEvent good{.pod_uid = pod_,
-                                      .at = clock_.wall(),
+    const migration::DomainEvent good{.pod_uid = pod_uid,
+                                      .at = clock.wall(),
                                       .kind = Kind::migration_completed,
                                       .stats = {.duration_ms = 1,
                                                 .downtime_ms = 0,

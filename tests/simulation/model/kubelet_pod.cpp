@@ -47,7 +47,7 @@ KubeletPod::KubeletPod(NodeModel& node, VmModel& vm, ApiObjectPtr pod,
         start();
         launcher_.boot_guest();
     } else {
-        context_.scheduler.after(vm.spec.target_start_time, [this] { start(); });
+        context().scheduler.after(vm.spec.target_start_time, [this] { start(); });
     }
 }
 
@@ -68,8 +68,8 @@ void KubeletPod::on_change(const ApiChange& change) {
     }
     if (removed_ || pod_->deleting) {
         const Duration grace = seconds_at(*pod_, {"metadata", "deletionGracePeriodSeconds"});
-        context_.scheduler.after(context_.spec.kubelet_lag,
-                                 [this, grace] { stop(grace, "deleted"); });
+        context().scheduler.after(context().spec.kubelet_lag,
+                                  [this, grace] { stop(grace, "deleted"); });
         wake();
     }
 }
@@ -80,7 +80,7 @@ void KubeletPod::evict() {
     }
     evicted_ = true;
     ++node_.running_evictions;
-    post_event(eviction_event_manifest(*pod_, context_.timestamp()), event_attempts);
+    post_event(eviction_event_manifest(*pod_, context().timestamp()), event_attempts);
     const auto own = seconds_at(*pod_, {"spec", "terminationGracePeriodSeconds"});
     stop(node_.soft_grace(own).value_or(own), "evicted");
 }
@@ -91,11 +91,11 @@ void KubeletPod::post_event(boost::json::object event, unsigned attempts) {
                        .user = ApiUser::kubelet,
                        .ns = vm_namespace,
                        .body = event};
-    context_.api.call(
+    context().api.call(
         std::move(request), [this, event = std::move(event), attempts](const ApiReply& reply) {
             // client-go drops an Event that the server has rejected.
             if (reply.status == 0 && attempts > 1) {
-                context_.scheduler.after(
+                context().scheduler.after(
                     kubelet_retry, [this, event, attempts] { post_event(event, attempts - 1); });
             }
         });
@@ -111,7 +111,7 @@ void KubeletPod::stop(Duration grace, std::string_view cause) {
         return;
     }
     grace = std::max(grace, min_pod_grace);
-    grace_ends_ = context_.scheduler.now() + grace;
+    grace_ends_ = context().scheduler.now() + grace;
     if (launcher_.has_guest()) {
         launcher_.record(Happened::stop_began, cause, grace);
     }
@@ -122,14 +122,14 @@ void KubeletPod::stop(Duration grace, std::string_view cause) {
     stop_ = Stop::in_hook;
     launcher_.record(Happened::hook_started);
     renew_lease(first_line_timeout);
-    context_.scheduler.at(grace_ends_, [this] { end_hook(Happened::hook_lapsed, "grace"); });
+    context().scheduler.at(grace_ends_, [this] { end_hook(Happened::hook_lapsed, "grace"); });
     node_.folder_changes.tell(pod_->uid);
 }
 
 void KubeletPod::renew_lease(Duration lease) {
-    fifo_changed_ = context_.scheduler.wall();
-    context_.scheduler.cancel(lease_);
-    lease_ = context_.scheduler.after(lease, [this] { end_hook(Happened::hook_lapsed, "lease"); });
+    fifo_changed_ = context().scheduler.wall();
+    context().scheduler.cancel(lease_);
+    lease_ = context().scheduler.after(lease, [this] { end_hook(Happened::hook_lapsed, "lease"); });
 }
 
 bool KubeletPod::write_fifo(std::string_view line) {
@@ -143,8 +143,8 @@ bool KubeletPod::write_fifo(std::string_view line) {
         renew_lease(
             std::chrono::seconds{whole_number(line.substr(line.find(' ') + 1)).value_or(0)});
     } else {
-        context_.scheduler.after(Duration{20},
-                                 [this] { end_hook(Happened::hook_released, "agent"); });
+        context().scheduler.after(Duration{20},
+                                  [this] { end_hook(Happened::hook_released, "agent"); });
     }
     return true;
 }
@@ -164,27 +164,28 @@ void KubeletPod::signal() {
     }
     const auto& flag = compute_container(*pod_).at("command").as_array().back().as_string();
     launcher_.sigterm(std::chrono::seconds{whole_number(flag).value_or(0)});
-    context_.scheduler.at(std::max(grace_ends_, context_.scheduler.now() + min_kill_delay), [this] {
-        if (launcher_.runs()) {
-            stop_ = Stop::killed;
-            launcher_.exit("kubelet");
-        }
-    });
+    context().scheduler.at(std::max(grace_ends_, context().scheduler.now() + min_kill_delay),
+                           [this] {
+                               if (launcher_.runs()) {
+                                   stop_ = Stop::killed;
+                                   launcher_.exit("kubelet");
+                               }
+                           });
 }
 
 void KubeletPod::on_arrival() {
     if (stop_ != Stop::none) {
         launcher_.record(Happened::stop_began, "before arrival",
-                         std::chrono::floor<Duration>(grace_ends_ - context_.scheduler.now()));
+                         std::chrono::floor<Duration>(grace_ends_ - context().scheduler.now()));
     }
 }
 
 void KubeletPod::on_exit() {
     end_hook(Happened::hook_released, "exit");
     node_.running_evictions -= evicted_ ? 1 : 0;
-    finished_at_ = context_.timestamp();
-    delete_at_ = context_.scheduler.now() + vm_.spec.final_deletion_time;
-    context_.scheduler.after(context_.spec.folder_removal_time, [this] {
+    finished_at_ = context().timestamp();
+    delete_at_ = context().scheduler.now() + vm().spec.final_deletion_time;
+    context().scheduler.after(context().spec.folder_removal_time, [this] {
         node_.pod_folders.erase(pod_->uid);
         node_.folder_changes.tell(pod_->uid);
     });
@@ -207,7 +208,7 @@ void KubeletPod::reconcile() {
     } else if (!is_final(*pod_)) {
         report_end();
     } else if (pod_->deleting && has_reached(delete_at_)) {
-        delete_at_ = context_.scheduler.now() + kubelet_retry;
+        delete_at_ = context().scheduler.now() + kubelet_retry;
         auto request = request_for(ApiVerb::remove, ApiKind::pods, *pod_);
         request.grace_seconds = 0;
         call(std::move(request));

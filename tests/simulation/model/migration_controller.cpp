@@ -64,7 +64,7 @@ WallTime last_transition(const ApiObject& migration) {
 }  // namespace
 
 bool MigrationController::is_handed_off() const {
-    return vm_.vmi && string_at(migration_state(*vm_.vmi), {"migrationUid"}) == migration_->uid;
+    return vm().vmi && string_at(migration_state(*vm().vmi), {"migrationUid"}) == migration_->uid;
 }
 
 void MigrationController::reconcile() {
@@ -72,15 +72,15 @@ void MigrationController::reconcile() {
         return;
     }
     if (is_final(*migration_)) {
-        if (is_handed_off() && !vm_.vmi->deleting &&
-            !migration_state(*vm_.vmi).contains("completed")) {
+        if (is_handed_off() && !vm().vmi->deleting &&
+            !migration_state(*vm().vmi).contains("completed")) {
             fail_on_vmi();
         } else {
             remove_finalizers(ApiKind::migrations, *migration_);
         }
         return;
     }
-    const auto target = target_pod(vm_, *migration_);
+    const auto target = target_pod(vm(), *migration_);
     if (migration_->deleting && !is_handed_off()) {
         if (target && !target->deleting) {
             call(request_for(ApiVerb::remove, ApiKind::pods, *target));
@@ -98,15 +98,15 @@ void MigrationController::reconcile() {
 bool MigrationController::has_failed(const ApiObjectPtr& target) const {
     const auto phase = phase_of(*migration_);
     const bool had_target = !phase.empty() && phase != "Pending";
-    return !vm_.vmi || is_final(*vm_.vmi) || (target ? is_final(*target) : had_target) ||
-           (is_handed_off() && migration_state(*vm_.vmi).contains("failed")) ||
-           (phase.empty() && unfinished_migration(vm_)->uid != migration_->uid);
+    return !vm().vmi || is_final(*vm().vmi) || (target ? is_final(*target) : had_target) ||
+           (is_handed_off() && migration_state(*vm().vmi).contains("failed")) ||
+           (phase.empty() && unfinished_migration(vm())->uid != migration_->uid);
 }
 
 /// Between the hand-off and the start, a deletion has no effect.
 void MigrationController::advance(const ApiObjectPtr& target) {
     const auto phase = phase_of(*migration_);
-    const auto& state = migration_state(*vm_.vmi);
+    const auto& state = migration_state(*vm().vmi);
     if (phase.empty()) {
         enter("Pending");
     } else if (!target) {
@@ -125,9 +125,9 @@ void MigrationController::advance(const ApiObjectPtr& target) {
         enter("Running");
     } else if (phase == "Running" && state.contains("completed")) {
         succeed(*target);
-    } else if (phase == "Running" && migration_->deleting && !vm_.vmi->deleting &&
+    } else if (phase == "Running" && migration_->deleting && !vm().vmi->deleting &&
                !state.contains("abortRequested")) {
-        update(ApiKind::vmis, *vm_.vmi, [](boost::json::object& vmi) {
+        update(ApiKind::vmis, *vm().vmi, [](boost::json::object& vmi) {
             object_at(vmi, {"status", "migrationState"})["abortRequested"] = true;
         });
     }
@@ -135,7 +135,7 @@ void MigrationController::advance(const ApiObjectPtr& target) {
 
 void MigrationController::enter(std::string_view phase) {
     update(ApiKind::migrations, *migration_,
-           [phase, now = context_.timestamp()](auto& json) { set_phase(json, phase, now); });
+           [phase, now = context().timestamp()](auto& json) { set_phase(json, phase, now); });
 }
 
 void MigrationController::succeed(const ApiObject& target) {
@@ -144,14 +144,14 @@ void MigrationController::succeed(const ApiObject& target) {
         enter("Succeeded");
         return;
     }
-    patch(ApiKind::pods, target, [now = context_.timestamp()](boost::json::object& pod) {
+    patch(ApiKind::pods, target, [now = context().timestamp()](boost::json::object& pod) {
         object_at(pod, {"metadata", "annotations"})[ready] = rfc3339(now);
     });
 }
 
 void MigrationController::fail_on_vmi() {
-    patch(ApiKind::vmis, *vm_.vmi,
-          [uid = migration_->uid, now = rfc3339(context_.timestamp())](boost::json::object& vmi) {
+    patch(ApiKind::vmis, *vm().vmi,
+          [uid = migration_->uid, now = rfc3339(context().timestamp())](boost::json::object& vmi) {
               auto& state = object_at(vmi, {"status", "migrationState"});
               if (string_at(state, {"migrationUid"}) == uid) {
                   state.emplace("startTimestamp", now);
@@ -163,22 +163,22 @@ void MigrationController::fail_on_vmi() {
 }
 
 void MigrationController::request_target() {
-    if (vm_.vmi->deleting || !current_pod(vm_)) {
+    if (vm().vmi->deleting || !current_pod(vm())) {
         return;
     }
     if (const auto left = evacuation_back_off(); left > Duration{}) {
         wake_after(left);
-    } else if (active_pods(vm_) > 1) {
+    } else if (active_pods(vm()) > 1) {
         wake_after(std::chrono::seconds{1});
     } else if (!has_free_slot()) {
         wake_after(std::chrono::seconds{is_evacuation(*migration_) ? 1 : 5});
     } else {
-        auto pod = launcher_manifest(vm_, choose_node());
+        auto pod = launcher_manifest(vm(), choose_node());
         object_at(pod, {"metadata", "labels"})[migration_uid_label] = migration_->uid;
-        target_created_ = context_.scheduler.now();
-        vm_.creating_target = true;
+        target_created_ = context().scheduler.now();
+        vm().creating_target = true;
         create(ApiKind::pods, std::move(pod),
-               [this](const ApiReply&) { vm_.creating_target = false; });
+               [this](const ApiReply&) { vm().creating_target = false; });
     }
 }
 
@@ -189,7 +189,7 @@ Duration MigrationController::evacuation_back_off() const {
     }
     Duration delay{};
     WallTime failed_at{};
-    for (const auto& earlier : vm_.migrations) {
+    for (const auto& earlier : vm().migrations) {
         if (!is_evacuation(*earlier) || !is_final(*earlier) || earlier->deleting) {
             continue;
         }
@@ -197,20 +197,20 @@ Duration MigrationController::evacuation_back_off() const {
         delay = failed ? std::clamp(2 * delay, Duration{20'000}, Duration{320'000}) : Duration{};
         failed_at = last_transition(*earlier);
     }
-    return failed_at + delay - context_.scheduler.wall();
+    return failed_at + delay - context().scheduler.wall();
 }
 
 bool MigrationController::has_free_slot() const {
     unsigned in_cluster = 0;
     unsigned on_node = 0;
-    for (const auto& [name, vm] : context_.vms) {
-        const auto migration = unfinished_migration(vm);
-        if (migration && vm.vmi && (vm.creating_target || target_pod(vm, *migration))) {
+    for (const auto& [name, other] : context().vms) {
+        const auto migration = unfinished_migration(other);
+        if (migration && other.vmi && (other.creating_target || target_pod(other, *migration))) {
             ++in_cluster;
-            on_node += vmi_node(*vm.vmi) == vmi_node(*vm_.vmi) ? 1U : 0U;
+            on_node += vmi_node(*other.vmi) == vmi_node(*vm().vmi) ? 1U : 0U;
         }
     }
-    return in_cluster < context_.spec.slots_per_cluster && on_node < context_.spec.slots_per_node;
+    return in_cluster < context().spec.slots_per_cluster && on_node < context().spec.slots_per_node;
 }
 
 /// The scheduler's part: the other node with the fewest VMs. Empty if none fits.
@@ -219,12 +219,12 @@ std::string_view MigrationController::choose_node() const {
         string_at(migration_->json, {"spec", "addedNodeSelector", "kubernetes.io/hostname"});
     std::string_view best;
     auto fewest = std::numeric_limits<std::ptrdiff_t>::max();
-    for (const auto& node : context_.spec.nodes) {
-        const auto count = std::ranges::count_if(context_.vms, [&node](const auto& entry) {
+    for (const auto& node : context().spec.nodes) {
+        const auto count = std::ranges::count_if(context().vms, [&node](const auto& entry) {
             return entry.second.vmi && vmi_node(*entry.second.vmi) == node;
         });
-        if (vm_.spec.schedulable && !context_.tainted_nodes.contains(node) &&
-            node != vmi_node(*vm_.vmi) && (wanted.empty() || node == wanted) && count < fewest) {
+        if (vm().spec.schedulable && !context().tainted_nodes.contains(node) &&
+            node != vmi_node(*vm().vmi) && (wanted.empty() || node == wanted) && count < fewest) {
             best = node;
             fewest = count;
         }
@@ -246,8 +246,8 @@ void MigrationController::await_target(const ApiObject& target) {
 }
 
 void MigrationController::hand_off(const ApiObject& target) {
-    const auto source = current_pod(vm_);
-    if (!source || vm_.vmi->deleting || target.deleting) {
+    const auto source = current_pod(vm());
+    if (!source || vm().vmi->deleting || target.deleting) {
         return;
     }
     boost::json::object state{{"migrationUid", migration_->uid},
@@ -255,8 +255,8 @@ void MigrationController::hand_off(const ApiObject& target) {
                               {"sourcePod", source->name},
                               {"targetNode", pod_node(target)},
                               {"targetPod", target.name}};
-    auto settings = cluster_migration_settings(context_.spec);
-    if (const auto policy = matching_policy(context_.api.store(), *vm_.vmi)) {
+    auto settings = cluster_migration_settings(context().spec);
+    if (const auto policy = matching_policy(context().api.store(), *vm().vmi)) {
         state["migrationPolicyName"] = policy->name;
         for (const auto& field : policy->json.at("spec").as_object()) {
             settings[field.key()] = field.value();
@@ -264,7 +264,7 @@ void MigrationController::hand_off(const ApiObject& target) {
         settings.erase("selectors");
     }
     state["migrationConfiguration"] = std::move(settings);
-    patch(ApiKind::vmis, *vm_.vmi, [state = std::move(state)](boost::json::object& vmi) {
+    patch(ApiKind::vmis, *vm().vmi, [state = std::move(state)](boost::json::object& vmi) {
         object_at(vmi, {"status"})["migrationState"] = state;
     });
 }

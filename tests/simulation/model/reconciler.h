@@ -50,13 +50,15 @@ protected:
     void patch(ApiKind kind, const ApiObject& object, ApiEdit edit);
     void remove_finalizers(ApiKind kind, const ApiObject& object);
 
-    ModelContext& context_;
-    VmModel& vm_;
+    [[nodiscard]] ModelContext& context() const { return context_; }
+    [[nodiscard]] VmModel& vm() const { return vm_; }
 
 private:
     void run();
     void finish();
 
+    ModelContext& context_;
+    VmModel& vm_;
     ApiUser user_;
     Duration lag_;
     std::optional<Scheduler::EventId> timer_;

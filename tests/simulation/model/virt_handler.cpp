@@ -46,7 +46,7 @@ void HandlerLifecycle::reconcile() {
         return;
     }
     const auto* const domain = launcher_->domain();
-    const auto vmi = vm_.vmi;
+    const auto vmi = vm().vmi;
     if (domain != nullptr && launcher::has_moved_away(*domain)) {
         launcher_->undefine();
         return;
@@ -76,8 +76,8 @@ void HandlerLifecycle::reconcile() {
 }
 
 bool HandlerLifecycle::plugin_applies() const {
-    const auto plugin = context_.api.store().get(ApiKind::plugins, {}, cluster::hook_plugin_name);
-    if (!plugin || !context_.spec.plugins || vm_.vmi->deleting) {
+    const auto plugin = context().api.store().get(ApiKind::plugins, {}, cluster::hook_plugin_name);
+    if (!plugin || !context().spec.plugins || vm().vmi->deleting) {
         return false;
     }
     const auto& hook = plugin->json.at("spec").at("nodeHooks").at(0).as_object();
@@ -89,8 +89,8 @@ bool HandlerLifecycle::plugin_applies() const {
 }
 
 void HandlerLifecycle::call_plugin() {
-    const auto finish_call = [this, vmi = vm_.vmi, resume = suspend()](bool allowed,
-                                                                       const std::string& message) {
+    const auto finish_call = [this, vmi = vm().vmi, resume = suspend()](
+                                 bool allowed, const std::string& message) {
         resume([this, &vmi, allowed, &message] {
             if (allowed) {
                 shut_down();
@@ -98,8 +98,8 @@ void HandlerLifecycle::call_plugin() {
                 return true;
             }
             if (message.empty()) {
-                context_.trace.note(node_.name,
-                                    "no agent responds to the Plugin call for " + vmi->name);
+                context().trace.note(node_.name,
+                                     "no agent responds to the Plugin call for " + vmi->name);
             } else {
                 launcher_->record(Happened::veto);
             }
@@ -108,10 +108,10 @@ void HandlerLifecycle::call_plugin() {
             return false;
         });
     };
-    context_.scheduler.after(node_.plugin_socket ? plugin_call_timeout : plugin_dial_timeout,
-                             [finish_call] { finish_call(false, {}); });
+    context().scheduler.after(node_.plugin_socket ? plugin_call_timeout : plugin_dial_timeout,
+                              [finish_call] { finish_call(false, {}); });
     if (node_.plugin_socket) {
-        node_.plugin_socket(vm_.vmi->text(), finish_call);
+        node_.plugin_socket(vm().vmi->text(), finish_call);
     }
 }
 
@@ -120,8 +120,8 @@ void HandlerLifecycle::shut_down() {
     if (domain == nullptr) {
         return;
     }
-    const auto now = context_.scheduler.wall();
-    const Duration left = domain->first_shutdown_request.value_or(now) + vm_.spec.grace - now;
+    const auto now = context().scheduler.wall();
+    const Duration left = domain->first_shutdown_request.value_or(now) + vm().spec.grace - now;
     if (left <= Duration{}) {
         launcher_->kill_guest("virt-handler");
         return;
@@ -138,7 +138,7 @@ void HandlerLifecycle::report(const ApiObject& vmi, std::string_view phase,
         (!ends && error.empty() == (condition_of(vmi, "Synchronized") == nullptr))) {
         return;
     }
-    update(ApiKind::vmis, vmi, [phase, ends, error, now = context_.timestamp()](auto& json) {
+    update(ApiKind::vmis, vmi, [phase, ends, error, now = context().timestamp()](auto& json) {
         boost::json::object condition;
         if (!error.empty()) {
             condition = {
@@ -152,13 +152,13 @@ void HandlerLifecycle::report(const ApiObject& vmi, std::string_view phase,
 }
 
 void HandlerMigration::reconcile() {
-    if (!node_.handler_runs || !vm_.vmi || vm_.vmi->deleting || is_final(*vm_.vmi)) {
+    if (!node_.handler_runs || !vm().vmi || vm().vmi->deleting || is_final(*vm().vmi)) {
         return;
     }
-    const auto& state = migration_state(*vm_.vmi);
-    const auto source = vm_.launchers.find(string_at(state, {"sourcePod"}));
-    const auto target = vm_.launchers.find(string_at(state, {"targetPod"}));
-    if (source == vm_.launchers.end() || target == vm_.launchers.end()) {
+    const auto& state = migration_state(*vm().vmi);
+    const auto source = vm().launchers.find(string_at(state, {"sourcePod"}));
+    const auto target = vm().launchers.find(string_at(state, {"targetPod"}));
+    if (source == vm().launchers.end() || target == vm().launchers.end()) {
         return;
     }
     if (&target->second->node() == &node_) {
@@ -170,7 +170,7 @@ void HandlerMigration::reconcile() {
 
 /// A start that is not reported before the domain disappears is never reported.
 void HandlerMigration::run_source(LauncherProcess& source, LauncherProcess& target) {
-    const auto& state = migration_state(*vm_.vmi);
+    const auto& state = migration_state(*vm().vmi);
     const auto* const domain = source.domain();
     if (domain == nullptr) {
         return;
@@ -185,12 +185,12 @@ void HandlerMigration::run_source(LauncherProcess& source, LauncherProcess& targ
         }
     } else if (state.contains("targetNodeAddress") && source.has_guest() && !source.is_copying() &&
                !source.hangs()) {
-        source.start_copy(target, copy_options(vm_));
+        source.start_copy(target, copy_options(vm()));
     }
 }
 
 void HandlerMigration::report_progress(const launcher::MigrationMetadata& copy, bool aborted) {
-    update(ApiKind::vmis, *vm_.vmi, [copy, aborted](boost::json::object& vmi) {
+    update(ApiKind::vmis, *vm().vmi, [copy, aborted](boost::json::object& vmi) {
         auto& state = object_at(vmi, {"status", "migrationState"});
         state["startTimestamp"] = rfc3339(copy.start.value_or(WallTime{}));
         state["mode"] = copy.mode;
@@ -206,29 +206,29 @@ void HandlerMigration::report_progress(const launcher::MigrationMetadata& copy, 
 }
 
 void HandlerMigration::run_target(LauncherProcess& target) {
-    const auto& state = migration_state(*vm_.vmi);
+    const auto& state = migration_state(*vm().vmi);
     if (!target.runs()) {
         return;
     }
     if (state.contains("failed")) {
         target.clean_up_target();
     } else if (!state.contains("targetNodeAddress")) {
-        const auto ready = context_.scheduler.now() + vm_.spec.prepare_time;
+        const auto ready = context().scheduler.now() + vm().spec.prepare_time;
         if (has_reached(prepared_at_.try_emplace(target.pod_uid(), ready).first->second)) {
-            update(ApiKind::vmis, *vm_.vmi, [this](boost::json::object& vmi) {
+            update(ApiKind::vmis, *vm().vmi, [this](boost::json::object& vmi) {
                 object_at(vmi, {"status", "migrationState"})["targetNodeAddress"] = node_.name;
             });
         }
     } else if (const auto arrived = target.arrived_at();
                arrived && target.has_guest() && !state.contains("completed") &&
-               has_reached(*arrived + vm_.spec.report_time)) {
+               has_reached(*arrived + vm().spec.report_time)) {
         report_arrival();
     }
 }
 
 void HandlerMigration::report_arrival() {
-    update(ApiKind::vmis, *vm_.vmi,
-           [this, now = rfc3339(context_.timestamp())](boost::json::object& vmi) {
+    update(ApiKind::vmis, *vm().vmi,
+           [this, now = rfc3339(context().timestamp())](boost::json::object& vmi) {
                object_at(vmi, {"metadata", "labels"})["kubevirt.io/nodeName"] = node_.name;
                auto& status = object_at(vmi, {"status"});
                status["nodeName"] = node_.name;

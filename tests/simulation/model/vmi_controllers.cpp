@@ -19,24 +19,24 @@ ApiObjectPtr current_pod(const VmModel& vm) {
 }
 
 void VmiController::reconcile() {
-    const auto vmi = vm_.vmi;
+    const auto vmi = vm().vmi;
     if (!vmi) {
         return;
     }
-    for (const auto& pod : vm_.pods) {
+    for (const auto& pod : vm().pods) {
         if (vmi->deleting && !pod->deleting) {
             call(request_for(ApiVerb::remove, ApiKind::pods, *pod));
         }
     }
     if (is_final(*vmi)) {
-        if (vm_.pods.empty()) {
+        if (vm().pods.empty()) {
             remove_finalizers(ApiKind::vmis, *vmi);
         }
-    } else if (const auto pod = current_pod(vm_)) {
+    } else if (const auto pod = current_pod(vm())) {
         report_pods(*pod);
     } else {
         // The patch tests the phase but not the node, so it can land after the target's report.
-        patch(ApiKind::vmis, *vmi, [now = context_.timestamp()](boost::json::object& json) {
+        patch(ApiKind::vmis, *vmi, [now = context().timestamp()](boost::json::object& json) {
             if (string_at(json, {"status", "phase"}) == "Running") {
                 set_phase(json, "Failed", now);
             }
@@ -46,15 +46,15 @@ void VmiController::reconcile() {
 
 void VmiController::report_pods(const ApiObject& current) {
     boost::json::object pods;
-    for (const auto& pod : vm_.pods) {
+    for (const auto& pod : vm().pods) {
         pods[pod->uid] = pod_node(*pod);
     }
     const bool ready = !current.deleting && !is_final(current);
-    const bool was_ready = string_at(*condition_of(*vm_.vmi, "Ready"), {"status"}) == "True";
-    if (ready == was_ready && vm_.vmi->json.at("status").at("activePods").as_object() == pods) {
+    const bool was_ready = string_at(*condition_of(*vm().vmi, "Ready"), {"status"}) == "True";
+    if (ready == was_ready && vm().vmi->json.at("status").at("activePods").as_object() == pods) {
         return;
     }
-    patch(ApiKind::vmis, *vm_.vmi, [pods = std::move(pods), ready](boost::json::object& vmi) {
+    patch(ApiKind::vmis, *vm().vmi, [pods = std::move(pods), ready](boost::json::object& vmi) {
         object_at(vmi, {"status"})["activePods"] = pods;
         set_condition(
             vmi, "Ready",
@@ -63,14 +63,14 @@ void VmiController::report_pods(const ApiObject& current) {
 }
 
 void EvacuationController::reconcile() {
-    const auto vmi = vm_.vmi;
-    if (!vmi || vmi->deleting || is_final(*vmi) || !must_leave(context_, *vmi) ||
+    const auto vmi = vm().vmi;
+    if (!vmi || vmi->deleting || is_final(*vmi) || !must_leave(context(), *vmi) ||
         is_migrating(*vmi)) {
         return;
     }
-    if (vm_.spec.migratable && vm_.spec.eviction_strategy.starts_with("LiveMigrate") &&
-        !unfinished_migration(vm_) && active_pods(vm_) <= 1) {
-        create(ApiKind::migrations, evacuation_manifest(vm_));
+    if (vm().spec.migratable && vm().spec.eviction_strategy.starts_with("LiveMigrate") &&
+        !unfinished_migration(vm()) && active_pods(vm()) <= 1) {
+        create(ApiKind::migrations, evacuation_manifest(vm()));
     }
 }
 
