@@ -158,7 +158,7 @@ void FollowedLauncher::on_report(const EvacuationFacts& report, const Clock& clo
     if (report.vmi) {
         identity_ = Identity::confirmed;
         stop_.on_vmi(report.vmi->grace);
-    } else if (!is_confirmed()) {
+    } else if (!is_confirmed() || (report.unproven && contact_ != Contact::responding)) {
         identity_ = report.unproven ? Identity::disputed : Identity::claimed;
     }
     update_forecast(now);
@@ -312,6 +312,9 @@ migration::HookAnswer FollowedLauncher::answer(SteadyTime now) {
 }
 
 migration::MoveCandidate FollowedLauncher::candidate(SteadyTime now) const {
+    if (is_disputed() && contact_ != Contact::responding) {
+        return {.wanted = false};  // Its pod is gone, so nobody reports the end of its migration.
+    }
     const auto& vmi = machine_.vmi();
     const bool wanted = vmi && vmi->is_to_be_moved() && state() != EvacuationState::given_up;
     const auto duration = duration_with_escalation(forecast_);

@@ -161,6 +161,17 @@ TEST_F(FinalDeletionTest, AMigratedVmIsNotReportedAsTooLate) {
     EXPECT_THAT(steps, Not(Contains("cancel-mark")));
 }
 
+TEST_F(FinalDeletionTest, ASilentLauncherWithoutAPodTakesNoSlot) {
+    const auto takes_slot = [this] {
+        turn();
+        evacuations->take(EvacuationFacts{.vmi_uid = "uid-a", .unproven = true});
+        return evacuations->followed().at("p1").candidate(clock.steady()).running;
+    };
+    EXPECT_TRUE(takes_slot());
+    domains["p1"] = fail(Errc::unavailable, "Transport closed");
+    EXPECT_FALSE(takes_slot());
+}
+
 TEST_F(FinalDeletionTest, ACrashedLauncherIsReportedAsStopped) {
     domains["p1"] = fail(Errc::unavailable, "Transport closed");
     turn();
