@@ -12,6 +12,8 @@ namespace {
 constexpr Duration undefine_limit{15'000};
 /// How long libvirt lets a command wait for a migration.
 constexpr Duration job_wait_limit{30'000};
+/// The longest --qemu-timeout, after which a launcher without a domain exits.
+constexpr Duration qemu_timeout{360'000};
 constexpr Duration stats_lifetime{3'250};
 constexpr Duration launcher_exit_time{200};
 
@@ -50,6 +52,15 @@ void LauncherProcess::set_status(std::string_view status, std::string_view reaso
 void LauncherProcess::remove_domain() {
     defined_ = false;
     listeners_.changed();
+}
+
+void LauncherProcess::start() {
+    state_ = State::running;
+    scheduler_.after(qemu_timeout, [this] {
+        if (domain_.status.empty()) {
+            exit("virt-launcher");
+        }
+    });
 }
 
 void LauncherProcess::boot_guest() {

@@ -54,7 +54,7 @@ public:
     void record(Happened what, std::string_view detail = {}, Duration span = {}) const;
 
     // The kubelet and the scenario.
-    void start() { state_ = State::running; }
+    void start();
     void boot_guest();
     void sigterm(Duration grace);
     /// Ends all processes of the pod.
