@@ -93,9 +93,10 @@ bool KnownLimits::leader_can_stand_in(const Properties::Stop& stop, Duration age
         if (plugins_ && (!replaced || outages.leader_since() + plugin_takeover_time > deadline)) {
             return true;
         }
-        // The Event EvacuationBegan may be missing.
+        // The Event EvacuationBegan may be missing, or outdated by a hook that lapsed earlier.
         return history_.was_handed_off(stop.vm) &&
-               (!stop.moving_since || fault.began < *stop.moving_since + 1s);
+               (!stop.moving_since || fault.began < *stop.moving_since + 1s ||
+                outages.of_agent(stop.node).size() > 1);
     });
 }
 
