@@ -138,10 +138,12 @@ void Evacuation::step_requesting() {
 
 void Evacuation::step_replacing(Replacing state, SteadyTime now) {
     const auto* migration = in_.active();
-    const bool has_successor = migration != nullptr && !in_.is_backing_off() &&
-                               !migration->deleting &&
-                               !withdrawal_.deleted().contains(migration->name) &&
-                               !is_in_flight(EvacuationStep::delete_move);
+    if (migration != nullptr &&
+        (migration->deleting || withdrawal_.deleted().contains(migration->name) ||
+         is_in_flight(EvacuationStep::delete_move))) {
+        return;  // Any other state would take our own deletion for a user's cancellation.
+    }
+    const bool has_successor = migration != nullptr && !in_.is_backing_off();
     if (has_successor || (has_replacement_failed(now) && !is_back_off_too_long(now))) {
         withdrawal_.restart();
         become(Requesting{.retry_at = state.create_at}, reason_);

@@ -63,6 +63,21 @@ TEST_F(EvacuationReplacingTest, MarkIsCancelledTheMigrationDeletedAndOneOfOursMa
     EXPECT_EQ(machine.state(), State::moved);
 }
 
+TEST_F(EvacuationReplacingTest, ASlowDeletionOfOursIsNotTakenForAUsersCancellation) {
+    wait_too_long();
+    expect(Step::cancel_mark, StepOutcome::done);
+    kubevirt_unmarks();
+    expect(Step::delete_move, StepOutcome::done, "k-2");
+    machine.saw_outlook(outlook(), now);
+    auto deleted = waiting();
+    deleted.deleting = true;
+    now += 6s;
+    moves({deleted});
+    moves({});
+    EXPECT_EQ(machine.state(), State::held);
+    expect(Step::create_move, StepOutcome::done);
+}
+
 TEST_F(EvacuationReplacingTest, AnEvacuationThatRacedWithOursIsDeleted) {
     wait_too_long();
     make_room();
