@@ -203,7 +203,7 @@ class ClusterTest(Findings, SourceTest):
 
         launcher("sixth", 0)
         self.expect(
-            3, [("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/full"), ("not-checked", "node/n1")]
+            3, [("not-checked", "node/n1"), ("node-near-eviction", "node/n1"), ("launcher-near-limit", "vmi/prod/full")]
         )
 
         # The agent's own comparison covers every launcher, and does not count the page cache.

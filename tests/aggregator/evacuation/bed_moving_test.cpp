@@ -116,6 +116,10 @@ TEST_F(BedMovingTest, ACommandToDeleteATargetDeletesItsMigrationAndNoPod) {
                               .object = {.space = shop, .name = move},
                               .subresource = "status"},
                              R"({"status":{"phase":"TargetReady"}})"));
+    // virt-api adds this label to every migration.
+    done(client->merge_patch(
+        {.resource = kube::resources::migrations(), .object = {.space = shop, .name = move}},
+        R"({"metadata":{"labels":{"kubevirt.io/vmi-name":"web"}}})"));
     ASSERT_TRUE(run_until([&] {
         return facts(*agent).moves_size() == 1 && facts(*agent).moves(0).target_pod() == target;
     }));
