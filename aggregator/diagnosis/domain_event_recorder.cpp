@@ -24,26 +24,25 @@ namespace {
 using migration::DomainEvent;
 using migration::DomainEventKind;
 
-bool was_deleted_before(const kube::LauncherPod& pod, const kube::Vmi* vmi, WallTime at) {
+bool was_deleted_before(const EventLauncher& pod, const kube::Vmi* vmi, WallTime at) {
     const auto second = std::chrono::floor<std::chrono::seconds>(at);
-    return (pod.deletion &&
-            *pod.deletion - pod.deletion_grace.value_or(std::chrono::seconds{0}) < second) ||
+    return (pod.deletion_requested && *pod.deletion_requested < second) ||
            (vmi != nullptr && vmi->deletion && *vmi->deletion < second);
 }
 
 /// Every leader gives an event the same name.
-kube::EventRecord domain_event_record(const kube::LauncherPod& pod, const kube::Vmi* vmi,
+kube::EventRecord domain_event_record(const EventLauncher& pod, const kube::Vmi* vmi,
                                       DomainEvent event) {
     const auto digest = sha256_hex(
-        fmt::format("{} {} {} {}", pod.meta.uid, to_string(event.kind), event.detail, event.disk));
+        fmt::format("{} {} {} {}", event.pod_uid, to_string(event.kind), event.detail, event.disk));
     if (event.kind == DomainEventKind::shutdown && was_deleted_before(pod, vmi, event.at)) {
         event.detail = "asked";
     }
     const auto shown = describe_event(event);
-    const auto ns = pod.meta.space.str();
+    const auto ns = pod.space.str();
     return {.space = ns,
-            .name = fmt::format("{}.{:x}.{:.12}", pod.meta.name,
-                                event.at.time_since_epoch().count(), digest),
+            .name = fmt::format("{}.{:x}.{:.12}", pod.name, event.at.time_since_epoch().count(),
+                                digest),
             .note = {.regarding = cluster::vmi_reference(ns, pod.vmi_name, pod.vmi_uid),
                      .warning = shown.warning,
                      .reason = std::string{shown.reason},
@@ -51,7 +50,7 @@ kube::EventRecord domain_event_record(const kube::LauncherPod& pod, const kube::
                      .note = shown.text},
             .time = event.at,
             .annotations = {{std::string{cluster::domain_event_annotation},
-                             cluster::annotation_of({.pod = pod.meta.name, .event = event})}}};
+                             cluster::annotation_of({.pod = pod.name, .event = event})}}};
 }
 
 std::string stats_patch(const kube::Migration& move, const migration::MigrationStats& stats) {
@@ -70,6 +69,17 @@ bool exceeds_lifetime(const DomainEvent& event, const kube::Migration& move) {
 }
 
 }  // namespace
+
+EventLauncher::EventLauncher(const kube::LauncherPod& pod)
+    : space(pod.meta.space),
+      node(pod.node),
+      name(pod.meta.name),
+      vmi_name(pod.vmi_name),
+      vmi_uid(pod.vmi_uid) {
+    if (pod.deletion) {
+        deletion_requested = *pod.deletion - pod.deletion_grace.value_or(std::chrono::seconds{0});
+    }
+}
 
 void DomainEventCounters::add(const migration::MigrationStats& stats) {
     memory_bytes += stats.memory_bytes;
@@ -91,9 +101,9 @@ DomainEventRecorder::DomainEventRecorder(const asio::any_io_executor& loop, Sour
     sources_.launchers.on_change([this](const kube::Informer<kube::LauncherPod>::Change& change) {
         constexpr std::size_t max_pods = 16'384;
         if (!change.now && recent_.size() < max_pods) {
-            const auto vmi = vmi_of(*change.before);
             auto& gone = recent_[change.before->meta.uid];
-            gone.pod = change.before;
+            gone.pod = std::make_shared<const EventLauncher>(*change.before);
+            const auto vmi = vmi_of(*gone.pod);
             gone.held_guest = !vmi || vmi->node == gone.pod->node;
             gone.updated = clock_.steady();
         }
@@ -102,24 +112,27 @@ DomainEventRecorder::DomainEventRecorder(const asio::any_io_executor& loop, Sour
 
 DomainEventRecorder::Pod DomainEventRecorder::find_pod(const std::string& uid) const {
     const auto gone = recent_.find(uid);
-    return gone != recent_.end() && gone->second.pod ? gone->second.pod
-                                                     : sources_.launchers.find_uid(uid);
+    if (gone != recent_.end() && gone->second.pod) {
+        return gone->second.pod;
+    }
+    const auto live = sources_.launchers.find_uid(uid);
+    return live ? std::make_shared<const EventLauncher>(*live) : nullptr;
 }
 
-std::shared_ptr<const kube::Vmi> DomainEventRecorder::vmi_of(const kube::LauncherPod& pod) const {
-    const auto vmi = sources_.vmis.find(pod.meta.space.view(), pod.vmi_name);
+std::shared_ptr<const kube::Vmi> DomainEventRecorder::vmi_of(const EventLauncher& pod) const {
+    const auto vmi = sources_.vmis.find(pod.space.view(), pod.vmi_name);
     return vmi && vmi->meta.uid == pod.vmi_uid ? vmi : nullptr;
 }
 
 /// A pod is the source of at most one migration that has not failed.
-std::shared_ptr<const kube::Migration> DomainEventRecorder::migration_from(
-    const kube::LauncherPod& pod, WallTime at) const {
+std::shared_ptr<const kube::Migration> DomainEventRecorder::migration_from(const EventLauncher& pod,
+                                                                           WallTime at) const {
     const auto vmi = vmi_of(pod);
     const auto last = vmi ? vmi->migration : std::nullopt;
     std::shared_ptr<const kube::Migration> found;
     sources_.migrations.each([&pod, &last, &found, at](const auto& move) {
         const auto& state = last && last->uid == move->meta.uid ? last : move->state;
-        if (move->meta.space == pod.meta.space && state && state->source_pod == pod.meta.name &&
+        if (move->meta.space == pod.space && state && state->source_pod == pod.name &&
             !state->failed && move->phase != "Failed" &&
             move->creation <= at + migration::clocks_differ) {
             found = move;
@@ -136,7 +149,7 @@ void DomainEventRecorder::add(const std::string& node, const DomainEvent& event)
 void DomainEventRecorder::enqueue(Job job) {
     constexpr std::size_t max_queued = 2048;
     const auto pod = find_pod(job.event.pod_uid);
-    auto& queue = queues_[pod ? pod->meta.space.str() : ""];
+    auto& queue = queues_[pod ? pod->space.str() : ""];
     if (queue.size() < max_queued) {
         queue.push_back(std::move(job));
     } else {
@@ -191,7 +204,7 @@ Task<DomainEventRecorder::Outcome> DomainEventRecorder::record(Job job) {
     if (!pod || pod->node != job.node) {
         co_return pod ? Outcome::dropped : Outcome::retry;
     }
-    auto& recent = recent_[pod->meta.uid];
+    auto& recent = recent_[job.event.pod_uid];
     recent.updated = clock_.steady();
     if (std::ranges::any_of(recent.recorded,
                             [&job](const auto& each) { return is_repeat(each, job.event); })) {
@@ -201,15 +214,15 @@ Task<DomainEventRecorder::Outcome> DomainEventRecorder::record(Job job) {
     if (const auto vmi = vmi_of(*pod); job.event.kind == DomainEventKind::stopped &&
                                        (vmi ? vmi->node != pod->node : !recent.held_guest)) {
         const auto state = vmi ? vmi->migration : std::nullopt;
-        co_return state && !state->failed && state->target_pod == pod->meta.name ? Outcome::retry
-                                                                                 : Outcome::done;
+        co_return state && !state->failed && state->target_pod == pod->name ? Outcome::retry
+                                                                            : Outcome::done;
     }
     auto write = job.event.kind == DomainEventKind::migration_completed
                      ? write_stats(pod, job.event)
                      : write_event(pod, job.event);
     const auto outcome = co_await std::move(write);
     if (outcome == Outcome::done) {
-        recent.recorded.push_front(job.event);
+        recent.recorded.insert(recent.recorded.begin(), job.event);
         recent.recorded.resize(std::min(recent.recorded.size(), max_remembered));
     }
     co_return outcome;
@@ -235,7 +248,7 @@ Task<DomainEventRecorder::Outcome> DomainEventRecorder::write_stats(Pod pod, Dom
     if (cluster::recorded_stats(move->annotations) == event.stats) {
         co_return Outcome::done;
     }
-    if (std::ranges::count(recent_[pod->meta.uid].recorded, event.kind, &DomainEvent::kind) > 0) {
+    if (std::ranges::count(recent_[event.pod_uid].recorded, event.kind, &DomainEvent::kind) > 0) {
         co_return Outcome::dropped;
     }
     kube::Target target{.resource = kube::resources::migrations(),

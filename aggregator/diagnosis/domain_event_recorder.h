@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,18 @@ struct DomainEventCounters {
     void add(const migration::MigrationStats& stats);
 };
 
+/// What the recorder needs of a launcher pod. It is kept for minutes after the pod's deletion.
+struct EventLauncher {
+    explicit EventLauncher(const kube::LauncherPod& pod);
+
+    kube::SharedText space;
+    kube::SharedText node;
+    std::string name;
+    std::string vmi_name;
+    std::string vmi_uid;
+    std::optional<WallTime> deletion_requested;
+};
+
 /// Stores the agents' domain events in the cluster: as an Event on the VMI, or as an annotation on
 /// the migration. The writes are idempotent, because agents repeat events to a new leader.
 /// Namespaces take turns. Loop thread; its arguments must outlive it.
@@ -61,7 +74,7 @@ public:
     [[nodiscard]] const DomainEventCounters& counters() const noexcept { return counters_; }
 
 private:
-    using Pod = std::shared_ptr<const kube::LauncherPod>;
+    using Pod = std::shared_ptr<const EventLauncher>;
     enum class Outcome : std::uint8_t { done, retry, dropped };
     struct Job {
         std::string node;
@@ -73,14 +86,14 @@ private:
     struct Recent {
         Pod pod;
         bool held_guest = true;  ///< when it was deleted
-        std::deque<migration::DomainEvent> recorded;
+        std::vector<migration::DomainEvent> recorded;
         SteadyTime updated;
     };
 
     [[nodiscard]] Pod find_pod(const std::string& uid) const;
-    [[nodiscard]] std::shared_ptr<const kube::Vmi> vmi_of(const kube::LauncherPod& pod) const;
-    [[nodiscard]] std::shared_ptr<const kube::Migration> migration_from(
-        const kube::LauncherPod& pod, WallTime at) const;
+    [[nodiscard]] std::shared_ptr<const kube::Vmi> vmi_of(const EventLauncher& pod) const;
+    [[nodiscard]] std::shared_ptr<const kube::Migration> migration_from(const EventLauncher& pod,
+                                                                        WallTime at) const;
     [[nodiscard]] std::vector<Job> take_round();
     void enqueue(Job job);
     [[nodiscard]] Task<Outcome> record(Job job);
