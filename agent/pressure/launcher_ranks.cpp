@@ -153,9 +153,15 @@ std::map<std::string, std::uint64_t> LauncherRanks::headroom() const {
 }
 
 bool LauncherRanks::knows_limits() const {
-    return pods.empty() || std::ranges::any_of(usages, [](const auto& usage) {
-               return usage.second.largest_container.has_value();
-           });
+    bool measured = pods.empty();
+    for (const auto& [uid, usage] : usages) {
+        if (usage.largest_container) {
+            measured = true;
+        } else if (usage.tasks != 0U) {
+            return false;
+        }
+    }
+    return measured;
 }
 
 }  // namespace scout::agent

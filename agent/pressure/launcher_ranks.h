@@ -53,7 +53,7 @@ struct LauncherRanks {
 
     /// By VM, the bytes left below the launcher's memory limit. VMs without a limit are omitted.
     [[nodiscard]] std::map<std::string, std::uint64_t> headroom() const;
-    /// Whether containers can be measured. A single launcher without them has just ended.
+    /// Whether every launcher that still has processes was compared with its limit.
     [[nodiscard]] bool knows_limits() const;
 
 private:

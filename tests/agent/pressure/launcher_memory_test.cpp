@@ -122,6 +122,19 @@ TEST_F(LauncherLimitTest, EveryLauncherIsComparedWithoutTheKubeletsConfiguration
     EXPECT_THAT(metrics(), Not(HasSubstr("shop/aa-1")));
 }
 
+TEST_F(LauncherLimitTest, OneMeasuredLauncherDoesNotClearAnother) {
+    make();
+    add_launchers(2);
+    write("aa-1", {.used = 900, .limit = 1000});
+    look();
+    EXPECT_FALSE(watch->report(clock.steady()).limits_checked);
+
+    const auto ended = pod_cgroup("", pressure::CgroupDriver::systemd, QosClass::burstable, "aa-2");
+    tree.folder().write("cgroup" / ended / "pids.current", "0");
+    look_after(30s);
+    EXPECT_TRUE(watch->report(clock.steady()).limits_checked);
+}
+
 TEST_F(LauncherLimitTest, ALauncherWithoutReadableContainersIsNotChecked) {
     make();
     add_launchers(1);
