@@ -42,7 +42,8 @@ bool DomainEventLog::Launcher::track(DomainEvent& event) {
         if (signalled && event.detail == "shutdown") {
             event.detail = "signal";
         }
-        return !awaits_guest && !has_ended;
+        has_ended = std::exchange(awaits_guest, false) || has_ended;
+        return !has_ended;
     }
     return true;
 }
@@ -97,9 +98,13 @@ void DomainEventLog::add(DomainEvent event) {
 /// Unsent events wait longer, for an aggregator that is down.
 void DomainEventLog::expire() {
     constexpr std::chrono::hours max_age{1};
+    // A migration's target has no events while disks are copied to it.
+    constexpr std::chrono::hours max_wait_for_guest{7 * 24};
     const auto now = clock_.steady();
-    std::erase_if(launchers_,
-                  [now, max_age](const auto& each) { return now - each.second.updated > max_age; });
+    std::erase_if(launchers_, [now, max_age, max_wait_for_guest](const auto& each) {
+        return now - each.second.updated >
+               (each.second.awaits_guest ? max_wait_for_guest : max_age);
+    });
     for (auto& [uid, launcher] : launchers_) {
         std::erase_if(launcher.entries, [now, max_age](const Entry& each) {
             return now - each.received > (each.sent ? migration::event_replay_period : max_age);

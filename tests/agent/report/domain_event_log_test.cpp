@@ -93,6 +93,13 @@ TEST_F(DomainEventLogTest, ATargetsDeathCountsOnlyOnceTheGuestRunsThere) {
     EXPECT_THAT(sent(), ElementsAre("stopped/failed/"));
 }
 
+TEST_F(DomainEventLogTest, TheTargetOfALongMigrationIsStillATarget) {
+    add(Kind::started, "migrated");
+    clock.advance(5h);
+    add(Kind::stopped, "failed");
+    EXPECT_THAT(sent(), IsEmpty());
+}
+
 TEST_F(DomainEventLogTest, WhatAWatchdogCausesIsNotReportedAgain) {
     add(Kind::watchdog, "reset");
     add(Kind::reboot);
