@@ -18,3 +18,8 @@ scout_library(libvirt_glue
         events/subscription.cpp
     PUBLIC scout::hypervisor
     PRIVATE scout_libvirt_headers Boost::json ${CMAKE_DL_LIBS})
+
+# Sanitizers intercept XDR functions and look them up at startup, before libvirt is loaded.
+if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize=")
+    target_link_libraries(scout_libvirt_glue PRIVATE -Wl,--push-state,--no-as-needed,-l:libtirpc.so.3,--pop-state)
+endif()
