@@ -90,7 +90,10 @@ class ServerSideTest(ClusterTest):
         self.succeed(newer.replace(field, "\n                added: {type: string}" + field), "apply", *self.flags)
 
         self.until(lambda: "added" in self.api.merge(CONFIG, {"spec": {"added": "yes"}})["spec"])
-        self.assertEqual(self.kubectl("get", "daemonsets,deployments", "-A", "-o", "wide").count("virt-scout:99.0.0"), 2)
+        workloads = json.loads(self.kubectl("get", "daemonsets,deployments", "-A", "-o", "json"))["items"]
+        upgraded = [container["name"] for each in workloads for container in each["spec"]["template"]["spec"]["containers"]
+                    if container["image"].endswith("virt-scout:99.0.0")]
+        self.assertCountEqual(upgraded, ["agent", "listener", "aggregator"])
         self.assertEqual(self.bundles(), bundles)
 
     def test_4_delete_and_cleanup_leave_nothing(self):
