@@ -3,8 +3,7 @@
 if(NOT TARGET scoutctl)
     return()
 endif()
-# manual_test.py reads the daemons' --help.
-add_dependencies(unit_tests_answers scoutctl virt-scout-agent virt-scout-aggregator)
+add_dependencies(unit_tests_answers scoutctl)
 
 # These suites always run this build's scoutctl.
 set(sanitized manual public_reports)

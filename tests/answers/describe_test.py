@@ -10,6 +10,7 @@ import yaml
 from api_server import ApiServer
 from check_test import HealthyCluster
 from cluster_builder import set_condition, set_phase
+from contract import unseen_keys, violations
 from harness import AnswerTest, without
 from released_inputs_test import BASE, MIGRATIONS, RIGHTS
 from sources_test import SourceTest
@@ -54,12 +55,6 @@ def summaries(answer):
     """The health, targets and protection of each VM in the answer of `vms`."""
     vms = answer["guests"] + answer["otherVms"]
     return {vm["name"]: (vm["health"], vm["targets"], vm["protection"]) for vm in vms}
-
-
-def keys_of(value):
-    if isinstance(value, dict):
-        return set(value).union(*map(keys_of, value.values()))
-    return set().union(*map(keys_of, value)) if isinstance(value, list) else set()
 
 
 class DumpTest(AnswerTest):
@@ -121,11 +116,10 @@ class DescribeTest(DumpTest):
 
     def test_the_keys_are_documented(self):
         self.cluster.pending("big")
-        written = keys_of([self.ask("describe", "big", exit_code=1), self.ask("describe", "web")])
-        manual = (ROOT / "docs/reference/json.md").read_text()
-        section = manual.split("## describe\n")[1].split("```")[1]
-        section += manual.split("### Fixes\n")[1].split("```")[1].split('"risks"')[0]
-        self.assertEqual(written, set(re.findall(r'[{,\n] *"(\w+)"', section)))
+        answers = [self.ask("describe", "big", exit_code=1), self.ask("describe", "web")]
+        self.assertEqual([violations("describe", answer) for answer in answers], [[], []])
+        self.assertEqual(unseen_keys("describe", answers), [])
+        self.assertTrue(answers[0]["problems"][0]["actions"])
 
 
 class VmsTest(DumpTest):

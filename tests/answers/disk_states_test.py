@@ -4,18 +4,15 @@
 import copy
 import functools
 import json
-import re
 import unittest
-from pathlib import Path
 
 from check_test import HealthyCluster
 from cluster_builder import DAY, ago, end_pod, name_of, set_condition, uid_of
+from contract import violations
 from guard_test import claim_volume
 from harness import AnswerTest, without
 from static_disks import add_class, add_free_volume, add_local_vm
 
-CONTRACT = (Path(__file__).parents[2] / "docs/reference/json.md").read_text()
-DOCUMENTED_KEYS = set(re.findall(r'"(\w+)"', CONTRACT.split("## Disk state\n")[1].split("```")[1]))
 OLD, NEW = "db-root", "db-new"
 EVENTS = {
     "began": ("Migrating", "VirtualMachineInstance is migrating."),
@@ -90,11 +87,11 @@ class DiskTest(AnswerTest):
 
     def expect(self, move, code, state, good, certain=True):
         """Returns the actions of the finding that change something."""
-        disks = self.ask(move, "why prod/db")["disks"]
+        answer = self.ask(move, "why prod/db")
+        disks = answer["disks"]
         claim = disks["claims"][0]["good"] if disks["claims"] else None
         self.assertEqual((disks["state"], claim, disks["certain"]), (state, good, certain))
-        for each in disks["claims"]:
-            self.assertEqual({*disks, *each}, DOCUMENTED_KEYS)
+        self.assertEqual(violations("why", answer), [])
         found = self.findings(move)[0]
         self.assertEqual((found["code"], found["cause"]), (code, state))
         stuck = [row["cause"] for row in self.ask(move, "stuck -A")]

@@ -18,6 +18,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import yaml
 from cluster_builder import Cluster, ago, name_of, set_condition
+from contract import violations
 from harness import AnswerTest
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -175,6 +176,7 @@ class DoctorCase(AnswerTest):
     def expect(self, exit_code, *codes, unread=(), options=()):
         """Checks the codes of all findings that are not ok, and returns the first finding."""
         self.report = self.answer("doctor", "--from", self.write(unread), *options, exit_code=exit_code)
+        self.assertEqual(violations("doctor", self.report), [])
         self.found = [each for each in self.report["findings"] if each["status"] != "ok"]
         self.assertEqual([each["code"] for each in self.found], list(codes), self.found)
         for each in self.found:

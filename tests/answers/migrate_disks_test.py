@@ -2,11 +2,10 @@
 """`scoutctl migrate --move-disks --dry-run`. tests/e2e/disk_move_test.py carries moves out."""
 
 import json
-import re
 import unittest
-from pathlib import Path
 
 from cluster_builder import Cluster, set_condition, uid_of
+from contract import violations
 from harness import AnswerTest
 from histories import SECONDS_PER_GIB, add_attempt
 from static_disks import add_class, add_free_volume, add_local_vm
@@ -53,9 +52,7 @@ class DryRunTest(AnswerTest):
         self.assertEqual((answer["candidates"], answer["target"], answer["bytes"]), (["n2", "n3"], "n2", SIZE))
         self.assertGreater(answer["seconds"], SIZE / (64 << 20))
         (disk,) = answer["disks"]
-        manual = (Path(__file__).resolve().parents[2] / "docs/reference/json.md").read_text()
-        sections = manual.partition("## migrate --dry-run")[2].partition("## migrations")[0]
-        self.assertLessEqual({*answer, *disk}, set(re.findall(r'"(\w+)"', sections)))
+        self.assertEqual(violations("migrate-move-disks", answer), [])
         self.assertIn(disk.pop("newClaim"), self.scoutctl("migrate", "db", "--move-disks", *self.source()).stdout)
         self.assertEqual(disk.pop("persistentVolume"), "free-n2")
         self.assertEqual(disk, {"volume": "root", "claim": "db-root", "storageClass": "local", "volumeMode": "Block",

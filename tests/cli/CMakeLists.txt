@@ -13,7 +13,7 @@ scout_test(cli GRPC
 # The real program, run as a process.
 scout_test(scoutctl
     SOURCES
-        bad_input_test.cpp documented_fields.cpp golden_test.cpp help_test.cpp program.cpp
+        bad_input_test.cpp golden_test.cpp help_test.cpp program.cpp
         backend/dump_test.cpp backend/large_dump_test.cpp
         cpu/documents_test.cpp cpu/real_documents_test.cpp
         diagnosis/records_commands_test.cpp

@@ -9,12 +9,10 @@
 
 namespace scout::cli::test {
 
-/// Names of the fields in the code blocks of one section ("## <section>") of
-/// docs/reference/json.md.
-[[nodiscard]] std::set<std::string> documented_fields(std::string_view section);
+/// The keys that schemas/NAME.json requires at any depth, without those of the types it refers to.
+[[nodiscard]] std::set<std::string> documented_fields(std::string_view name);
 
-/// Adds the names of all fields in the value; keys that are data (labels, hosts of losses) and the
-/// fields of reasons and fixes, which have a paragraph of their own, are left out.
+/// Adds the names of all fields in the value, except the keys of labels.
 void add_fields(const boost::json::value& value, std::set<std::string>& fields);
 
 }  // namespace scout::cli::test

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The JSON contract of docs/reference/json.md, word for word, on the small documents in tests/data.
+// tests/answers/schemas_test.py compares the golden files with the schemas.
 #include <fstream>
 #include <iterator>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -14,7 +14,6 @@
 #include <gtest/gtest.h>
 
 #include "base/yaml/yaml_tree.h"
-#include "tests/cli/documented_fields.h"
 #include "tests/cli/program.h"
 #include "tests/support/test_data.h"
 
@@ -172,43 +171,6 @@ TEST_P(GoldenTest, TablesSaySomethingAndNeverColourAPipe) {
     EXPECT_EQ(outcome.code, GetParam().code) << outcome.err;
     EXPECT_FALSE(outcome.out.empty() && outcome.err.empty());
     EXPECT_EQ(outcome.out.find('\x1b'), std::string::npos);
-}
-
-struct Section {
-    const char* title;
-    std::vector<std::string> goldens;
-};
-
-TEST(ContractTest, FieldsAreWhatTheContractSays) {
-    const std::vector<Section> sections{
-        {"compare A B", {"compare_can", "compare_cannot", "compare_document"}},
-        {"profile", {"profile", "profile_emulated", "profile_labeller"}},
-        {"labels", {"labels"}},
-        {"labels --check", {"labels_check"}},
-        {"where, why-not", {"where", "where_host_model", "why_not", "where_vmi", "where_crowded"}},
-        {"where --all", {"where_all"}},
-        {"matrix", {"matrix"}},
-        {"matrix --from", {"matrix_from", "matrix_truth_from"}},
-        {"why", {"why", "why_problem"}},
-        {"stuck", {"stuck"}},
-        {"protection", {"protection"}},
-        {"migrate --dry-run", {"migrate", "migrate_pending", "migrate_refused"}},
-        {"policy VM", {"policy"}},
-        {"policy lint", {"policy_lint"}},
-        {"policy tune", {"policy_tune"}},
-        {"policy tune --list", {"policy_tune_list"}},
-        {"drain-plan NODE", {"drain_plan"}},
-        {"nodes", {"nodes_from"}},
-        {"baseline", {"baseline", "baseline_vendors"}},
-        {"upgrade-impact", {"upgrade_impact", "upgrade_impact_vendor"}},
-    };
-    for (const auto& section : sections) {
-        std::set<std::string> written;
-        for (const auto& golden : section.goldens) {
-            test::add_fields(boost::json::parse(golden_text(golden)), written);
-        }
-        EXPECT_EQ(written, test::documented_fields(section.title)) << section.title;
-    }
 }
 
 TEST(ContractTest, TheReasonThatDecidesIsTheFirstOne) {

@@ -215,9 +215,9 @@ class FilesTest(unittest.TestCase):
     def test_the_reference_lists_exactly_the_metrics_in_the_code(self):
         sources = [path for folder in ("agent", "aggregator", "lib") for path in (monitoring.ROOT / folder).rglob("*.cpp")]
         exported = {name for path in sources for name in re.findall(r'"(virt_scout_\w+)', path.read_text())}
-        rows = re.findall(r"^\| (.*?) \|", (monitoring.ROOT / "docs/reference/metrics.md").read_text(), re.MULTILINE)
+        page = (monitoring.ROOT / "docs/reference/metrics.md").read_text()
         self.assertTrue(exported)
-        self.assertEqual(set(re.findall(r"virt_scout_\w+", " ".join(rows))), exported)
+        self.assertEqual(set(re.findall(r"virt_scout_\w+", page)), exported)
 
     def test_panels_use_the_data_source_variable(self):
         board = monitoring.dashboard()

@@ -504,12 +504,8 @@ TEST_F(FleetCommandsTest, FieldsAreWhatTheContractSays) {
     EXPECT_EQ(fields_of({"nodes"}), test::documented_fields("nodes"));
     EXPECT_EQ(fields_of({"guests"}), test::documented_fields("guests"));
     EXPECT_EQ(fields_of({"pressure"}), test::documented_fields("pressure"));
-    EXPECT_EQ(fields_of({"guests", "--watch"}), test::documented_fields("guests --watch"));
-    auto expected = test::documented_fields("node NAME");
-    expected.merge(test::documented_fields("nodes"));
-    expected.erase("nodes");
-    expected.erase("map");
-    EXPECT_EQ(fields_of({"node", "n1"}), expected);
+    EXPECT_EQ(fields_of({"guests", "--watch"}), test::documented_fields("guests-watch"));
+    EXPECT_EQ(fields_of({"node", "n1"}), test::documented_fields("node"));
 }
 
 TEST_F(FleetCommandsTest, FailuresSayWhyAndExitWithTwo) {
