@@ -11,18 +11,13 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+from flags_reference import Entry, flags_of, read_help
+
 SUMMARIES = {
     "scoutctl": "explain where KubeVirt VMs can migrate and why they ended",
     "virt-scout-agent": "report what a host's hypervisor can run",
     "virt-scout-aggregator": "determine where VMs can migrate",
 }
-
-
-class Entry(NamedTuple):
-    """A flag, an argument or a command."""
-
-    name: str
-    meaning: str
 
 
 class Help(NamedTuple):
@@ -39,31 +34,6 @@ def output_of(*command: str | Path) -> str:
     return subprocess.run(command, capture_output=True, check=True, encoding="utf-8").stdout
 
 
-def parse_sections(text: str) -> dict[str, list[Entry]]:
-    """Returns the entries under each heading of a help text."""
-    sections = {}
-    for heading, body in re.findall(r"^(\S.*):\n((?:  .*\n)+)", text, re.MULTILINE):
-        if heading not in ("Examples", "Exit codes"):
-            sections[heading] = [parse_entry(entry) for entry in re.split(r"\n(?=  \S)", body)]
-    return sections
-
-
-def parse_entry(text: str) -> Entry:
-    # The description starts after a gap, on the next line, or at column 30 if the name fills its column.
-    parts = re.split(r"\s{2,}", text.strip(), maxsplit=1)
-    name, meaning = parts if len(parts) == 2 else (text[:30], text[30:])
-    name = re.sub(r" (Excludes|Needs):.*| REQUIRED", "", name.strip())
-    name = re.sub(r"^(\w+) \1(?= |$)", r"\1", name)  # an argument that is named after its type
-    name = re.sub(r" \[(.+)\]$", r"=\1", name)  # a default, as CLI11 2.2 and later print it
-    # This default is the host's name.
-    name = re.sub(r"^(--node-name \w+)=.*", r"\1=HOSTNAME", name)
-    return Entry(name.replace(",-", ", -"), " ".join(meaning.split()))
-
-
-def flags_of(sections: dict[str, list[Entry]]) -> list[Entry]:
-    return [entry for entries in sections.values() for entry in entries if entry.name != "-h, --help"]
-
-
 def parse_help(*command: str | Path) -> Help:
     text = output_of(*command, "--help")
 
@@ -73,7 +43,7 @@ def parse_help(*command: str | Path) -> Help:
 
     description, _, rest = text.partition("Usage: ")
     usage = rest.partition("\n")[0]
-    return Help(" ".join(description.split()), usage, parse_sections(text), block("Examples"), block("Exit codes"))
+    return Help(" ".join(description.split()), usage, read_help(*command), block("Examples"), block("Exit codes"))
 
 
 def escape(text: str) -> str:

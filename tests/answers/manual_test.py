@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The manual's examples are real, and its links resolve."""
+"""The manual's examples are real, its links resolve, and its flag reference is current."""
 
+import os
 import re
 import shlex
+import subprocess
+import sys
 import unittest
 from pathlib import Path
 
@@ -79,6 +82,12 @@ class Manual(AnswerTest):
                     self.assertTrue(target.exists())
                     if anchor:
                         self.assertIn(anchor, anchors(target))
+
+    def test_flag_reference_is_current(self):
+        programs = Path(os.environ["SCOUTCTL"]).parent
+        command = [sys.executable, "-B", ROOT / "tools/flags_reference.py", "--check", programs]
+        run = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
 
 
 if __name__ == "__main__":
