@@ -37,7 +37,7 @@ constexpr auto version_table = [] {
         {{1, 9, 0},  true,  prefixed, true,  true,  false, true,  30,
              off, always, off,    off,    off,    absent, on,     on},
         {{1, 10, 0}, true,  prefixed, true,  true,  false, true,  50,
-             on,  always, off,    off,    off,    off,    on},
+             on,  always, off,    off,    off,    off,    on,     on},
     });
     // clang-format on
 }();

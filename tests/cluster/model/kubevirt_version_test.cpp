@@ -86,6 +86,13 @@ TEST(KubeVirtVersionTest, EveryRowHoldsFromItsFirstToItsLastVersion) {
     }
 }
 
+TEST(KubeVirtVersionTest, ImageVolumesStayOnAfter19) {
+    for (const auto* version : {"v1.9.0", "v1.10.0"}) {
+        const auto kubevirt = installed(version);
+        EXPECT_TRUE(gate_enabled(&kubevirt, "ImageVolume")) << version;
+    }
+}
+
 TEST(KubeVirtVersionTest, VendorsVersionsAreRead) {
     for (const auto& kubevirt :
          {installed("1.6.3-150700.3.5.1"), installed("v1.6.3+vendor.2"), installed("1.6"),
