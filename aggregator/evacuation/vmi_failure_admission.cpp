@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aggregator/evacuation/vmi_failure_admission.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <map>
@@ -21,6 +22,7 @@
 #include "kube/client/decode_text.h"
 #include "kube/json/padded_text.h"
 #include "kube/kubevirt/vmi.h"
+#include "kube/objects/meta.h"
 
 namespace scout::aggregator {
 namespace {
@@ -33,9 +35,22 @@ constexpr std::size_t longest_migration_uid = 64;
 
 /// Whether the VMI was handed off for a migration whose start is not recorded.
 bool has_unreported_migration(const kube::Vmi& vmi) {
-    return vmi.phase == "Running" && !vmi.deletion && vmi.migration &&
-           vmi.migration->is_under_way() && !vmi.migration->start &&
+    return vmi.migration && vmi.migration->is_under_way() && !vmi.migration->start &&
            vmi.migration->source_node == vmi.node;
+}
+
+/// Whether virt-controller reports a missing pod although it lists one on the target. Its patch
+/// does not test the node, so it can arrive after the migration has completed.
+bool misses_source_pod(const kube::Vmi& vmi) {
+    const auto* ready = kube::find_condition(vmi.conditions, "Ready");
+    return ready != nullptr && ready->reason == "PodNotExists" && vmi.migration &&
+           std::ranges::count(vmi.active_pods, vmi.migration->target_node, &kube::ActivePod::node) >
+               0;
+}
+
+bool may_have_moved(const kube::Vmi& before, const kube::Vmi& after) {
+    return before.phase == "Running" && !before.deletion &&
+           (has_unreported_migration(before) || misses_source_pod(after));
 }
 
 }  // namespace
@@ -68,7 +83,7 @@ Result<std::string> VmiFailureAdmission::refusal_of(kube::AdmissionRequest& requ
     }
     const auto& migration = after->migration;
     if (settings_.current().evacuation.mode != cluster::EvacuationMode::act ||
-        !has_unreported_migration(*before) || after->phase != "Failed" || !migration ||
+        !may_have_moved(*before, *after) || after->phase != "Failed" || !migration ||
         migration->failed || !last_migration(objects_, *before).target_runs ||
         !is_within_delay(migration->uid)) {
         return std::string{};

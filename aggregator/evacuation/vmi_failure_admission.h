@@ -21,8 +21,9 @@ inline constexpr std::chrono::seconds vmi_failure_delay{60};
 
 /// The webhook that delays, in evacuation mode act, the failure of a VMI whose guest may have
 /// migrated. If virt-handler could not write the start of a migration before the guest left, it
-/// takes the missing domain for a crash (KubeVirt 1.9, isMigrationInProgress()). It repeats a
-/// refused write until the target has taken the VMI over.
+/// takes the missing domain for a crash (KubeVirt 1.9, isMigrationInProgress()). virt-controller
+/// fails the VMI if the source pod is gone, which SourcePodAdmission cannot always prevent. Both
+/// repeat a refused write until the target has taken the VMI over.
 ///
 /// Any replica answers. Loop thread; the arguments must outlive it.
 class VmiFailureAdmission {

@@ -60,8 +60,8 @@ webhooks:
     # The kubelet reports no pod's status while it waits.
     timeoutSeconds: 3
     admissionReviewVersions: [v1]
-  # Gives the target a minute to report a guest that left before virt-handler could record the migration's start. It acts
-  # only in evacuation mode act. If the aggregator does not answer, the VMI fails.
+  # In evacuation mode act, gives the target of a migration a minute to report the guest before the VMI fails. A failure
+  # cannot be undone and KubeVirt retries the write, so it is also refused if the aggregator does not respond.
   - name: failure.virt-scout.io
     clientConfig:
       service:
@@ -76,15 +76,34 @@ webhooks:
         resources: [virtualmachineinstances]
         scope: Namespaced
     matchConditions:
-      - name: failed-by-virt-handler
+      - name: fails-after-hand-off
         expression: >-
           object.?status.?phase.orValue('') == 'Failed' && oldObject.?status.?phase.orValue('') == 'Running' &&
-          request.userInfo.username.endsWith(':kubevirt-handler')
-      - name: start-not-recorded
-        expression: >-
+          !has(oldObject.metadata.deletionTimestamp) &&
           oldObject.?status.?migrationState.?targetNodeAddress.hasValue() &&
-          !oldObject.?status.?migrationState.?startTimestamp.hasValue()
+          !object.?status.?migrationState.?failed.orValue(false)
+      # virt-handler has not recorded the start, or virt-controller misses a stopped source pod while the target's exists.
+      - name: guest-may-have-moved
+        expression: >-
+          request.userInfo.username.endsWith(':kubevirt-handler')
+          ? !oldObject.?status.?migrationState.?startTimestamp.hasValue()
+          : oldObject.?status.?conditions.orValue([]).exists(c, c.?reason.orValue('') == 'PodTerminating') &&
+          object.?status.?conditions.orValue([]).exists(c, c.?reason.orValue('') == 'PodNotExists') &&
+          object.?status.?activePods.orValue({}).exists(uid,
+          object.status.activePods[uid] == oldObject.?status.?migrationState.?targetNode.orValue(''))
+      # Ends the refusals without an aggregator, because KubeVirt before 1.8 may never mark the migration as failed.
+      # CEL has no clock, but each write carries its time. An hour is the longest launcher-grace-seconds.
+      - name: pod-stopped-recently
+        expression: >-
+          !oldObject.?status.?conditions.orValue([]).exists(stop,
+          stop.?reason.orValue('') == 'PodTerminating' && type(stop.?lastTransitionTime.orValue(null)) == string && (
+          object.?status.?conditions.orValue([]).exists(c,
+          c.?reason.orValue('') == 'PodNotExists' && type(c.?lastTransitionTime.orValue(null)) == string &&
+          timestamp(c.lastTransitionTime) - timestamp(stop.lastTransitionTime) > duration('10m')) ||
+          object.?status.?phaseTransitionTimestamps.orValue([]).exists(p,
+          type(p.?phaseTransitionTimestamp.orValue(null)) == string &&
+          timestamp(p.phaseTransitionTimestamp) - timestamp(stop.lastTransitionTime) > duration('1h'))))
     sideEffects: None
-    failurePolicy: Ignore
+    failurePolicy: Fail
     timeoutSeconds: 3
     admissionReviewVersions: [v1]

@@ -5,6 +5,7 @@
 usage: source_pod_test.py BIN LAUNCHERS BED [unittest options]
 """
 
+import json
 import signal
 import urllib.request
 from datetime import UTC, datetime, timedelta
@@ -44,6 +45,7 @@ class SourcePodTest(ClusterTest):
         config = cls.api.get(WEBHOOKS)
         client = cls.webhook_in(config)["clientConfig"]
         client["url"] = f"https://{cls.service.address}{client.pop('service')['path']}"
+        cls.webhook_in(config, FAILURE)["clientConfig"] = {"url": f"https://{cls.service.address}/absent"}
         assert cls.api.call("PUT", WEBHOOKS, config)[0] == 200
 
     @classmethod
@@ -106,6 +108,53 @@ class SourcePodTest(ClusterTest):
         series = f'virt_scout_source_pod_admissions_total{{result="{result}"}} '
         return next(int(line.removeprefix(series)) for line in lines if line.startswith(series))
 
+    def failure_is_refused(self, user, status):
+        """Whether a dry run of that failure of the VMI "fails" is refused. No aggregator serves this webhook here."""
+        patch = json.dumps({"status": {"phase": "Failed"} | status})
+        try:
+            self.kubectl(f"--as=system:serviceaccount:kubevirt:kubevirt-{user}", "--as-group=system:masters", "-n", "shop",
+                         "patch", "virtualmachineinstances", "fails", "--dry-run=server", "--type=merge", "-p", patch)
+        except AssertionError as error:
+            if f'failed calling webhook "{FAILURE}"' not in str(error):
+                raise
+            return True
+        return False
+
+    def test_0_without_an_aggregator_only_the_failure_of_a_vm_in_transit_is_refused(self):
+        def ready(reason, time):
+            return {"conditions": [{"type": "Ready", "status": "False", "reason": reason,
+                                    "lastTransitionTime": time and f"2026-01-01T{time}:00Z"}]}
+
+        def crash(time):
+            return {"phaseTransitionTimestamps": [{"phase": "Failed", "phaseTransitionTimestamp": f"2026-01-01T{time}:00Z"}]}
+
+        self.migrating_vm("fails")
+        stopped = ready("PodTerminating", "00:00") | {"migrationState": {"targetNodeAddress": "t", "startTimestamp": None}}
+        started = {"migrationState": {"startTimestamp": "2026-01-01T00:00:00Z"}}
+        no_pod = ready("PodNotExists", "00:10") | {"activePods": {"p": "n2"}}
+        for user, before, write, refused in (
+            ("handler", {}, crash("01:00"), True),
+            ("handler", {}, crash("01:01"), False),
+            ("handler", ready("", "00:00"), crash("09:00"), True),
+            ("handler", started, crash("00:01"), False),
+            ("controller", started, no_pod, True),
+            ("controller", ready("PodTerminating", None), no_pod, True),
+            ("controller", started, no_pod | ready("PodNotExists", "00:11"), False),
+            ("controller", started, no_pod | {"activePods": {"p": "n1"}}, False),
+            ("controller", started, no_pod | {"migrationState": {"failed": True}}, False),
+            ("controller", started, no_pod | {"phase": "Running"}, False),
+            ("controller", started, {"reason": "NodeUnresponsive", "activePods": {"p": "n2"}}, False),
+            ("controller", ready("", "00:00"), no_pod, False),  # the forced deletion of a running pod
+            ("controller", {"migrationState": {"targetNodeAddress": None}}, no_pod, False),
+        ):
+            with self.subTest(user=user, before=before, write=write):
+                self.api.merge(vmis("shop", "fails"), {"status": stopped})
+                self.api.merge(vmis("shop", "fails"), {"status": before})
+                self.assertEqual(self.failure_is_refused(user, write), refused)
+        self.api.merge(vmis("shop", "fails"), {"status": stopped, "metadata": {"finalizers": ["example.com/keep"]}})
+        self.api.call("DELETE", vmis("shop", "fails"))
+        self.assertFalse(self.failure_is_refused("controller", no_pod))
+
     def test_1_the_standby_holds_until_the_controller_has_seen_the_new_node(self):
         self.assertNotIn(self.leader(), ("", self.serving))
         self.held_vm("moves")
@@ -166,6 +215,16 @@ class LateTargetTest(PreStopStory):
             "url": f"https://127.0.0.1:{self.port}{path}", "caBundle": config["webhooks"][0]["clientConfig"]["caBundle"]}
         self.assertEqual(self.api.call("PUT", WEBHOOKS, config)[0], 200)
 
+    def disable_failure_webhook(self):
+        def set_policy(policy):
+            config = self.api.get(WEBHOOKS)
+            SourcePodTest.webhook_in(config, FAILURE)["failurePolicy"] = policy
+            self.assertEqual(self.api.call("PUT", WEBHOOKS, config)[0], 200)
+
+        self.point_webhook_at("/absent", FAILURE)
+        set_policy("Ignore")
+        self.addCleanup(set_policy, "Fail")
+
     def switch_while_virt_api_is_paused(self):
         self.vm(**{TAKES: "3"})
         source = self.pods()[0]["metadata"]["name"]
@@ -179,12 +238,13 @@ class LateTargetTest(PreStopStory):
         self.standin.tell("resume-api")
         return source
 
-    def test_1_the_vm_is_lost_without_the_webhook(self):
+    def test_1_the_vm_is_lost_without_the_webhooks(self):
+        self.disable_failure_webhook()
         self.point_webhook_at("/absent")
         self.switch_while_virt_api_is_paused()
         self.event("vm", "vmi-lost-pod")
 
-    def test_2_the_vm_survives_with_it(self):
+    def test_2_the_vm_survives_with_the_source_webhook(self):
         self.point_webhook_at("/source")
         source = self.switch_while_virt_api_is_paused()
         self.expect_moved()
@@ -216,7 +276,7 @@ class LateTargetTest(PreStopStory):
         self.delete_pod()
 
     def test_3_an_unreported_start_loses_the_vm_without_the_webhook(self):
-        self.point_webhook_at("/absent", FAILURE)
+        self.disable_failure_webhook()
         self.migrate_without_a_recorded_start()
         self.event("vm", "move-orphaned")
         self.assertEqual(self.event("vm", "phase")["phase"], "Failed")
@@ -227,6 +287,21 @@ class LateTargetTest(PreStopStory):
         self.assertIn(FAILURE, self.event("vm", "phase-refused")["text"])
         self.event("vm", "moved")
         self.assertEqual((self.read()["status"]["phase"], self.read()["status"]["nodeName"]), ("Running", "n2"))
+
+    def expect_survival_without_the_source_pod(self, failure_path):
+        self.point_webhook_at("/absent")
+        self.point_webhook_at(failure_path, FAILURE)
+        self.switch_while_virt_api_is_paused()
+        self.event("vm", "pod-missed")
+        self.event("vm", "moved")
+        self.until(lambda: any(each["type"] == "Ready" and each["status"] == "True" for each in self.read()["status"]["conditions"]))
+        self.assertEqual((self.read()["status"]["phase"], self.read()["status"]["nodeName"]), ("Running", "n2"))
+
+    def test_5_the_vm_survives_if_only_the_failure_webhook_responds(self):
+        self.expect_survival_without_the_source_pod("/failure")
+
+    def test_6_the_vm_survives_if_neither_responds(self):
+        self.expect_survival_without_the_source_pod("/absent")
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 #include <gmock/gmock.h>
@@ -31,6 +32,15 @@ protected:
     [[nodiscard]] json::value failed() const {
         auto vmi = running;
         vmi.at_pointer("/status/phase") = "Failed";
+        return vmi;
+    }
+    /// virt-controller's write, when the only pod that remains is on that node.
+    [[nodiscard]] json::value failed_with_pod_on(const char* node) const {
+        auto vmi = failed();
+        auto& status = vmi.at("status").as_object();
+        status["activePods"].emplace_object()["p"] = node;
+        status["conditions"].emplace_array().emplace_back(
+            json::object{{"type", "Ready"}, {"status", "False"}, {"reason", "PodNotExists"}});
         return vmi;
     }
     json::object ask(const json::value& after, const char* operation = "UPDATE") {
@@ -78,6 +88,21 @@ TEST_F(VmiFailureAdmissionTest, DelaysEachMigrationOnce) {
     state_of(running)["migrationUid"] = "move n";
     EXPECT_FALSE(ask(failed()).at("allowed").as_bool());
     EXPECT_EQ(admission.counters().denied, 3U);
+}
+
+TEST_F(VmiFailureAdmissionTest, DelaysTheFailureForAMissingSourcePod) {
+    state_of(running)["startTimestamp"] = "2026-01-01T00:00:00Z";
+    EXPECT_FALSE(is_delayed(failed_with_pod_on("n3")));
+    EXPECT_TRUE(is_delayed(failed_with_pod_on("n2")));
+    clock.advance(vmi_failure_delay);
+    EXPECT_TRUE(ask(failed_with_pod_on("n2")).at("allowed").as_bool());
+}
+
+TEST_F(VmiFailureAdmissionTest, RefusesOnlyAnOutdatedFailureAfterTheMigration) {
+    state_of(running)["completed"] = true;
+    running.at_pointer("/status/nodeName") = "n2";
+    EXPECT_TRUE(is_delayed(failed_with_pod_on("n2")));
+    EXPECT_FALSE(is_delayed(failed_with_pod_on("n1")));
 }
 
 TEST_F(VmiFailureAdmissionTest, AllowsEveryOtherUpdate) {

@@ -135,28 +135,39 @@ void ApiCall::validate() {
 }
 
 void ApiCall::call_next_webhook() {
-    const auto handler = webhooks_.empty() ? nullptr : server_.pick_webhook_handler();
-    if (!handler) {
+    if (webhooks_.empty()) {
         commit();
         return;
     }
     const auto webhook = webhooks_.front();
     webhooks_.erase(webhooks_.begin());
-    resume_after(webhook.timeout, stage_, &ApiCall::call_next_webhook);
-    (*handler)(
-        webhook.path, encode_admission_review(review_),
-        [self = shared_from_this(), stage = stage_](unsigned status, std::string body) {
-            self->resume_after(
-                self->server_.latency(), stage, [status, text = std::move(body)](ApiCall& call) {
-                    const auto verdict =
-                        status == 200 ? apply_admission_response(text, call.review_) : ApiReply{};
-                    if (verdict.ok()) {
-                        call.call_next_webhook();
-                    } else {
-                        call.finish(verdict);
-                    }
-                });
-        });
+    const auto on_response = [webhook](unsigned status, std::string body) -> Step {
+        return [webhook, status, text = std::move(body)](ApiCall& call) {
+            ApiReply verdict;
+            if (status == 200) {
+                verdict = apply_admission_response(text, call.review_);
+            } else if (webhook.fails_closed) {
+                verdict = {.status = 500, .message = "failed calling webhook"};
+            }
+            if (verdict.ok()) {
+                call.call_next_webhook();
+            } else {
+                call.finish(verdict);
+            }
+        };
+    };
+    const auto handler = server_.pick_webhook_handler();
+    if (!handler) {
+        on_response(0, {})(*this);
+        return;
+    }
+    resume_after(webhook.timeout, stage_, on_response(0, {}));
+    (*handler)(webhook.path, encode_admission_review(review_),
+               [self = shared_from_this(), stage = stage_, on_response](unsigned status,
+                                                                        std::string body) {
+                   self->resume_after(self->server_.latency(), stage,
+                                      on_response(status, std::move(body)));
+               });
 }
 
 void ApiCall::commit() {

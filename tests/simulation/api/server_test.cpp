@@ -286,16 +286,19 @@ TEST_F(SimulatedApi, CallsThePodWebhooksAndIgnoresTheirTimeout) {
     EXPECT_EQ(cached_after(200ms), 0U);
 }
 
-TEST_F(SimulatedApi, CallsTheFailureWebhookOnlyForVirtHandler) {
+TEST_F(SimulatedApi, TheFailureWebhookFailsClosedForTheWritesThatItMatches) {
+    store.create(ApiKind::cluster_roles,
+                 json::parse(R"({"metadata":{"name":"virt-scout-aggregator"}})").as_object());
     put(ApiKind::vmis, "a",
         R"({"status":{"phase":"Running","migrationState":{"targetNodeAddress":"t"}}})");
-    respond_to_webhooks({.refusal = "no"});
     ApiRequest write{.verb = ApiVerb::update,
                      .kind = ApiKind::vmis,
                      .user = ApiUser::virt_handler,
                      .ns = "ns",
                      .name = "a",
                      .edit = set_failed};
+    EXPECT_EQ(call(write), 500U);
+    respond_to_webhooks({.refusal = "no"});
     EXPECT_EQ(call(write), 422U);
     write.user = ApiUser::virt_controller;
     EXPECT_EQ(call(write), 200U);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "simulation/api/webhooks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <boost/json/parse.hpp>
@@ -35,13 +36,42 @@ bool matches_source_webhook(const json::object& pod) {
     return has_launcher_label(pod) && has_final_phase(pod) && (grace == nullptr || *grace != 0);
 }
 
+/// Only a webhook that fails closed has an effect without a replica.
+bool is_scout_installed(const ApiStore& store) {
+    return store.get(ApiKind::cluster_roles, "", "virt-scout-aggregator") != nullptr;
+}
+
+bool has_condition_reason(const json::object& vmi, std::string_view reason) {
+    const auto* conditions = value_at(vmi, {"status", "conditions"});
+    return conditions != nullptr &&
+           std::ranges::any_of(conditions->as_array(), [reason](const auto& each) {
+               return string_at(each.as_object(), {"reason"}) == reason;
+           });
+}
+
+bool lists_pod_on_target(const json::object& vmi) {
+    const auto* pods = value_at(vmi, {"status", "activePods"});
+    const auto target = string_at(vmi, {"status", "migrationState", "targetNode"});
+    return pods != nullptr && std::ranges::any_of(pods->as_object(), [target](const auto& pod) {
+               return std::string_view{pod.value().as_string()} == target;
+           });
+}
+
+/// Omits the condition pod-stopped-recently, because no simulated stop lasts ten minutes.
 bool matches_failure_webhook(const ApiReview& review) {
     const auto& old = review.old->json;
-    return review.request.user == ApiUser::virt_handler &&
-           string_at(review.object, {"status", "phase"}) == "Failed" &&
-           string_at(old, {"status", "phase"}) == "Running" &&
-           !string_at(old, {"status", "migrationState", "targetNodeAddress"}).empty() &&
-           string_at(old, {"status", "migrationState", "startTimestamp"}).empty();
+    if (string_at(review.object, {"status", "phase"}) != "Failed" ||
+        string_at(old, {"status", "phase"}) != "Running" || review.old->deleting ||
+        string_at(old, {"status", "migrationState", "targetNodeAddress"}).empty() ||
+        value_at(review.object, {"status", "migrationState", "failed"}) != nullptr) {
+        return false;
+    }
+    if (review.request.user == ApiUser::virt_handler) {
+        return string_at(old, {"status", "migrationState", "startTimestamp"}).empty();
+    }
+    return has_condition_reason(old, "PodTerminating") &&
+           has_condition_reason(review.object, "PodNotExists") &&
+           lists_pod_on_target(review.object);
 }
 
 bool is_unused_target_pod(const json::object& pod) {
@@ -85,8 +115,8 @@ std::vector<ApiWebhook> matching_webhooks(const ApiStore& store, const ApiReview
                matches_source_webhook(review.old->json)) {
         webhooks.push_back({.path = "/source", .timeout = seconds{3}});
     } else if (kind == ApiKind::vmis && verb == ApiVerb::update &&
-               matches_failure_webhook(review)) {
-        webhooks.push_back({.path = "/failure", .timeout = seconds{3}});
+               matches_failure_webhook(review) && is_scout_installed(store)) {
+        webhooks.push_back({.path = "/failure", .timeout = seconds{3}, .fails_closed = true});
     }
     return webhooks;
 }

@@ -11,10 +11,11 @@
 /// The admission rules that the manifests in daemonset/base install.
 namespace scout::simulation {
 
-/// A webhook of the aggregator. All of them have the failure policy Ignore.
+/// A webhook of the aggregator.
 struct ApiWebhook {
     const char* path = "";
     std::chrono::seconds timeout{0};
+    bool fails_closed = false;  ///< the failure policy is Fail, not Ignore
 };
 
 /// The webhooks of launcher-grace.yaml and policy-lint.yaml that match, in order.

@@ -8,6 +8,18 @@
 
 namespace scout::simulation {
 
+namespace {
+
+boost::json::object nodes_by_pod(const VmModel& vm) {
+    boost::json::object pods;
+    for (const auto& pod : vm.pods) {
+        pods[pod->uid] = pod_node(*pod);
+    }
+    return pods;
+}
+
+}  // namespace
+
 ApiObjectPtr current_pod(const VmModel& vm) {
     ApiObjectPtr newest;
     for (const auto& pod : vm.pods) {
@@ -36,19 +48,20 @@ void VmiController::reconcile() {
         report_pods(*pod);
     } else {
         // The patch tests the phase but not the node, so it can land after the target's report.
-        patch(ApiKind::vmis, *vmi, [now = context().timestamp()](boost::json::object& json) {
-            if (string_at(json, {"status", "phase"}) == "Running") {
-                set_phase(json, "Failed", now);
-            }
-        });
+        patch(ApiKind::vmis, *vmi,
+              [pods = nodes_by_pod(vm()), now = context().timestamp()](boost::json::object& json) {
+                  if (string_at(json, {"status", "phase"}) == "Running") {
+                      set_phase(json, "Failed", now);
+                      object_at(json, {"status"})["activePods"] = pods;
+                      set_condition(json, "Ready",
+                                    {{"status", "False"}, {"reason", "PodNotExists"}});
+                  }
+              });
     }
 }
 
 void VmiController::report_pods(const ApiObject& current) {
-    boost::json::object pods;
-    for (const auto& pod : vm().pods) {
-        pods[pod->uid] = pod_node(*pod);
-    }
+    auto pods = nodes_by_pod(vm());
     const bool ready = !current.deleting && !is_final(current);
     const bool was_ready = string_at(*condition_of(*vm().vmi, "Ready"), {"status"}) == "True";
     if (ready == was_ready && vm().vmi->json.at("status").at("activePods").as_object() == pods) {
