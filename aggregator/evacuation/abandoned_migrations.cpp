@@ -55,9 +55,12 @@ AbandonedMigrations::AbandonedMigrations(const asio::any_io_executor& loop, Part
     : parts_(std::move(parts)), scope_(loop) {}
 
 void AbandonedMigrations::add(const NamedEvacuation& named, const std::string& node,
-                              SteadyTime cancel_at) {
-    entries_[named.vmi_uid] = {
-        .named = named, .node = node, .cancel_at = cancel_at, .next_try = cancel_at};
+                              SteadyTime cancel_at, SteadyTime lost_at) {
+    entries_[named.vmi_uid] = {.named = named,
+                               .node = node,
+                               .cancel_at = cancel_at,
+                               .lost_at = lost_at,
+                               .next_try = cancel_at};
 }
 
 /// Aborting a migration in post-copy would lose the guest.
@@ -83,11 +86,12 @@ void AbandonedMigrations::poll() {
                (now >= entry.cancel_at + max_cancel_time || !is_needed(entry));
     });
     for (auto& [uid, entry] : entries_) {
+        entry.overdue = now >= entry.cancel_at && now >= entry.lost_at;
+        if (entry.overdue && parts_.on_overdue) {
+            parts_.on_overdue(entry.node);
+        }
         if (entry.busy || now < entry.next_try) {
             continue;
-        }
-        if (parts_.on_overdue) {
-            parts_.on_overdue(entry.node);
         }
         if (entry.named.state == migration::EvacuationState::released) {
             continue;  // the agent has left nothing to cancel
@@ -110,10 +114,11 @@ Task<> AbandonedMigrations::try_cancel(cluster::EvacuationSubject subject) {
     const auto loop = co_await asio::this_coro::executor;
     co_await asio::post(loop, asio::use_awaitable);
     const bool finished = co_await cancel(subject);
-    if (finished) {
-        entries_.erase(subject.vmi_uid);
-    } else if (const auto found = entries_.find(subject.vmi_uid); found != entries_.end()) {
+    if (const auto found = entries_.find(subject.vmi_uid); found != entries_.end()) {
         found->second.busy = false;
+        if (finished && found->second.overdue) {
+            entries_.erase(found);
+        }
     }
 }
 

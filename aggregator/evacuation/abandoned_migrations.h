@@ -40,7 +40,9 @@ public:
     };
     AbandonedMigrations(const asio::any_io_executor& loop, Parts parts);
 
-    void add(const NamedEvacuation& named, const std::string& node, SteadyTime cancel_at);
+    /// on_overdue also waits for `lost_at`, when a silent agent counts as lost.
+    void add(const NamedEvacuation& named, const std::string& node, SteadyTime cancel_at,
+             SteadyTime lost_at = SteadyTime::min());
     void clear() { entries_.clear(); }
     /// Whether an agent or an entry here already watches the VMI's deadline.
     [[nodiscard]] bool is_covered(std::string_view vmi_uid) const {
@@ -57,7 +59,9 @@ private:
         NamedEvacuation named;
         std::string node;
         SteadyTime cancel_at;
+        SteadyTime lost_at;
         SteadyTime next_try;
+        bool overdue = false;
         bool busy = false;
         bool reported = false;
     };

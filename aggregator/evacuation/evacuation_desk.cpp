@@ -21,6 +21,8 @@ constexpr auto look_every = 1s;
 /// Near a deadline, an agent is probed after a short silence. After both times it counts as hung.
 constexpr auto probe_interval = 500ms;
 constexpr auto probe_timeout = 1500ms;
+/// A cancellation is due anyway, so it waits less than an exclusion, which ends other VMs' holds.
+constexpr auto probe_cancel_timeout = 500ms;
 constexpr auto probe_lead = probe_interval + probe_timeout;
 constexpr auto probe_poll_interval = 250ms;
 /// An agent that outlives a release by this time has seen to the power button.
@@ -190,7 +192,7 @@ bool EvacuationDesk::probe(SessionId id, Session& session) {
         message.mutable_want_full();
         session.sink->send(id, message);
     }
-    return session.probed_at && now - *session.probed_at >= probe_timeout;
+    return session.probed_at && now - *session.probed_at >= probe_cancel_timeout;
 }
 
 bool EvacuationDesk::has_near_deadline() const {
@@ -214,7 +216,8 @@ void EvacuationDesk::take_over_missed_deadlines() {
             }
             if (probe(id, session) && now >= *deadline) {
                 entry.missed_deadline = true;
-                abandoned_.add(entry.named, session.node, *deadline);
+                abandoned_.add(entry.named, session.node, *deadline,
+                               session.probed_at.value_or(now) + probe_timeout);
             }
         }
     }
@@ -431,7 +434,8 @@ void EvacuationDesk::take_rules() {
 Task<> EvacuationDesk::run() {
     for (;;) {
         look_again();
-        const auto delay = has_near_deadline() ? probe_poll_interval : look_every;
+        const bool urgent = has_near_deadline() || inherited_.awaits_agents();
+        const auto delay = urgent ? probe_poll_interval : look_every;
         const bool goes_on = co_await alarm_.wait(delay);
         if (!goes_on) {
             co_return;

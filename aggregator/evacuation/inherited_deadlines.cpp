@@ -97,6 +97,7 @@ InheritedDeadlines::InheritedDeadlines(const asio::any_io_executor& loop, Parts 
 void InheritedDeadlines::set_leading(bool leads) {
     unread_.clear();
     deadlines_.clear();
+    seen_.clear();
     noted_ = false;
     leads_since_ = leads ? std::optional{parts_.clock.steady()} : std::nullopt;
     next_read_ = parts_.clock.steady();
@@ -109,7 +110,7 @@ void InheritedDeadlines::poll() {
     const auto now = parts_.clock.steady();
     if (now - *leads_since_ > max_event_read_time) {
         unread_.clear();
-    } else if (!noted_) {
+    } else if (!noted_ || !has_waited()) {
         note_migrating_vmis();
     }
     if (!reading_ && is_read_due()) {
@@ -125,6 +126,13 @@ void InheritedDeadlines::poll() {
     });
 }
 
+bool InheritedDeadlines::awaits_agents() const {
+    const auto lacks_agent = [this](std::string_view uid) {
+        return !parts_.abandoned.is_covered(uid);
+    };
+    return reading_ || (!has_waited() && std::ranges::any_of(seen_, lacks_agent));
+}
+
 bool InheritedDeadlines::has_waited() const {
     return leads_since_ && parts_.clock.steady() - *leads_since_ >= agent_reconnect_time;
 }
@@ -135,15 +143,24 @@ bool InheritedDeadlines::is_read_due() const {
            (has_waited() || is_handed_off(*unread_.back()));
 }
 
+/// Migrations appear and start during the wait, and the caches may lag after an outage.
 void InheritedDeadlines::note_migrating_vmis() {
     const auto& objects = parts_.objects;
     noted_ = objects.migrations.synced() && objects.vmis.synced() && objects.launchers.synced();
     if (!noted_) {
         return;
     }
+    for (auto& vmi : unread_) {
+        if (auto current = objects.vmis.find_uid(vmi->meta.uid)) {
+            vmi = std::move(current);
+        }
+    }
     objects.migrations.each([this](const auto& move) {
+        if (move->is_final()) {
+            return;
+        }
         auto vmi = parts_.objects.vmis.find(move->meta.space.view(), move->vmi_name.view());
-        if (vmi && !move->is_final()) {
+        if (vmi && seen_.insert(vmi->meta.uid).second) {
             unread_.push_back(std::move(vmi));
         }
     });
@@ -162,11 +179,12 @@ Task<> InheritedDeadlines::read_deadlines() {
                                       .space = vmi->meta.space.str(),
                                       .name = vmi->meta.name};
         const auto events = co_await events_.about(std::move(subject), event_read_timeout);
+        const auto is_read = [&vmi](const auto& each) { return each->meta.uid == vmi->meta.uid; };
         if (!events) {
             spdlog::debug("failed to read the Events of a migrating VMI vmi_uid={} error={}",
                           log_value(vmi->meta.uid), log_value(events.error().message));
             next_read_ = parts_.clock.steady() + event_retry_interval;
-        } else if (std::erase(unread_, vmi) > 0) {  // not if the leadership ended meanwhile
+        } else if (std::erase_if(unread_, is_read) > 0) {  // not if the leadership ended meanwhile
             note_deadline(*vmi, *events);
         }
     }

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,7 +36,7 @@ struct CancelTimes {
 
 /// Finds the deadlines of evacuations whose agent a new leader never hears from.
 ///
-/// It reads the Events of the VMIs that are migrating at the takeover. Their agents get time to
+/// It reads the Events of the VMIs that migrate during the takeover. Their agents get time to
 /// reconnect, but not beyond a final deadline. Loop thread; stop() before it goes.
 class InheritedDeadlines {
 public:
@@ -47,8 +48,10 @@ public:
     InheritedDeadlines(const asio::any_io_executor& loop, Parts parts, kube::Client& client);
 
     void set_leading(bool leads);
-    /// Call it about once a second.
+    /// Call it about once a second, and more often while awaits_agents().
     void poll();
+    /// Whether a migration has no agent yet, so that its deadline can be due at any moment.
+    [[nodiscard]] bool awaits_agents() const;
     [[nodiscard]] Task<> stop() { return scope_.close(); }
 
 private:
@@ -73,6 +76,7 @@ private:
     std::optional<SteadyTime> leads_since_;
     std::vector<VmiPointer> unread_;
     std::vector<Deadline> deadlines_;  ///< read, while their agents may still reconnect
+    std::set<std::string> seen_;       ///< the UIDs of all VMIs that were added to unread_
     bool noted_ = false;
     bool reading_ = false;
     SteadyTime next_read_;

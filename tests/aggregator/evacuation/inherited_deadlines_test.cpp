@@ -209,6 +209,22 @@ TEST_F(InheritedDeadlinesTest, TakesOverFromAnAgentThatIsSilentAtItsDeadline) {
     desk->on_overdue({});
 }
 
+TEST_F(InheritedDeadlinesTest, CancelsForASilentAgentBeforeItExcludesTheNode) {
+    take_over();
+    std::string overdue;
+    desk->on_overdue([&overdue](const std::string& node) { overdue = node; });
+    open(1, "n1");
+    name(1, "moving", {"web"}, "", {.cancel_in = 1s});
+    pass(1s);
+    EXPECT_FALSE(is_cancelled());
+    pass(1s);
+    EXPECT_TRUE(run_until([this] { return is_cancelled(); }));
+    EXPECT_EQ(overdue, "");
+    pass(1s);
+    EXPECT_EQ(overdue, "n1");
+    desk->on_overdue({});
+}
+
 TEST_F(InheritedDeadlinesTest, IgnoresTheEventOfAnEarlierLauncherPod) {
     take_over("virt-launcher-web-earlier");
     pass(12s);

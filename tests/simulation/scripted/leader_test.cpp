@@ -22,6 +22,21 @@ TEST(HungAgent, TheLeaderLeavesTheAbortItsPlannedTime) {
     EXPECT_TRUE(passes(late_migration(3s, {.action = pause_agent, .delay = 46s, .lasts = 30s})));
 }
 
+TEST(HungAgent, TheLeaderCancelsForAnAgentThatHangsAtTheLastMoment) {
+    EXPECT_TRUE(
+        passes({.cluster = {.plugins = false},
+                .latency = 20ms,
+                .faults = {.vms = {{.name = "a",
+                                    .node = "n1",
+                                    .memory_mib = 64,
+                                    .target_start_time = 3s,
+                                    .prepare_time = 828ms,
+                                    .copy_time = 100s,
+                                    .abort_time = 3s}},
+                           .steps = {{.action = evict, .delay = 9639ms},
+                                     {.action = pause_agent, .delay = 56627ms, .lasts = 34s}}}}));
+}
+
 TEST(HungAgent, TheLeaderReleasesAStopThatWasGivenUp) {
     EXPECT_TRUE(
         passes(late_migration(500ms, {.action = pause_agent, .delay = 47'800ms, .lasts = 30s})));
@@ -49,6 +64,21 @@ TEST(HungAgent, AGuestThatIsShuttingDownCostsNoOtherVmItsHold) {
     EXPECT_FALSE(outcome.violation);
     EXPECT_EQ(outcome.coverage["node_excluded"], 0U);
     EXPECT_EQ(outcome.coverage["guest_arrived"], 1U);
+}
+
+TEST(NewLeader, CancelsAMigrationThatStartsWhileItWaitsForTheAgent) {
+    EXPECT_TRUE(
+        passes({.cluster = {.slots_per_node = 1, .plugins = false},
+                .faults = {.vms = {{.name = "a", .node = "n1", .memory_mib = 64, .copy_time = 100s},
+                                   {.name = "b",
+                                    .node = "n1",
+                                    .target_start_time = 2s,
+                                    .prepare_time = 653ms,
+                                    .copy_time = 42s}},
+                           .steps = {{.action = delete_pod, .delay = 9617ms},
+                                     {.action = cut_leader_from_api, .delay = 39s, .lasts = 27s},
+                                     {.action = kill_agent, .delay = 47s, .lasts = 22s},
+                                     {.action = delete_pod, .vm = "b", .delay = 14s}}}}));
 }
 
 TEST(RollingUpdate, TheNextAgentKeepsTheHold) {
