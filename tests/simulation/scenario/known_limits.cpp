@@ -40,18 +40,7 @@ bool hides_sigterm(const Outages::Fault& fault, const Properties::Stop& stop) {
 
 }  // namespace
 
-void KnownLimits::add(const Event& event) {
-    if (event.what == Happened::guest_arrived) {
-        in_transit_.insert(event.vm);
-    } else if (event.what == Happened::vmi_switched || event.what == Happened::vmi_ended) {
-        in_transit_.erase(event.vm);
-    }
-}
-
 bool KnownLimits::forbids(const Outages::Fault& fault) const {
-    if (fault.action == Action::kill_leader && needs_webhooks()) {
-        return true;
-    }
     return std::ranges::any_of(history_.stops(), [this, &fault](const auto& each) {
         const auto& stop = each.second;
         if (!is_urgent(stop, fault.began)) {

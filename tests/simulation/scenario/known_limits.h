@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <set>
 #include <string>
 
 #include "simulation/scenario/properties.h"
@@ -18,9 +17,6 @@ public:
           plugins_(scenario.cluster.plugins),
           short_evictions_(scenario.faults.eviction_grace < Phase{}.eviction_grace) {}
 
-    void add(const Event& event);
-    /// Whether a guest has left a node that its VMI still names. The webhooks fail open.
-    [[nodiscard]] bool needs_webhooks() const { return !in_transit_.empty(); }
     /// Whether the fault must not begin.
     [[nodiscard]] bool forbids(const Outages::Fault& fault) const;
     /// Whether the fault of the node's agent must end now.
@@ -32,7 +28,6 @@ private:
     const Properties& history_;
     bool plugins_;
     bool short_evictions_;  ///< only an agent knows their grace period
-    std::set<std::string> in_transit_;
 };
 
 }  // namespace scout::simulation

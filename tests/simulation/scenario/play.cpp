@@ -90,7 +90,6 @@ private:
 
     void receive(const Event& event) {
         properties_.check(event);
-        limits_.add(event);
         ++coverage_[boost::describe::enum_to_string(event.what, "?")];
         if (event.what == Happened::migration_ended) {
             stay_busy(linger_time);
@@ -171,17 +170,11 @@ private:
     }
 
     void avoid_known_limits() {
-        for (const auto lane : {Lane::agent, Lane::leader}) {
-            const auto fault = faults_.find(lane);
-            if (!scenario_.avoids_known_limits || fault == faults_.end()) {
-                continue;
-            }
-            const auto& event = fault->second.event;
-            if (lane == Lane::agent ? limits_.needs_agent(event.node, trace_.now())
-                                    : event.detail == "pause_leader" && limits_.needs_webhooks()) {
-                ++coverage_["avoided"];
-                end_fault(lane);
-            }
+        const auto fault = faults_.find(Lane::agent);
+        if (scenario_.avoids_known_limits && fault != faults_.end() &&
+            limits_.needs_agent(fault->second.event.node, trace_.now())) {
+            ++coverage_["avoided"];
+            end_fault(Lane::agent);
         }
     }
 

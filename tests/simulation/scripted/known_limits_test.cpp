@@ -56,19 +56,4 @@ TEST(KnownLimit, OnlyTheAgentKnowsTheKubeletsShorterGracePeriod) {
     EXPECT_TRUE(outcome.violation && outcome.violation->property == Property::shutdown_in_time);
 }
 
-/// The Service picks a replica at random, so only some seeds call the frozen one.
-TEST(KnownLimit, TheSourcePodWebhookFailsOpenOnAFrozenReplica) {
-    Scenario scenario{
-        .faults = {
-            .vms = {{.name = "a", .node = "n1", .report_time = 8s, .source_exit_time = 200ms}},
-            .steps = {{.action = delete_pod},
-                      {.action = pause_leader, .after = copy_started, .lasts = 20s}}}};
-    bool lost = false;
-    for (; !lost && scenario.seed < 16; ++scenario.seed) {
-        const auto violation = play(scenario).violation;
-        lost = violation && violation->property == Property::guest_survives;
-    }
-    EXPECT_TRUE(lost);
-}
-
 }  // namespace scout::simulation::scripted::known_limits_test
