@@ -462,7 +462,10 @@ void EvacuationDesk::look_again() {
     }
     sweep_policies();
     take_over_missed_deadlines();
-    inherited_.poll();
+    // After a pause, the lease can have expired before the elector reports it.
+    if (sources_.elector.leads()) {
+        inherited_.poll();
+    }
     abandoned_.poll();
 }
 

@@ -81,6 +81,17 @@ TEST(NewLeader, CancelsAMigrationThatStartsWhileItWaitsForTheAgent) {
                                      {.action = delete_pod, .vm = "b", .delay = 14s}}}}));
 }
 
+TEST(NewLeader, StopsItsTakeoverIfItsLeaseExpiresDuringAPause) {
+    EXPECT_TRUE(passes({.faults = {.vms = {{.name = "a", .node = "n1", .schedulable = false}},
+                                   .steps = {{.action = delete_pod, .delay = 13s},
+                                             {.action = pause_leader,
+                                              .after = migration_created,
+                                              .delay = 582ms,
+                                              .lasts = 21s},
+                                             {.action = pause_api, .delay = 9s, .lasts = 15245ms}},
+                                   .eviction_grace = 40s}}));
+}
+
 TEST(RollingUpdate, TheNextAgentKeepsTheHold) {
     Scheduler scheduler{1};
     Trace trace{scheduler, false};
