@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -36,6 +37,12 @@ struct Choices {
     std::optional<std::size_t> surge = std::nullopt;  ///< none: the platform's
     std::vector<std::string> ignored_budgets = {};    ///< NAMESPACE/NAME or NAMESPACE/*
     DiskChoice disks = {};
+    /// The upgrade tool gives up on a drain after this time. None: the platform's deadline, if any.
+    std::optional<std::chrono::seconds> drain_deadline = std::nullopt;
+    /// What a node takes from the end of its drain until it is uncordoned.
+    std::optional<std::chrono::seconds> node_time = std::nullopt;
+    /// The length of the maintenance window.
+    std::optional<std::chrono::seconds> window = std::nullopt;
 };
 
 struct Options {
