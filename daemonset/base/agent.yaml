@@ -45,7 +45,7 @@ spec:
                     values: [amd64, arm64]
       containers:
         - name: agent
-          image: virt-scout:0.8.0
+          image: virt-scout:0.9.0
           imagePullPolicy: IfNotPresent
           # --confine unmounts other pods' volumes and drops root before the agent does anything else.
           command: [virt-scout-agent, --confine]
@@ -180,7 +180,7 @@ spec:
         # Receives libvirt's domain events from sockets that tenants control. The agent passes it each socket, because
         # a mount of the pods' folder would bring every pod's tokens and disks. A probe could make the agent unready.
         - name: listener
-          image: virt-scout:0.8.0
+          image: virt-scout:0.9.0
           imagePullPolicy: IfNotPresent
           command: [virt-scout-listener]
           args:

@@ -52,7 +52,7 @@ spec:
                 matchLabelKeys: [pod-template-hash]
       containers:
         - name: aggregator
-          image: virt-scout:0.8.0
+          image: virt-scout:0.9.0
           imagePullPolicy: IfNotPresent
           command: [virt-scout-aggregator]
           args:

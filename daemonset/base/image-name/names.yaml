@@ -3,7 +3,7 @@
 apiVersion: virt-scout.io/v1alpha1
 kind: ImageName
 metadata:
-  name: virt-scout:0.8.0
+  name: virt-scout:0.9.0
   namespace: virt-scout
   annotations:
     config.kubernetes.io/local-config: "true"
@@ -11,7 +11,7 @@ metadata:
 apiVersion: virt-scout.io/v1alpha1
 kind: ImageName
 metadata:
-  name: virt-scout:0.8.0-libvirt
+  name: virt-scout:0.9.0-libvirt
   namespace: virt-scout
   annotations:
     config.kubernetes.io/local-config: "true"
