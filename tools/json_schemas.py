@@ -6,7 +6,7 @@ import argparse
 import json
 import re
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import yaml  # type: ignore[import-untyped]
 
@@ -38,43 +38,60 @@ def nullable(schema: Schema) -> Schema:
     return {"anyOf": [*schema.get("anyOf", [schema]), {"type": "null"}]}
 
 
+class Member(NamedTuple):
+    node: yaml.Node
+    paths: list[str]  # its names in `descriptions`: first in the including type, last in the type that declares it
+
+
 class Generator:
     def __init__(self, source: str) -> None:
         sections = entries(yaml.compose(source))
         self.shared, self.outputs = entries(sections["shared"]), entries(sections["outputs"])
+        self.descriptions: dict[str, str] = {path: node.value for path, node in entries(sections["descriptions"]).items()}
+        self.unused = set(self.descriptions)
         self.definitions: dict[str, Schema] = {}
 
     def files(self) -> dict[str, Schema]:
-        files = {file_name(name): self.convert(node) for name, node in self.outputs.items()}
+        files = {file_name(name): self.described(node, [name]) for name, node in self.outputs.items()}
+        if self.unused:
+            raise KeyError(min(self.unused))
         return files | {"shared.json": {"$defs": dict(sorted(self.definitions.items()))}}
 
-    def convert(self, node: yaml.Node) -> Schema:
+    def described(self, node: yaml.Node, paths: list[str]) -> Schema:
+        schema = self.convert(node, paths)
+        for path in paths:
+            if path in self.descriptions:
+                self.unused.discard(path)
+                return {"description": self.descriptions[path]} | schema
+        return schema
+
+    def convert(self, node: yaml.Node, paths: list[str]) -> Schema:
         if isinstance(node, yaml.MappingNode):
-            schema = self.object_of(node)
+            schema = self.object_of(node, paths)
         elif isinstance(node, yaml.SequenceNode):
             (item,) = node.value
-            schema = {"type": "array", "items": self.convert(item)}
+            schema = {"type": "array", "items": self.convert(item, paths)}
         else:
             schema = self.union_of(node.value.split("|"))
         if node.tag == "!map":
             return {"type": "object", "additionalProperties": schema}
         return nullable(schema) if node.tag == "!nullable" else schema
 
-    def members(self, node: yaml.Node) -> dict[str, yaml.Node]:
-        members: dict[str, yaml.Node] = {}
+    def members(self, node: yaml.Node, paths: list[str]) -> dict[str, Member]:
+        members: dict[str, Member] = {}
         for keys, value in entries(node).items():
             if keys == "with":
                 for name in value.value.split():
-                    members |= self.members((self.shared | self.outputs)[name])
+                    members |= self.members((self.shared | self.outputs)[name], [*paths, name])
             else:
-                members |= dict.fromkeys(keys.split(), value)
+                members |= {key: Member(value, [f"{path}.{key.strip('()')}" for path in paths]) for key in keys.split()}
         return members
 
-    def object_of(self, node: yaml.Node) -> Schema:
-        members = self.members(node)
+    def object_of(self, node: yaml.Node, paths: list[str]) -> Schema:
+        members = self.members(node, paths)
         return {
             "type": "object",
-            "properties": {key.strip("()"): self.convert(value) for key, value in members.items()},
+            "properties": {key.strip("()"): self.described(*member) for key, member in members.items()},
             "required": [key for key in members if not key.startswith("(")],
         }
 
@@ -91,7 +108,7 @@ class Generator:
         if name in self.outputs:
             return {"$ref": file_name(name)}
         if name in self.shared:
-            self.definitions[name] = self.convert(self.shared[name])
+            self.definitions[name] = self.described(self.shared[name], [name])
             return {"$ref": f"shared.json#/$defs/{name}"}
         return BASIC_TYPES[name]
 

@@ -2,11 +2,13 @@
 """The JSON Schemas are current, and describe what scoutctl prints."""
 
 import json
+import re
+import shutil
 import subprocess
 import sys
 import unittest
 
-from contract import SCHEMAS, unseen_keys, violations
+from contract import SCHEMAS, resolve, unseen_keys, violations
 from harness import AnswerTest
 
 ROOT = SCHEMAS.parent
@@ -45,6 +47,27 @@ class SchemasTest(AnswerTest):
         subprocess.run([sys.executable, "-B", ROOT / "tools/json_schemas.py", self.folder], check=True)
         stale = {name for name, _ in texts_in(SCHEMAS).items() ^ texts_in(self.folder).items()}
         self.assertFalse(stale, "run tools/json_schemas.py")
+
+    def test_an_included_key_keeps_its_description_unless_it_has_its_own(self):
+        blocker = resolve("shared.json#/$defs/Blocker")["properties"]
+        finding = resolve("check.json")["properties"]["findings"]["items"]["properties"]
+        self.assertEqual(finding["actions"]["description"], blocker["actions"]["description"])
+        self.assertNotEqual(finding["cost"]["description"], blocker["cost"]["description"])
+
+    def test_a_description_of_an_undeclared_key_is_an_error(self):
+        for name in ("schemas", "tools"):
+            (self.folder / name).mkdir()
+        tool = shutil.copy(ROOT / "tools/json_schemas.py", self.folder / "tools")
+        (self.folder / "schemas/outputs.yaml").write_text(
+            "shared: {}\noutputs: {Version: {client: Text}}\ndescriptions: {Version.server: Gone.}\n")
+        run = subprocess.run([sys.executable, "-B", tool], capture_output=True, text=True, check=False)
+        self.assertEqual(run.returncode, 2)
+        self.assertIn("Version.server", run.stderr)
+
+    def test_the_pages_that_descriptions_name_exist(self):
+        pages = set(re.findall(r"docs/[\w/-]+\.md", (SCHEMAS / "outputs.yaml").read_text()))
+        self.assertTrue(pages)
+        self.assertEqual([page for page in pages if not (ROOT / page).exists()], [])
 
     def test_the_golden_outputs_match(self):
         for golden, output in GOLDENS.items():
