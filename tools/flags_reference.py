@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Writes docs/reference/flags.md and the end of configuration.md from the --help of the three programs."""
+"""Writes the end of docs/reference/configuration.md from the --help of the two daemons."""
 
 import argparse
 import difflib
@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-REFERENCE = Path(__file__).resolve().parents[1] / "docs" / "reference"
+PAGE = Path(__file__).resolve().parents[1] / "docs" / "reference" / "configuration.md"
 MARKER = "<!-- tools/flags_reference.py generates the rest of this page. -->"
 # Limits and links that a daemon's help has no space for, by the heading of their table.
 NOTES = {
@@ -93,21 +93,6 @@ def short_name(flag: Entry) -> str:
     return long_name[0] if long_name else flag.name.split()[0]
 
 
-def scoutctl_blocks(program: Path) -> list[str]:
-    top = flags_of(read_help(program))
-    global_flags = [entry for entry in top if entry.name.startswith("-")]
-    commands = []
-    for command in (entry for entry in top if entry not in global_flags):
-        own = [flag for flag in flags_of(read_help(program, command.name.split(",")[0])) if flag not in global_flags]
-        commands.append([f"`{command.name}`", " ".join(f"`{short_name(flag)}`" for flag in own)])
-    return [
-        "## Global flags",
-        table(["Flag", "Meaning"], [[f"`{name}`", escape(meaning)] for name, meaning in global_flags]),
-        "## Flags of each command",
-        table(["Command", "Arguments and flags"], commands),
-    ]
-
-
 def settings_of(program: Path) -> list[Entry]:
     """Returns the flags that are also keys of the daemon's configuration file."""
     return flags_of({heading: entries for heading, entries in read_help(program).items() if heading != "Options"})
@@ -146,23 +131,19 @@ def render(page: Path, blocks: list[str]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path, help="the folder of the programs, such as build/asan/bin")
-    parser.add_argument("--check", action="store_true", help="write nothing; exit with 1 if a page is out of date")
+    parser.add_argument("--check", action="store_true", help="write nothing; exit with 1 if the page is out of date")
     arguments = parser.parse_args()
-    folder = arguments.folder.resolve()
     try:
-        generated = {"flags.md": scoutctl_blocks(folder / "scoutctl"), "configuration.md": daemon_blocks(folder)}
-        pages = {REFERENCE / name: render(REFERENCE / name, blocks) for name, blocks in generated.items()}
+        text = render(PAGE, daemon_blocks(arguments.folder.resolve()))
     except (OSError, ValueError, subprocess.CalledProcessError) as error:
-        parser.error(f"failed to generate the pages: {error}")
-    exit_code = 0
-    for page, text in pages.items():
-        if not arguments.check:
-            page.write_text(text, encoding="utf-8")
-        elif (current := page.read_text(encoding="utf-8")) != text:
-            print(*difflib.unified_diff(current.splitlines(), text.splitlines(), lineterm=""), sep="\n")
-            print(f"docs/reference/{page.name} is out of date; run tools/flags_reference.py {arguments.folder}")
-            exit_code = 1
-    return exit_code
+        parser.error(f"failed to generate the page: {error}")
+    if not arguments.check:
+        PAGE.write_text(text, encoding="utf-8")
+    elif (current := PAGE.read_text(encoding="utf-8")) != text:
+        print(*difflib.unified_diff(current.splitlines(), text.splitlines(), lineterm=""), sep="\n")
+        print(f"docs/reference/{PAGE.name} is out of date; run tools/flags_reference.py {arguments.folder}")
+        return 1
+    return 0
 
 
 if __name__ == "__main__":
