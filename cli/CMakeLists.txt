@@ -22,6 +22,7 @@ scout_library(cli
         backend/offline.cpp backend/offline_matrix.cpp backend/subject.cpp backend/watch_vmis.cpp
         check/check_input.cpp check/check_output.cpp check/upgrade_output.cpp check/page.cpp check/page_data.cpp
         check/page_events.cpp check/page_server.cpp check/page_classes.cpp check/page_feed.cpp check/page_vms.cpp
+        check/accept_flags.cpp check/change_output.cpp
         cpu/guest_output.cpp cpu/host_documents.cpp cpu/matrix_rows.cpp cpu/matrix_table.cpp cpu/node_output.cpp
         cpu/default_model.cpp cpu/pair_output.cpp cpu/pair_stream.cpp cpu/profile_output.cpp
         describe/description_json.cpp describe/description_text.cpp describe/history.cpp describe/overview.cpp

@@ -29,6 +29,7 @@ shared:
   Risk: {code object text wayOut: Text, cost: Cost}
   Fix: {commands: [Text], actions: [Action], cost: Cost, risks: [Risk]}
   Problem: {code cause text: Text, since: Time|null, evidence: [Text], fix: Text|null, with: Fix}
+  FindingKey: {code cause subject: Text, severity: error|unknown|warning|info}
   RootedProblem: {with: Problem, root: Text|null}
   VmState:
     name: Text
@@ -120,6 +121,10 @@ outputs:
         subjects affected: [Text]
         with: Fix
         details: [{subject text fix: Text, since: Time|null, evidence: [Text], with: Fix}]
+    time: Time|null
+    accepted: [{with: FindingKey, text reason: Text, source: annotation|file, until: Text|null}]
+    unusedAccepts: [{state: expired|unmatched|invalid, finding subject text: Text, source: annotation|file}]
+    (comparison): {since: Time|null, added resolved unconfirmed: [{with: FindingKey, isAffected: Bool}], unchanged: Int}
     (kubevirtUpgrade):
       from: Text|null
       to: Text
@@ -572,6 +577,10 @@ descriptions:
   Check.findings: Sorted by harm. Each pair of code and cause occurs once. See docs/reference/check.md.
   Check.findings.affected: Subjects whose problems are effects of this finding. Those problems are not listed.
   Check.findings.cost: The cost of the actions. With several subjects, it is `refused` only if all of them are.
+  Check.time: The time of reading, or the latest time in a dump. Null if the dump shows none.
+  Check.accepted: One entry for each accepted finding and subject. These are not in `findings`.
+  Check.comparison: Present with `--compare`. `findings` still has all findings.
+  Check.comparison.unconfirmed: No longer reported, but missing input or another finding may hide them.
   Check.kubevirtUpgrade: Present with `--kubevirt`. Its times cover all namespaces, and `--code` and `--cause` do not filter its VMs.
   Check.kubevirtUpgrade.vms.outcome: "`restarts` and `stops` are the outcomes of an eviction that shuts the VM down."
 

@@ -1,22 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
+#include <boost/json/value.hpp>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "assess/codes.h"
+#include "base/os/files.h"
 #include "base/text/edit_distance.h"
 #include "base/text/shell_word.h"
 #include "check/check.h"
+#include "check/comparison.h"
+#include "check/finding_keys.h"
 #include "check/known_causes.h"
 #include "check/kubevirt_upgrade/upgrade_findings.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "check/kubevirt_upgrade/workload_update.h"
+#include "cli/check/accept_flags.h"
+#include "cli/check/change_output.h"
 #include "cli/check/check_input.h"
 #include "cli/check/check_output.h"
 #include "cli/check/page.h"
@@ -27,6 +33,8 @@
 #include "cli/placement/rehearsal_flags.h"
 #include "cli/session/command_list.h"
 #include "cli/session/commands.h"
+#include "cli/session/printed_commands.h"
+#include "cluster/source/dump.h"
 
 namespace scout::cli {
 namespace {
@@ -38,6 +46,8 @@ struct HealthCheckOptions {
     bool measure = false;
     rehearsal::Choices choices;
     std::optional<std::string> kubevirt;
+    AcceptFlags accept;
+    std::optional<std::string> compare;
 };
 
 /// Selects the findings that make the check fail.
@@ -64,32 +74,83 @@ Result<FailOn> parse_fail_on(const std::string& word) {
                 fmt::format("--fail-on must be error, warning, info or never, found '{}'", word));
 }
 
-Result<check::Options> parse_check_filter(const HealthCheckOptions& options) {
-    std::vector<std::string> names;
-    names.reserve(assess::code_infos.size());
-    for (const auto& info : assess::code_infos) {
-        names.emplace_back(info.name);
+Result<check::Options> parse_check_filter(const HealthCheckOptions& options, check::Topic topic) {
+    auto accept = read_accept_rules(options.accept);
+    if (!accept) {
+        return fail(std::move(accept.error()));
     }
-    check::Options filter{.causes = {options.causes.begin(), options.causes.end()}};
+    check::Options filter{.causes = {options.causes.begin(), options.causes.end()},
+                          .accept = std::move(*accept)};
     for (const auto& word : options.codes) {
-        const auto found = std::ranges::find(names, word);
-        if (found == names.end()) {
-            const auto near = nearest(word, names);
-            return fail(
-                Errc::invalid,
-                fmt::format("--code: there is no code '{}'; {}", word,
-                            near.empty() ? fmt::format("the codes are {}", fmt::join(names, ", "))
-                                         : fmt::format("did you mean '{}'?", near)));
+        auto code = check::parse_code(word);
+        if (!code) {
+            return fail(std::move(code.error()).within("--code"));
         }
         // A code that this check cannot report would select nothing, and look like a pass.
-        if (word.starts_with("upgrade-") != options.kubevirt.has_value() &&
-            word != "missing-input" && word != "not-checked") {
+        if (!check::can_report(topic, *code)) {
             return fail(Errc::invalid, fmt::format("--code: '{}' is reported only {} --kubevirt",
                                                    word, options.kubevirt ? "without" : "with"));
         }
-        filter.codes.insert(static_cast<check::Code>(found - names.begin()));
+        filter.codes.insert(*code);
     }
     return filter;
+}
+
+bool is_list_format(const Session& session) {
+    return session.format() == Format::junit || session.format() == Format::name;
+}
+
+Result<check::Baseline> read_baseline(const Session& session, const std::string& path,
+                                      check::Topic topic) {
+    if (!session.for_people() && !is_list_format(session) && session.format() != Format::json &&
+        session.format() != Format::yaml) {
+        return fail(Errc::invalid,
+                    "the output format must be table, wide, json, yaml, name or junit");
+    }
+    auto text = read_file(path, cluster::DumpLimits{}.file_bytes);
+    if (!text) {
+        return fail(std::move(text.error()));
+    }
+    auto baseline = check::parse_baseline(*text);
+    if (!baseline) {
+        return fail(std::move(baseline.error()).within(path));
+    }
+    if (baseline->topic != topic) {
+        return fail(Errc::invalid,
+                    fmt::format("{} is the report of a check {} --kubevirt", path,
+                                topic == check::Topic::cluster ? "with" : "without"));
+    }
+    return baseline;
+}
+
+/// The options, once they are parsed and their files are read.
+struct CheckRequest {
+    FailOn fails;
+    check::Options filter;
+    std::optional<check::Baseline> baseline = {};
+
+    [[nodiscard]] bool is_filtered() const {
+        return !filter.codes.empty() || !filter.causes.empty();
+    }
+};
+
+Result<CheckRequest> parse_check_request(const Session& session,
+                                         const HealthCheckOptions& options) {
+    const auto topic = options.kubevirt ? check::Topic::kubevirt_upgrade : check::Topic::cluster;
+    const auto fails = parse_fail_on(options.fail_on);
+    auto filter = fails ? parse_check_filter(options, topic) : fail(fails.error());
+    if (!filter) {
+        return fail(std::move(filter.error()));
+    }
+    CheckRequest request{.fails = *fails, .filter = std::move(*filter)};
+    if (options.compare) {
+        auto baseline = read_baseline(session, *options.compare, topic);
+        if (!baseline) {
+            return fail(std::move(baseline.error()).within("--compare"));
+        }
+        request.baseline = std::move(*baseline);
+    }
+    return request;
 }
 
 /// A cause that does not exist would select nothing, and look like a pass.
@@ -97,7 +158,8 @@ Status check_cause_spelling(const check::Options& filter, const Report& report) 
     for (const auto& cause : filter.causes) {
         const auto known = check::known_causes();
         if (std::ranges::count(known, cause) > 0 ||
-            std::ranges::count(report.findings, cause, &check::Finding::cause) > 0) {
+            std::ranges::count(report.findings, cause, &check::Finding::cause) > 0 ||
+            std::ranges::count(report.accepted, cause, &check::Accepted::cause) > 0) {
             continue;
         }
         std::string hint = "'scoutctl check' prints each cause after its code";
@@ -121,10 +183,6 @@ int check_exit_code(const check::Evaluation& input, const Report& report, const 
                : exit_code::can;
 }
 
-bool is_list_format(const Session& session) {
-    return session.format() == Format::junit || session.format() == Format::name;
-}
-
 int show_finding_list(Session& session, const Report& report, const FailOn& fails, int code) {
     if (session.format() == Format::junit) {
         return session.show_text(check_junit(report, fails), code);
@@ -135,6 +193,53 @@ int show_finding_list(Session& session, const Report& report, const FailOn& fail
     return session.show_text(check_names(report), code);
 }
 
+/// What differs between the check of a cluster and that of an upgrade of KubeVirt.
+struct CheckForm {
+    std::string command;
+    std::function<std::string(const TableStyle&)> headline;
+    std::function<boost::json::value(const Report&)> json;
+};
+
+/// With --compare, JSON keeps every finding, so that it can be the next run's earlier report.
+int show_check(Session& session, const check::Evaluation& input, const Report& report,
+               const CheckRequest& request, const CheckForm& form) {
+    std::optional<check::Comparison> comparison;
+    Report added;
+    if (request.baseline) {
+        comparison = check::compare(*request.baseline, report, input, request.filter);
+        added = check::new_findings(report, *comparison, input);
+    }
+    const auto& listed = comparison ? added : report;
+    const auto code = check_exit_code(input, listed, request.fails);
+    if (is_list_format(session)) {
+        return show_finding_list(session, listed, request.fails, code);
+    }
+    const auto json = [&form, &comparison](const Report& all) {
+        auto value = form.json(all);
+        if (comparison) {
+            value.as_object()["comparison"] = comparison_json(*comparison);
+        }
+        return value;
+    };
+    const auto text = [&form, &comparison, &listed, &input](const Report& /*all*/,
+                                                            const TableStyle& style) {
+        const auto changes = comparison ? comparison_text(*comparison, listed, style) : "";
+        return findings_text(changes + form.headline(style), form.command, input, listed, style);
+    };
+    return session.show(report, json, text, code);
+}
+
+/// The printed command lists the same subjects as this one.
+std::string check_command_line(const HealthCheckOptions& options) {
+    std::string line = "check";
+    line += options.kubevirt ? " --kubevirt " + shell_word(*options.kubevirt) : "";
+    for (const auto& file : options.accept.files) {
+        line += " --accept " + quoted_argument(file);
+    }
+    line += options.accept.ignore_annotations ? " --ignore-accept-annotations" : "";
+    return line + (options.compare ? " --compare " + quoted_argument(*options.compare) : "");
+}
+
 int run_upgrade_check(Session& session, const HealthCheckOptions& options,
                       const std::string& version) {
     if (session.format() == Format::html) {
@@ -142,9 +247,8 @@ int run_upgrade_check(Session& session, const HealthCheckOptions& options,
             Error{.code = Errc::invalid, .message = "--kubevirt does not support -o html"}.within(
                 "check"));
     }
-    const auto fails = parse_fail_on(options.fail_on);
-    const auto filter = fails ? parse_check_filter(options) : fail(fails.error());
-    const auto wanted = filter ? check::parse_wanted_version(version) : fail(filter.error());
+    const auto request = parse_check_request(session, options);
+    const auto wanted = request ? check::parse_wanted_version(version) : fail(request.error());
     const auto input = wanted ? read_upgrade_input(session, options.measure) : fail(wanted.error());
     if (!input) {
         return session.fail_with(Error{input.error()}.within("check"));
@@ -152,57 +256,56 @@ int run_upgrade_check(Session& session, const HealthCheckOptions& options,
     Progress progress("simulating the upgrade", session.progress());
     const auto upgrade = check::simulate_upgrade(**input, *wanted);
     progress.end();
-    const auto report = check::examine_upgrade(**input, upgrade, *filter);
-    const auto unfiltered = [&input, &upgrade, &filter, &report] {
-        return filter->codes.empty() && filter->causes.empty()
-                   ? report
-                   : check::examine_upgrade(**input, upgrade, {.with_details = false});
-    };
-    if (const auto spelled = check_cause_spelling(*filter, report); !spelled) {
+    const auto report = check::examine_upgrade(**input, upgrade, request->filter);
+    if (const auto spelled = check_cause_spelling(request->filter, report); !spelled) {
         return session.fail_with(Error{spelled.error()}.within("check"));
     }
-    const auto code = check_exit_code(**input, report, *fails);
-    if (is_list_format(session)) {
-        return show_finding_list(session, report, *fails, code);
-    }
-    const auto json = [&upgrade](const Report& all) { return kubevirt_upgrade_json(upgrade, all); };
-    const auto text = [&input, &upgrade, &unfiltered, &version](const Report& each,
-                                                                const TableStyle& style) {
-        return findings_text(kubevirt_upgrade_summary(upgrade, unfiltered(), style),
-                             "check --kubevirt " + shell_word(version), **input, each, style);
+    // The verdict counts every finding, also those that are accepted or not selected.
+    const auto headline = [&input, &upgrade](const TableStyle& style) {
+        return kubevirt_upgrade_summary(
+            upgrade, check::examine_upgrade(**input, upgrade, {.with_details = false}), style);
     };
-    return session.show(report, json, text, code);
+    const auto json = [&upgrade](const Report& all) { return kubevirt_upgrade_json(upgrade, all); };
+    return show_check(session, **input, report, *request,
+                      {.command = check_command_line(options), .headline = headline, .json = json});
 }
 
 int run_health_check(Session& session, const HealthCheckOptions& options) {
     if (options.kubevirt) {
         return run_upgrade_check(session, options, *options.kubevirt);
     }
-    const auto fails = parse_fail_on(options.fail_on);
-    const auto filter = fails ? parse_check_filter(options) : fail(fails.error());
+    const auto request = parse_check_request(session, options);
     const auto use = session.format() == Format::html ? check::Use::page : check::Use::report;
-    const auto input = filter ? read_check_input(session, options.choices, options.measure, use)
-                              : fail(filter.error());
+    const auto input = request ? read_check_input(session, options.choices, options.measure, use)
+                               : fail(request.error());
     if (!input) {
         return session.fail_with(Error{input.error()}.within("check"));
     }
-    const auto report = check::examine(**input, *filter);
-    if (const auto spelled = check_cause_spelling(*filter, report); !spelled) {
+    const auto report = check::examine(**input, request->filter);
+    if (const auto spelled = check_cause_spelling(request->filter, report); !spelled) {
         return session.fail_with(Error{spelled.error()}.within("check"));
     }
-    const auto code = check_exit_code(**input, report, *fails);
-    const bool is_filtered = !options.codes.empty() || !options.causes.empty();
     if (use == check::Use::page) {
         return session.show_text(
-            page_html(page_data(session, **input, report, is_filtered), PageMode::file), code);
+            page_html(page_data(session, **input, report, request->is_filtered()), PageMode::file),
+            check_exit_code(**input, report, request->fails));
     }
-    if (is_list_format(session)) {
-        return show_finding_list(session, report, *fails, code);
-    }
-    const auto text = [&input, is_filtered](const Report& each, const TableStyle& style) {
-        return check_text(**input, each, is_filtered, style);
+    const auto headline = [&input, &report, &request](const TableStyle& style) {
+        return check_headline(**input, report, request->is_filtered(), style);
     };
-    return session.show(report, &check_json, text, code);
+    return show_check(
+        session, **input, report, *request,
+        {.command = check_command_line(options), .headline = headline, .json = &check_json});
+}
+
+void add_nightly_options(CLI::App& command, HealthCheckOptions& options) {
+    add_accept_flags(command, options.accept);
+    command
+        .add_option_function<std::string>(
+            "--compare", [&options](const std::string& path) { options.compare = path; },
+            "report what is new and what is resolved since this output of 'check -o json'; only "
+            "new findings set the exit code")
+        ->type_name("REPORT");
 }
 
 void add_kubevirt_option(CLI::App& command, std::optional<std::string>& version) {
@@ -227,6 +330,7 @@ void add_check_command(Commands& commands) {
                       .summary = "Check the whole cluster, and rank the findings by harm",
                       .examples = "  scoutctl check\n"
                                   "  scoutctl check --code drain-blocked --cause pinned -o name\n"
+                                  "  scoutctl check --accept accept.yaml --compare yesterday.json\n"
                                   "  scoutctl check --kubevirt v1.9.0\n"
                                   "  scoutctl check --fail-on warning -o junit\n"
                                   "  scoutctl check --from must-gather/ -o html\n",
@@ -244,6 +348,7 @@ void add_check_command(Commands& commands) {
         .add_option("--cause", options.causes, "report only findings with this cause; repeatable")
         ->type_name("CAUSE")
         ->allow_extra_args(false);
+    add_nightly_options(command, options);
     add_rehearsal_flags(command, options.choices);
     add_kubevirt_option(command, options.kubevirt);
     add_measure_flag(command, options.measure);

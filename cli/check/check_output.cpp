@@ -17,6 +17,7 @@
 #include "base/text/described_json.h"
 #include "base/text/shell_word.h"
 #include "check/check.h"
+#include "cli/check/change_output.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
@@ -47,11 +48,14 @@ std::string checked_scope(const check::Evaluation& input) {
 std::string check_verdict(const check::Evaluation& input, const check::Report& report,
                           bool is_filtered, const TableStyle& style) {
     if (report.findings.empty() && is_filtered) {
-        return prose(fmt::format("No finding matches in {}.", checked_scope(input)), style);
+        return prose(fmt::format("No finding matches in {}{}.", checked_scope(input),
+                                 report.accepted.empty() ? "" : ", except the accepted ones"),
+                     style);
     }
     if (report.findings.empty()) {
-        return prose(fmt::format("No problems found in {}{}.", checked_scope(input),
-                                 input.pressure().hears_agents ? "" : " (no agent reports)"),
+        return prose(fmt::format("No problems found in {}{}{}.", checked_scope(input),
+                                 input.pressure().hears_agents ? "" : " (no agent reports)",
+                                 report.accepted.empty() ? "" : ", except the accepted ones"),
                      style, 0, Tone::good);
     }
     std::map<check::Severity, std::size_t> counts;
@@ -169,12 +173,31 @@ void add_finding_case(pugi::xml_node suite, const check::Finding& finding, const
     result.text() = text.c_str();
 }
 
+void add_accepted_case(pugi::xml_node suite, const check::Accepted& accepted) {
+    auto test = suite.append_child("testcase");
+    test.append_attribute("classname") = accepted.code.c_str();
+    test.append_attribute("name") =
+        shown(accepted.subject.empty() ? accepted.text : accepted.subject).c_str();
+    test.append_child("skipped").append_attribute("message") =
+        printable("Accepted: " + (accepted.reason.empty() ? accepted.source : accepted.reason))
+            .c_str();
+}
+
+/// Findings quote names and messages, which may hold any bytes.
+template <class Described>
+boost::json::value valid_json(const Described& value) {
+    return boost::json::parse(
+        valid_utf8(boost::json::serialize(described::write(value, described::Empty::keep))));
+}
+
 }  // namespace
 
 boost::json::value check_json(const check::Report& report) {
-    // Findings quote names and messages, which may hold any bytes.
-    return boost::json::parse(
-        valid_utf8(boost::json::serialize(described::write(report, described::Empty::keep))));
+    return valid_json(report);
+}
+
+boost::json::value comparison_json(const check::Comparison& comparison) {
+    return valid_json(comparison);
 }
 
 std::string check_headline(const check::Evaluation& input, const check::Report& report,
@@ -183,15 +206,10 @@ std::string check_headline(const check::Evaluation& input, const check::Report& 
            platform_line(input.drain(), false, style);
 }
 
-std::string check_text(const check::Evaluation& input, const check::Report& report,
-                       bool is_filtered, const TableStyle& style) {
-    return findings_text(check_headline(input, report, is_filtered, style), "check", input, report,
-                         style);
-}
-
 std::string findings_text(std::string head, std::string_view command,
                           const check::Evaluation& input, const check::Report& report,
                           const TableStyle& style) {
+    head += accepted_text(report, style);
     if (report.hides_unknown) {
         head += prose("Some checks lack data. --code not-checked shows them.", style, 0,
                       Tone::doubtful);
@@ -240,13 +258,18 @@ std::string check_junit(const check::Report& report,
         ++counts[outcome];
         add_finding_case(suite, finding, outcome);
     }
-    if (report.findings.empty()) {
+    for (const auto& each : report.accepted) {
+        ++counts["skipped"];
+        add_accepted_case(suite, each);
+    }
+    const auto tests = report.findings.size() + report.accepted.size();
+    if (tests == 0) {
         auto test = suite.append_child("testcase");
         test.append_attribute("classname") = "cluster";
         test.append_attribute("name") = "no findings";
     }
     suite.append_attribute("name") = "scoutctl check";
-    suite.append_attribute("tests") = std::max<std::size_t>(report.findings.size(), 1);
+    suite.append_attribute("tests") = std::max<std::size_t>(tests, 1);
     suite.append_attribute("failures") = counts["failure"];
     suite.append_attribute("errors") = counts["error"];
     suite.append_attribute("skipped") = counts["skipped"];

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "check/finding_keys.h"
 #include "check/findings.h"
 #include "cluster/policy/move_policy.h"
 #include "cluster/policy/policy_lint.h"
@@ -108,7 +109,7 @@ Report examine(const Evaluation& input, const Options& options) {
     find_node_problems(input, findings);
     find_policy_problems(input, findings);
     find_old_claims(input, findings);
-    auto report = findings.take_report();
+    auto report = findings.take_report(Topic::cluster);
     report.platform = input.drain().platform;
     return report;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "assess/codes.h"
+#include "check/accept_rules.h"
 #include "check/evaluation.h"
 #include "check/report.h"
 
@@ -18,6 +19,12 @@ struct Options {
     std::set<Code> codes = {};
     std::set<std::string> causes = {};
     bool with_details = true;  ///< false keeps one detail of each finding, without its fix
+    AcceptRules accept = {};
+
+    [[nodiscard]] bool selects(Code code, const std::string& cause) const {
+        return code == Code::missing_input || ((codes.empty() || codes.contains(code)) &&
+                                               (causes.empty() || causes.contains(cause)));
+    }
 };
 
 /// Turns the answers into problems, groups them by code and cause, and ranks them by harm. Pure.

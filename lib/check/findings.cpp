@@ -16,6 +16,7 @@
 #include "assess/codes.h"
 #include "base/clock.h"
 #include "check/check.h"
+#include "check/finding_keys.h"
 #include "check/needs.h"
 #include "check/report.h"
 #include "migration/remedy/advice.h"
@@ -73,18 +74,26 @@ remedy::Advice finding_advice(Code code, const Finding& finding, bool evicts_vms
 
 }  // namespace
 
+void summarize(Finding& finding, Code code, const Evaluation& input) {
+    finding.text = common_text(code, finding);
+    remedy::set_advice(finding, finding_advice(code, finding, input.drain().evicts_vms));
+}
+
 bool Findings::is_selected(const Problem& problem) const {
-    const auto& [codes, causes, with_details] = *options_;
-    return problem.code == Code::missing_input ||
-           ((codes.empty() || codes.contains(problem.code)) &&
-            (causes.empty() || causes.contains(problem.cause)));
+    return options_->selects(problem.code, problem.cause);
 }
 
 bool Findings::is_in_namespace(std::string_view subject) const {
-    const auto name = subject.substr(subject.find('/') + 1);
-    const auto slash = name.find('/');
-    return input_->ns.empty() || slash == std::string_view::npos ||
-           subject.starts_with("component/") || name.substr(0, slash) == input_->ns;
+    return check::is_in_namespace(subject, input_->ns);
+}
+
+const Problem* Findings::reported_root(const Problem& problem) const {
+    const auto [subject, root] = roots_.root_of(problem.root);
+    // A milder or accepted root must not hide its effect, or the exit code would change.
+    return root != nullptr && info_of(root->code).severity <= info_of(problem.code).severity &&
+                   is_selected(*root) && !acceptor_.accepts(*root, subject)
+               ? root
+               : nullptr;
 }
 
 void Findings::add(Problem problem, const std::string& subject) {
@@ -109,17 +118,17 @@ void Findings::add(Problem problem, const std::string& subject) {
 }
 
 void Findings::add_to_group(Problem problem, const std::string& subject) {
-    // A milder root must not hide its effect, or the exit code would change.
-    const auto severity = info_of(problem.code).severity;
-    const auto* root = roots_.problem_of(problem.root);
-    if (root != nullptr && info_of(root->code).severity <= severity && is_selected(*root)) {
+    if (acceptor_.take(problem, subject, is_selected(problem))) {
+        return;
+    }
+    if (const auto* root = reported_root(problem)) {
         if (!subject.empty()) {
             groups_[{root->code, root->cause}].affected.insert(subject);
         }
         return;
     }
     if (!is_selected(problem)) {
-        hides_unknown_ = hides_unknown_ || severity == Severity::unknown;
+        hides_unknown_ = hides_unknown_ || info_of(problem.code).severity == Severity::unknown;
         return;
     }
     auto& group = groups_[{problem.code, problem.cause}];
@@ -160,13 +169,18 @@ Finding Findings::finding_of(Code code, const std::string& cause, Group group) c
                                 std::back_inserter(finding.affected));
     finding.details = std::move(group.details);
     std::ranges::stable_sort(finding.details, {}, &Detail::subject);
-    finding.text = common_text(code, finding);
-    remedy::set_advice(finding, finding_advice(code, finding, input_->drain().evicts_vms));
+    summarize(finding, code, *input_);
     return finding;
 }
 
-Report Findings::take_report() {
-    Report report{.findings = {}, .hides_unknown = hides_unknown_};
+Report Findings::take_report(Topic topic) {
+    Report report{.findings = {},
+                  .hides_unknown = hides_unknown_,
+                  .accepted = acceptor_.take_accepted(),
+                  .unused_accepts = acceptor_.unused(topic)};
+    if (input_->now() > WallTime{}) {
+        report.time = rfc3339(input_->now());
+    }
     auto& findings = report.findings;
     for (auto& [key, group] : groups_) {
         if (group.details.empty()) {

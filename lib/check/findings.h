@@ -10,8 +10,10 @@
 
 #include "assess/assessment.h"
 #include "assess/codes.h"
+#include "check/acceptor.h"
 #include "check/check.h"
 #include "check/evaluation.h"
+#include "check/finding_keys.h"
 #include "check/report.h"
 #include "check/roots.h"
 #include "cluster/source/coverage.h"
@@ -24,13 +26,17 @@ using assess::Problem;
 class Findings {
 public:
     Findings(const Evaluation& input, const Options& options)
-        : input_(&input), options_(&options), roots_(input), coverage_(input.dump) {}
+        : input_(&input),
+          options_(&options),
+          roots_(input),
+          coverage_(input.dump),
+          acceptor_(input, options.accept) {}
 
     [[nodiscard]] const Roots& roots() const { return roots_; }
 
     /// An empty `subject` is the whole cluster. A namespaced one is skipped outside Evaluation::ns.
     /// An effect is only counted with its root. A problem without advice gets that of its remedy.
-    /// One whose inputs are missing is reported as not checked.
+    /// One whose inputs are missing is reported as not checked. An accepted one is set aside.
     void add(Problem problem, const std::string& subject = {});
     void add_vm(Problem problem, const std::string& vmi) { add(std::move(problem), "vmi/" + vmi); }
 
@@ -40,7 +46,7 @@ public:
     /// Whether a subject passes Evaluation::ns. One without a namespace always does.
     [[nodiscard]] bool is_in_namespace(std::string_view subject) const;
 
-    [[nodiscard]] Report take_report();
+    [[nodiscard]] Report take_report(Topic topic);
 
 private:
     struct Group {
@@ -52,16 +58,22 @@ private:
 
     void add_to_group(Problem problem, const std::string& subject);
     [[nodiscard]] bool is_selected(const Problem& problem) const;
+    /// Null unless the problem's root is reported, and is at least as severe.
+    [[nodiscard]] const Problem* reported_root(const Problem& problem) const;
     [[nodiscard]] Finding finding_of(Code code, const std::string& cause, Group group) const;
 
     const Evaluation* input_;
     const Options* options_;
     Roots roots_;
     cluster::Coverage coverage_;
+    Acceptor acceptor_;
     std::map<std::pair<Code, std::string>, Group> groups_;
     std::map<Code, std::set<std::string>> subjects_;
     bool hides_unknown_ = false;
 };
+
+/// Sets the text and the fix that the finding's details have in common.
+void summarize(Finding& finding, Code code, const Evaluation& input);
 
 void find_missing_input(const Evaluation& input, Findings& out);
 void find_assessed_problems(const Evaluation& input, Findings& out);

@@ -53,12 +53,38 @@ BOOST_DESCRIBE_STRUCT(Finding, (),
                       (code, severity, subjects, text, fix, cause, summary, commands, affected,
                        details, actions, cost, risks))
 
+/// One subject's finding that a user has accepted.
+struct Accepted {
+    std::string code;
+    std::string cause;
+    Severity severity = Severity::error;
+    std::string subject;  ///< empty for the whole cluster
+    std::string text;
+    std::string source;  ///< "annotation" or "file"
+    std::string reason;  ///< empty for an annotation
+    std::optional<std::string> until;
+};
+BOOST_DESCRIBE_STRUCT(Accepted, (), (code, cause, severity, subject, text, source, reason, until))
+
+/// A subject of an entry in an accept file, or an item of an annotation, that accepts nothing.
+struct UnusedAccept {
+    std::string state;    ///< "expired", "unmatched" or "invalid"
+    std::string finding;  ///< CODE[/CAUSE]
+    std::string subject;
+    std::string source;  ///< as in Accepted
+    std::string text;
+};
+BOOST_DESCRIBE_STRUCT(UnusedAccept, (), (state, finding, subject, source, text))
+
 struct Report {
     std::int64_t schema = 1;
-    std::vector<Finding> findings;  ///< the most harmful first
+    std::vector<Finding> findings;  ///< those that are not accepted, the most harmful first
     bool hides_unknown = false;     ///< the filter left out an `unknown` finding; not in JSON
     std::string platform = {};      ///< whose upgrade was rehearsed
+    std::optional<std::string> time = {};  ///< of the objects, in RFC 3339; null if they show none
+    std::vector<Accepted> accepted = {};   ///< sorted by code, cause and subject
+    std::vector<UnusedAccept> unused_accepts = {};
 };
-BOOST_DESCRIBE_STRUCT(Report, (), (schema, findings, platform))
+BOOST_DESCRIBE_STRUCT(Report, (), (schema, findings, platform, time, accepted, unused_accepts))
 
 }  // namespace scout::check

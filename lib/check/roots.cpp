@@ -37,7 +37,7 @@ const assess::Subject* Roots::find(std::string_view id) const {
     return found == troubled_.end() ? nullptr : found->second;
 }
 
-const assess::Problem* Roots::problem_of(std::string_view subject) const {
+Roots::Root Roots::root_of(std::string_view subject) const {
     constexpr int longest_chain = 4;
     for (int step = 0; step < longest_chain; ++step) {
         const auto* found = find(subject);
@@ -51,11 +51,11 @@ const assess::Problem* Roots::problem_of(std::string_view subject) const {
             break;
         }
         if (problem->root.empty()) {
-            return &*problem;
+            return {.subject = found->id, .problem = &*problem};
         }
         subject = problem->root;
     }
-    return nullptr;
+    return {};
 }
 
 std::string Roots::lost_node(std::string_view node) const {

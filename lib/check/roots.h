@@ -17,8 +17,16 @@ class Roots {
 public:
     explicit Roots(const Evaluation& input);
 
-    /// The most harmful problem of the subject, or of its own root. May be null.
-    [[nodiscard]] const assess::Problem* problem_of(std::string_view subject) const;
+    struct Root {
+        std::string_view subject;
+        const assess::Problem* problem = nullptr;
+    };
+
+    /// The most harmful problem of the subject, or of its own root. The problem may be null.
+    [[nodiscard]] Root root_of(std::string_view subject) const;
+    [[nodiscard]] const assess::Problem* problem_of(std::string_view subject) const {
+        return root_of(subject).problem;
+    }
 
     /// The node's id, if it is lost or not ready.
     [[nodiscard]] std::string lost_node(std::string_view node) const;

@@ -49,7 +49,7 @@ class Findings:
     def expect(self, exit_code, expected, *words, **options):
         """Compares the codes and subjects, in order, and returns the findings."""
         answer = self.answer("check", *words, exit_code=exit_code, **options)
-        self.assertEqual(list(answer), ["schema", "findings", "platform"])
+        self.assertEqual(list(answer), ["schema", "findings", "platform", "time", "accepted", "unusedAccepts"])
         findings = answer["findings"]
         self.assertEqual([(each["code"], *each["subjects"]) for each in findings], expected, findings)
         for each in findings:

@@ -33,7 +33,7 @@ scout_fuzz(subject_fuzz LINK scout::cli_fleet)
 scout_fuzz(text_fuzz LINK scout::agent scout::aggregator scout::libvirt_glue)
 scout_fuzz(token_fuzz LINK scout::kube)
 scout_fuzz(wire_fuzz LINK scout::agent scout::aggregator)
-scout_fuzz(yaml_fuzz LINK scout::cluster PkgConfig::LIBYAML)
+scout_fuzz(yaml_fuzz LINK scout::check scout::cluster PkgConfig::LIBYAML)
 
 file(GLOB text_seeds RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS seeds/*/*.txtpb)
 file(GLOB protos "${CMAKE_SOURCE_DIR}/proto/virt_scout/v1/*.proto")

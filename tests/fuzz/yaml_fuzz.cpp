@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "check/accept_rules.h"
+#include "check/comparison.h"
 #include "cluster/manifest/block_yaml.h"
 #include "cluster/manifest/manifests.h"
 #include "cluster/policy/policy_manifest.h"
@@ -28,5 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (const auto role : {cluster::ManifestRole::object, cluster::ManifestRole::patch}) {
         static_cast<void>(cluster::read_policy_manifests("policies.yaml", text, role));
     }
+    static_cast<void>(check::parse_accept_file(text, "accept.yaml", {}));
+    static_cast<void>(check::parse_baseline(text));
     return 0;
 }

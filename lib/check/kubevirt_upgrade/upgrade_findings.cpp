@@ -14,6 +14,7 @@
 #include "base/text/shell_word.h"
 #include "check/check.h"
 #include "check/evaluation.h"
+#include "check/finding_keys.h"
 #include "check/findings.h"
 #include "check/kubevirt_upgrade/versions.h"
 #include "check/kubevirt_upgrade/workload_update.h"
@@ -296,7 +297,7 @@ Report examine_upgrade(const Evaluation& input, const KubeVirtUpgrade& upgrade,
     find_unsupported_path(upgrade, findings);
     find_unfinished_rollout(input, findings);
     find_vm_updates(upgrade, findings);
-    return findings.take_report();
+    return findings.take_report(Topic::kubevirt_upgrade);
 }
 
 }  // namespace scout::check
