@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/app.h"
 
-#include <array>
 #include <span>
 #include <string>
 #include <utility>
@@ -27,19 +26,16 @@ constexpr const char* description =
     "protected. It reads the cluster of your kubeconfig, or a dump that --from names.";
 
 /// What plain `scoutctl` prints, line by line.
-void tell_short_help(std::string_view program, const Surroundings& surroundings) {
-    constexpr std::array<std::pair<const char*, const char*>, 6> commands{{
-        {"check", "Find everything that is wrong in the cluster"},
-        {"vms", "List VMs with their health, targets and protection"},
-        {"describe vm/NAME", "Show one VM, or node/NAME for a node"},
-        {"why VM", "Explain why a VM stopped or a migration failed"},
-        {"where VM", "Show the nodes that a VM can migrate to"},
-        {"drain-plan NODE", "Rehearse a drain, or an upgrade with --all"},
-    }};
+void tell_short_help(const CLI::App& app, std::string_view program,
+                     const Surroundings& surroundings) {
     surroundings.tell("scoutctl: expected a command. These are the most common:");
     surroundings.tell("");
-    for (const auto& [words, summary] : commands) {
-        surroundings.tell(fmt::format("  {:19}{}", words, summary));
+    const auto commands = app.get_subcommands({});
+    for (const auto* command : commands) {
+        if (command->get_group() == commands.front()->get_group()) {
+            surroundings.tell(
+                fmt::format("  {:12}{}", command->get_name(), command->get_description()));
+        }
     }
     surroundings.tell("");
     surroundings.tell("Commands read the cluster of your kubeconfig, or a dump with --from PATH.");
@@ -116,11 +112,18 @@ Result<SessionOptions> session_options(const CommonOptions& common, const Comman
                           .in_namespace = command.in_namespace};
 }
 
-int run_help(Session& session, const std::vector<std::string>& words) {
+struct HelpOptions {
+    std::vector<std::string> words;
+    bool all = false;
+};
+
+int run_help(Session& session, const HelpOptions& options) {
+    const auto& [words, all] = options;
     const CommandLine command_line;
     const auto& app = command_line.app();
     if (words.empty()) {
-        return session.show_text(app.help());
+        return session.show_text(
+            app.help("", all ? CLI::AppFormatMode::All : CLI::AppFormatMode::Normal));
     }
     const auto* command = find_command(app, words.front());
     return command != nullptr
@@ -131,12 +134,14 @@ int run_help(Session& session, const std::vector<std::string>& words) {
 }  // namespace
 
 void add_help_command(Commands& commands) {
-    auto [command, words] = commands.add({.name = "help",
-                                          .group = Group::other,
-                                          .summary = "Show the help of a command",
-                                          .examples = "  scoutctl help where\n"},
-                                         run_help);
-    command.add_option("COMMAND", words, "the command (default: list all commands)");
+    auto [command, options] =
+        commands.add({.name = "help",
+                      .group = Group::other,
+                      .summary = "Show the help of a command",
+                      .examples = "  scoutctl help where\n  scoutctl help --all\n"},
+                     run_help);
+    command.add_option("COMMAND", options.words, "the command (default: list all commands)");
+    command.add_flag("--all", options.all, "list every command with its summary and aliases");
 }
 
 CommandLine::CommandLine()
@@ -145,7 +150,9 @@ CommandLine::CommandLine()
     set_help_format(*app_);
     app_->fallthrough();
     app_->require_subcommand(1);
-    app_->footer(std::string("'scoutctl COMMAND --help' shows examples.\n\n") + exit_codes);
+    app_->footer(std::string("'scoutctl COMMAND --help' shows a command's options and examples.\n"
+                             "'scoutctl help --all' shows the summary of every command.\n\n") +
+                 exit_codes);
     commands_.add_global_options();
     for (const auto add : command_list) {
         add(commands_);
@@ -164,7 +171,7 @@ int run(int argc, const char* const* argv, Surroundings surroundings) {
         return surroundings.write(names) ? exit_code::can : exit_code::error;
     }
     if (words.size() == 1) {
-        tell_short_help(is_plugin(words[0]) ? "kubectl scout" : "scoutctl", surroundings);
+        tell_short_help(app, is_plugin(words[0]) ? "kubectl scout" : "scoutctl", surroundings);
         return exit_code::error;
     }
     if (argc > 0 && is_plugin(argv[0])) {

@@ -7,9 +7,11 @@
 #include <sstream>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/output/style.h"
 
@@ -68,13 +70,36 @@ std::string help_lines(const std::string& text) {
     return out;
 }
 
+/// The first group of commands with their summaries, and the names of the others.
+std::string command_overview(const CLI::App& app) {
+    const auto commands = app.get_subcommands({});
+    if (commands.empty()) {
+        return {};
+    }
+    const auto& heading = commands.front()->get_group();
+    auto out = "\n" + heading + ":\n";
+    std::vector<std::string> others;
+    for (const auto* command : commands) {
+        if (command->get_group() == heading) {
+            out += help_entry(command->get_name(), command->get_description(), command_text_column);
+        } else {
+            others.push_back(command->get_name());
+        }
+    }
+    std::ranges::sort(others);
+    return out + help_lines(fmt::format("\nOther commands:\n  {}", fmt::join(others, ", ")));
+}
+
 class HelpFormat : public CLI::Formatter {
 public:
     /// Lists the commands before the options, as kubectl does.
     std::string make_help(const CLI::App* app, std::string name,
                           CLI::AppFormatMode mode) const override {
-        return help_lines(make_description(app)) + "\n" + make_usage(app, name) +
-               make_subcommands(app, mode) + make_positionals(app) + make_groups(app, mode) + "\n" +
+        const auto normal = CLI::AppFormatMode::Normal;
+        const auto commands =
+            mode == normal ? command_overview(*app) : make_subcommands(app, normal);
+        return help_lines(make_description(app)) + "\n" + make_usage(app, name) + commands +
+               make_positionals(app) + make_groups(app, normal) + "\n" +
                help_lines(make_footer(app));
     }
 

@@ -50,9 +50,15 @@ class Entry(NamedTuple):
     meaning: str
 
 
+def help_text(*command: str | Path) -> str:
+    """Returns the command's help. That of scoutctl itself has an entry for every command."""
+    words = ["help", "--all"] if Path(command[-1]).name == "scoutctl" else ["--help"]
+    return subprocess.run([*command, *words], capture_output=True, check=True, encoding="utf-8").stdout
+
+
 def read_help(*command: str | Path) -> dict[str, list[Entry]]:
     """Returns the entries under each heading of the command's help."""
-    text = subprocess.run([*command, "--help"], capture_output=True, check=True, encoding="utf-8").stdout
+    text = help_text(*command)
     sections = {}
     for heading, body in re.findall(r"^(\S.*):\n((?:  .*\n)+)", text, re.MULTILINE):
         if heading not in ("Examples", "Exit codes"):

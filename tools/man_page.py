@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from flags_reference import Entry, flags_of, read_help
+from flags_reference import Entry, flags_of, help_text, read_help
 
 SUMMARIES = {
     "scoutctl": "explain where KubeVirt VMs can migrate and why they ended",
@@ -35,7 +35,7 @@ def output_of(*command: str | Path) -> str:
 
 
 def parse_help(*command: str | Path) -> Help:
-    text = output_of(*command, "--help")
+    text = help_text(*command)
 
     def block(heading: str) -> str:
         found = re.search(rf"^{heading}:\n((?:  .*\n)+)", text, re.MULTILINE)

@@ -326,7 +326,7 @@ void add_kubevirt_option(CLI::App& command, std::optional<std::string>& version)
 void add_check_command(Commands& commands) {
     auto [command, options] =
         commands.add({.name = "check",
-                      .group = Group::diagnosis,
+                      .group = Group::everyday,
                       .summary = "Check the whole cluster, and rank the findings by harm",
                       .examples = "  scoutctl check\n"
                                   "  scoutctl check --code drain-blocked --cause pinned -o name\n"

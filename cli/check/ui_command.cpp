@@ -66,7 +66,7 @@ int run_ui(Session& session, const UiOptions& options) {
 void add_ui_command(Commands& commands) {
     auto [command, options] =
         commands.add({.name = "ui",
-                      .group = Group::diagnosis,
+                      .group = Group::everyday,
                       .summary = "Serve a live page of the cluster on this machine",
                       .examples = "  scoutctl ui\n  scoutctl ui --port 8080 --context prod\n"
                                   "  scoutctl ui --from must-gather/\n"},

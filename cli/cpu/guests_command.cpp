@@ -319,16 +319,16 @@ int run_guests(Session& session, const GuestsOptions& options) {
 
 void add_guests_command(Commands& commands) {
     auto [command, options] =
-        commands.add({.name = "guests",
-                      .group = Group::placement,
+        commands.add({.name = "vms",
+                      .group = Group::everyday,
                       .summary = "List VMs with their health, targets and protection",
                       .examples = "  scoutctl vms -n shop\n"
-                                  "  scoutctl guests -A --node n1\n"
-                                  "  scoutctl guests -A --watch -o json\n",
+                                  "  scoutctl vms -A --node n1\n"
+                                  "  scoutctl vms -A --watch -o json\n",
                       .extra_format = Format::name,
                       .in_namespace = true},
                      run_guests);
-    command.alias("vms")->alias("vmis");
+    command.alias("guests")->alias("vmis");
     command.add_option("VM", options.vms, "VMs to show (default: all)")->type_name("VM");
     commands.add_vm_filter_options(command);
     command.add_option("--node", options.node, "only VMs on this node")->type_name("NODE");

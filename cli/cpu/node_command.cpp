@@ -120,7 +120,7 @@ int run_node(Session& session, const NodeOptions& options) {
 void add_node_command(Commands& commands) {
     auto [command, options] = commands.add(
         {.name = "node",
-         .group = Group::cpu,
+         .group = Group::placement,
          .summary = "Show the CPU models, features and VMs of one node",
          .examples = "  scoutctl node n1\n  scoutctl node n1 --from must-gather/ -o wide\n"},
         run_node);

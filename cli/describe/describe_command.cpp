@@ -176,7 +176,7 @@ std::vector<const assess::Subject*> Description::roots() const {
 void add_describe_command(Commands& commands) {
     auto [command, options] =
         commands.add({.name = "describe",
-                      .group = Group::diagnosis,
+                      .group = Group::everyday,
                       .summary = "Show the health, targets and history of a VM or a node",
                       .examples = "  scoutctl describe vm/web-2 -n shop\n"
                                   "  scoutctl describe node n1\n"

@@ -294,7 +294,7 @@ int run_why(Session& session, const WhyOptions& options) {
 void add_why_command(Commands& commands) {
     auto [command, options] =
         commands.add({.name = "why",
-                      .group = Group::diagnosis,
+                      .group = Group::everyday,
                       .summary = "Show why a VM ended or does not start, or a migration failed",
                       .examples = "  scoutctl why web-2 -n shop\n"
                                   "  scoutctl why pod/virt-launcher-web-2-x7k2p -n shop\n"

@@ -477,7 +477,7 @@ void add_gate_flags(CLI::App& command, DrainOptions& options) {
 void add_drain_command(Commands& commands) {
     auto [command, options] = commands.add(
         {.name = "drain",
-         .group = Group::migration,
+         .group = Group::everyday,
          .summary = "Move all VMs off nodes, or upgrade all nodes in turn",
          .examples = "  scoutctl drain n1 --dry-run\n"
                      "  scoutctl drain n1 n2 --stop shop/gpu-1 --yes\n"

@@ -96,7 +96,7 @@ int undrain_command(Session& session, const UndrainOptions& options) {
 void add_undrain_command(Commands& commands) {
     auto [command, options] =
         commands.add({.name = "undrain",
-                      .group = Group::migration,
+                      .group = Group::everyday,
                       .summary = "Uncordon drained nodes, and start the VMs that were stopped",
                       .examples = "  scoutctl undrain n1\n  scoutctl undrain n1 n2 --move-back\n"},
                      undrain_command);

@@ -396,7 +396,7 @@ int migrate_command(Session& session, const MigrateOptions& options) {
 void add_migrate_command(Commands& commands) {
     auto [migrate, options] = commands.add(
         {.name = "migrate",
-         .group = Group::migration,
+         .group = Group::everyday,
          .summary = "Migrate a VM after checking that it can succeed",
          .examples = "  scoutctl migrate web-2 -n shop --to n2 --wait\n"
                      "  scoutctl migrate vm/web-2 -n shop --to node/n2 --dry-run\n"

@@ -290,7 +290,7 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
 void add_drain_plan_command(Commands& commands) {
     auto [drain, options] =
         commands.add({.name = "drain-plan",
-                      .group = Group::placement,
+                      .group = Group::everyday,
                       .summary = "Show whether a drain or a rolling upgrade would finish",
                       .examples = "  scoutctl drain-plan n1\n"
                                   "  scoutctl drain-plan n1 --fail-on warning\n"

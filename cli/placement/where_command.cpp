@@ -110,7 +110,7 @@ int where_command(Session& session, const WhereOptions& options) {
 void add_where_command(Commands& commands) {
     auto [where, options] =
         commands.add({.name = "where",
-                      .group = Group::placement,
+                      .group = Group::everyday,
                       .summary = "Show where a VM can migrate",
                       .examples = "  scoutctl where web-2 -n shop\n"
                                   "  scoutctl where vm/web-2 -n shop -o name\n"

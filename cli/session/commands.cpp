@@ -12,6 +12,8 @@ namespace {
 
 const char* heading_of(Group group) {
     switch (group) {
+        case Group::everyday:
+            return "Everyday commands";
         case Group::placement:
             return "Find out where VMs can go";
         case Group::diagnosis:

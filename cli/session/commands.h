@@ -17,8 +17,9 @@ class App;
 
 namespace scout::cli {
 
-/// The heading under which --help lists a command.
+/// The heading under which `help --all` lists a command.
 enum class Group : std::uint8_t {
+    everyday,  ///< --help has the summaries of only these
     placement,
     diagnosis,
     protection,

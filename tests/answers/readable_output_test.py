@@ -49,12 +49,24 @@ class WidthTest(AnswerTest):
             self.assertTrue(lines[0].endswith("LEVEL"), lines)
 
     def test_help_fits_and_shows_each_argument_once(self):
-        overview = self.scoutctl("--help").stdout
-        commands = re.findall(r"^  ([a-z][a-z-]+)", overview, re.MULTILINE)
-        self.assertIn("drain-plan", commands)
-        for text in [overview, *(self.scoutctl(command, "--help", exit_code=0).stdout for command in commands)]:
+        overviews = [self.scoutctl("help", "--all").stdout, self.scoutctl("--help").stdout]
+        commands = re.findall(r"^  ([a-z][a-z-]+)", overviews[0], re.MULTILINE)
+        self.assertIn("upgrade-impact", commands)
+        for text in [*overviews, *(self.scoutctl(command, "--help", exit_code=0).stdout for command in commands)]:
             self.assertEqual([line for line in text.splitlines() if len(line) > 80], [])
             self.assertNotRegex(text, r"REQUIRED|Excludes:|Needs:|\bTEXT\b|\b(VM|NODE) \1\b")
+
+    def test_help_leads_with_the_everyday_commands_and_names_the_others(self):
+        everyday = ["check", "ui", "vms", "describe", "why", "drain-plan", "drain", "undrain", "where", "migrate"]
+        entry = re.compile(r"^  ([a-z][a-z-]+)(?:, [a-z]+)* +[A-Z]", re.MULTILINE)
+        overview = self.scoutctl("--help", exit_code=0).stdout
+        self.assertEqual(entry.findall(overview), everyday)
+        self.assertEqual(entry.findall(self.scoutctl(exit_code=2).stderr), everyday)
+        others = re.search(r":\n((?:  [a-z, -]+\n)+)\n", overview)[1].replace(",", " ").split()
+        self.assertIn("upgrade-impact", others)
+        self.assertCountEqual(everyday + others, entry.findall(self.scoutctl("help", "--all", exit_code=0).stdout))
+        for alias in ("guests", "vmis"):
+            self.assertEqual(self.scoutctl("help", alias, exit_code=0).stdout, self.scoutctl("vms", "--help").stdout)
 
 
 class HabitTest(AnswerTest):

@@ -36,8 +36,8 @@ TEST(CommandLineTest, UnknownCommandsAreNamedWithTheNearestOne) {
         refusal({"comapre", "a", "b"}),
         "scoutctl: unknown command 'comapre'; did you mean 'compare'?; see 'scoutctl --help'");
     EXPECT_TRUE(refusal({"frobnicate"})
-                    .starts_with("scoutctl: unknown command 'frobnicate'; expected one of nodes, "
-                                 "guests, "));
+                    .starts_with("scoutctl: unknown command 'frobnicate'; expected one of check, "
+                                 "ui, "));
     EXPECT_TRUE(refusal({}).starts_with("scoutctl: expected a command. "));
     EXPECT_TRUE(refusal({"-o", "json"}).starts_with("scoutctl: expected a command: "));
 }

@@ -22,7 +22,7 @@ namespace {
 using test::scoutctl;
 
 const std::vector<std::string> commands{
-    "nodes",          "node",    "guests",   "protection", "pressure", "policy",     "migrate",
+    "nodes",          "node",    "vms",      "protection", "pressure", "policy",     "migrate",
     "drain-plan",     "where",   "why-not",  "why",        "stuck",    "matrix",     "baseline",
     "upgrade-impact", "compare", "profile",  "labels",     "debug",    "completion", "version",
     "help",           "cleanup", "describe", "migrations", "drain",    "undrain"};
@@ -103,7 +103,7 @@ TEST(HelpTest, EveryExampleDoesWhatItSays) {
 }
 
 TEST(HelpTest, TheWholeIsShownWithItsExitCodes) {
-    const auto outcome = scoutctl({"--help"});
+    const auto outcome = scoutctl({"help", "--all"});
 
     EXPECT_EQ(outcome.code, 0);
     for (const auto& command : commands) {
