@@ -7,7 +7,7 @@ foreach(kind html css)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS check/page/page.${kind})
 endforeach()
 # The page has one script, so the modules are joined without their imports. Each follows those that it imports.
-foreach(module dom state table findings drain pressure migrations vms nodes classes page)
+foreach(module dom state table findings timeline drain pressure migrations vms nodes classes page)
     file(READ check/page/${module}.js source)
     string(REGEX REPLACE "\nimport [^;]*;" "" source "${source}")
     string(APPEND page_js "${source}")

@@ -2,7 +2,9 @@
 #include "cli/check/page_data.h"
 
 #include <cstddef>
+#include <map>
 #include <ranges>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -24,6 +26,7 @@
 #include "cluster/scheduler/vm_scheduling.h"
 #include "migration/remedy/advice.h"
 #include "migration/scheduler/free_resources.h"
+#include "rehearsal/causes.h"
 
 namespace scout::cli {
 namespace {
@@ -41,6 +44,34 @@ void shorten_advice(json::value& value, const remedy::Advice& advice) {
     object["costText"] = cost_text(advice);
 }
 
+std::string_view subject_name(const rehearsal::Blocker& blocker) {
+    if (blocker.object) {
+        return *blocker.object;
+    }
+    return blocker.pod ? *blocker.pod : blocker.vmi;
+}
+
+std::string_view subject_name(const rehearsal::Shutdown& shutdown) {
+    return shutdown.vmi;
+}
+
+/// The summary and the common fix of the blockers or shutdowns, by cause.
+json::object page_causes(const auto& list, const auto& general_fix) {
+    std::map<std::string_view, std::vector<remedy::SubjectAdvice>> groups;
+    for (const auto& each : list) {
+        groups[each.cause].push_back(
+            {.subject = subject_name(each), .advice = remedy::advice_of(each)});
+    }
+    json::object out;
+    for (const auto& [cause, all] : groups) {
+        const auto advice = remedy::common_advice(all, general_fix(cause));
+        out[cause] = json::object{{"summary", rehearsal::cause_of(cause).summary},
+                                  {"fix", json_text(advice.fix)},
+                                  {"costText", cost_text(advice)}};
+    }
+    return out;
+}
+
 json::value page_drain(const rehearsal::Rehearsal& drain) {
     auto out = json::parse(valid_utf8(rehearsal::to_json(drain)));
     const auto shorten = [&out](std::string_view key, const auto& list) {
@@ -51,6 +82,17 @@ json::value page_drain(const rehearsal::Rehearsal& drain) {
     shorten("blockers", drain.blockers);
     shorten("shutdowns", drain.shutdowns);
     shorten("notConverging", drain.not_converging);
+    for (std::size_t i = 0; i < drain.warnings.size(); ++i) {
+        out.at("warnings").at(i).as_object()["isNote"] = drain.warnings[i].is_note();
+    }
+    out.as_object()["causes"] = json::object{
+        {"blockers", page_causes(drain.blockers,
+                                 [&drain](std::string_view cause) {
+                                     return rehearsal::general_fix(cause, drain.evicts_vms);
+                                 })},
+        {"shutdowns", page_causes(drain.shutdowns, [](std::string_view cause) {
+             return rehearsal::cause_of(cause).fix;
+         })}};
     return out;
 }
 
@@ -173,6 +215,8 @@ std::string page_data(const Session& session, const check::Evaluation& input, co
     out["time"] = input.dump.latest == WallTime{} ? "" : rfc3339(input.dump.latest);
     out["headline"] = check_headline(input, report, is_filtered, {});
     out["findings"] = page_findings(report);
+    out["accepted"] = described::write(report.accepted, described::Empty::keep);
+    out["unusedAccepts"] = described::write(report.unused_accepts, described::Empty::keep);
     out["problems"] = page_problems(input);
     out["drain"] = page_drain(input.drain());
     out["drainHeadline"] = rehearsal_summary(input.drain(), {});

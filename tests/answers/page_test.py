@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page of `check -o html` and `ui`, in headless Chromium."""
 
+import collections
 import csv
 import http.client
+import itertools
 import json
 import os
 import re
@@ -11,7 +13,9 @@ import unittest
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from cluster_builder import CASCADE_LAKE, Cluster
 from fleet_sample import SAMPLE as FLEET
+from fleet_sample import Fleet, node_name
 from harness import AnswerTest, find, without
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
@@ -24,6 +28,22 @@ from upgrade_sample import dump_text, upgrade_cluster
 SAMPLE = Path(__file__).resolve().parents[2] / "samples/upgrade"
 DATA = re.compile(r'(?<=<script type="application/json" id="data">).*?(?=</script>)', re.DOTALL)
 HOSTILE = "</script><!--<img src=x onerror=alert(1)>{{script}}"
+
+
+class LargeFleet(Fleet):
+    """40 nodes and 900 VMs, of which 38 block a drain."""
+
+    def __init__(self):
+        Cluster.__init__(self, evictionStrategy="LiveMigrate")
+        self.control_plane()
+        for number in range(1, 41):
+            self.node(node_name(number), CASCADE_LAKE, {"cpu": "64", "memory": "384Gi"})
+        for i in range(862):
+            self.protected(f"app-{i}", i % 40 + 1, 2 ** (i % 5 + 1))
+        for i in range(8):
+            self.pinned(f"licence-{i}", i * 4 + 1, 4)
+        for i in range(30):
+            self.rwo_disk(f"db-{i}", i + 2, 16)
 
 
 def start_browser():
@@ -52,8 +72,8 @@ class PageTest(AnswerTest):
         errors = [entry["message"] for entry in self.browser.get_log("browser") if entry["source"] != "network"]
         self.assertEqual(errors, [])
 
-    def page(self, source):
-        return self.scoutctl("check", "--from", source, "-o", "html").stdout
+    def page(self, source, *flags):
+        return self.scoutctl("check", "--from", source, "-o", "html", *flags).stdout
 
     def sample_page(self):
         PageTest.sample = PageTest.sample or self.page(SAMPLE)
@@ -101,6 +121,10 @@ class PageTest(AnswerTest):
 
     def column(self, title):
         return [cell.text for cell in self.all(f'td[data-label="{title}"]')]
+
+    def boxes(self, selector):
+        script = "return [...document.querySelectorAll(arguments[0])].map((each) => each.getBoundingClientRect())"
+        return self.browser.execute_script(script, selector)
 
     def export(self, table):
         self.browser.execute_cdp_cmd("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(self.folder)})
@@ -151,11 +175,104 @@ class PageTest(AnswerTest):
         self.assertEqual(self.column("Cause"), [each["cause"] for each in findings])
         self.assertLess(self.one("#findings").rect["y"] + self.one("#findings").rect["height"], 900)
 
+    def test_fixes_are_whole_and_have_their_cost(self):
+        self.open(self.page(FLEET))
+        findings = self.answer("check", "--from", FLEET)["findings"]
+        for finding, fix in zip(findings, self.all("#findings .fix"), strict=True):
+            self.assertTrue(fix.text.endswith(finding["fix"]), fix.text)
+            self.assertLessEqual(fix.get_property("scrollHeight"), fix.get_property("clientHeight"))
+            self.assertLessEqual(fix.get_property("scrollWidth"), fix.get_property("clientWidth"))
+            if finding["cost"] != "none":
+                self.assertRegex(fix.text, r"^Fix \(.+?\): ")
+
+    def test_the_upgrade_of_900_vms_begins_with_its_whole_timeline(self):
+        self.browser.set_window_size(1440, 900)
+        self.addCleanup(self.browser.set_window_size, 1280, 900)
+        page = self.page(self.dump(LargeFleet().objects), "--node-time", "10m", "--window", "4h", "--drain-deadline", "6m")
+        drain = json.loads(DATA.search(page)[0])["drain"]
+        steps = drain["steps"]
+        self.open(page)
+        self.follow("Upgrade", "nav")
+
+        lanes = self.boxes("#timeline .bars")
+        self.assertEqual(len(lanes), 40)
+        self.assertLessEqual(lanes[-1]["bottom"], self.browser.execute_script("return innerHeight"))
+        # Positions are read off the axis, as a user reads them.
+        ticks = {each.text: box["x"] + box["width"] / 2 for each, box in zip(self.all(".axis div span"), self.boxes(".axis div span"), strict=True)}
+
+        def assert_at(pixels, seconds):
+            self.assertAlmostEqual(pixels, ticks["0"] + (ticks["4 h"] - ticks["0"]) * seconds / 14_400, delta=1.5)
+
+        for step, moves, upgrade in zip(steps, self.boxes(".bars .drain"), self.boxes(".bars .node-time"), strict=True):
+            assert_at(moves["left"], step["startSeconds"])
+            assert_at(moves["right"], step["startSeconds"] + step["seconds"])
+            assert_at(upgrade["left"], step["startSeconds"] + step["seconds"])
+            assert_at(upgrade["right"], step["startSeconds"] + step["seconds"] + 600)
+        assert_at(self.boxes(".bars .limit")[0]["left"], 14_400)
+        self.assertIn(f"{drain['window']['steps']} of 40 steps", self.text(".legend"))
+        late = [step["exceedsDeadline"] for step in steps]
+        self.assertEqual(set(late), {True, False})
+        self.assertEqual(["deadline" in each.text for each in self.all(".lane:not(.axis)")], late)
+        for step, excess in zip(itertools.compress(steps, late), self.boxes(".bars .late"), strict=True):
+            assert_at(excess["left"], step["startSeconds"] + 360)
+
+        causes = collections.Counter(each["cause"] for each in drain["blockers"])
+        self.assertEqual((causes["rwo-disk"], causes["pinned"]), (30, 8))
+        groups = [(each.get_attribute("data-cause"), int(re.search(r"\d+", each.text)[0])) for each in self.all("#blockers .group")]
+        self.assertEqual(groups, causes.most_common())
+        self.assertGreater(self.boxes("#blockers")[0]["top"], lanes[-1]["bottom"])
+        self.assertEqual(len(self.export("blockers")), causes.total())
+        self.click('[data-key="blockers:pinned"]')
+        self.assertEqual(self.column("VM or pod"), [f"prod/licence-{i}" for i in range(8)])
+        self.click('[data-key="lane:2-2"]')
+        self.assertRegex(self.text("#timeline .notice"), r"(?s)prod/db-0\n.*prod/app-\d+ → node-")
+        Select(self.one("#node")).select_by_value("node-05")
+        self.assertEqual([each.text for each in self.all(".lane:not(.axis, .faded) > button")], ["5 node-05"])
+
+    def test_a_timeline_of_500_steps_fits_and_zooms(self):
+        def enlarge(data):
+            step = data["drain"]["steps"][0] | {"seconds": 300}
+            data["drain"]["steps"] = [step | {"nodes": [f"n{i + 1}"], "startSeconds": i * 300} for i in range(500)]
+            data["drain"]["steps"][19]["verdict"] = "blocks"
+
+        self.open_changed(enlarge)
+        self.follow("Upgrade", "nav")
+        bars = self.boxes(".bars .drain")
+        self.assertEqual(len(bars), 500)
+        self.assertLessEqual(bars[-1]["bottom"], self.browser.execute_script("return innerHeight"))
+        self.click(".lane:has(.status.error) > button")
+        self.browser.refresh()
+        self.assertEqual([each.text for each in self.all(".lane > button")], [f"{i} n{i}" for i in range(14, 27)])
+        self.assertEqual(self.text(".lane:has(.status.error) > button"), "20 n20")
+        self.click('[data-key="lane:all"]')
+        self.assertEqual(len(self.boxes(".bars .drain")), 500)
+
+    def test_an_accepted_blocker_is_listed_and_still_blocks(self):
+        accept = self.folder / "accept.yaml"
+        entry = {"finding": "drain-blocked/cpu", "subjects": ["vm/prod/orders-db"], "reason": HOSTILE, "until": "2999-01-01"}
+        accept.write_text(json.dumps({"accept": [entry, entry | {"subjects": ["vm/prod/gone"]}]}))
+        self.open(self.page(SAMPLE, "--accept", accept))
+        self.assertNotIn("drain-blocked", self.column("Code"))
+        self.assertIn("Blocks at step 3", self.text("#tiles"))
+        self.assertRegex(self.text('[data-key="accepted"]'), "^1 ")
+        self.click('[data-key="accepted"]')
+        rows = [(row["Finding"], row["Source"], row["Reason"], row["Until"]) for row in self.export("accepted")]
+        self.assertEqual(rows, [("drain-blocked/cpu", "file", HOSTILE, "2999-01-01")])
+        self.assertIn("prod/gone", self.text("#accepted .notice"))
+        self.follow("Upgrade", "nav")
+        self.assertEqual(self.text(".lane:has(.status.error) > button"), "3 node-3")
+        self.assertRegex(self.text('#blockers [data-cause="cpu"]'), "(?s)^✕ 1 .*1 accepted.*prod/orders-db")
+        self.follow("VMs", "nav")
+        self.click("#problems")
+        self.assertIn("drain-blocked/cpu", dict(zip(self.column("VM"), self.column("Problem"), strict=True))["prod/orders-db"])
+        self.follow("prod/orders-db")
+        self.assertIn(HOSTILE, self.text("#subject .notice.error"))
+
     def test_it_shows_the_blocker_with_its_fix(self):
         self.open(self.sample_page())
         self.assertIn("Blocks at step 3", self.text("#tiles"))
         self.click('#findings [data-key^="error/drain-blocked"]')
-        self.assertRegex(self.text("#findings .detail"), r"(?s)prod/orders-db.*Fix \(a restart\): \w")
+        self.assertRegex(self.text("#findings .detail .notice"), r"(?s)prod/orders-db.*Fix \(a restart\): \w")
         self.browser.execute_script("navigator.clipboard.writeText = async (text) => { window.copied = text; }")
         self.click(".command button")
         self.wait(lambda: self.browser.execute_script("return window.copied") == self.text(".command code"))
@@ -248,7 +365,7 @@ class PageTest(AnswerTest):
 
     def test_partial_protection_is_not_shown_as_whole(self):
         self.open(self.page(FLEET))
-        self.assertIn("partly", self.text("#tiles"))
+        self.assertIn("0 fully, 104 partly, 13 not", self.text("#tiles"))
         self.follow("VMs", "nav")
         self.assertEqual({row["Protection"] for row in self.export("vms")} & {"protected", "partly protected"},
                          {"partly protected"})

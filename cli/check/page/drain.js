@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rehearsal of the upgrade.
 import {
-  bar,
   commandLine,
   count,
   duration,
@@ -11,17 +10,24 @@ import {
   lines,
   notice,
   paragraph,
-  percent,
   section,
   status,
-  track,
   withCost,
 } from "./dom.js";
-import { local, matches, matchesVm, model, namespaceOf, nodeLink, selected, vmLink } from "./state.js";
-import { dataTable, nameList, paged, toggle } from "./table.js";
+import { local, matches, matchesVm, model, namespaceOf, nodeLink, selected, subjectLink, vmLink } from "./state.js";
+import { caption, dataTable, nameList, paged, toggle } from "./table.js";
+import { DRAIN_TONES, timeline } from "./timeline.js";
 
-export const DRAIN_TONES = { completes: "ok", blocks: "error", unknown: "unknown" };
-const HARMLESS_WARNINGS = ["pod-lost", "operator-waits", "quota-raised", "budget-ignored"];
+// The two lists of the rehearsal, with the codes of their findings.
+const STOPPED_LISTS = {
+  blockers: { title: "Blockers", noun: "blocker", tone: "error", codes: ["drain-blocked"] },
+  shutdowns: {
+    title: "Shutdowns",
+    noun: "shutdown",
+    tone: "warning",
+    codes: ["drain-shuts-down", "platform-stops-vm"],
+  },
+};
 
 export function drainStatus() {
   const { drain } = model.data;
@@ -31,22 +37,37 @@ export function drainStatus() {
   }
   const stops = `Shuts down ${count(drain.shutdowns.length, "VM")}`;
   if (drain.shutdowns.some(({ forced }) => forced)) return status("error", stops);
-  if (drain.warnings.some(({ code }) => !HARMLESS_WARNINGS.includes(code))) return status("warning", "May block");
+  if (drain.warnings.some(({ code, isNote }) => !isNote && code !== "pod-lost")) return status("warning", "May block");
   return drain.shutdowns.length > 0 ? status("warning", stops) : status("ok", "Completes");
 }
 
-function summarySection() {
-  const { drain, drainHeadline } = model.data;
-  const remarks = [
-    ...drain.unknowns.map((text) => ["unknown", "Not checked: ", text, []]),
-    ...drain.warnings.map(({ text, subjects }) => ["warning", "Warning: ", text, subjects]),
-  ];
-  const [shown, pager] = paged("remarks", remarks, "Remarks", 5);
-  const order = drain.proposedOrder;
+function timelineSection(steps) {
+  const detail = (step) => stepDetail(step, `lane:${step.key}`);
   return section(
     "drain",
     ["Upgrade rehearsal: ", drainStatus()],
-    drain.steps.length > 0 && lines(drainHeadline).map((line) => paragraph(line)),
+    steps.length > 0 && [
+      timeline(steps, { isMatch: stepMatches, detail }),
+      lines(model.data.drainHeadline).map((line) => paragraph(line)),
+    ],
+  );
+}
+
+function remarksSection() {
+  const { unknowns, warnings, proposedOrder: order } = model.data.drain;
+  const remarks = [
+    ...unknowns.map((text) => ["unknown", "Not checked: ", text, []]),
+    ...warnings.map(({ isNote, text, subjects }) => [
+      ...(isNote ? ["info", "Note: "] : ["warning", "Warning: "]),
+      text,
+      subjects,
+    ]),
+  ];
+  if (remarks.length === 0 && !order) return null;
+  const [shown, pager] = paged("remarks", remarks, "Remarks", 5);
+  return section(
+    "remarks",
+    "Remarks",
     shown.map(([tone, label, text, names]) =>
       notice(tone, status(tone, label), text, nameList(`remark:${text}`, names, vmLink)),
     ),
@@ -60,45 +81,87 @@ function summarySection() {
   );
 }
 
-// The blockers or the shutdowns.
-function stoppedSection(id, title, noun, items) {
-  const none = model.data.drain.steps.length === 0 ? "No drain was rehearsed." : "The rehearsal found none.";
-  if (items.length === 0) return emptySection(id, title, none);
-  const name = ({ vmi, pod, object }) => vmi || pod || object;
-  const other = (each) => each.object ?? `pod ${each.pod}`;
-  const reasons = (each) => each.reasons ?? [each.reason, ...each.evidence];
-  const key = (each) => `${id}:${name(each)}`;
-  const columns = [
-    { title: "Step", value: (each) => each.step + 1 },
-    { title: "Node", value: (each) => each.node, show: (each) => nodeLink(each.node) },
-    { title: "VM or pod", value: name, show: (each) => (each.vmi ? vmLink(each.vmi) : other(each)) },
-    { title: "Cause", value: (each) => each.cause, show: (each) => toggle(key(each), each.cause || "details") },
-    {
-      title: "Reason",
-      value: (each) => reasons(each).join("\n"),
-      show: (each) => el("div", { class: "muted clipped" }, reasons(each)[0]),
-    },
-  ];
-  const detail = (each) =>
-    local.open.has(key(each)) &&
-    notice(
-      "error",
-      reasons(each).map((text) => paragraph(text)),
+const stoppedName = ({ vmi, pod, object }) => vmi || pod || object;
+const stoppedId = ({ vmi, pod, object }) => object ?? (pod ? `pod/${pod}` : `vmi/${vmi}`);
+const stoppedLink = (each) => (each.vmi ? vmLink(each.vmi) : subjectLink(stoppedId(each)));
+const stoppedReasons = (each) => each.reasons ?? [each.reason, ...each.evidence];
+
+const STOPPED_COLUMNS = [
+  { title: "Step", value: (each) => each.step + 1 },
+  { title: "Node", value: (each) => each.node, show: (each) => nodeLink(each.node) },
+  { title: "VM or pod", value: stoppedName, show: stoppedLink },
+  { title: "Cause", value: (each) => each.cause },
+  {
+    title: "Reason",
+    value: (each) => stoppedReasons(each).join("\n"),
+    show: (each) => [
+      stoppedReasons(each).map((text) => el("div", { class: "muted" }, text)),
       labelled(withCost("Fix", each.costText), each.fix),
       each.commands.map(commandLine),
-    );
-  const text = (each) => () => [name(each), each.node, each.cause, ...reasons(each)].join(" ");
-  const found = items.filter((each) => matchesVm(name(each), [each.node], text(each), [each.cause]));
-  return section(id, title, dataTable(id, noun, columns, found, { detail, total: items.length }));
+    ],
+  },
+];
+
+// The blockers or the shutdowns that have one cause.
+function causeGroup(id, cause, items) {
+  const { noun, tone, codes } = STOPPED_LISTS[id];
+  const { summary, fix, costText } = model.data.drain.causes[id][cause];
+  const entries = model.data.accepted.filter((each) => codes.includes(each.code) && each.cause === cause);
+  const subjects = new Set(entries.map((each) => each.subject));
+  const accepted = items.filter((each) => subjects.has(stoppedId(each))).length;
+  const key = `${id}:${cause}`;
+  const first = [`${cause} · first at step ${items[0].step + 1}`, items[0].node && [", on ", nodeLink(items[0].node)]];
+  return el(
+    "div",
+    { class: "group", "data-cause": cause },
+    paragraph(
+      status(items.some((each) => each.forced) ? "error" : tone, `${count(items.length, noun)}: `),
+      el("strong", {}, toggle(key, summary)),
+      el("span", { class: "muted" }, " ", first),
+      accepted > 0 && el("span", { class: "accepted" }, ` · ${accepted} accepted, which does not change the drain`),
+    ),
+    labelled(withCost("Fix", costText), fix),
+    local.open.has(key) ? dataTable(key, noun, STOPPED_COLUMNS, items) : nameList(`${key}:names`, items, stoppedLink),
+  );
 }
 
-function stepDetail(step) {
-  if (!local.open.has(step.key)) return null;
-  const [shown, pager] = paged(step.key, step.migrations, "Migrations");
+function stoppedSection(id) {
+  const { title, noun } = STOPPED_LISTS[id];
+  const items = model.data.drain[id];
+  const none = model.data.drain.steps.length === 0 ? "No drain was rehearsed." : "The rehearsal found none.";
+  if (items.length === 0) return emptySection(id, title, none);
+  const text = (each) => () => [stoppedName(each), each.node, each.cause, ...stoppedReasons(each)].join(" ");
+  const found = items.filter((each) => matchesVm(stoppedName(each), [each.node], text(each), [each.cause]));
+  const groups = [...new Set(found.map((each) => each.cause))]
+    .map((cause) => [cause, found.filter((each) => each.cause === cause)])
+    .sort(([, a], [, b]) => b.length - a.length);
+  return section(
+    id,
+    title,
+    caption(id, noun, STOPPED_COLUMNS, found, items.length),
+    groups.map(([cause, members]) => causeGroup(id, cause, members)),
+  );
+}
+
+function stepDetail(step, key) {
+  const { blockers, shutdowns } = model.data.drain;
+  const stopped = (label, items) => {
+    const own = items.filter((each) => each.step === step.index);
+    return own.length > 0 && [el("strong", {}, label), nameList(`${key}:${label}`, own, stoppedLink)];
+  };
+  const [shown, pager] = paged(key, step.migrations, "Migrations");
   const moves = shown.map(({ vmi, target, seconds }) =>
     paragraph(vmLink(vmi), ` → ${target} (${seconds === null ? "duration unknown" : duration(seconds)})`),
   );
-  return notice("info", moves, pager, labelled("Pods left pending", step.pendingPods.join(", ")));
+  return notice(
+    "info",
+    stopped("Blockers", blockers),
+    stopped("Shutdowns", shutdowns),
+    labelled("Migrations", `${step.migrations.length} in ${duration(step.seconds)}`),
+    el("div", { class: "migrations" }, moves),
+    pager,
+    labelled("Pods left pending", step.pendingPods.join(", ")),
+  );
 }
 
 function stepMatches(step) {
@@ -113,14 +176,8 @@ function stepMatches(step) {
   });
 }
 
-function stepsSection() {
-  const steps = model.data.drain.steps.map((step, index) => ({ ...step, index, key: `step:${step.nodes[0]}` }));
+function stepsSection(steps) {
   if (steps.length === 0) return emptySection("steps", "Steps", "No node was drained.");
-  const end = Math.max(1, ...steps.map((step) => step.startSeconds + step.seconds));
-  const position = (step) => ({
-    left: percent(step.startSeconds * 0.98, end),
-    width: percent(step.seconds * 0.98, end),
-  });
   const moves = (step) => count(step.migrations.length, "migration");
   const columns = [
     { title: "Step", value: (step) => step.index + 1 },
@@ -137,22 +194,22 @@ function stepsSection() {
     },
     { title: "Duration", csvTitle: "Seconds", value: (step) => step.seconds, show: (step) => duration(step.seconds) },
     {
-      title: "Timeline",
+      title: "Start",
       csvTitle: "Start in seconds",
       value: (step) => step.startSeconds,
-      show: (step) => track(bar(DRAIN_TONES[step.verdict], position(step))),
+      show: (step) => duration(step.startSeconds),
     },
   ];
-  const options = { detail: stepDetail, total: steps.length };
+  const options = { detail: (step) => local.open.has(step.key) && stepDetail(step, step.key), total: steps.length };
   return section("steps", "Steps", dataTable("steps", "step", columns, steps.filter(stepMatches), options));
 }
 
 export function drainView() {
-  const { blockers, shutdowns } = model.data.drain;
+  const steps = model.data.drain.steps.map((step, index) => ({ ...step, index, key: `step:${step.nodes[0]}` }));
   return [
-    summarySection(),
-    stoppedSection("blockers", "Blockers", "blocker", blockers),
-    stoppedSection("shutdowns", "Shutdowns", "shutdown", shutdowns),
-    stepsSection(),
+    timelineSection(steps),
+    Object.keys(STOPPED_LISTS).map(stoppedSection),
+    remarksSection(),
+    stepsSection(steps),
   ];
 }

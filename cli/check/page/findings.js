@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The findings of the check, and the problems of one VM or node.
-import { commandLine, el, emptySection, labelled, notice, paragraph, section, status, withCost } from "./dom.js";
+import { commandLine, count, el, emptySection, labelled, notice, paragraph, section, status, withCost } from "./dom.js";
 import {
   isProblem,
   link,
+  local,
   matches,
   model,
   nameOf,
@@ -13,7 +14,7 @@ import {
   subjectLink,
   subjectOf,
 } from "./state.js";
-import { button, dataTable, nameList } from "./table.js";
+import { button, dataTable, nameList, paged, toggle } from "./table.js";
 
 const SEVERITIES = ["error", "unknown", "warning", "info"];
 const MAX_EVIDENCE = 2;
@@ -41,7 +42,9 @@ function subjectMatches(finding, id) {
 
 function findingDetail(finding) {
   const key = findingKey(finding);
-  if (selected("show") !== key) return null;
+  if (selected("show") !== key) {
+    return finding.fix && el("div", { class: "muted fix" }, `${withCost("Fix", finding.costText)}: ${finding.fix}`);
+  }
   const passes = (id) => subjectMatches(finding, id);
   const [subjects, affected] = [finding.subjects.filter(passes), finding.affected.filter(passes)];
   const example = finding.details.find(({ subject }) => passes(subject)) ?? finding.details[0];
@@ -61,12 +64,8 @@ function findingDetail(finding) {
 function problemCell(finding) {
   const key = findingKey(finding);
   const isOpen = selected("show") === key;
-  const label = withCost("Fix", finding.costText);
   const open = () => select({ show: isOpen ? "" : key });
-  return [
-    button(key, finding.summary, open, { class: "link strong", "aria-expanded": isOpen }),
-    !isOpen && finding.fix && el("div", { class: "muted clipped" }, `${label}: ${finding.fix}`),
-  ];
+  return button(key, finding.summary, open, { class: "link strong", "aria-expanded": isOpen });
 }
 
 function subjectsCell({ subjects, who, affects }) {
@@ -104,27 +103,73 @@ export function findingsSection() {
   return section("findings", "Findings", dataTable("findings", "finding", FINDING_COLUMNS, found, options));
 }
 
+const acceptedName = ({ code, cause }) => (cause ? `${code}/${cause}` : code);
+
+const ACCEPTED_COLUMNS = [
+  FINDING_COLUMNS[0],
+  {
+    title: "Subject",
+    value: (each) => each.subject,
+    show: ({ subject }) => (subject ? subjectLink(subject) : "cluster"),
+  },
+  {
+    title: "Finding",
+    value: acceptedName,
+    show: (each) => [acceptedName(each), el("div", { class: "muted" }, each.text)],
+  },
+  { title: "Source", value: (each) => each.source },
+  { title: "Reason", value: (each) => each.reason },
+  { title: "Until", value: (each) => each.until, show: ({ until }) => until && el("time", {}, until) },
+];
+
+// One line, until the user opens it.
+export function acceptedSection() {
+  const { accepted, unusedAccepts: unused } = model.data;
+  if (accepted.length + unused.length === 0) return null;
+  const title = toggle("accepted", count(accepted.length, "accepted finding"));
+  if (!local.open.has("accepted")) {
+    const remark = unused.length > 0 && [" ", status("warning", count(unused.length, "unused acceptance"))];
+    return emptySection("accepted", title, [
+      "They do not set the exit code. An accepted blocker still blocks a drain.",
+      remark,
+    ]);
+  }
+  const passes = (each) => subjectMatches({ ...each, subjects: [], summary: each.reason, fix: "" }, each.subject);
+  const [shown, pager] = paged("unused", unused, "Unused acceptances", 5);
+  return section(
+    "accepted",
+    title,
+    accepted.length > 0 &&
+      dataTable("accepted", "finding", ACCEPTED_COLUMNS, accepted.filter(passes), { total: accepted.length }),
+    shown.map((each) => notice("warning", status("warning", `${each.state}: `), each.text)),
+    pager,
+  );
+}
+
 export function verdictTone() {
-  const { findings, isComplete, isFiltered } = model.data;
+  const { findings, accepted, isComplete, isFiltered } = model.data;
   const worst = SEVERITIES.find((severity) => findings.some((each) => each.severity === severity));
   if (worst && worst !== "info") return worst;
   if (!isComplete) return "unknown";
-  return isFiltered ? "info" : "ok";
+  return isFiltered || accepted.some(isProblem) ? "info" : "ok";
 }
 
 const problemsOf = (subject) => model.data.problems[subject.id] ?? [];
 
 export const hasProblem = (subject) =>
-  subject.health === "problem" || subject.findings.some(({ finding }) => isProblem(finding));
+  subject.health === "problem" ||
+  subject.findings.some(({ finding }) => isProblem(finding)) ||
+  subject.accepted.some(isProblem);
 
 export function problemSummary(subject) {
   const summaries = subject.findings.filter(({ finding }) => isProblem(finding)).map(({ finding }) => finding.summary);
-  return [...new Set(summaries)].join("; ") || (problemsOf(subject)[0]?.text ?? "");
+  const accepted = subject.accepted.filter(isProblem).map((each) => `${acceptedName(each)} (accepted)`);
+  return [...new Set([...summaries, ...accepted])].join("; ") || (problemsOf(subject)[0]?.text ?? "");
 }
 
 export function searchText(subject) {
   const findings = subject.findings.map(({ finding, detail }) => [finding.cause, finding.summary, detail?.text]);
-  return [subject.name, subject.health, subject.status, ...findings.flat()].join(" ");
+  return [subject.name, subject.health, subject.status, ...findings.flat(), problemSummary(subject)].join(" ");
 }
 
 // As in `describe`, a problem that has a root shows the root's fix instead of its own.
@@ -157,5 +202,12 @@ export function subjectNotices(subject) {
       .map(({ finding, detail = finding }) =>
         notice(finding.severity, paragraph(status(finding.severity, finding.code), " ", detail.text), advice(detail)),
       ),
+    subject.accepted.map(({ severity, code, text, source, reason, until }) =>
+      notice(
+        severity,
+        paragraph(status(severity, code), " ", text),
+        labelled(until ? `Accepted until ${until}` : "Accepted", reason || `by ${source}`),
+      ),
+    ),
   ];
 }

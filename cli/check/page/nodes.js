@@ -14,7 +14,6 @@ import {
   status,
   track,
 } from "./dom.js";
-import { DRAIN_TONES } from "./drain.js";
 import { problemSummary, searchText, subjectNotices } from "./findings.js";
 import { pressureOf, pressureSection } from "./pressure.js";
 import {
@@ -30,6 +29,7 @@ import {
   subjectOf,
 } from "./state.js";
 import { dataTable } from "./table.js";
+import { DRAIN_TONES } from "./timeline.js";
 import { vmsTable } from "./vms.js";
 
 function drainProgress(node) {

@@ -3,7 +3,7 @@
 import { classesView } from "./classes.js";
 import { byId, el, lines, number, paragraph, status, timeText } from "./dom.js";
 import { drainStatus, drainView } from "./drain.js";
-import { findingsSection, verdictTone } from "./findings.js";
+import { acceptedSection, findingsSection, verdictTone } from "./findings.js";
 import { migrationsView } from "./migrations.js";
 import { nodesView } from "./nodes.js";
 import { link, load, local, model, namespaceOf, readUrl, select, selected } from "./state.js";
@@ -12,7 +12,7 @@ import { isPartlyProtected, isRunning, protectionTone, vmsView } from "./vms.js"
 const POLL_MS = 2000;
 const POLL_TIMEOUT_MS = 330_000;
 const VIEWS = new Map([
-  ["", ["Findings", () => [el("div", { id: "tiles" }, tiles()), findingsSection()]]],
+  ["", ["Findings", () => [el("div", { id: "tiles" }, tiles()), acceptedSection(), findingsSection()]]],
   ["upgrade", ["Upgrade", drainView]],
   ["nodes", ["Nodes", nodesView]],
   ["vms", ["VMs", vmsView]],
@@ -33,9 +33,12 @@ function share(verdicts, good, badTone) {
 }
 
 function protectedShare(running) {
-  const partly = running.filter(isPartlyProtected).length;
-  const verdicts = running.map((vm) => (isPartlyProtected(vm) ? "ok" : protectionTone(vm)));
-  return [share(verdicts, "ok", "warning"), partly > 0 && [" ", status("warning", `${number(partly)} only partly`)]];
+  const verdicts = running.map((vm) => (isPartlyProtected(vm) ? "partly" : protectionTone(vm)));
+  if (!verdicts.includes("partly")) return share(verdicts, "ok", "warning");
+  const parts = Object.entries({ ok: "fully", partly: "partly", warning: "not", unknown: "unknown" })
+    .map(([verdict, word]) => [verdicts.filter((each) => each === verdict).length, word])
+    .filter(([amount, word]) => amount > 0 || word === "fully");
+  return status("warning", parts.map(([amount, word]) => `${number(amount)} ${word}`).join(", "));
 }
 
 function tiles() {
@@ -70,8 +73,8 @@ function showOptions(id, all, values) {
 }
 
 function showFilters(view) {
-  const { findings, nodes, drain } = model.data;
-  const causes = [...findings, ...drain.blockers, ...drain.shutdowns].map((each) => each.cause);
+  const { findings, accepted, nodes, drain } = model.data;
+  const causes = [...findings, ...accepted, ...drain.blockers, ...drain.shutdowns].map((each) => each.cause);
   const namespaces = model.vms.map((vm) => namespaceOf(vm.name));
   const nodeNames = nodes.map((node) => node.name);
   byId("filters").hidden = view === "cpus" || (view !== "" && selected("show") !== "");

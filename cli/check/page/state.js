@@ -18,13 +18,24 @@ export const healthStatus = (subject) => status(HEALTH_TONES[subject.health], he
 
 function decodeVm([id, ...indexes]) {
   const [node, state, targets, protection, policy, history] = indexes.map((index) => model.data.pool[index]);
-  return { id, name: nameOf(id), node, ...state, targets, protection, policy, history: history ?? [], findings: [] };
+  return {
+    id,
+    name: nameOf(id),
+    node,
+    ...state,
+    targets,
+    protection,
+    policy,
+    history: history ?? [],
+    findings: [],
+    accepted: [],
+  };
 }
 
 export function load(data) {
   model.data = data;
   model.vms = data.vms.map(decodeVm);
-  model.nodes = data.nodes.map((node) => ({ ...node, id: `node/${node.name}`, vms: [], findings: [] }));
+  model.nodes = data.nodes.map((node) => ({ ...node, id: `node/${node.name}`, vms: [], findings: [], accepted: [] }));
   model.subjects = new Map([
     ...model.vms.map((vm) => [`vm/${vm.name}`, vm]),
     ...model.nodes.map((node) => [node.id, node]),
@@ -36,6 +47,7 @@ export function load(data) {
       subjectOf(id)?.findings.push({ finding, detail: details.get(id) });
     }
   }
+  for (const each of data.accepted) subjectOf(each.subject)?.accepted.push(each);
 }
 
 let parameters = new URLSearchParams();
@@ -77,7 +89,8 @@ export const vmLink = (name) => (vmNamed(name) ? subjectLink(`vm/${name}`) : nam
 export const nodeLink = (name) => (subjectOf(`node/${name}`) ? subjectLink(`node/${name}`) : name);
 
 export const isProblem = ({ severity }) => severity === "error" || severity === "warning";
-export const causesOf = (subject) => subject?.findings.map(({ finding }) => finding.cause) ?? [];
+export const causesOf = (subject) =>
+  subject ? [...subject.findings.map(({ finding }) => finding), ...subject.accepted].map(({ cause }) => cause) : [];
 
 // Whether a row passes the filters. `text` is a function, because most rows are never searched.
 export function matches({ namespaces, nodes, causes, text }) {

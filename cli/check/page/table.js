@@ -81,11 +81,18 @@ function headingCell(key, column) {
   return el("th", { scope: "col", "aria-sort": order }, button(`sort:${id}`, column.title, sort, { class: "link" }));
 }
 
+// The number of items that pass the filters, and their export.
+export function caption(key, noun, columns, items, total) {
+  const summary = items.length === total ? count(total, noun) : `${number(items.length)} of ${count(total, noun)}`;
+  if (items.length === 0) return muted(`${summary} match the filters.`);
+  const csv = button(`${key}:csv`, "Export CSV", () => exportCsv(key, columns, items));
+  return el("div", { class: "controls caption" }, el("span", { class: "muted", role: "status" }, summary), csv);
+}
+
 // A column has a `title` and a `value(item)` for CSV. It may have its own `show(item)` and `order(item)`.
 // `detail(item)` may return content for a row below the item. `total` is the number of items before the filters.
 export function dataTable(key, noun, columns, items, { detail, total = items.length } = {}) {
-  const summary = items.length === total ? count(total, noun) : `${number(items.length)} of ${count(total, noun)}`;
-  if (items.length === 0) return muted(`${summary} match the filters.`);
+  if (items.length === 0) return caption(key, noun, columns, items, total);
   const column = columns.find(({ title }) => selected("sort").replace(/^-/, "") === `${key}:${title}`);
   const direction = selected("sort").startsWith("-") ? -1 : 1;
   const ordered = column ? sorted(items, column.order ?? column.value, direction) : items;
@@ -99,10 +106,5 @@ export function dataTable(key, noun, columns, items, { detail, total = items.len
   });
   const headings = columns.map((each) => headingCell(key, each));
   const table = el("table", { class: "data" }, el("thead", {}, el("tr", {}, headings)), el("tbody", {}, rows));
-  const csv = button(`${key}:csv`, "Export CSV", () => exportCsv(key, columns, ordered));
-  return [
-    el("div", { class: "controls caption" }, el("span", { class: "muted", role: "status" }, summary), csv),
-    el("div", { class: "scroll" }, table),
-    pager,
-  ];
+  return [caption(key, noun, columns, ordered, total), el("div", { class: "scroll" }, table), pager];
 }
