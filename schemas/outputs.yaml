@@ -63,7 +63,7 @@ shared:
     pods:
       - {pod container: Text, state: read|absent|forbidden|failed, error: Text|null, lines: [{at: Time|null, text: Text}]}
   Blocker: {vmi node cause fix: Text, reasons: [Text], pod object: Text|null, step: Int, with: Fix}
-  Shutdown: {vmi node reason cause fix: Text, staysOff forced: Bool, step times: Int, evidence restarts: [Text], with: Fix}
+  Shutdown: {vmi node reason cause fix: Text, staysOff forced planned: Bool, step times: Int, evidence restarts: [Text], with: Fix}
   NotConverging: {vmi reason fix: Text, basis: Basis, certain: Bool, with: Fix}
   Stats: {durationMs memoryBytes diskBytes iterations: Int, downtimeMs: Int|null}
   Job:
@@ -222,13 +222,16 @@ outputs:
     with: Result
     verdict: DrainVerdict
     platform: Platform
-    seconds surge: Int
+    seconds totalSeconds surge: Int
+    drainDeadlineSeconds: Int|null
+    window: !nullable {seconds steps nodes slowSteps slowNodes: Int, windows slowWindows: Int|null}
     range: Range
     notConverging: [NotConverging]
     steps:
       - nodes pendingPods: [Text]
         verdict: DrainVerdict
-        startSeconds seconds: Int
+        startSeconds seconds nodeSeconds: Int
+        exceedsDeadline: Bool
         range: Range
         migrations: [{vmi source target: Text, startSeconds: Int, seconds diskBytes: Int|null, range: Range, basis: Basis}]
     blockers: [Blocker]

@@ -10,6 +10,7 @@
 
 #include "cli/output/progress.h"
 #include "cli/placement/dirty_rates.h"
+#include "cli/placement/rehearsal_flags.h"
 #include "cli/session/printed_commands.h"
 #include "rehearsal/procedure.h"
 
@@ -104,15 +105,18 @@ Result<std::unique_ptr<check::Evaluation>> read_check_input(Session& session,
                                                             const rehearsal::Choices& choices,
                                                             bool measure, check::Use use) {
     session.expect(check_needs());
-    check::Sources sources{.choices = choices, .use = use};
+    check::Sources sources{.use = use};
     auto reported = ask_aggregator(session, sources);
     const auto read = read_check_objects(session, sources, !reported.protection, measure);
     const auto usable = read ? expect_objects(sources.dump) : read;
-    const auto procedure = usable ? rehearsal::procedure_of(sources.dump.objects, choices, true)
-                                  : fail(usable.error());
+    const auto chosen =
+        usable ? resolve_choices(session, sources.dump.objects, choices) : fail(usable.error());
+    const auto procedure = chosen ? rehearsal::procedure_of(sources.dump.objects, *chosen, true)
+                                  : fail(chosen.error());
     if (!procedure) {
         return fail(procedure.error());
     }
+    sources.choices = *chosen;
     const Progress progress("rehearsing drains and failover", session.progress());
     auto evaluation = std::make_unique<check::Evaluation>(std::move(sources), std::move(reported));
     evaluation->rehearse_first();

@@ -56,20 +56,16 @@ namespace {
 struct DrainOptions {
     RunFlags run;
     bool all = false;
-    std::optional<int> max_unavailable;
     std::string exec;
-    std::vector<std::string> stop;
-    std::vector<std::string> skip;
     std::vector<std::string> waive;
     std::vector<std::string> upgraded;
     std::optional<std::string> settle;
     bool reboot = false;
     bool no_reboot = false;
     bool evict_pods = false;
-    bool stop_unmovable = false;
     bool yes = false;
     bool dry_run = false;
-    rehearsal::DiskChoice disks;
+    rehearsal::Choices choices;
 };
 
 /// What the command line asks for, after the first read.
@@ -81,8 +77,8 @@ struct DrainInput {
 
 Status check_drain_arguments(const Session& session, const DrainOptions& options) {
     const bool named = !options.run.nodes.empty();
-    const bool rolls = !session.input().selection.selector.empty() || options.max_unavailable ||
-                       !options.exec.empty();
+    const bool rolls = !session.input().selection.selector.empty() ||
+                       options.choices.max_unavailable || !options.exec.empty();
     const std::array<std::pair<bool, const char*>, 10> expectations{
         {{named || options.all,
           "NODE is required, unless --all is given; put it before --stop and --skip"},
@@ -94,9 +90,9 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
          {!options.reboot || !options.no_reboot, "expected --reboot or --no-reboot, found both"},
          {!options.all || options.dry_run || !options.exec.empty(),
           "--all needs --exec COMMAND, or --dry-run"},
-         {options.disks.move || options.disks.storage_class.empty(),
+         {options.choices.disks.move || options.choices.disks.storage_class.empty(),
           "--storage-class needs --move-disks"},
-         {options.max_unavailable.value_or(1) >= 1, "--max-unavailable must be at least 1"},
+         {options.choices.max_unavailable.value_or(1) >= 1, "--max-unavailable must be at least 1"},
          {options.dry_run || session.asks_live(),
           "--from needs --dry-run: a node in a dump cannot be drained"},
          {options.dry_run || options.yes || (::isatty(STDIN_FILENO) != 0 && session.for_people()),
@@ -155,35 +151,11 @@ Result<drain::Settings> drain_settings(const DrainOptions& options) {
     return settings;
 }
 
-/// `stopped`: VMs without a VMI, which a repeated command may still name.
-Result<drain::Names> named_vms(const Session& session, const cluster::Objects& objects,
-                               const std::vector<std::string>& typed, const drain::Names& stopped) {
-    drain::Names out;
-    for (const auto& text : typed) {
-        const auto name = session.vm(text);
-        if (!name) {
-            return fail(name.error());
-        }
-        const auto known = std::ranges::find_if(stopped, [&name](const std::string& each) {
-            return each == *name || each.ends_with("/" + *name);
-        });
-        const auto vmi = cluster::find_vmi(objects, *name);
-        if (known == stopped.end() && !vmi) {
-            return fail(vmi.error());
-        }
-        out.insert(vmi ? cluster::full_name((*vmi)->meta) : *known);
-    }
-    return out;
-}
-
 Status check_stops(const cluster::Objects& objects, const migration::CpuMap* map,
                    DrainInput& input) {
     const auto& request = input.task.request;
     const cluster::Guard guard(objects, map);
     for (const auto& name : request.stop) {
-        if (request.skip.contains(name)) {
-            return fail(Errc::invalid, fmt::format("{} is named by both --stop and --skip", name));
-        }
         const auto* vmi = drain::find_named(objects.vmis, name);
         if (vmi == nullptr || !cluster::is_running(*vmi)) {
             continue;
@@ -203,24 +175,20 @@ Status check_stops(const cluster::Objects& objects, const migration::CpuMap* map
 
 Status choose_vms(const Session& session, const DrainOptions& options,
                   const cluster::Objects& objects, DrainInput& input) {
-    drain::Names stopped;
-    for (const auto& vm : objects.idle_vms) {
-        stopped.insert(cluster::full_name(vm.meta));
-    }
+    std::vector<std::string> stopped;  // A repeated command may still name them.
     for (const auto& [node, record] : input.progress.records) {
         for (const auto& each : record.stopped) {
-            stopped.insert(each.vm);
+            stopped.push_back(each.vm);
         }
     }
-    auto stop = named_vms(session, objects, options.stop, stopped);
-    auto skip = stop ? named_vms(session, objects, options.skip, stopped) : stop;
-    if (!skip) {
-        return fail(std::move(skip.error()));
+    const auto chosen = resolve_choices(session, objects, options.choices, std::move(stopped));
+    if (!chosen) {
+        return fail(chosen.error());
     }
     auto& request = input.task.request;
-    request.stop = std::move(*stop);
-    request.skip = std::move(*skip);
-    if (options.stop_unmovable && !request.stop_unmovable) {
+    request.stop = {chosen->stop.begin(), chosen->stop.end()};
+    request.skip = {chosen->skip.begin(), chosen->skip.end()};
+    if (options.choices.stop_unmovable && !request.stop_unmovable) {
         input.notes.emplace_back(
             "this continues an earlier run, so --stop-unmovable covers only the VMs of its plan; "
             "name others with --stop");
@@ -252,7 +220,8 @@ Status choose_nodes(Session& session, const DrainOptions& options, const cluster
     task.mode = drain::Mode::upgrade;
     task.upgrade =
         sha256_hex(session.input().selection.selector + "\n" + options.exec).substr(0, digits);
-    task.request.later_at_once = static_cast<std::size_t>(options.max_unavailable.value_or(1));
+    task.request.later_at_once =
+        static_cast<std::size_t>(options.choices.max_unavailable.value_or(1));
     return {};
 }
 
@@ -289,11 +258,11 @@ Status check_upgrade(const std::string& selector, DrainInput& input) {
 
 Result<DrainInput> drain_input(Session& session, const DrainOptions& options,
                                const drain::Settings& settings, const cluster::Objects& objects) {
-    DrainInput input{.task = {.request = {.stop_unmovable = options.stop_unmovable,
+    DrainInput input{.task = {.request = {.stop_unmovable = options.choices.stop_unmovable,
                                           .evicts_pods = options.evict_pods,
                                           .missing = missing_drain_input(session),
                                           .commands = printed_commands(session.input()),
-                                          .disks = options.disks},
+                                          .disks = options.choices.disks},
                               .settings = settings}};
     auto done = choose_nodes(session, options, objects, input.task);
     auto progress = done ? drain::resume(input.task, objects) : fail(done.error());
@@ -486,22 +455,10 @@ void add_drain_command(Commands& commands) {
     add_run_flags(command, options.run);
     add_dry_run_flag(command, options.dry_run, "only show the plan");
     command.add_flag("-y,--yes", options.yes, "do not ask before the first change");
-    command.add_option("--stop", options.stop, "stop these VMs instead of migrating them")
-        ->type_name("VM")
-        ->delimiter(',');
-    command.add_flag("--stop-unmovable", options.stop_unmovable,
-                     "stop the VMs that the plan cannot move");
-    command.add_option("--skip", options.skip, "leave these VMs on their nodes")
-        ->type_name("VM")
-        ->delimiter(',');
-    add_disk_flags(command, options.disks);
+    add_rehearsal_flags(command, options.choices);
     command.add_flag("--evict-pods", options.evict_pods, "also evict the other pods");
     command.add_flag("--all", options.all, "drain, upgrade and undrain all nodes in turn");
     commands.add_node_filter_option(command);
-    command
-        .add_option("--max-unavailable", options.max_unavailable,
-                    "with --all, nodes that are drained at once (default: 1)")
-        ->type_name("N");
     command
         .add_option("--exec", options.exec,
                     "with --all, the shell command that upgrades the node $SCOUT_NODE")

@@ -251,8 +251,7 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
     if (const auto checked = check_drain_options(options, session.input()); !checked) {
         return session.fail_with(checked.error());
     }
-    if (options.nodes.size() != 1 || options.max_unavailable || options.after ||
-        options.choices.surge || !options.choices.platform.empty()) {
+    if (options.nodes.size() != 1 || options.after || needs_rehearsal(options.choices)) {
         return rehearse_drains(session, options);
     }
     const auto node = node_name(options.nodes.front());
@@ -298,6 +297,7 @@ void add_drain_plan_command(Commands& commands) {
                                   "  scoutctl drain-plan --all -l pool=a --max-unavailable 2\n"
                                   "  scoutctl drain-plan --all --after upgraded-host.xml\n"
                                   "  scoutctl drain-plan --all --surge 1 --ignore-pdb 'storage/*'\n"
+                                  "  scoutctl drain-plan --all --node-time 10m --window 4h\n"
                                   "  scoutctl drain-plan --fail any\n"
                                   "  scoutctl drain-plan n1 --from must-gather/ -o json\n"},
                      drain_plan_command);
@@ -305,11 +305,6 @@ void add_drain_plan_command(Commands& commands) {
         ->type_name("NODE");
     drain.add_flag("--all", options.all, "drain all nodes in turn, as an upgrade does");
     commands.add_node_filter_option(drain);
-    drain
-        .add_option("--max-unavailable", options.max_unavailable,
-                    "nodes that are drained at once (default: as the platform does with --all, "
-                    "else all named nodes)")
-        ->type_name("N");
     drain
         .add_option("--after", options.after,
                     "the CPU of an upgraded node: a host's libvirt document or a labeller folder")
@@ -324,7 +319,6 @@ void add_drain_plan_command(Commands& commands) {
                     "may block), info, or never; without it, one NODE exits with 0")
         ->type_name("SEVERITY");
     add_rehearsal_flags(drain, options.choices);
-    add_disk_flags(drain, options.choices.disks);
     add_measure_flag(drain, options.measure);
     commands.add_source_options(drain);
 }

@@ -12,6 +12,7 @@
 #include "cli/output/progress.h"
 #include "cli/placement/dirty_rates.h"
 #include "cli/placement/drain_tables.h"
+#include "cli/placement/rehearsal_flags.h"
 #include "cli/session/printed_commands.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/shutdown_harm.h"
@@ -34,30 +35,19 @@ Status check_drained_nodes(const std::vector<std::string>& nodes) {
     return {};
 }
 
-Status check_disk_flags(const DrainPlanOptions& options) {
-    const auto& choices = options.choices;
-    if (!choices.disks.move && !choices.disks.storage_class.empty()) {
-        return fail(Errc::invalid, "--storage-class needs --move-disks");
-    }
-    if (choices.disks.move && (options.fail || choices.surge || !choices.platform.empty())) {
-        return fail(Errc::invalid,
-                    "--move-disks cannot be used with --fail, --platform or --surge, because only "
-                    "'scoutctl drain' moves disks");
-    }
-    return {};
-}
-
 Result<rehearsal::Options> rehearsal_options(Session& session, const DrainPlanOptions& options,
+                                             const cluster::Objects& objects,
                                              const migration::CpuMap* map) {
+    auto choices = resolve_choices(session, objects, options.choices);
+    if (!choices) {
+        return fail(std::move(choices.error()).within("drain-plan"));
+    }
     rehearsal::Options chosen{.is_upgrade = options.all,
-                              .choices = options.choices,
+                              .choices = std::move(*choices),
                               .missing = missing_drain_input(session),
                               .commands = printed_commands(session.input())};
     chosen.nodes.resize(options.nodes.size());
     std::ranges::transform(options.nodes, chosen.nodes.begin(), node_name);
-    if (options.max_unavailable) {
-        chosen.max_unavailable = static_cast<std::size_t>(*options.max_unavailable);
-    }
     const auto filter = session.node_filter();
     if (!filter) {
         return fail(filter.error());
@@ -121,9 +111,6 @@ int show_rehearsed(Session& session, const DrainPlanOptions& options, Result<Ans
 }  // namespace
 
 Result<cluster::Dump> read_drain_objects(Session& session, const DrainPlanOptions& options) {
-    if (auto checked = check_disk_flags(options); !checked) {
-        return fail(std::move(checked.error()));
-    }
     if (options.fail && options.measure) {
         return fail(Errc::invalid, "--measure cannot be used with --fail, which migrates no VM");
     }
@@ -131,6 +118,9 @@ Result<cluster::Dump> read_drain_objects(Session& session, const DrainPlanOption
                         cluster::Part::disks};
     if (options.all) {
         more.add(cluster::Part::pools);
+    }
+    if (!options.choices.stop.empty() || !options.choices.skip.empty()) {
+        more.add(cluster::Part::idle_vms);
     }
 
     auto dump = session.objects_of_places(more);
@@ -162,6 +152,12 @@ int drain_exit_code(const rehearsal::Rehearsal& answer, const DrainPlanOptions& 
         deletes_pods > 0, options);
 }
 
+bool needs_rehearsal(const rehearsal::Choices& choices) {
+    return choices.max_unavailable || choices.surge || !choices.platform.empty() ||
+           choices.drain_deadline || choices.node_time || choices.window ||
+           choices.stop_unmovable || !choices.stop.empty() || !choices.skip.empty();
+}
+
 Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& input) {
     if (const auto level = options.fail_on.value_or("error");
         level != "error" && level != "warning" && level != "info" && level != "never") {
@@ -172,26 +168,24 @@ Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& i
     const bool named = !options.nodes.empty();
     const bool selects = !input.selection.selector.empty();
     if (options.fail) {
-        if (named || options.all || selects || options.max_unavailable || options.after ||
-            options.choices.surge || !options.choices.platform.empty() ||
-            !options.choices.ignored_budgets.empty()) {
+        if (named || options.all || selects || options.after || needs_rehearsal(options.choices) ||
+            !options.choices.ignored_budgets.empty() || options.choices.disks.move) {
             return fail(Errc::invalid,
-                        "--fail cannot be used with NODE, --all, --selector, --max-unavailable, "
-                        "--after, --platform, --surge or --ignore-pdb");
+                        "--fail cannot be used with NODE, --all, --selector, --after, or an option "
+                        "that describes an upgrade");
         }
-        return {};
+        return check_choices(options.choices);
     }
     if (selects && !options.all) {
         return fail(Errc::invalid, "--selector needs --all");
     }
     if (named == options.all) {
         return fail(Errc::invalid, named ? "expected NODE or --all, found both"
-                                         : "NODE is required, unless --all or --fail is given");
+                                         : "NODE is required, unless --all or --fail is given; "
+                                           "put it before --stop and --skip");
     }
-    if (const int least = options.choices.surge > 0U ? 0 : 1;
-        options.max_unavailable && *options.max_unavailable < least) {
-        return fail(Errc::invalid, fmt::format("--max-unavailable must be at least {}, found {}",
-                                               least, *options.max_unavailable));
+    if (auto checked = check_choices(options.choices); !checked) {
+        return checked;
     }
     if (options.after == standard_input && std::ranges::count(input.paths, standard_input) > 0) {
         return fail(Errc::invalid, "--after and --from cannot both read stdin");
@@ -220,7 +214,7 @@ int rehearse_drains(Session& session, const DrainPlanOptions& options) {
             rehearsal::fail_node(dump->objects, node, *map, missing_drain_input(session),
                                  printed_commands(session.input())));
     }
-    const auto chosen = rehearsal_options(session, options, *map);
+    const auto chosen = rehearsal_options(session, options, dump->objects, *map);
     if (!chosen) {
         return session.fail_with(chosen.error());
     }

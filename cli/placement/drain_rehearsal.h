@@ -15,13 +15,15 @@ namespace scout::cli {
 struct DrainPlanOptions {
     std::vector<std::string> nodes;
     bool all = false;
-    std::optional<int> max_unavailable;
     std::optional<std::string> after;
     std::optional<std::string> fail;
     std::optional<std::string> fail_on;
     rehearsal::Choices choices;
     bool measure = false;
 };
+
+/// Whether the choices go beyond what the plan of one node, VM by VM, can show.
+[[nodiscard]] bool needs_rehearsal(const rehearsal::Choices& choices);
 
 /// Rejects arguments that contradict each other.
 [[nodiscard]] Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& input);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 scout_library(rehearsal
     SOURCES
-        causes.cpp ignored_budgets.cpp procedure.cpp
+        causes.cpp ignored_budgets.cpp procedure.cpp time_text.cpp
         limits/budgets.cpp limits/ceph_drain.cpp limits/limit_warnings.cpp limits/longhorn_drain.cpp
         model/blockers.cpp model/model.cpp model/node_fits.cpp model/node_ranks.cpp model/pod_checks.cpp
         model/schedule.cpp model/scores.cpp model/state.cpp model/vm_stops.cpp model/disk_copies.cpp

@@ -43,15 +43,19 @@ struct Choices {
     std::optional<std::chrono::seconds> node_time = std::nullopt;
     /// The length of the maintenance window.
     std::optional<std::chrono::seconds> window = std::nullopt;
+    /// Nodes that are drained together in one step, besides those with a surge node. None: the
+    /// platform decides, or all nodes if this is no upgrade.
+    std::optional<int> max_unavailable = std::nullopt;
+    // VMs as the user has typed them. A rehearsal needs them as NAMESPACE/NAME.
+    std::vector<std::string> stop = {};  ///< they are down during their node's upgrade
+    std::vector<std::string> skip = {};  ///< they stay on their nodes
+    bool stop_unmovable = false;
 };
 
 struct Options {
     std::vector<std::string> nodes = {};  ///< empty: all
     /// The platform upgrades the nodes, in its own order. Otherwise the order is that of `nodes`.
     bool is_upgrade = true;
-    /// Nodes that are drained together in one step, besides those with a surge node. None: the
-    /// platform decides, or all nodes if this is no upgrade.
-    std::optional<std::size_t> max_unavailable = std::nullopt;
     Choices choices = {};
     /// The CPU profile that a node has once it is uncordoned.
     std::optional<migration::Profile> after = std::nullopt;
@@ -86,9 +90,12 @@ struct Step {
     std::vector<Migration> migrations;
     std::vector<std::string> pending_pods;  ///< evicted pods that fit nowhere until the uncordon
     TimeRange range = {};
+    std::int64_t node_seconds = 0;  ///< the upgrade of its nodes, after the migrations
+    bool exceeds_deadline = false;  ///< by the expected time, or because it has none
 };
 BOOST_DESCRIBE_STRUCT(Step, (),
-                      (nodes, verdict, start_seconds, seconds, migrations, pending_pods, range))
+                      (nodes, verdict, start_seconds, seconds, migrations, pending_pods, range,
+                       node_seconds, exceeds_deadline))
 
 /// A VM, a pod or another object that keeps a node from being drained.
 struct Blocker {
@@ -129,10 +136,11 @@ struct Shutdown {
     remedy::Cost cost = remedy::Cost::none;
     std::vector<remedy::Risk> risks = {};
     bool stays_off = false;  ///< its run strategy does not start it after a clean shutdown
+    bool planned = false;    ///< --stop, --stop-unmovable or --skip asks for it
 };
 BOOST_DESCRIBE_STRUCT(Shutdown, (),
                       (vmi, node, reason, cause, fix, commands, step, forced, evidence, times,
-                       restarts, actions, cost, risks, stays_off))
+                       restarts, actions, cost, risks, stays_off, planned))
 
 /// The VMs and pods that a sentence of `unknowns` is about, by that sentence.
 using UnknownSubjects = std::map<std::string, std::vector<std::string>>;
@@ -150,7 +158,8 @@ struct Warning {
     /// Whether it only tells what happens, and gives the user nothing to check.
     [[nodiscard]] bool is_note() const {
         return code == "operator-waits" || code == "quota-raised" || code == "budget-ignored" ||
-               code == "migrating" || code == "maintenance-refused";
+               code == "migrating" || code == "maintenance-refused" || code == "vm-skipped" ||
+               code == "deadline-retried";
     }
 };
 BOOST_DESCRIBE_STRUCT(Warning, (), (code, subjects, text))
@@ -164,6 +173,36 @@ struct Order {
     std::int64_t disk_bytes = 0;
 };
 BOOST_DESCRIBE_STRUCT(Order, (), (nodes, verdict, migrations, seconds, disk_bytes))
+
+/// What fits into a maintenance window, by the expected times and by the slow ends of the ranges.
+struct Window {
+    std::int64_t seconds = 0;
+    std::size_t steps = 0;  ///< the leading ones
+    std::size_t nodes = 0;
+    /// For all steps. Null: a step is longer than the window, or its duration is unknown.
+    std::optional<std::size_t> windows = std::nullopt;
+    std::size_t slow_steps = 0;
+    std::size_t slow_nodes = 0;
+    std::optional<std::size_t> slow_windows = std::nullopt;
+};
+BOOST_DESCRIBE_STRUCT(Window, (),
+                      (seconds, steps, nodes, windows, slow_steps, slow_nodes, slow_windows))
+
+/// Nodes that take too long for the drain deadline or the window.
+struct Overrun {
+    enum class Kind : std::uint8_t {
+        blocks,    ///< the upgrade tool would give up
+        assumed,   ///< the same, but only by assumed defaults
+        untimed,   ///< the duration is unknown
+        possible,  ///< only at the slow end of the range
+        retried,   ///< the tool keeps trying after its deadline
+        window,    ///< one step is longer than the window
+    };
+    Kind kind = Kind::blocks;
+    std::map<std::string, std::string> nodes = {};  ///< each with a sentence on its duration
+    std::string text = {};                          ///< sentences about all of them
+    std::string fix = {};
+};
 
 struct Rehearsal {
     int schema = 1;
@@ -183,11 +222,19 @@ struct Rehearsal {
     bool evicts_vms = true;   ///< false if the platform empties a node by itself; not in JSON
     TimeRange range = {};     ///< around `seconds`
     std::vector<NotConverging> not_converging = {};
-    bool moves_disks = false;  ///< DiskChoice::move; not in JSON
+    bool moves_disks = false;   ///< DiskChoice::move; not in JSON
+    bool is_own_drain = false;  ///< see Procedure; not in JSON
+    /// `seconds` and the upgrades of the nodes.
+    std::int64_t total_seconds = 0;
+    std::optional<std::int64_t> drain_deadline_seconds = std::nullopt;
+    std::optional<Window> window = std::nullopt;
+    /// Not in JSON, which has each of them among the blockers, unknowns or warnings.
+    std::vector<Overrun> overruns = {};
 };
 BOOST_DESCRIBE_STRUCT(Rehearsal, (),
                       (schema, verdict, seconds, steps, blockers, shutdowns, warnings, unknowns,
-                       proposed_order, platform, surge, range, not_converging))
+                       proposed_order, platform, surge, range, not_converging, total_seconds,
+                       drain_deadline_seconds, window))
 
 /// `map` may be null. Errors: not_found for an unknown node;
 /// invalid for bad options, or objects without their `scheduling`.

@@ -54,11 +54,14 @@ Result<NodeOrder> all_nodes(const cluster::Objects& objects) {
 
 /// None: the platform decides.
 std::optional<std::size_t> step_size(const Options& options, const Procedure& procedure) {
-    if (procedure.surge > 0) {
-        return procedure.surge + options.max_unavailable.value_or(0);
+    std::optional<std::size_t> chosen;
+    if (const auto count = options.choices.max_unavailable) {
+        chosen = static_cast<std::size_t>(std::max(*count, 0));
     }
-    return options.is_upgrade ? options.max_unavailable
-                              : options.max_unavailable.value_or(options.nodes.size());
+    if (procedure.surge > 0) {
+        return procedure.surge + chosen.value_or(0);
+    }
+    return options.is_upgrade ? chosen : chosen.value_or(options.nodes.size());
 }
 
 void warn_of_paused_pools(const std::vector<std::string>& pools, Rehearsal& out) {

@@ -79,6 +79,7 @@ public:
         set_times(cluster::move_limits(cluster::kubevirt_in_force(model_.objects().kubevirts)),
                   step_);
         out_.seconds += step_.seconds;
+        out_.total_seconds = out_.seconds;
         out_.verdict = worse(out_.verdict, step_.verdict);
         out_.steps.push_back(std::move(step_));
     }
