@@ -45,7 +45,7 @@ scout_library(cli
         output/text.cpp output/text_sink.cpp output/write_levels.cpp output/yaml_text.cpp
         placement/drain_rehearsal.cpp placement/drain_tables.cpp placement/rehearsal_flags.cpp
         placement/placement_output.cpp placement/placement_query.cpp placement/where_all.cpp placement/where_table.cpp
-        placement/dirty_rates.cpp placement/forecast_text.cpp
+        placement/dirty_rates.cpp placement/forecast_text.cpp placement/time_limit_text.cpp
         policy/number_text.cpp policy/policy_lint.cpp policy/policy_tune.cpp policy/tune_output.cpp
         preflight/check_query.cpp preflight/preflight_report.cpp
         session/plugin_output.cpp session/commands.cpp session/selection.cpp session/session.cpp

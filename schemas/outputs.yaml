@@ -19,7 +19,7 @@ shared:
   Mode: PreCopy|PostCopy|Paused|null
   Basis: own|measured|cluster|assumed
   Health: healthy|changing|problem|unknown
-  Platform: kubernetes|harvester|openshift|cluster-api
+  Platform: kubernetes|harvester|openshift|cluster-api|talos
   Cost: none|downtime|loses-state|unknown|refused
   Range: {minSeconds: Int, maxSeconds: Int|null}
   Notes: {notes: [Text], noteCodes: [Text|null]}

@@ -22,6 +22,7 @@
 #include "cli/output/prose.h"
 #include "cli/output/text.h"
 #include "cli/placement/drain_tables.h"
+#include "cli/placement/time_limit_text.h"
 #include "migration/remedy/advice.h"
 #include "rehearsal/causes.h"
 
@@ -203,7 +204,7 @@ boost::json::value comparison_json(const check::Comparison& comparison) {
 std::string check_headline(const check::Evaluation& input, const check::Report& report,
                            bool is_filtered, const TableStyle& style) {
     return check_verdict(input, report, is_filtered, style) + blocker_summary(report, style) +
-           platform_line(input.drain(), false, style);
+           platform_line(input.drain(), false, style) + time_limits_text(input.drain(), style);
 }
 
 std::string findings_text(std::string head, std::string_view command,

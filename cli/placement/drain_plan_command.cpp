@@ -17,7 +17,6 @@
 #include <fmt/format.h>
 
 #include "base/text/described_json.h"
-#include "base/text/duration.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/json_parts.h"
 #include "cli/output/progress.h"
@@ -36,6 +35,7 @@
 #include "cli/session/printed_commands.h"
 #include "migration/diagnosis/action_commands.h"
 #include "rehearsal/plan/drain_plan.h"
+#include "rehearsal/time_text.h"
 
 namespace scout::cli {
 namespace {
@@ -48,7 +48,7 @@ json::value json_seconds(const std::optional<seconds>& time) {
 }
 
 std::string time_text(const std::optional<seconds>& time) {
-    return time ? age_text(*time) : "-";
+    return time ? rehearsal::estimate_text(time->count()) : "-";
 }
 
 /// Blockers and shutdowns quote names and messages, which may hold any bytes.
@@ -146,7 +146,7 @@ Cell drain_verdict(const rehearsal::DrainPlan& plan) {
                                  plan.takes == seconds{0} || has_strategy(InDrain::shut_down) ||
                                          has_strategy(InDrain::awaited)
                                      ? ""
-                                     : " in about " + age_text(plan.takes));
+                                     : " in about " + rehearsal::estimate_text(plan.takes.count()));
     if (has_strategy(InDrain::shut_down) || has_strategy(InDrain::awaited)) {
         return {.text = can + ", but not by a drain alone", .tone = Tone::doubtful};
     }
@@ -213,8 +213,16 @@ std::string with_vm_rows(const std::string& above, const rehearsal::DrainPlan& p
     }
 }
 
+std::string fail_on_hint(const rehearsal::DrainPlan& plan, const TableStyle& style) {
+    return plan.rehearsal.blockers.empty() ? ""
+                                           : prose(
+                                                 "The exit code is 0. To stop a script at a "
+                                                 "blocked drain, add --fail-on error.",
+                                                 style);
+}
+
 /// `code` is the exit code on complete input.
-std::string drain_table(const rehearsal::DrainPlan& plan, int code,
+std::string drain_table(const rehearsal::DrainPlan& plan, int code, bool has_fail_on,
                         const migration::PrintedCommands& commands, const TableStyle& style) {
     if (!style.headers) {
         return drain_rows(plan, plan.steps.size()).text(style);
@@ -236,6 +244,7 @@ std::string drain_table(const rehearsal::DrainPlan& plan, int code,
     }
     const auto head = prose(verdict.text, style, 0, verdict.tone) +
                       blocker_counts(blockers, style) + prose("Plan: " + summary(plan), style) +
+                      (has_fail_on || style.incomplete ? "" : fail_on_hint(plan, style)) +
                       durations_text(plan.rehearsal, style);
     const auto tail =
         targeted_commands(plan, commands, style) + (notes.empty() ? "" : "\n" + notes);
@@ -277,9 +286,9 @@ int drain_plan_command(Session& session, const DrainPlanOptions& options) {
         plan->rehearsal.verdict = rehearsal::Verdict::unknown;
         code = options.fail_on ? exit_code::unknown : code;
     }
-    const auto table = [code, commands = printed_commands(session.input())](
+    const auto table = [code, &options, commands = printed_commands(session.input())](
                            const rehearsal::DrainPlan& each, const TableStyle& style) {
-        return drain_table(each, code, commands, style);
+        return drain_table(each, code, options.fail_on.has_value(), commands, style);
     };
     return session.show(*plan, &drain_json, table, code);
 }

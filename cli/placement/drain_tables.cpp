@@ -2,7 +2,6 @@
 #include "cli/placement/drain_tables.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,13 +15,15 @@
 #include <fmt/format.h>
 
 #include "base/text/byte_text.h"
-#include "base/text/duration.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
 #include "cli/placement/forecast_text.h"
+#include "cli/placement/time_limit_text.h"
 #include "cluster/platform/platforms.h"
 #include "migration/remedy/advice.h"
 #include "rehearsal/causes.h"
+#include "rehearsal/plan/time_limits.h"
+#include "rehearsal/time_text.h"
 
 namespace scout::cli {
 namespace {
@@ -41,7 +42,7 @@ Cell drain_result(DrainVerdict verdict) {
 }
 
 std::string drain_time(std::int64_t count) {
-    return age_text(std::chrono::seconds{count});
+    return rehearsal::estimate_text(count);
 }
 
 std::string omitted_steps(std::size_t count, const TableStyle& style) {
@@ -89,6 +90,9 @@ void add_entries(CaseGroups groups, bool blocks, bool evicts_vms, std::vector<Ca
 }
 
 std::string shutdown_course(const rehearsal::Shutdown& shutdown) {
+    if (shutdown.planned) {
+        return " As you asked, " + shutdown.reason + ".";
+    }
     if (shutdown.forced) {
         return " Its migration fails, so the upgrade stops it.";
     }
@@ -168,6 +172,40 @@ std::string forced_stops_text(const std::vector<rehearsal::Shutdown>& shutdowns)
                        others == 0 ? "" : fmt::format(", and shuts down {} more", others));
 }
 
+/// Without the nodes that exceed the deadline.
+std::vector<rehearsal::Blocker> lasting_blockers(const rehearsal::Rehearsal& answer) {
+    auto out = answer.blockers;
+    std::erase_if(out, [](const auto& each) { return each.cause == rehearsal::deadline_cause; });
+    return out;
+}
+
+/// For a drain that does not complete. `drain` is "drain of 3 nodes".
+std::string incomplete_headline(const rehearsal::Rehearsal& answer, const std::string& drain,
+                                const TableStyle& style) {
+    const auto blockers = lasting_blockers(answer);
+    std::size_t late = 0;
+    for (const auto& overrun : answer.overruns) {
+        late += overrun.kind <= rehearsal::Overrun::Kind::assumed ? overrun.nodes.size() : 0;
+    }
+    if (answer.verdict == DrainVerdict::unknown) {
+        const auto forecast =
+            late == 0 ? "its migrations would take about " + drain_time(answer.seconds)
+                      : fmt::format("{} may exceed the deadline", count_of(late, "node"));
+        return prose(fmt::format("It is unknown whether the {} completes; {}", drain,
+                                 blockers.empty() ? forecast
+                                                  : who_blocks(blockers) + " it in the simulation"),
+                     style, 0, Tone::doubtful) +
+               blocker_counts(blockers, style);
+    }
+    const auto text = blockers.empty()
+                          ? fmt::format("The {} would exceed the deadline on {}", drain,
+                                        count_of(answer.blockers.size(), "node"))
+                          : fmt::format("{} the {}", who_blocks(blockers), drain);
+    return prose(text + first_blocker_text(blockers.empty() ? answer.blockers : blockers), style, 0,
+                 Tone::bad) +
+           blocker_counts(blockers, style);
+}
+
 std::string rehearsal_headline(const rehearsal::Rehearsal& answer, const TableStyle& style) {
     std::size_t nodes = 0;
     std::size_t migrations = 0;
@@ -176,20 +214,9 @@ std::string rehearsal_headline(const rehearsal::Rehearsal& answer, const TableSt
         migrations += step.migrations.size();
     }
     const auto drain = fmt::format("drain of {}", count_of(nodes, "node"));
-    const auto time = "about " + drain_time(answer.seconds);
-    if (answer.verdict == DrainVerdict::unknown) {
-        return prose(fmt::format("It is unknown whether the {} completes; {}", drain,
-                                 answer.blockers.empty()
-                                     ? "its migrations would take " + time
-                                     : who_blocks(answer.blockers) + " it in the simulation"),
-                     style, 0, Tone::doubtful) +
-               blocker_counts(answer.blockers, style);
-    }
-    if (answer.verdict == DrainVerdict::blocks) {
-        const auto place = first_blocker_text(answer.blockers);
-        return prose(fmt::format("{} the {}{}", who_blocks(answer.blockers), drain, place), style,
-                     0, Tone::bad) +
-               blocker_counts(answer.blockers, style);
+    const auto time = "about " + drain_time(answer.total_seconds);
+    if (answer.verdict != DrainVerdict::completes) {
+        return incomplete_headline(answer, drain, style);
     }
     if (std::ranges::any_of(answer.shutdowns, &rehearsal::Shutdown::forced)) {
         return prose(fmt::format("The {} {}", drain, forced_stops_text(answer.shutdowns)), style, 0,
@@ -203,8 +230,9 @@ std::string rehearsal_headline(const rehearsal::Rehearsal& answer, const TableSt
     }
     return prose(fmt::format("The {} completes in {}{}", drain, time, caveat), style, 0,
                  caveat.empty() ? Tone::good : Tone::doubtful) +
-           prose(fmt::format("That is the time for {}, without the time to upgrade the nodes.",
-                             count_of(migrations, "migration")),
+           prose(fmt::format("That is the time for {}, {} the time to upgrade the nodes.",
+                             count_of(migrations, "migration"),
+                             answer.total_seconds == answer.seconds ? "without" : "and"),
                  style);
 }
 
@@ -345,6 +373,12 @@ std::vector<CauseEntry> drain_entries(const std::vector<rehearsal::Blocker>& blo
 
 std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
                           const TableStyle& style) {
+    if (answer.is_own_drain) {
+        return prose(
+            "This assumes that 'scoutctl drain --stop-unmovable' empties the nodes. Add --platform "
+            "if a platform drains them.",
+            style);
+    }
     const auto* platform = cluster::find_platform(answer.platform);
     const bool is_plain = answer.platform == "kubernetes" && answer.surge == 0;
     if (platform == nullptr || !answer.is_upgrade || (is_plain && !always)) {
@@ -354,7 +388,7 @@ std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
                                          : fmt::format(", with {} added before each step",
                                                        count_of(answer.surge, "new node"));
     const auto remark = fmt::format("{}{}", platform->unchecked,
-                                    answer.blockers.empty() ? "" : platform->if_blocked);
+                                    lasting_blockers(answer).empty() ? "" : platform->if_blocked);
     return prose(fmt::format("Assumed platform: {}{}. Use {} for another.{}", platform->title,
                              surge, answer.surge == 0 ? "--platform" : "--platform or --surge",
                              remark.empty() ? "" : " " + remark),
@@ -363,20 +397,30 @@ std::string platform_line(const rehearsal::Rehearsal& answer, bool always,
 
 std::string rehearsal_summary(const rehearsal::Rehearsal& answer, const TableStyle& style) {
     return rehearsal_headline(answer, style) + platform_line(answer, true, style) +
-           durations_text(answer, style);
+           time_limits_text(answer, style) + durations_text(answer, style);
 }
 
 std::string rehearsal_table(const rehearsal::Rehearsal& answer, const TableStyle& style) {
-    auto entries = with_not_converging(
-        drain_entries(answer.blockers, answer.shutdowns, answer.evicts_vms), answer);
+    auto entries = overrun_entries(answer);
+    for (auto& entry : with_not_converging(
+             drain_entries(lasting_blockers(answer), answer.shutdowns, answer.evicts_vms),
+             answer)) {
+        entries.push_back(std::move(entry));
+    }
+    std::ranges::stable_partition(entries, [](const auto& each) { return each.tone == Tone::bad; });
+    auto unknowns = answer.unknowns;
+    std::erase_if(unknowns, [&answer](const auto& text) { return is_overrun(answer, text); });
     for (const auto& warning : answer.warnings) {
+        if (is_overrun(answer, warning.text)) {
+            continue;
+        }
         add_sentence(entries,
                      fmt::format("{} ({})", warning.is_note() ? "Note" : "Warning",
                                  warning.cause.empty() ? warning.code : warning.cause),
                      warning.text);
     }
     return with_step_rows(drain_screen(rehearsal_summary(answer, style), std::move(entries),
-                                       answer.unknowns, order_section(answer, style), style),
+                                       unknowns, order_section(answer, style), style),
                           {"STEP", "NODES", "RESULT", "MIGRATIONS", "DURATION", "TARGETS"},
                           answer.steps, style);
 }

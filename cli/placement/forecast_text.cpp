@@ -2,18 +2,17 @@
 #include "cli/placement/forecast_text.h"
 
 #include <array>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "base/text/byte_text.h"
-#include "base/text/duration.h"
 #include "cli/output/cause_entries.h"
 #include "cli/output/prose.h"
 #include "cli/output/style.h"
@@ -21,12 +20,13 @@
 #include "migration/remedy/advice.h"
 #include "rehearsal/durations.h"
 #include "rehearsal/rehearsal.h"
+#include "rehearsal/time_text.h"
 
 namespace scout::cli {
 namespace {
 
 std::string forecast_time(std::int64_t count) {
-    return age_text(std::chrono::seconds{count});
+    return rehearsal::estimate_text(count);
 }
 
 std::string time_range_text(const rehearsal::TimeRange& range) {
@@ -45,6 +45,19 @@ std::string bases_text(const std::map<rehearsal::Basis, std::size_t>& counts) {
                             counts.size() == 1 ? "" : fmt::format(" ({})", count));
     }
     return text;
+}
+
+/// Empty unless the range is wide, and better evidence would narrow it.
+std::string_view narrowing_hint(const rehearsal::TimeRange& range,
+                                const std::map<rehearsal::Basis, std::size_t>& counts) {
+    constexpr std::int64_t least_spread = 900;
+    if (range.max_seconds && *range.max_seconds < (3 * range.min_seconds) + least_spread) {
+        return {};
+    }
+    if (counts.contains(rehearsal::Basis::assumed)) {
+        return " To narrow the range, migrate a few typical VMs first, or add --measure.";
+    }
+    return counts.contains(rehearsal::Basis::cluster) ? " To narrow the range, add --measure." : "";
 }
 
 CauseEntry not_converging_entry(const rehearsal::Rehearsal& answer, bool certain) {
@@ -110,8 +123,8 @@ std::string durations_text(const rehearsal::Rehearsal& answer, const TableStyle&
     if (counts.empty()) {
         return {};
     }
-    return prose(fmt::format("Migration time: {}, based on {}.", time_range_text(answer.range),
-                             bases_text(counts)),
+    return prose(fmt::format("Migration time: {}, based on {}.{}", time_range_text(answer.range),
+                             bases_text(counts), narrowing_hint(answer.range, counts)),
                  style) +
            disk_copies_text(copies, style) +
            (answer.moves_disks && !copies.empty()

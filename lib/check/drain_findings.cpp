@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <array>
+#include <cstddef>
 #include <set>
 #include <string>
 #include <string_view>
@@ -18,6 +20,7 @@
 #include "migration/remedy/advice.h"
 #include "migration/remedy/remedy.h"
 #include "rehearsal/causes.h"
+#include "rehearsal/plan/time_limits.h"
 #include "rehearsal/rehearsal.h"
 #include "rehearsal/shutdown_harm.h"
 
@@ -69,6 +72,9 @@ Problem hold_problem(const rehearsal::Blocker& blocker, const std::string& objec
 
 void find_drain_blockers(const Evaluation& input, Findings& out) {
     for (const auto& blocker : input.drain().blockers) {
+        if (blocker.cause == rehearsal::deadline_cause) {
+            continue;  // See find_overruns().
+        }
         if (const auto& object = blocker.object) {
             out.add(hold_problem(blocker, *object, out.roots()), *object);
             continue;
@@ -83,20 +89,58 @@ void find_drain_blockers(const Evaluation& input, Findings& out) {
         }
         out.add(std::move(problem), blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
     }
+}
+
+std::string_view shutdown_effect(const rehearsal::Shutdown& shutdown) {
+    if (shutdown.planned) {
+        return shutdown.reason;
+    }
+    if (shutdown.forced) {
+        return "its migration would fail and the upgrade would stop it";
+    }
+    return shutdown.stays_off ? "a drain would shut it down. It stays off until you start it"
+                              : "a drain would shut it down";
+}
+
+void find_drain_shutdowns(const Evaluation& input, Findings& out) {
     for (const auto& shutdown : input.drain().shutdowns) {
         auto problem =
-            shutdown.forced
-                ? with_cause(Code::platform_stops_vm, shutdown.cause, "VM",
-                             "its migration would fail and the upgrade would stop it")
-                : with_cause(Code::drain_shuts_down, shutdown.cause, "VM",
-                             shutdown.stays_off
-                                 ? "a drain would shut it down. It stays off until you start it"
-                                 : "a drain would shut it down");
+            with_cause(shutdown.forced ? Code::platform_stops_vm : Code::drain_shuts_down,
+                       shutdown.cause, "VM", shutdown_effect(shutdown));
         problem.code = rehearsal::harms_disk(shutdown) ? Code::platform_stops_vm : problem.code;
         problem.evidence = shutdown.evidence;
         problem.advice = remedy::advice_of(shutdown);
         problem.root = out.roots().lost_node_of(shutdown.vmi);
         out.add_vm(std::move(problem), shutdown.vmi);
+    }
+}
+
+void find_overruns(const Evaluation& input, Findings& out) {
+    struct Row {
+        Code code;
+        std::string_view cause;
+        std::string_view summary;
+    };
+    using rehearsal::deadline_cause;
+    // In the order of Overrun::Kind.
+    constexpr auto rows = std::to_array<Row>(
+        {{Code::drain_blocked, deadline_cause, "a drain that exceeds the deadline"},
+         {Code::not_checked, deadline_cause, "a drain that may exceed the deadline"},
+         {Code::not_checked, deadline_cause, "a drain that may exceed the deadline"},
+         {Code::drain_may_block, deadline_cause, "a drain that may exceed the deadline"},
+         {Code::drain_waits, deadline_cause, "a drain that goes on after the deadline"},
+         {Code::drain_may_block, rehearsal::window_cause, "a step that fits no window"}});
+    for (const auto& overrun : input.drain().overruns) {
+        const auto& row = rows.at(static_cast<std::size_t>(overrun.kind));
+        for (const auto& [node, time] : overrun.nodes) {
+            out.add({.code = row.code,
+                     .cause = std::string{row.cause},
+                     .summary = std::string{row.summary},
+                     .text = overrun.text,
+                     .remedy = {.text = overrun.fix},
+                     .evidence = {time}},
+                    "node/" + node);
+        }
     }
 }
 
@@ -237,8 +281,9 @@ void find_drain_risks(const Evaluation& input, Findings& out) {
         vms.insert(vm.vmi);
     }
     for (const auto& warning : input.drain().warnings) {
-        if (warning.code == cluster::node_condition_code) {
-            continue;  // The node has the finding node-unhealthy.
+        if (warning.code == cluster::node_condition_code ||
+            rehearsal::is_overrun(input.drain(), warning.text)) {
+            continue;  // The node has a finding of its own.
         }
         auto problem = drain_risk(warning);
         // The text names the budgets. A risk to more VMs than it names is one of the cluster.
@@ -295,9 +340,9 @@ bool all_keep_failing(const std::vector<std::string>& names, const Findings& fin
 void find_drain_unknowns(const Evaluation& input, Findings& out) {
     // Both rehearsals return the items of input.missing unchanged.
     std::set<std::string_view> seen(input.missing.begin(), input.missing.end());
-    const auto add = [&out, &seen](const auto& answer) {
+    const auto add = [&input, &out, &seen](const auto& answer) {
         for (const auto& text : answer.unknowns) {
-            if (!seen.insert(text).second) {
+            if (!seen.insert(text).second || rehearsal::is_overrun(input.drain(), text)) {
                 continue;
             }
             const auto names = answer.unknown_subjects.find(text);
@@ -325,6 +370,8 @@ void find_drain_unknowns(const Evaluation& input, Findings& out) {
 
 void find_drain_problems(const Evaluation& input, Findings& out) {
     find_drain_blockers(input, out);
+    find_drain_shutdowns(input, out);
+    find_overruns(input, out);
     find_limited_reach(input, out);
     find_drain_risks(input, out);
     find_lost_failover(input, out);

@@ -31,7 +31,7 @@ constexpr const char* rule_causes =
     // Drains
     "budget-ignored cordoned-target dirty-rate drain may-not-converge migrating no-controller "
     "other-choice paused-pool quota-raised replica-eviction targets terminating timed-out "
-    "volume-offline "
+    "volume-offline window "
     // Upgrades of KubeVirt
     "batch-size downgrade evicted eviction image-volume machine-type no-node not-converging "
     "rollout run-strategy skips-minor unknown-version upgrade "

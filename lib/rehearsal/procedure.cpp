@@ -143,6 +143,15 @@ UpgradeSteps pools_at_once(const cluster::Objects& objects, const Nodes& nodes,
     return out;
 }
 
+/// `platform` is null if it does not drain the nodes.
+cluster::DrainDeadline chosen_deadline(const cluster::Platform* platform, const Choices& choices) {
+    auto out = platform == nullptr ? cluster::DrainDeadline{} : platform->deadline;
+    if (const auto time = choices.drain_deadline) {
+        out.seconds = time->count();
+    }
+    return out;
+}
+
 }  // namespace
 
 std::string_view unavailability(const kube::Node& node, bool counts_conditions) {
@@ -184,8 +193,10 @@ Result<Procedure> procedure_of(const cluster::Objects& objects, const Choices& c
     if (auto checked = check_ignored_budgets(choices.ignored_budgets, objects); !checked) {
         return fail(std::move(checked.error()));
     }
-    // Only `scoutctl drain` moves disks, and it does not follow the platform's procedure.
-    if (is_upgrade && choices.disks.move) {
+    // Only `scoutctl drain` moves disks and stops what it cannot move. It does not follow the
+    // platform's procedure.
+    const bool is_own_drain = choices.stop_unmovable && !is_chosen && !choices.surge;
+    if (is_own_drain || (is_upgrade && choices.disks.move)) {
         platform = Procedure{}.platform;
     }
     is_upgrade = is_upgrade || is_chosen;
@@ -194,7 +205,12 @@ Result<Procedure> procedure_of(const cluster::Objects& objects, const Choices& c
                      .surge = choices.surge.value_or(is_upgrade ? platform->surge : 0),
                      .ignored_budgets = choices.ignored_budgets,
                      .skips_drain = is_upgrade && platform->stops_vms && objects.nodes.size() == 1,
-                     .disks = choices.disks};
+                     .disks = choices.disks,
+                     .deadline = chosen_deadline(is_upgrade ? platform : nullptr, choices),
+                     .stop = {choices.stop.begin(), choices.stop.end()},
+                     .skip = {choices.skip.begin(), choices.skip.end()},
+                     .stop_unmovable = choices.stop_unmovable,
+                     .is_own_drain = is_own_drain};
 }
 
 Steps steps_of(const std::vector<std::size_t>& nodes, std::size_t at_once) {

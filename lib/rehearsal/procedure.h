@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,13 @@ struct Procedure {
     std::vector<std::string> ignored_budgets = {};  ///< as in Choices
     bool skips_drain = false;  ///< the upgrade of a single node only stops its VMs
     DiskChoice disks = {};
+    cluster::DrainDeadline deadline = {};
+    // As in Choices.
+    std::set<std::string> stop = {};
+    std::set<std::string> skip = {};
+    bool stop_unmovable = false;
+    /// `scoutctl drain` empties the nodes. It moves VMs first, whatever their eviction strategy.
+    bool is_own_drain = false;
 
     [[nodiscard]] bool stops_vms() const { return is_upgrade && platform->stops_vms; }
 };

@@ -31,7 +31,10 @@ constexpr auto platform_table = std::to_array<Platform>({
      .title = "OpenShift",
      .node_key = "machineconfiguration.openshift.io/currentConfig",
      .order = NodeOrder::by_pool,
-     .waiting_taint = "UpdateInProgress"},
+     .waiting_taint = "UpdateInProgress",
+     .deadline = {.seconds = 3600,
+                  .effect = "OpenShift then reports an error, and keeps draining.",
+                  .is_retried = true}},
     // Rancher has Cluster API's objects, but it upgrades its machines in place.
     {.name = "kubernetes", .title = "Kubernetes", .node_key = "rke.cattle.io/machine"},
     // kubernetes-sigs/cluster-api: the default strategy of a MachineDeployment, and
@@ -44,7 +47,21 @@ constexpr auto platform_table = std::to_array<Platform>({
      .surge = 1,
      .drain_label = "cluster.x-k8s.io/drain",
      .if_blocked = "If the Machine has a drain timeout, Cluster API then deletes it with the VMs "
-                   "that are still on it."},
+                   "that are still on it.",
+     .deadline = {.setting = "the Machines' nodeDrainTimeoutSeconds",
+                  .effect = "Cluster API then deletes the machine with the VMs that are still on "
+                            "it."}},
+    // siderolabs/talos: cmd/talosctl/cmd/talos/upgrade.go, and Drain() in pkg/kubernetes for the
+    // older upgrade API.
+    {.name = "talos",
+     .title = "Talos",
+     .os_image = "Talos",
+     .if_blocked = "Before 1.13, Talos ends a blocked drain after 5 minutes, and reboots the node "
+                   "with its VMs.",
+     .deadline = {.seconds = 300,
+                  .setting = "--drain-timeout of 'talosctl upgrade'",
+                  .effect = "Talos then fails the upgrade. Before 1.13, it has no setting for the "
+                            "deadline, and reboots the node with the VMs that are still on it."}},
 });
 
 bool has_node_key(const Objects& objects, std::string_view key) {
@@ -56,6 +73,13 @@ bool has_node_key(const Objects& objects, std::string_view key) {
     return std::ranges::any_of(objects.nodes, as_label) ||
            (objects.scheduling != nullptr &&
             std::ranges::any_of(objects.scheduling->rooms, as_annotation));
+}
+
+bool has_os_image(const Objects& objects, std::string_view start) {
+    return !start.empty() && objects.scheduling != nullptr &&
+           std::ranges::any_of(objects.scheduling->rooms, [start](const NodeRoom& node) {
+               return node.os_image.view().starts_with(start);
+           });
 }
 
 }  // namespace
@@ -71,7 +95,7 @@ const Platform* find_platform(std::string_view name) {
 
 const Platform& recognise_platform(const Objects& objects) {
     for (const auto& platform : platform_table) {
-        if (has_node_key(objects, platform.node_key)) {
+        if (has_node_key(objects, platform.node_key) || has_os_image(objects, platform.os_image)) {
             return platform;
         }
     }

@@ -18,11 +18,21 @@ enum class NodeOrder : std::uint8_t {
     by_pool,              ///< all MachineConfigPools at once, each by zone and then by age
 };
 
+/// The time that an upgrade tool allows for one node's drain.
+struct DrainDeadline {
+    std::int64_t seconds = 0;  ///< 0: there is none
+    std::string_view setting = "the drain timeout of your upgrade tool";
+    /// Sentences on what happens after it.
+    std::string_view effect = "The upgrade tool then fails, or goes on with the VMs on the node.";
+    bool is_retried = false;  ///< the drain goes on
+};
+
 struct Platform {
     std::string_view name;   ///< in --platform and in JSON
     std::string_view title;  ///< in sentences
     /// The key of a label or annotation on its nodes.
     std::string_view node_key = {};
+    std::string_view os_image = {};  ///< how its nodes' osImage begins
     NodeOrder order = NodeOrder::any;
     /// The key of the PreferNoSchedule taint on nodes that wait for their upgrade.
     std::string_view waiting_taint = {};
@@ -38,6 +48,7 @@ struct Platform {
     std::string_view drain_label = {};
     std::string_view unchecked = {};   ///< a sentence on what else can prevent its upgrade
     std::string_view if_blocked = {};  ///< a sentence on how a blocked drain can end
+    DrainDeadline deadline = {};       ///< by default
 };
 
 /// Each name once.

@@ -219,6 +219,22 @@ constexpr auto drain_rows = std::to_array<Cause>({
      .summary = "a label that exempts it from the drain",
      .fix = "remove the label cluster.x-k8s.io/drain from the VM's template, its VMI and its "
             "launcher pod"},
+    {.key = "deadline",
+     .summary = "a drain that exceeds the deadline",
+     .fix = "raise the drain timeout of the upgrade tool"},
+
+    // The user has named the VM.
+    {.key = "stop-requested",
+     .summary = "a stop that was asked for",
+     .fix = "to keep the VM running, remove it from --stop",
+     .state = "named by --stop"},
+    {.key = "skipped",
+     .summary = "a place on its node during the upgrade",
+     .fix = "to shut the VM down cleanly, name it with --stop instead",
+     .state = "named by --skip"},
+    {.key = "stop-refused",
+     .summary = "a stop that is refused",
+     .fix = "remove the reason for the refusal, or let the VM migrate"},
 
     // The eviction is refused.
     {.key = "budget",

@@ -50,8 +50,10 @@ bool protects_one_vm(const cluster::DisruptionBudget& budget) {
            budget.pods->labels.contains("kubevirt.io/created-by");
 }
 
-void take_strategy(const kube::KubeVirt* kubevirt, Workload& vm) {
-    vm.in_drain = cluster::in_drain(*vm.vmi, kubevirt);
+void take_strategy(const kube::KubeVirt* kubevirt, const Procedure& procedure, Workload& vm) {
+    vm.in_drain = procedure.is_own_drain && !cluster::is_guest_cluster_node(*vm.vmi)
+                      ? cluster::InDrain::moved
+                      : cluster::in_drain(*vm.vmi, kubevirt);
     vm.strategy = to_string(cluster::eviction_strategy(*vm.vmi, kubevirt));
     if (vm.in_drain == cluster::InDrain::unknown) {
         vm.doubts.emplace_back("its eviction strategy is not known without the KubeVirt object");
@@ -168,7 +170,8 @@ Model::Model(const cluster::Objects& objects, Arrival arrival,
       is_provider_down_(is_guest_provider_down(*objects.scheduling)),
       fits_(view_, after, map, procedure_),
       failures_(objects),
-      obstacles_(objects, &view_.index()) {
+      obstacles_(objects, &view_.index()),
+      guard_(objects, map) {
     for (std::size_t i = 0; i < node_count(); ++i) {
         nodes_.emplace(node_name(i), i);
     }
@@ -253,7 +256,7 @@ void Model::add_vms() {
         vm.vmi = &vmi;
         vm.launcher = launcher;
         if (arrival_ == Arrival::migration) {
-            take_strategy(view_.index().kubevirt(), vm);
+            take_strategy(view_.index().kubevirt(), procedure_, vm);
         }
         vm.restarts = vmi.controlled && !manual.contains({vmi.meta.space.view(), vmi.meta.name});
         add_obstacles(vm);

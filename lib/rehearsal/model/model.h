@@ -10,6 +10,7 @@
 
 #include "cluster/disks/disk_planner.h"
 #include "cluster/evacuation/vm_protection.h"
+#include "cluster/guard/guard.h"
 #include "cluster/placement/vm_obstacles.h"
 #include "rehearsal/model/node_fits.h"
 #include "rehearsal/model/workload.h"
@@ -34,6 +35,7 @@ public:
     [[nodiscard]] const std::vector<Workload>& workloads() const { return workloads_; }
     [[nodiscard]] const Procedure& procedure() const { return procedure_; }
     [[nodiscard]] const cluster::Forecasts& forecasts() const { return failures_.forecasts(); }
+    [[nodiscard]] const cluster::Guard& guard() const { return guard_; }
     [[nodiscard]] const NodeFits& node_fits() const { return fits_; }
     [[nodiscard]] std::size_t node_count() const { return cluster().nodes.size(); }
     [[nodiscard]] const std::string& node_name(std::size_t node) const {
@@ -85,6 +87,7 @@ private:
     NodeFits fits_;
     cluster::FailedMigrations failures_;
     cluster::Obstacles obstacles_;
+    cluster::Guard guard_;
     std::optional<cluster::DiskPlanner> disk_planner_;
     std::deque<cluster::DiskPlan> disk_plans_;
     std::unordered_map<std::string_view, std::size_t> nodes_;

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "base/text/duration.h"
 #include "rehearsal/plan/drain_plan.h"
+#include "rehearsal/time_text.h"
 
 namespace scout::rehearsal {
 
@@ -66,8 +66,8 @@ std::string summary(const DrainPlan& plan) {
     auto text = "a drain migrates " + std::to_string(leave) + " of " +
                 std::to_string(plan.steps.size()) + (plan.steps.size() == 1 ? " VM" : " VMs");
     if (leave > untimed) {
-        text += ", in about " + age_text(takes) + " with " + std::to_string(plan.at_once) +
-                " in parallel";
+        text += ", in about " + estimate_text(takes.count()) + " with " +
+                std::to_string(plan.at_once) + " in parallel";
     }
     text += others_text(untimed, std::move(others), std::move(number));
     return text + (plan.none_begins.empty() ? "" : "; " + plan.none_begins);

@@ -128,6 +128,10 @@ public:
     void complete(Shutdown& shutdown) {
         const auto& vm = *vms_.at(shutdown.vmi);
         auto fix = shutdown_fix(vm, shutdown);
+        if (shutdown.planned) {
+            remedy::set_advice(shutdown, adviser_.advise(std::move(fix)));
+            return;
+        }
         shutdown.stays_off = !shutdown.forced && vm.stop_cause.empty() && stays_off(vm);
         if (shutdown.stays_off) {
             fix.alternatives.push_back(
@@ -149,7 +153,7 @@ private:
     }
 
     [[nodiscard]] Remedy shutdown_fix(const Workload& vm, const Shutdown& shutdown) {
-        if (shutdown.forced || shutdown.cause == "pinned") {
+        if (shutdown.forced || shutdown.planned || shutdown.cause == "pinned") {
             return remedy_for(vm, {.vmi = shutdown.vmi,
                                    .node = shutdown.node,
                                    .reasons = {},

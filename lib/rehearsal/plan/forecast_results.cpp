@@ -95,7 +95,8 @@ void add_not_converging(const Model& model, const migration::PrintedCommands& co
     std::optional<cluster::TuneCommands> tunes;
     const cluster::Adviser adviser(model.objects(), commands);
     for (const auto& vm : model.workloads()) {
-        if (vm.converges || !vm.migrates() || !vm.obstacles.empty() || !drained.contains(vm.home)) {
+        if (vm.converges || !vm.migrates() || !vm.obstacles.empty() || !drained.contains(vm.home) ||
+            model.procedure().stop.contains(vm.name) || model.procedure().skip.contains(vm.name)) {
             continue;
         }
         const auto forecast = model.forecast(vm, vm.disks == nullptr ? 0 : vm.disks->bytes());

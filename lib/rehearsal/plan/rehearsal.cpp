@@ -19,6 +19,7 @@
 #include "rehearsal/plan/forecast_results.h"
 #include "rehearsal/plan/platform_holds.h"
 #include "rehearsal/plan/target_warnings.h"
+#include "rehearsal/plan/time_limits.h"
 #include "rehearsal/rolling/rolling_drain.h"
 
 namespace scout::rehearsal {
@@ -118,12 +119,15 @@ std::string scarce_nodes_text(const Model& model, const std::vector<std::string>
                        names.size(), model.node_count(), cluster::first_names(names, 3));
 }
 
-Order summary_of(const Rehearsal& rehearsal) {
+Order summary_of(const Rehearsal& rehearsal, const cluster::DrainDeadline& deadline) {
     Order out{
         .nodes = {}, .verdict = rehearsal.verdict, .migrations = 0, .seconds = rehearsal.seconds};
     for (const auto& step : rehearsal.steps) {
         out.nodes.insert(out.nodes.end(), step.nodes.begin(), step.nodes.end());
         out.migrations += step.migrations.size();
+        if (deadline.seconds > 0 && !deadline.is_retried && step.seconds > deadline.seconds) {
+            out.verdict = worse(out.verdict, Verdict::unknown);
+        }
         for (const auto& each : step.migrations) {
             out.disk_bytes += each.disk_bytes.value_or(0);
         }
@@ -174,10 +178,11 @@ std::optional<Order> better_order(const Model& model, const NodeOrder& given, st
     const auto rank = [](const Order& order) {
         return std::tuple{order.verdict == Verdict::unknown, order.disk_bytes, order.migrations};
     };
-    auto best = summary_of(result);
+    const auto& deadline = model.procedure().deadline;
+    auto best = summary_of(result, deadline);
     bool found = false;
     for (const auto& order : orders_to_try(model, given, result)) {
-        auto other = summary_of(simulate(model, steps_of(order, at_once), Reasons::skip));
+        auto other = summary_of(simulate(model, steps_of(order, at_once), Reasons::skip), deadline);
         if (other.verdict != Verdict::blocks &&
             (best.verdict == Verdict::blocks || rank(other) < rank(best))) {
             best = std::move(other);
@@ -247,8 +252,9 @@ Result<Rehearsal> rehearse(const cluster::Objects& objects, const Options& optio
     complete(model, steps, options.missing, out);
     add_fixes(model, map, options.commands, out.blockers, &out.shutdowns);
     add_platform_holds(model, planned, options, out);
-    add_forecasts(model, cluster::move_limits(cluster::kubevirt_in_force(objects.kubevirts)),
-                  options.commands, out);
+    const auto limits = cluster::move_limits(cluster::kubevirt_in_force(objects.kubevirts));
+    add_forecasts(model, limits, options.commands, out);
+    add_time_limits(*procedure, options.choices, limits, out);
     return out;
 }
 

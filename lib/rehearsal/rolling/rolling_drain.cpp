@@ -19,9 +19,12 @@
 #include "rehearsal/model/blockers.h"
 #include "rehearsal/model/state.h"
 #include "rehearsal/model/vm_stops.h"
+#include "rehearsal/stop_review.h"
 
 namespace scout::rehearsal {
 namespace {
+
+constexpr std::string_view skipped_cause = "skipped";
 
 class RollingDrain {
 public:
@@ -47,7 +50,8 @@ public:
         out_.surge = model_.procedure().surge;
         out_.evicts_vms = !model_.procedure().stops_vms();
         out_.moves_disks = model_.procedure().disks.move;
-        out_.is_upgrade = model_.procedure().is_upgrade && !out_.moves_disks;
+        out_.is_own_drain = model_.procedure().is_own_drain;
+        out_.is_upgrade = model_.procedure().is_upgrade && !out_.moves_disks && !out_.is_own_drain;
     }
 
     void drain(const std::vector<std::size_t>& nodes) {
@@ -57,8 +61,10 @@ public:
             finish_migrations(nodes);
         }
         auto left = begin_step(nodes);
-        if (model_.procedure().stops_vms()) {
+        if (model_.procedure().stops_vms() || model_.procedure().is_own_drain) {
             evict_all(left, Role::vm);
+        }
+        if (model_.procedure().stops_vms() && !model_.procedure().stop_unmovable) {
             std::erase_if(left, [this](std::size_t each) { return force_stop(each); });
         }
         evict_all(left, std::nullopt);
@@ -160,6 +166,7 @@ private:
         }
         budgets_.begin_step(nodes);
         auto left = leaving(nodes);
+        std::erase_if(left, [this](std::size_t each) { return follow_choice(each); });
         for (const auto each : left) {
             check_departure(each);
         }
@@ -382,6 +389,81 @@ private:
         return true;
     }
 
+    /// Whether --stop or --skip names the VM. It then keeps its capacity on its node.
+    bool follow_choice(std::size_t index) {
+        const auto& vm = workload(index);
+        if (vm.role != Role::vm) {
+            return false;
+        }
+        const auto& node = model_.node_name(source_[index]);
+        if (model_.procedure().stop.contains(vm.name)) {
+            plan_stop(vm, {.vmi = vm.name, .node = node, .reasons = {}, .fix = {}}, true);
+            return true;
+        }
+        if (model_.procedure().skip.contains(vm.name)) {
+            skip(vm, node);
+            return true;
+        }
+        return false;
+    }
+
+    /// Stops the VM if the guard allows it together with the step's other stops. Otherwise it
+    /// blocks.
+    void plan_stop(const Workload& vm, Blocker blocker, bool is_named) {
+        std::vector<std::string> others;
+        for (const auto& each : out_.shutdowns) {
+            if (each.planned && each.step == out_.steps.size() && each.cause != skipped_cause) {
+                others.push_back(each.vmi);
+            }
+        }
+        const auto review = review_stop(model_.guard(), vm.name, is_named, others);
+        const auto risks = risks_text(review.risks);
+        if (review.cost == remedy::Cost::unknown) {
+            doubt(vm, "the cost of its stop is unknown. " + risks);
+        } else if (!allows_stop(review.cost)) {
+            blocker.cause = is_named ? "stop-refused" : blocker.cause;
+            blocker.reasons.push_back("it must not be stopped. " + risks);
+            block(std::move(blocker));
+        } else {
+            blocker.cause = is_named ? "stop-requested" : blocker.cause;
+            add_planned(std::move(blocker), "the plan stops it until its node is back", risks);
+        }
+    }
+
+    void skip(const Workload& vm, const std::string& node) {
+        if (!model_.procedure().is_upgrade) {
+            out_.warnings.push_back({.code = "vm-skipped",
+                                     .subjects = {vm.name},
+                                     .text = fmt::format("{} stays on {}", vm.name, node)});
+            return;
+        }
+        const auto risks = review_stop(model_.guard(), vm.name, false, {}).risks;
+        Blocker blocker{.vmi = vm.name, .node = node, .reasons = {}, .fix = {}};
+        if (destroys_data(risks)) {
+            blocker.cause = "stop-refused";
+            blocker.reasons = {"a restart of its node kills the skipped VM. " + risks_text(risks)};
+            block(std::move(blocker));
+        } else {
+            blocker.cause = skipped_cause;
+            add_planned(std::move(blocker), "a restart of its node kills it", risks_text(risks));
+        }
+    }
+
+    void add_planned(Blocker why, std::string reason, const std::string& risks) {
+        if (!risks.empty()) {
+            why.reasons.push_back(risks);
+        }
+        out_.shutdowns.push_back({.vmi = std::move(why.vmi),
+                                  .node = std::move(why.node),
+                                  .reason = std::move(reason),
+                                  .cause = std::move(why.cause),
+                                  .fix = std::move(why.fix),
+                                  .step = out_.steps.size(),
+                                  .evidence = std::move(why.reasons),
+                                  .nearest = std::move(why.nearest),
+                                  .planned = true});
+    }
+
     bool reschedule(std::size_t index) {
         const auto& one = workload(index);
         const auto target = schedule(state_, index);
@@ -507,6 +589,8 @@ private:
             doubt(vm,
                   "no target was found, but the requirements of its next launcher pod are not "
                   "certain; 'scoutctl where VM' shows how the current pod differs");
+        } else if (model_.procedure().stop_unmovable) {
+            plan_stop(vm, explain_vm(index), false);
         } else {
             block(explain_vm(index));
         }

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "cluster/policy/migration_numbers.h"
+#include "rehearsal/procedure.h"
+#include "rehearsal/rehearsal.h"
+
+namespace scout::rehearsal {
+
+inline constexpr std::string_view deadline_cause = "deadline";
+inline constexpr std::string_view window_cause = "window";
+
+/// Adds the nodes' own upgrades to the times, and compares the steps with the drain deadline and
+/// the window. Call it after add_forecasts().
+void add_time_limits(const Procedure& procedure, const Choices& choices,
+                     const cluster::MoveLimits& limits, Rehearsal& result);
+
+/// The overrun as it stands among the rehearsal's unknowns or warnings.
+[[nodiscard]] std::string overrun_text(const Overrun& overrun);
+
+/// Whether a sentence of the rehearsal's unknowns or warnings is one of its overruns.
+[[nodiscard]] bool is_overrun(const Rehearsal& rehearsal, std::string_view text);
+
+}  // namespace scout::rehearsal
