@@ -555,6 +555,7 @@ descriptions:
   Blocker: A VM, another `pod`, or an `object` that the platform waits for or refuses.
   Blocker.cause: The main cause. See docs/guide/blockers.md.
   Blocker.step: An index in `steps`.
+  Shutdown.planned: The option `--stop`, `--stop-unmovable` or `--skip` asks for it.
   Shutdown.staysOff: The run strategy does not start the VM again.
   Shutdown.forced: The platform stops the VM because its migration fails. The exit code is then 1.
   Shutdown.times: How often the VM is shut down.
@@ -640,6 +641,11 @@ descriptions:
 
   DrainPlanNodes.steps: Times count from the first step. Steps after a blocked one are simulated with the blockers left on their nodes.
   DrainPlanNodes.steps.pendingPods: Evicted pods that fit no node before the uncordon.
+  DrainPlanNodes.steps.nodeSeconds: The upgrade of the step's nodes, after its migrations. It is 0 without `--node-time`.
+  DrainPlanNodes.steps.exceedsDeadline: The step's migrations are expected to outlast the drain deadline, or one has no expected duration.
+  DrainPlanNodes.totalSeconds: The migrations and the upgrades of the nodes. `seconds` and `range` count only the migrations.
+  DrainPlanNodes.window: The leading steps and nodes that fit `--window`. The keys with `slow` use the slow end of each range.
+  DrainPlanNodes.window.windows: How many windows all steps need. Null if a step is longer than the window, or has no expected duration.
   DrainPlanNodes.surge: If it is not 0, the target `NODE-new` is the node that replaces `NODE`.
   DrainPlanNodes.proposedOrder: Null unless a heuristic found an order that completes, copies less or has fewer migrations.
   DrainPlanFail.steps.stayDown: The VMs that KubeVirt does not start again.
