@@ -30,7 +30,7 @@ scout_library(cli
         diagnosis/log_evidence.cpp diagnosis/name_candidates.cpp diagnosis/report_parts.cpp diagnosis/why_details.cpp
         diagnosis/why_headline.cpp diagnosis/why_history.cpp diagnosis/why_json.cpp diagnosis/why_text.cpp
         drain/drain_run.cpp drain/drain_output.cpp drain/live_cluster.cpp drain/plan_output.cpp drain/processes.cpp
-        drain/progress_meter.cpp drain/rights.cpp
+        drain/drain_choices.cpp drain/progress_meter.cpp drain/rights.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
         evacuation/protection_causes.cpp evacuation/source_webhook.cpp
         listing/listing.cpp

@@ -250,10 +250,13 @@ outputs:
   DrainDryRun:
     with: Result
     verdict: DrainVerdict
-    seconds migrations diskBytes pods: Int
+    seconds migrations diskBytes pods measuredSteps: Int
+    totalSeconds: Int|null
+    window: !nullable {seconds steps nodes: Int, windows: Int|null}
     steps:
       - nodes: [Text]
         seconds: Int
+        nodeSeconds endSeconds: Int|null
         vms:
           - vmi node diskIssue cause fix: Text
             action: migrate|wait|stop|skip|unmovable|evict
@@ -275,7 +278,8 @@ outputs:
     event text (reason) (pod) (phase) (end) (gate) (cause): Text
     node vmi target: Text|null
     (plan): DrainDryRun
-    (diskBytes) (done) (all) (secondsLeft) (exitCode): Int
+    (diskBytes) (done) (all) (seconds) (secondsLeft) (exitCode): Int
+    (nodes) (upgraded) (pending): [Text]
     (migrations): [{vmi phase: Text, target: Text|null, percent secondsLeft: Int|null}]
     (moved) (restarted) (ended) (skipped) (left) (stopped) (lost) (recovered) (oldClaims) (unusedClaims): [Text]
     (measured): [{vmi: Text, stats: Stats}]
@@ -650,6 +654,12 @@ descriptions:
   DrainPlanNodes.proposedOrder: Null unless a heuristic found an order that completes, copies less or has fewer migrations.
   DrainPlanFail.steps.stayDown: The VMs that KubeVirt does not start again.
 
+  DrainDryRun.seconds: The forecast for the migrations alone.
+  DrainDryRun.totalSeconds: It includes the nodes' own upgrades. Null without `--node-time` or a measured step.
+  DrainDryRun.measuredSteps: The earlier steps of this upgrade that correct `totalSeconds`, `nodeSeconds` and `endSeconds`.
+  DrainDryRun.window: Null without `--window`. Its `steps` and `nodes` fit into this window.
+  DrainDryRun.window.windows: The number of windows for all steps. Null if a step is longer than the window.
+  DrainDryRun.steps.endSeconds: When the step's nodes are back in service, from the start of the run.
   DrainDryRun.steps.vms.action: "`wait` means that the VM is migrating, starting or stopping."
   DrainDryRun.steps.vms.cause: Why the VM cannot move.
   DrainDryRun.steps.vms.diskIssue: Why its disks cannot move.

@@ -14,10 +14,12 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/crypto/digest.h"
 #include "base/result.h"
 #include "base/text/go_duration.h"
 #include "base/text/trimmed.h"
+#include "cli/drain/drain_choices.h"
 #include "cli/drain/drain_output.h"
 #include "cli/drain/drain_run.h"
 #include "cli/drain/live_cluster.h"
@@ -44,6 +46,7 @@
 #include "drain/open_moves.h"
 #include "drain/plan.h"
 #include "drain/plan_review.h"
+#include "drain/plan_times.h"
 #include "drain/record.h"
 #include "drain/stop_review.h"
 #include "drain/task.h"
@@ -79,7 +82,7 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
     const bool named = !options.run.nodes.empty();
     const bool rolls = !session.input().selection.selector.empty() ||
                        options.choices.max_unavailable || !options.exec.empty();
-    const std::array<std::pair<bool, const char*>, 10> expectations{
+    const std::array<std::pair<bool, const char*>, 8> expectations{
         {{named || options.all,
           "NODE is required, unless --all is given; put it before --stop and --skip"},
          {!named || !options.all, "expected NODE or --all, found both"},
@@ -90,9 +93,6 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
          {!options.reboot || !options.no_reboot, "expected --reboot or --no-reboot, found both"},
          {!options.all || options.dry_run || !options.exec.empty(),
           "--all needs --exec COMMAND, or --dry-run"},
-         {options.choices.disks.move || options.choices.disks.storage_class.empty(),
-          "--storage-class needs --move-disks"},
-         {options.choices.max_unavailable.value_or(1) >= 1, "--max-unavailable must be at least 1"},
          {options.dry_run || session.asks_live(),
           "--from needs --dry-run: a node in a dump cannot be drained"},
          {options.dry_run || options.yes || (::isatty(STDIN_FILENO) != 0 && session.for_people()),
@@ -102,7 +102,7 @@ Status check_drain_arguments(const Session& session, const DrainOptions& options
             return fail(Errc::invalid, otherwise);
         }
     }
-    return {};
+    return check_drain_choices(options.choices, options.all);
 }
 
 Result<drain::Names> waived_gates(const std::vector<std::string>& typed) {
@@ -122,13 +122,18 @@ Result<drain::Names> waived_gates(const std::vector<std::string>& typed) {
     return drain::Names(typed.begin(), typed.end());
 }
 
-Result<drain::Settings> drain_settings(const DrainOptions& options) {
+Result<drain::Settings> drain_settings(const DrainOptions& options, const Clock& clock) {
     auto settings = run_settings(options.run);
     auto waived = settings ? waived_gates(options.waive) : fail(settings.error());
     if (!waived) {
         return fail(std::move(waived.error()));
     }
     settings->waived = std::move(*waived);
+    settings->drain_deadline = options.choices.drain_deadline;
+    settings->node_time = options.choices.node_time;
+    settings->window = options.choices.window;
+    settings->started = clock.steady();
+    settings->started_wall = clock.wall();
     for (const auto& node : options.upgraded) {
         settings->upgraded.insert(node_name(node));
     }
@@ -262,8 +267,14 @@ Result<DrainInput> drain_input(Session& session, const DrainOptions& options,
                                           .evicts_pods = options.evict_pods,
                                           .missing = missing_drain_input(session),
                                           .commands = printed_commands(session.input()),
-                                          .disks = options.choices.disks},
+                                          .disks = options.choices.disks,
+                                          .ignored_budgets = options.choices.ignored_budgets},
                               .settings = settings}};
+    auto notes = drain_choice_notes(options.choices, objects);
+    if (!notes) {
+        return fail(std::move(notes.error()));
+    }
+    input.notes = std::move(*notes);
     auto done = choose_nodes(session, options, objects, input.task);
     auto progress = done ? drain::resume(input.task, objects) : fail(done.error());
     if (!progress) {
@@ -365,6 +376,16 @@ drain::Plan settled_plan(LiveCluster& live, const DrainInput& input, drain::Plan
     return with_notes(std::move(plan), input);
 }
 
+drain::Event refusal_event(const drain::Plan& plan) {
+    drain::Event out{.event = "finished",
+                     .text = "nothing was changed",
+                     .more = {{"exitCode", exit_code::cannot}}};
+    if (plan.is_refused && plan.window && plan.window->steps == 0 && !plan.steps.empty()) {
+        out.more["reason"] = drain::window_too_short;
+    }
+    return out;
+}
+
 int confirm_and_drain(Session& session, const DrainOptions& options, LiveCluster& live,
                       DrainInput input, const drain::Plan& plan) {
     survive_closed_pipes();
@@ -379,9 +400,7 @@ int confirm_and_drain(Session& session, const DrainOptions& options, LiveCluster
         return session.fail_with(Error{allowed.error()}.within("drain"));
     }
     if (plan.is_refused || (!options.yes && !is_confirmed(session))) {
-        output.emit({.event = "finished",
-                     .text = "nothing was changed",
-                     .more = {{"exitCode", exit_code::cannot}}});
+        output.emit(refusal_event(plan));
         return exit_code::cannot;
     }
     drain::accept(input.task, plan);
@@ -392,7 +411,8 @@ int confirm_and_drain(Session& session, const DrainOptions& options, LiveCluster
 
 int drain_command(Session& session, const DrainOptions& options) {
     const auto checked = check_drain_arguments(session, options);
-    const auto settings = checked ? drain_settings(options) : fail(checked.error());
+    const auto settings =
+        checked ? drain_settings(options, session.clock()) : fail(checked.error());
     session.expect(needs::question(needs::placement_kinds(needs::all_nodes)));
     const auto map = settings ? session.map() : fail(settings.error());
     LiveCluster live(session);

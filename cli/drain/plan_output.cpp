@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <boost/json/parse.hpp>
@@ -30,6 +31,7 @@
 #include "drain/stop_review.h"
 #include "migration/remedy/advice.h"
 #include "rehearsal/rehearsal.h"
+#include "rehearsal/time_text.h"
 
 namespace scout::cli {
 namespace {
@@ -75,11 +77,39 @@ std::string plan_headline(const drain::Plan& plan, const TableStyle& style) {
     const auto moves = plan.migrations == 0 ? std::string{"needs no migration"}
                                             : fmt::format("takes {} in about {}",
                                                           count_of(plan.migrations, "migration"),
-                                                          plan_time(plan.seconds));
+                                                          rehearsal::estimate_text(plan.seconds));
     return prose(fmt::format("The drain of {} {}{}{}", subject, moves,
                              stopped == 0 ? "" : ", and stops " + count_of(stopped, "VM"),
                              is_certain ? "" : "; it is unknown whether it completes"),
                  style, 0, is_certain && stopped == 0 ? Tone::good : Tone::doubtful);
+}
+
+/// The time with the nodes' own upgrades, and what fits into the window.
+std::string upgrade_time_lines(const drain::Plan& plan, const TableStyle& style) {
+    if (!plan.total_seconds || plan.steps.empty()) {
+        return {};
+    }
+    auto text =
+        prose(fmt::format("With the nodes' own upgrades, it takes about {}{}.",
+                          rehearsal::estimate_text(*plan.total_seconds),
+                          plan.measured_steps == 0
+                              ? ""
+                              : ", going by " + count_of(plan.measured_steps, "measured step")),
+              style);
+    if (const auto& window = plan.window) {
+        std::size_t nodes = 0;
+        for (const auto& step : plan.steps) {
+            nodes += step.nodes.size();
+        }
+        const auto windows = window->windows.value_or(1);
+        text += prose(
+            fmt::format(
+                "A window of {} holds {} of {}.{}", rehearsal::exact_time_text(window->seconds),
+                window->nodes, count_of(nodes, "node"),
+                windows > 1 ? fmt::format(" The upgrade needs {} such windows.", windows) : ""),
+            style, 0, window->nodes == nodes ? Tone::good : Tone::doubtful);
+    }
+    return text;
 }
 
 std::string vm_rows(const drain::Plan& plan, const TableStyle& style) {
@@ -102,13 +132,21 @@ std::string vm_rows(const drain::Plan& plan, const TableStyle& style) {
 }
 
 std::string step_rows(const drain::Plan& plan, const TableStyle& style) {
-    Table table({"STEP", "NODES", "VMS", "DURATION"});
+    auto table = plan.total_seconds ? Table({"STEP", "NODES", "VMS", "DURATION", "BACK AFTER"})
+                                    : Table({"STEP", "NODES", "VMS", "DURATION"});
     std::size_t number = 0;
     for (const auto& step : plan.steps) {
-        table.add({{.text = std::to_string(++number)},
-                   {.text = some_names(step.nodes, style)},
-                   {.text = std::to_string(step.vms.size())},
-                   {.text = plan_time(step.seconds)}});
+        std::vector<Cell> row{{.text = std::to_string(++number)},
+                              {.text = some_names(step.nodes, style)},
+                              {.text = std::to_string(step.vms.size())},
+                              {.text = plan_time(step.seconds)}};
+        if (const auto& end = step.end_seconds) {
+            const bool is_late = plan.window && number > plan.window->steps;
+            row.push_back(
+                {.text = rehearsal::estimate_text(*end) + (is_late ? " (later window)" : ""),
+                 .tone = is_late ? Tone::doubtful : Tone::plain});
+        }
+        table.add(std::move(row));
     }
     return "\n" + table.text(style) + prose("-o wide shows each VM's target.", style);
 }
@@ -245,8 +283,8 @@ std::string drain_plan_text(const drain::Plan& plan, const TableStyle& style) {
         vms += step.vms.size();
     }
     const bool shows_vms = plan.steps.size() < 2 || style.wide || vms <= screen_height;
-    auto text =
-        plan_headline(plan, style) + (shows_vms ? vm_rows(plan, style) : step_rows(plan, style));
+    auto text = plan_headline(plan, style) + upgrade_time_lines(plan, style) +
+                (shows_vms ? vm_rows(plan, style) : step_rows(plan, style));
     if (shows_vms && plan.steps.size() > 1) {
         std::vector<std::string> order;
         order.reserve(plan.steps.size());

@@ -314,7 +314,7 @@ const std::vector<Gate>& all_gates() {
          check_empty_node},
         {loss_gate,
          "no VM of the run has died or paused on an error",
-         {cordon, report_drained, command, succeed},
+         {cordon, report_drained, command, end_window, succeed},
          in_any_run,
          check_loss},
         {data_gate,

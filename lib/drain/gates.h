@@ -19,7 +19,7 @@
 namespace scout::drain {
 
 /// What the run is about to do.
-enum class Point : std::uint8_t { cordon, report_drained, command, uncordon, succeed };
+enum class Point : std::uint8_t { cordon, report_drained, command, uncordon, end_window, succeed };
 
 /// The rehearsal's model and the guard, built on first use. Refers to the objects.
 class LazyModel {
@@ -41,7 +41,7 @@ struct GateQuery {
     const Task& task;
     const Progress& progress;
     Point point = Point::cordon;
-    std::string node = {};  ///< empty for Point::succeed
+    std::string node = {};  ///< empty at the end of a run
     Names step = {};        ///< the other nodes that are drained together with it
     Names returned = {};    ///< in a plan: nodes that will be in service again by then
     // Only a run knows the rest.

@@ -70,12 +70,15 @@ struct Step {
     std::vector<std::string> nodes;
     std::int64_t seconds = 0;
     std::vector<PlannedVm> vms = {};  ///< migrations are in the order of their start
+    // With --node-time or a measured step.
+    std::optional<std::int64_t> node_seconds = std::nullopt;
+    std::optional<std::int64_t> end_seconds = std::nullopt;  ///< from the start of the run
 
     [[nodiscard]] bool blocks() const;
     /// Whether a VM cannot move, also if it is stopped for that reason.
     [[nodiscard]] bool has_unmovable() const;
 };
-BOOST_DESCRIBE_STRUCT(Step, (), (nodes, seconds, vms))
+BOOST_DESCRIBE_STRUCT(Step, (), (nodes, seconds, vms, node_seconds, end_seconds))
 
 enum class Effect : std::uint8_t {
     warns,
@@ -105,6 +108,15 @@ struct PlannedGate {
 };
 BOOST_DESCRIBE_STRUCT(PlannedGate, (), (name, summary, waived))
 
+/// How much of the plan fits into the maintenance window.
+struct PlannedWindow {
+    std::int64_t seconds = 0;
+    std::size_t steps = 0;
+    std::size_t nodes = 0;
+    std::optional<std::size_t> windows = std::nullopt;  ///< for all steps; null if one is too long
+};
+BOOST_DESCRIBE_STRUCT(PlannedWindow, (), (seconds, steps, nodes, windows))
+
 struct Plan {
     int schema = 1;
     rehearsal::Verdict verdict = rehearsal::Verdict::completes;
@@ -117,14 +129,18 @@ struct Plan {
     std::vector<Warning> warnings = {};
     std::size_t pods = 0;  ///< ordinary ones on the nodes
     bool evicts_pods = false;
-    std::int64_t disk_bytes = 0;  ///< of all copies
+    std::int64_t disk_bytes = 0;                               ///< of all copies
+    std::optional<std::int64_t> total_seconds = std::nullopt;  ///< with the nodes' own upgrades
+    std::size_t measured_steps = 0;  ///< earlier ones, which correct that time
+    std::optional<PlannedWindow> window = std::nullopt;
     /// Capacity is about to return, from ended launchers or a restarted kubelet; not in JSON.
     bool is_settling = false;
     bool is_refused = false;  ///< a run must not begin; not in JSON
 };
 BOOST_DESCRIBE_STRUCT(Plan, (),
                       (schema, verdict, seconds, migrations, steps, unknowns, notes, gates,
-                       warnings, pods, evicts_pods, disk_bytes))
+                       warnings, pods, evicts_pods, disk_bytes, total_seconds, measured_steps,
+                       window))
 
 struct Request {
     std::vector<std::string> nodes = {};  ///< the first step; may be empty
@@ -142,6 +158,7 @@ struct Request {
     std::vector<std::string> missing = {};             ///< as in rehearsal::Options
     migration::PrintedCommands commands = {};
     rehearsal::DiskChoice disks = {};
+    std::vector<std::string> ignored_budgets = {};  ///< as in rehearsal::Choices
 };
 
 /// `map` may be null. Errors: not_found for an unknown node; invalid for objects without their

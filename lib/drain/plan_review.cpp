@@ -18,6 +18,7 @@
 #include "drain/lookup.h"
 #include "drain/node_status.h"
 #include "drain/open_moves.h"
+#include "drain/plan_times.h"
 #include "drain/vm_status.h"
 #include "migration/scheduler/node_filters.h"
 #include "rehearsal/model/blockers.h"
@@ -72,7 +73,8 @@ bool blocks_for_good(const Plan& plan) {
 }
 
 void add_pod_budgets(const GateQuery& query, Plan& plan) {
-    const auto& model = query.model.state().model();
+    const rehearsal::Model model(query.objects, rehearsal::Arrival::migration, std::nullopt,
+                                 nullptr, {.ignored_budgets = query.task.request.ignored_budgets});
     const bool evicts = plan.evicts_pods;
     rehearsal::Steps steps;
     bool stops_vms = false;
@@ -277,6 +279,7 @@ Result<Plan> plan_task(const cluster::Dump& dump, const Task& task, const Progre
         add_upgrade_warnings(dump.objects, task.settings, *plan);
     }
     plan->is_refused = plan->is_refused && !has_node_to_return(query);
+    add_times(task, progress, *plan);
     add_disk_moves(query, *plan);
     for (const auto& each : plan->warnings) {
         if (each.holds()) {

@@ -142,7 +142,8 @@ Result<Progress> read_progress(const cluster::Objects& objects, const std::strin
     Progress progress{.records = {},
                       .others = {own.others.begin(), own.others.end()},
                       .may_stop = own.may_stop,
-                      .serial = own.serial};
+                      .serial = own.serial,
+                      .timings = own.timings};
     for (const auto& name : names) {
         auto record = stored_record(objects, *checkpoints, name);
         if (!record) {
@@ -176,7 +177,8 @@ Checkpoint checkpoint_of(const Progress& progress, const cluster::Objects& objec
     constexpr std::size_t max_watched = 500;
     Checkpoint out{.serial = progress.serial,
                    .others = {progress.others.begin(), progress.others.end()},
-                   .may_stop = progress.may_stop};
+                   .may_stop = progress.may_stop,
+                   .timings = progress.timings};
     std::size_t watched = 0;
     for (const auto& [name, record] : progress.records) {
         (record.phase >= Phase::done ? out.done : out.pending).push_back(name);

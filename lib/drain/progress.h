@@ -15,6 +15,7 @@
 #include "cluster/model/objects.h"
 #include "drain/record.h"
 #include "drain/settings.h"
+#include "drain/timing.h"
 
 /// How far a drain or an upgrade is, and the copy of that which outlives a deleted Node.
 namespace scout::drain {
@@ -30,7 +31,7 @@ struct RecordCopy {
 };
 BOOST_DESCRIBE_STRUCT(RecordCopy, (), (node, record))
 
-/// docs/reference/drain.md has the format.
+/// Member names, in camelCase, are the stored keys. Released versions must be able to read it.
 struct Checkpoint {
     std::int64_t version = 1;
     std::int64_t serial = 0;  ///< the copy with the highest one counts
@@ -39,16 +40,19 @@ struct Checkpoint {
     std::vector<std::string> others = {};
     std::vector<RecordCopy> records = {};  ///< of nodes that are open or gone
     std::optional<std::vector<std::string>> may_stop = std::nullopt;
+    Timings timings = {};
 
     bool operator==(const Checkpoint&) const = default;
 };
-BOOST_DESCRIBE_STRUCT(Checkpoint, (), (version, serial, pending, done, others, records, may_stop))
+BOOST_DESCRIBE_STRUCT(Checkpoint, (),
+                      (version, serial, pending, done, others, records, may_stop, timings))
 
 struct Progress {
     std::map<std::string, Record, std::less<>> records;  ///< of each of the run's nodes
     Names others = {};  ///< the cluster's other nodes before the latest command
     std::optional<std::vector<std::string>> may_stop = std::nullopt;  ///< as in Record
     std::int64_t serial = 0;
+    Timings timings = {};
 
     [[nodiscard]] std::vector<std::string> open_nodes() const;
     [[nodiscard]] bool has_begun() const;

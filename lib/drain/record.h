@@ -14,7 +14,7 @@
 #include "kube/objects/node.h"
 
 /// The record of a drain, which is stored in an annotation of its Node. Released versions must be
-/// able to read it: docs/reference/drain.md has the format.
+/// able to read it. Member names, in camelCase, are the stored keys.
 namespace scout::drain {
 
 inline constexpr std::string_view record_annotation = "virt-scout.io/drain";

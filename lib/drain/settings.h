@@ -4,8 +4,11 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
+
+#include "base/clock.h"
 
 namespace scout::drain {
 
@@ -25,6 +28,13 @@ struct Settings {
     bool moves_back = false;
     Names waived = {};    ///< gates
     Names upgraded = {};  ///< nodes whose failed command counts as a success
+    // As in rehearsal::Choices.
+    std::optional<std::chrono::seconds> drain_deadline = std::nullopt;
+    std::optional<std::chrono::seconds> node_time = std::nullopt;
+    std::optional<std::chrono::seconds> window = std::nullopt;
+    // The start of the command, and so of its window.
+    SteadyTime started = {};
+    WallTime started_wall = {};
 };
 
 }  // namespace scout::drain

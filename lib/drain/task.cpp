@@ -23,6 +23,11 @@ Result<Progress> resume(Task& task, const cluster::Objects& objects) {
         request.nodes = task.nodes;
         return progress;
     }
+    if (task.settings.window && !task.settings.node_time && progress->timings.empty()) {
+        return fail(Errc::invalid,
+                    "--window needs --node-time until an upgrade with the same --exec and -l has "
+                    "measured a node");
+    }
     task.is_continued = progress->has_begun();
     task.nodes.clear();
     for (const auto& [name, record] : progress->records) {

@@ -26,7 +26,8 @@ struct Task {
     bool is_continued = false;   ///< an earlier run has begun this upgrade
 };
 
-/// Completes the task from what earlier runs have recorded. Errors: as read_progress().
+/// Completes the task from what earlier runs have recorded. Errors: as read_progress(), and
+/// invalid for a window without a time for the nodes.
 [[nodiscard]] Result<Progress> resume(Task& task, const cluster::Objects& objects);
 
 /// Sets the request's nodes to those that the upgrade has still to drain. Nodes that are cordoned

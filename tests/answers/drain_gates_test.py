@@ -87,6 +87,9 @@ class GatesTest(PlanTest):
         self.assertGreater(plan["pods"], 10)
         plan = self.plan(cluster.items(), "--all --evict-pods", 1)
         self.assertEqual((effects(plan, "pod-budget"), effects(plan, "bare-pods")), ({"blocks"}, {"blocks"}))
+        namespace = cluster.get("PodDisruptionBudget", "prometheus-k8s")["metadata"]["namespace"]
+        plan = self.plan(cluster.items(), f"--all --evict-pods --ignore-pdb {namespace}/prometheus-k8s", 1)
+        self.assertEqual(effects(plan, "pod-budget"), set())
 
     @unittest.skipUnless(DATA, "SCOUT_TEST_DATA is not set")
     def test_a_vm_that_never_starts(self):

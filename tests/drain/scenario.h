@@ -77,6 +77,11 @@ struct Scenario {
     bool pauses_briefly = false;  ///< each guest, on an I/O error, when it has migrated
     std::set<Fault> faults = {};
     Names waived = {};
+    // In seconds.
+    int window = 0;                       ///< 0: none
+    int node_time = 0;                    ///< with a window
+    int down_at_start = 0;                ///< for so long, the first node is not ready
+    bool is_killed_after_cordon = false;  ///< the first run, which has no window
 
     [[nodiscard]] bool has(Fault fault) const { return faults.contains(fault); }
     [[nodiscard]] bool may_be_refused() const {
@@ -113,6 +118,15 @@ inline Scenario scenario_of(unsigned seed) {
             out.faults.insert(fault);
         }
     }
+    return out;
+}
+
+/// The same upgrade in windows for about one or two nodes, with a node time that may be far off.
+inline Scenario windowed_scenario_of(unsigned seed) {
+    Dice dice(seed + 1'000'000);
+    auto out = scenario_of(seed);
+    out.window = dice.between(30, 130);
+    out.node_time = dice.between(1, 60);
     return out;
 }
 

@@ -18,6 +18,7 @@
 #include "drain/task.h"
 #include "tests/drain/api_model.h"
 #include "tests/drain/invariants.h"
+#include "tests/drain/window_checks.h"
 #include "tests/drain/world.h"
 
 namespace scout::drain::simulation {
@@ -29,15 +30,17 @@ constexpr int refused = -2;
 /// One process of scoutctl, and its connection to the API server.
 class Process {
 public:
-    Process(World& world, Settings& settings, Report& report, int pid)
+    Process(World& world, Settings& settings, Report& report, WindowChecks& windows, int pid)
         : world_(world),
           settings_(settings),
           report_(report),
+          windows_(windows),
           pid_(pid),
           cache_(std::in_place, world.store) {}
 
     /// Returns the exit code, `killed` or `refused`.
     int run(bool is_killed) {
+        windows_.begin_run();
         auto task = plan();
         if (!task) {
             return refused;
@@ -54,16 +57,22 @@ public:
                 world_.harm("endless-run", "");
                 return refused;
             }
-            if (step >= last_step && !owes_cordon_) {
+            if ((step >= last_step && !owes_cordon_) ||
+                (world_.scenario.is_killed_after_cordon && pid_ == 1 && !touched_.empty())) {
                 return killed;
             }
-            controller.report(perform(operation), seen.now);
+            const auto outcome = perform(operation);
+            if (!outcome.is_ok()) {
+                windows_.note_failure();
+            }
+            controller.report(outcome, seen.now);
         }
     }
 
 private:
     std::optional<Task> plan() {
-        const auto dump = cache_->observe(world_.now).cluster;
+        const auto seen = cache_->observe(world_.now);
+        const auto& dump = seen.cluster;
         const auto& scenario = world_.scenario;
         Task task{.mode = Mode::upgrade,
                   .upgrade = "test",
@@ -71,6 +80,8 @@ private:
                               .stop_unmovable = true,
                               .evicts_pods = scenario.evicts_pods},
                   .settings = settings_};
+        task.settings.started = seen.now;
+        task.settings.started_wall = seen.wall;
         for (const auto& [name, machine] : world_.machines) {
             if (machine.exists && machine.is_selected) {
                 task.nodes.push_back(name);
@@ -85,6 +96,8 @@ private:
             world_.log("plan: " + warning.text);
             if (warning.code == "tolerates-cordon") {
                 world_.named.insert(warning.subjects.begin(), warning.subjects.end());
+            } else if (warning.code == "window-too-short" && warning.holds()) {
+                report_.runs.back().reason = warning.code;
             }
         }
         accept(task, planned);
@@ -102,6 +115,7 @@ private:
                 [this](const Event& event) {
                     world_.log(std::string{event.event} + ": " + event.text);
                     read(event);
+                    windows_.read(event);
                 }};
     }
 
@@ -146,6 +160,7 @@ private:
     /// The user reads the output.
     int finish(int code) {
         check_summary(code);
+        windows_.check_end();
         if (code == 0) {
             check_success(world_);
         }
@@ -224,6 +239,7 @@ private:
             return {.code = outage_};
         }
         check_operation(world_, operation);
+        windows_.check(operation);
         check_vm_change(operation);
         auto outcome = std::visit([this](const auto& each) { return call(each); }, operation);
         if (const auto* patch = std::get_if<op::PatchNode>(&operation);
@@ -259,6 +275,7 @@ private:
     World& world_;
     Settings& settings_;
     Report& report_;
+    WindowChecks& windows_;
     int pid_;
     std::optional<Cache> cache_;
     std::shared_ptr<const cluster::Dump> last_;
@@ -303,6 +320,27 @@ int max_failures(const Scenario& scenario) {
            (scenario.has(Fault::cut_off_ssh) ? scenario.nodes + 1 : 0);
 }
 
+/// Returns whether the run has ended because of its window.
+bool await_next_window(World& world, Settings& settings, Report& report) {
+    const auto& reason = report.runs.back().reason;
+    if (reason.empty()) {
+        return false;
+    }
+    if (reason == "window-too-short") {
+        settings.window = 2 * settings.window.value_or(std::chrono::seconds{1});
+    } else {
+        ++report.counts["windows"];
+    }
+    // A refusal changes nothing, so a killed run may have left watched VMs.
+    if (report.runs.back().exit_code != refused) {
+        world.pass_a_week();
+    }
+    if (report.runs.size() > 40) {
+        world.harm("endless-windows", "");
+    }
+    return true;
+}
+
 }  // namespace
 
 Report simulate(const Scenario& scenario) {
@@ -312,17 +350,27 @@ Report simulate(const Scenario& scenario) {
                       .settle = std::chrono::seconds{settle_seconds},
                       .reboot = scenario.reboot,
                       .waived = scenario.waived};
+    WindowChecks windows(world, settings, report);
     int code = refused;
     int failures = 0;
 
     for (int pid = 1; failures <= max_failures(scenario) && world.harms.empty(); ++pid) {
-        code = Process(world, settings, report, pid).run(scenario.has(Fault::kills) && pid <= 4);
+        if (scenario.window > 0 && pid == (scenario.is_killed_after_cordon ? 2 : 1)) {
+            settings.window = std::chrono::seconds{scenario.window};
+            settings.node_time = std::chrono::seconds{scenario.node_time};
+        }
+        code = Process(world, settings, report, windows, pid)
+                   .run(scenario.has(Fault::kills) && pid <= 4);
+        report.runs.back().exit_code = code;
         world.log("exit " + std::to_string(code));
         if (code == killed && is_over(world)) {
             check_success(world);
             code = 0;
         }
-        if (code == 0 || (code == refused && pid == 1)) {
+        if (await_next_window(world, settings, report)) {
+            continue;
+        }
+        if (code == 0 || (code == refused && world.now == 0)) {
             break;
         }
         ++(code == killed ? report.counts["kills"] : failures);

@@ -17,7 +17,8 @@ namespace scout::drain::simulation {
 namespace {
 
 /// SCOUT_SEED runs one seed alone, and prints its trace.
-std::map<std::string, int> run_seeds(unsigned first, unsigned count) {
+std::map<std::string, int> run_seeds(unsigned first, unsigned count,
+                                     Scenario (*make)(unsigned) = scenario_of) {
     const char* chosen = std::getenv("SCOUT_SEED");
     if (chosen != nullptr) {
         const std::string_view text = chosen;
@@ -26,7 +27,7 @@ std::map<std::string, int> run_seeds(unsigned first, unsigned count) {
     }
     std::map<std::string, int> counts;
     for (auto seed = first; seed < first + count; ++seed) {
-        const auto report = simulate(scenario_of(seed));
+        const auto report = simulate(make(seed));
         EXPECT_EQ(report.harms, Names{}) << "SCOUT_SEED=" << seed;
         std::cout << (chosen == nullptr ? "" : report.trace);
         for (const auto& [what, number] : report.counts) {
@@ -60,6 +61,18 @@ TEST(SimulatedUpgrades, ReportAPauseThatOnlyTheWatchSaw) {
 
 TEST(ManySimulatedUpgrades, DoNoHarm) {
     EXPECT_GT(run_seeds(0, 1000)["completed"], 500);
+}
+
+TEST(SimulatedUpgrades, KeepToTheirWindows) {
+    auto counts = run_seeds(0, 20, windowed_scenario_of);
+    EXPECT_GT(counts["completed"], 10);
+    EXPECT_GT(counts["windows"], 10);
+}
+
+TEST(ManySimulatedUpgrades, KeepToTheirWindows) {
+    auto counts = run_seeds(0, 500, windowed_scenario_of);
+    EXPECT_GT(counts["completed"], 250);
+    EXPECT_GT(counts["windows"], 250);
 }
 
 TEST(SimulatedUpgrades, OneSeedGivesOneTrace) {

@@ -37,6 +37,10 @@ World::World(const Scenario& chosen) : scenario(chosen), dice(~chosen.seed) {
         named.insert(guests.begin()->first);
     }
     machines["other"] = {.name = "other", .is_selected = false, .is_control_plane = true};
+    if (scenario.down_at_start > 0) {
+        machines.at("n0").ready = false;
+        after(scenario.down_at_start, [this] { machines.at("n0").ready = true; });
+    }
     schedule_faults();
     publish();
 }
@@ -279,6 +283,27 @@ void World::delete_a_node() {
             return;
         }
     }
+}
+
+void World::pass_a_week() {
+    const auto pass = [this](int seconds) {
+        for (; seconds > 0; --seconds) {
+            tick();
+        }
+    };
+    pass(65);
+    for (auto& [name, guest] : guests) {
+        if (guest.runs() && guest.strategy == "Always" && !guest.is_skipped) {
+            shut_down(guest);
+        }
+    }
+    pass(20);
+    // No run watches between two windows.
+    for (const auto& name : std::exchange(unreported, {})) {
+        guests.at(name).should_run = guests.at(name).runs();
+    }
+    events.clear();
+    publish();
 }
 
 bool World::lift_a_cordon() {

@@ -115,6 +115,8 @@ public:
 
     /// Returns whether a node has lost its cordon.
     bool lift_a_cordon();
+    /// Until the next window, owners restart their VMs, and all Events expire.
+    void pass_a_week();
 
     const Scenario scenario;
     Dice dice;

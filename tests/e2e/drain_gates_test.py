@@ -68,6 +68,23 @@ class GatesTest(ProxiedTest):
             self.assertEqual(self.upgraded, ["b", "a"])
             self.expect_back_in_service()
 
+    def test_an_upgrade_goes_on_in_the_next_window(self):
+        cluster = SmallCluster({"a": {"large": 48}, "b": {"web": 2}})
+        cluster.make_unmovable("web")
+        with self.playing(cluster):
+            words = (*self.all, "--stop-unmovable")
+            run = self.scoutctl(*words, "--node-time", "1h", "--window", "59m", code=1)
+            self.assertEqual((run.events("finished")[0]["reason"], self.recorded()), ("window-too-short", set()))
+            # This window is a second too short for the migration from node a.
+            seconds = run.events("plan")[0]["plan"]["steps"][1]["seconds"]
+            run = self.scoutctl(*words, "--node-time", "1h", "--window", f"1h{seconds - 1}s", code=3)
+            self.assertEqual([(each["upgraded"], each["pending"]) for each in run.events("window")], [(["b"], ["a"])])
+            self.assertEqual(run.events("finished")[0]["reason"], "window-ended")
+            self.assertEqual((self.cordoned(), self.places().keys()), (set(), {"large", "web"}))
+            run = self.scoutctl(*words, "--window", "4h")
+            self.assertEqual((run.events("plan")[0]["plan"]["measuredSteps"], self.upgraded), (1, ["b", "a"]))
+            self.expect_back_in_service()
+
     def test_a_poweroff_is_no_loss(self):
         with self.playing(two_nodes()) as kubevirt:
             kubevirt.arrived = lambda migration: kubevirt.end_guest(migration.vm, "Succeeded")

@@ -26,6 +26,11 @@ bool is_wait(const Decision& decision) {
     return std::holds_alternative<op::Wait>(decision.operation);
 }
 
+bool has_lost_vm(const RunState& run) {
+    return std::ranges::any_of(run.fates,
+                               [](const auto& each) { return each.second == Fate::lost; });
+}
+
 }  // namespace
 
 Controller::Controller(Task task, Host host, const migration::CpuMap* map)
@@ -127,6 +132,7 @@ Decision Controller::decide() {
     auto decision = sync ? sync : store_.flush();
     while (!decision && !run_.ending) {
         decision = advance();
+        timer_.measure();
         if (auto write = store_.flush()) {
             return *write;
         }
@@ -311,6 +317,9 @@ Next Controller::upgrade() {
         return decision;
     }
     const auto open = run_.progress.open_nodes();
+    if (run_.is_window_over) {
+        return end_window();
+    }
     if (open.empty()) {
         return run_.nodes_in(Phase::waiting).empty() ? finish_upgrade() : chooser_.next();
     }
@@ -361,10 +370,27 @@ Next Controller::finish_upgrade() {
     return std::nullopt;
 }
 
+/// The watch of the VMs ends with the window. By the next one, owners have restarted some of them,
+/// and the Events that tell this from a loss have expired.
+Next Controller::end_window() {
+    auto decision = drainer_.pass(drainer_.query(Point::end_window, {}));
+    if (!decision && has_lost_vm(run_)) {
+        run_.end(Ending::stopped, "the window has ended, and the run has lost VMs");
+    } else if (decision = decision ? decision : store_.forget_vms(); decision) {
+        return decision;
+    } else {
+        summary_ = summary_of(run_);
+    }
+    for (const auto& each : ask_gates(drainer_.query(Point::succeed, {}))) {
+        run_.note({}, "warning: " + each.text);
+    }
+    timer_.end_run();
+    return std::nullopt;
+}
+
 void Controller::succeed() {
     summary_ = summary_of(run_);
-    if (std::ranges::any_of(run_.fates,
-                            [](const auto& each) { return each.second == Fate::lost; })) {
+    if (has_lost_vm(run_)) {
         run_.end(Ending::stopped, "the run is complete, but it has lost VMs");
     }
     run_.end(Ending::success, success_text(run_));
@@ -373,8 +399,7 @@ void Controller::succeed() {
 /// A signal does not end the wait for a command, which may be half-way through the node's upgrade.
 Decision Controller::wind_down() {
     upgrader_.cancel_start();
-    const bool has_loss =
-        std::ranges::any_of(run_.fates, [](const auto& each) { return each.second == Fate::lost; });
+    const bool has_loss = has_lost_vm(run_);
     if (auto withdrawal =
             has_loss && mover() != nullptr ? drainer_.mover()->withdraw_pending() : Next{}) {
         return *withdrawal;
@@ -405,7 +430,11 @@ Decision Controller::exit() {
     if (run_.is_loaded) {
         run_.emit(summary_ ? *summary_ : summary_of(run_));
     }
-    run_.emit({.event = "finished", .text = text, .more = {{"exitCode", static_cast<int>(how)}}});
+    Event last{.event = "finished", .text = text, .more = {{"exitCode", static_cast<int>(how)}}};
+    if (!run_.ending_code.empty()) {
+        last.more["reason"] = run_.ending_code;
+    }
+    run_.emit(last);
     return {.operation = op::Exit{.code = static_cast<int>(how)}};
 }
 

@@ -16,6 +16,7 @@
 #include "drain/run/record_store.h"
 #include "drain/run/run_state.h"
 #include "drain/run/step_chooser.h"
+#include "drain/run/step_timer.h"
 #include "drain/run/vm_starter.h"
 #include "drain/task.h"
 #include "migration/cpu/cpu_map.h"
@@ -53,6 +54,7 @@ private:
     [[nodiscard]] Next undrain();
     [[nodiscard]] Next upgrade();
     [[nodiscard]] Next finish_upgrade();
+    [[nodiscard]] Next end_window();
     void succeed();
     [[nodiscard]] Decision wind_down();
     [[nodiscard]] Decision exit();
@@ -64,7 +66,8 @@ private:
     DiskMoves disks_{run_};
     NodeDrainer drainer_{run_, losses_, disks_};
     NodeUpgrader upgrader_{run_, drainer_, starter_};
-    StepChooser chooser_{run_, store_, drainer_};
+    StepTimer timer_{run_};
+    StepChooser chooser_{run_, store_, drainer_, timer_};
 
     Decision last_;
     bool is_idle_ = true;     ///< that is a wait, or a disk move uses the time of one

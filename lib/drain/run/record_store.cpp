@@ -280,6 +280,30 @@ Next RecordStore::remove_records() {
     return std::nullopt;
 }
 
+Next RecordStore::forget_vms() {
+    const auto forget = [this](Record& record) {
+        if (record.upgrade != run_->task.upgrade || record.phase != Phase::done ||
+            (record.watched.empty() && record.moved.empty())) {
+            return false;
+        }
+        record.watched.clear();
+        record.moved.clear();
+        return true;
+    };
+    for (auto& [name, own] : run_->progress.records) {
+        forget(own);
+        const auto* object = node(name);
+        if (object == nullptr || holds(name)) {
+            continue;
+        }
+        if (auto stored = record_of(*object).value_or(std::nullopt).value_or(Record{});
+            forget(stored)) {
+            return patch(record_patch(*object, record_text(stored)));
+        }
+    }
+    return flush();
+}
+
 Next RecordStore::remove_checkpoints(const Names& nodes) {
     writes_checkpoint_ = false;
     for (const auto& each : run_->objects().nodes) {

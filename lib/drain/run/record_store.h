@@ -31,6 +31,8 @@ public:
     [[nodiscard]] Next flush();
     /// Removes the upgrade's records from the nodes that are not held.
     [[nodiscard]] Next remove_records();
+    /// Removes the watched and moved VMs from the records of the nodes that are done.
+    [[nodiscard]] Next forget_vms();
     /// Removes these nodes' progress from all checkpoints, and stops writing the run's own.
     [[nodiscard]] Next remove_checkpoints(const Names& nodes);
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -104,8 +105,9 @@ void RunState::restart_timeout() {
     awaited.clear();
 }
 
-void RunState::end(Ending how, std::string text) {
+void RunState::end(Ending how, std::string text, std::string_view code) {
     if (!ending) {
+        ending_code = code;
         ending.emplace(how, std::move(text));
     }
 }

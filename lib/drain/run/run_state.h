@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -52,7 +53,9 @@ struct RunState {
 
     SteadyTime deadline = SteadyTime::max();
     std::optional<std::pair<Ending, std::string>> ending = std::nullopt;
-    Names synced = {};  ///< the topics of each Sync since the last wait
+    std::string_view ending_code = {};  ///< for scripts, where the exit code is ambiguous
+    bool is_window_over = false;        ///< no further node may begin
+    Names synced = {};                  ///< the topics of each Sync since the last wait
     SteadyTime synced_at = {};
     Names said = {};
     std::string awaited = {};  ///< for the message at the deadline
@@ -75,7 +78,7 @@ struct RunState {
     void waiting(Event event);
     void restart_timeout();
     /// The first reason counts.
-    void end(Ending how, std::string text);
+    void end(Ending how, std::string text, std::string_view code = {});
 };
 
 }  // namespace scout::drain

@@ -40,9 +40,13 @@ Next StepChooser::next() {
     }
     if (nodes.empty() || (nodes != checked_ && !can_drain(nodes))) {
         checked_.clear();
-        return Decision{};
+        // The wait ends when even a node without VMs would not fit.
+        return run_->ending || timer_->admit(1, {}) ? Decision{} : Next{};
     }
     checked_ = nodes;
+    if (!timer_->admit(nodes.size(), forecast_)) {
+        return std::nullopt;
+    }
     for (const auto& node : nodes) {
         if (auto claim = store_->claim(node)) {
             return claim;
@@ -97,6 +101,7 @@ bool StepChooser::can_drain(const std::vector<std::string>& nodes) {
     request.later_at_once = 0;
     const auto plan = plan_drain(run_->objects(), request, run_->map);
     if (!plan || !plan->steps.front().blocks()) {
+        forecast_ = std::chrono::seconds{plan ? plan->seconds : 0};
         return plan.has_value();
     }
     const auto& step = plan->steps.front();
@@ -135,6 +140,7 @@ void StepChooser::report_blockers(const Step& step, bool is_next) {
 
 void StepChooser::open(const std::vector<std::string>& nodes) {
     const auto& objects = run_->objects();
+    timer_->begin(nodes, forecast_);
     for (const auto& node : nodes) {
         auto& record = run_->record(node);
         record.phase = Phase::draining;

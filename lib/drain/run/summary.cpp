@@ -56,7 +56,8 @@ std::map<std::string, Fate> final_fates(const RunState& run) {
         }
         if (const auto name = cluster::full_name(vmi.meta); run.task.request.skip.contains(name)) {
             fates.try_emplace(name, Fate::skipped);
-        } else if (cluster::is_running(vmi) && node->second.phase < Phase::upgraded) {
+        } else if (cluster::is_running(vmi) && node->second.phase < Phase::upgraded &&
+                   !run.is_window_over) {
             fates.try_emplace(name, Fate::left);
         }
     }
