@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/crypto/base64.h"
+#include "base/version.h"
 #include "cluster/model/kubevirt_version.h"
 #include "doctor/checks.h"
 #include "doctor/fixes.h"
@@ -108,15 +109,15 @@ void check_client(const Installation& installation, const Object& client, const 
     }
 }
 
-bool predates_source_webhook(std::string_view version) {
-    const auto parsed = cluster::parse_kubevirt_version(version);
+bool predates_source_webhook(std::string_view release) {
+    const auto parsed = cluster::parse_kubevirt_version(release);
     constexpr cluster::KubeVirtVersion first{.major = 0, .minor = 8, .patch = 0};
     return parsed && *parsed < first;
 }
 
 /// No setting of a release before 0.8.0 adds this webhook.
 Fix add_source_webhook(const Installation& installation) {
-    constexpr std::string_view advice = "Upgrade virt-scout to 0.8.0, which adds this webhook.";
+    const auto advice = fmt::format("Upgrade virt-scout to {}, which has this webhook.", version);
     const auto& status = installation.input.status;
     const bool old_aggregator = status && predates_source_webhook(status->version);
     auto release = helm_release(installation);
@@ -133,7 +134,7 @@ Fix add_source_webhook(const Installation& installation) {
         chart.starts_with(prefix)
             ? predates_source_webhook(chart.substr(prefix.size(), chart.rfind('.') - prefix.size()))
             : old_aggregator;
-    return old_chart ? release->upgrade_to(advice, "virt-scout-0.8.0.tgz")
+    return old_chart ? release->upgrade_to(advice, fmt::format("virt-scout-{}.tgz", version))
                      : apply_webhooks(installation);
 }
 

@@ -304,15 +304,16 @@ class ComponentsTest(AnswerTest):
 
         configuration = self.cluster.get("ValidatingWebhookConfiguration", "virt-scout-policies")
         configuration["webhooks"] = [w for w in configuration["webhooks"] if w["name"] != "source.virt-scout.io"]
-        self.assertIn("0.8.0", fix()["text"])
+        own = self.scoutctl("--version").stdout.split()[1]
+        self.assertIn(own, fix()["text"])
         metadata = self.cluster.deployment["metadata"]
         metadata["annotations"] = {"meta.helm.sh/release-name": "scout", "meta.helm.sh/release-namespace": "ops"}
-        for version, options in (
-            ("0.7.0", "--reset-then-reuse-values"),
-            ("0.8.0", "--reuse-values --set webhooks.enabled=true"),
+        for version, chart, options in (
+            ("0.7.0", own, "--reset-then-reuse-values"),
+            ("0.8.0", "0.8.0", "--reuse-values --set webhooks.enabled=true"),
         ):
             metadata["labels"]["helm.sh/chart"] = f"virt-scout-{version}"
-            self.assertEqual(fix()["commands"], [f"helm upgrade scout virt-scout-0.8.0.tgz -n ops {options}"])
+            self.assertEqual(fix()["commands"], [f"helm upgrade scout virt-scout-{chart}.tgz -n ops {options}"])
 
     def test_the_patch_keeps_what_is_there(self):
         self.stock()
