@@ -33,6 +33,7 @@ scout_library(cli
         drain/drain_choices.cpp drain/progress_meter.cpp drain/rights.cpp
         evacuation/installation.cpp evacuation/pressure_report.cpp evacuation/protection_report.cpp
         evacuation/protection_causes.cpp evacuation/source_webhook.cpp
+        check/check_metrics.cpp exporter/latest_check.cpp exporter/metrics_server.cpp
         listing/listing.cpp
         migrate/cancel_move.cpp migrate/follow_move.cpp migrate/forecast_output.cpp migrate/make_move.cpp
         migrate/move_numbers.cpp migrate/move_output.cpp migrate/disk_output.cpp migrate/disk_run.cpp
@@ -53,7 +54,9 @@ scout_library(cli
         setup/doctor_input.cpp setup/leftovers.cpp
         ${commands}
     PUBLIC scout::base scout::migration scout::documents scout::fleet scout::check scout::rehearsal Boost::json
-    PRIVATE scout::collect scout::drain scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11 Threads::Threads)
+        prometheus-cpp::core
+    PRIVATE scout::collect scout::daemon scout::drain scout::doctor scout::preflight pugixml::pugixml CLI11::CLI11
+        Threads::Threads)
 scout_library(cli_fleet GRPC
     SOURCES
         backend/api_client.cpp backend/fleet_client.cpp

@@ -74,11 +74,14 @@ Result<Format> format_of(const Settings& settings, const CommandInfo& command) {
     if ((text == "html" || text == "junit") && command.has_html) {
         return text == "html" ? Format::html : Format::junit;
     }
-    if (text != "name" && text != "junit" && text != "html") {
+    if (text == "prometheus" && command.has_html) {
+        return Format::prometheus;
+    }
+    if (text != "name" && text != "junit" && text != "html" && text != "prometheus") {
         return parse_format(text);
     }
     const auto format = text == "name" ? Format::name : Format::junit;
-    if (text == "html" || command.extra_format != format) {
+    if (text == "html" || text == "prometheus" || command.extra_format != format) {
         return fail(Errc::invalid,
                     fmt::format("{} does not support -o {}; use table, wide, json or yaml",
                                 command.name, text));

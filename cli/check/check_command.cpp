@@ -24,6 +24,7 @@
 #include "cli/check/accept_flags.h"
 #include "cli/check/change_output.h"
 #include "cli/check/check_input.h"
+#include "cli/check/check_metrics.h"
 #include "cli/check/check_output.h"
 #include "cli/check/page.h"
 #include "cli/check/page_data.h"
@@ -270,7 +271,29 @@ int run_upgrade_check(Session& session, const HealthCheckOptions& options,
                       {.command = check_command_line(options), .headline = headline, .json = json});
 }
 
+int run_metrics_check(Session& session, const HealthCheckOptions& options) {
+    auto request = parse_check_request(session, options);
+    // The codes that were not checked would be 0.
+    if (request && (request->is_filtered() || options.kubevirt)) {
+        request = fail(Errc::invalid,
+                       "-o prometheus has every code, so it does not support --code, --cause and "
+                       "--kubevirt");
+    }
+    const auto input =
+        request ? read_check_input(session, options.choices, options.measure, check::Use::report)
+                : fail(request.error());
+    if (!input) {
+        return session.fail_with(Error{input.error()}.within("check"));
+    }
+    const auto report = check::examine(**input, metrics_options(request->filter.accept));
+    return session.show_text(check_metrics_text(**input, report),
+                             check_exit_code(**input, report, request->fails));
+}
+
 int run_health_check(Session& session, const HealthCheckOptions& options) {
+    if (session.format() == Format::prometheus) {
+        return run_metrics_check(session, options);
+    }
     if (options.kubevirt) {
         return run_upgrade_check(session, options, *options.kubevirt);
     }

@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/check/accept_flags.h"
 #include "cli/check/check_input.h"
 #include "cli/check/page_data.h"
 #include "cli/check/page_feed.h"
@@ -21,15 +22,19 @@ namespace {
 struct UiOptions {
     std::uint16_t port = 0;
     rehearsal::Choices choices;
+    AcceptFlags accept;
 };
 
 /// Reads with a copy of the session, so that the kubeconfig and the gaps are read again too.
-Result<std::string> gather_page_data(Session session, const rehearsal::Choices& choices) {
-    const auto input = read_check_input(session, choices, false, check::Use::page);
+Result<std::string> gather_page_data(Session session, const UiOptions& options) {
+    auto accept = read_accept_rules(options.accept);
+    const auto input = accept ? read_check_input(session, options.choices, false, check::Use::page)
+                              : fail(accept.error());
     if (!input) {
         return fail(input.error());
     }
-    const auto data = page_data(session, **input, check::examine(**input), false);
+    const auto report = check::examine(**input, {.accept = std::move(*accept)});
+    const auto data = page_data(session, **input, report, false);
     const auto* wording = session.plugin_wording();
     return wording == nullptr ? data : wording->apply(data);
 }
@@ -42,10 +47,9 @@ int run_ui(Session& session, const UiOptions& options) {
     cluster::ClusterWatches watches;
     auto reader = session;
     reader.follow(watches);
-    PageFeed feed(
-        {.gather = [&reader, &options] { return gather_page_data(reader, options.choices); },
-         .poll = [&watches] { return watches.poll(); }},
-        session.clock());
+    PageFeed feed({.gather = [&reader, &options] { return gather_page_data(reader, options); },
+                   .poll = [&watches] { return watches.poll(); }},
+                  session.clock());
     // This may replace the process with scoutctl-fleet, so it comes before the port is opened.
     feed.refresh();
     if (!feed.status()) {
@@ -73,6 +77,7 @@ void add_ui_command(Commands& commands) {
                      &run_ui);
     command.add_option("--port", options.port, "port on 127.0.0.1 (default: a free one)")
         ->type_name("N");
+    add_accept_flags(command, options.accept);
     add_rehearsal_flags(command, options.choices);
     commands.add_source_options(command);
 }

@@ -49,6 +49,7 @@ std::string PairStream::head(const std::vector<DocumentState>& documents) const 
         case Format::name:
         case Format::junit:
         case Format::html:
+        case Format::prometheus:
         case Format::table:
         case Format::wide:
             break;
@@ -68,6 +69,7 @@ std::string PairStream::pair(const PairAnswer& answer) {
         case Format::name:
         case Format::junit:
         case Format::html:
+        case Format::prometheus:
         case Format::table:
         case Format::wide:
             break;
@@ -84,6 +86,7 @@ std::string PairStream::tail() const {
         case Format::name:
         case Format::junit:
         case Format::html:
+        case Format::prometheus:
         case Format::table:
         case Format::wide:
             break;

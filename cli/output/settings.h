@@ -48,7 +48,7 @@ struct Settings {
 /// A duration of 1 ms to 1 h (base/text/duration.h).
 [[nodiscard]] Result<std::chrono::milliseconds> parse_deadline(std::string_view text);
 
-enum class Format : std::uint8_t { table, wide, json, yaml, name, junit, html };
+enum class Format : std::uint8_t { table, wide, json, yaml, name, junit, html, prometheus };
 /// Parses the four formats that every command has.
 [[nodiscard]] Result<Format> parse_format(std::string_view text);
 

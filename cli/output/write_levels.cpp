@@ -271,6 +271,7 @@ void write_levels(const LevelsAnswer& answer, Format format, const TableStyle& s
         case Format::name:
         case Format::junit:
         case Format::html:
+        case Format::prometheus:
         case Format::table:
         case Format::wide:
             write_tables(answer, style, sink);

@@ -18,6 +18,7 @@ void add_why_command(Commands& commands);
 void add_stuck_command(Commands& commands);
 void add_check_command(Commands& commands);
 void add_ui_command(Commands& commands);
+void add_exporter_command(Commands& commands);
 void add_protection_command(Commands& commands);
 void add_pressure_command(Commands& commands);
 void add_doctor_command(Commands& commands);
@@ -76,6 +77,7 @@ inline constexpr std::array command_list{
     &add_profile_command,
     &add_labels_command,
     &add_collect_command,
+    &add_exporter_command,
     &add_cleanup_command,
     &add_debug_command,
     &add_completion_command,

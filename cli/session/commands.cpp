@@ -165,7 +165,8 @@ void Commands::add_global_options() const {
     auto& flags = common_->flags;
     app_->add_option(
             "-o,--output", flags.output,
-            "output format; lists also have name, preflight junit, and check junit and html")
+            "output format; lists also have name, preflight junit, and check junit, html and "
+            "prometheus")
         ->type_name("table|wide|json|yaml");
     app_->add_flag("--no-headers", common_->no_headers, "print tables without their header");
     add_namespace_option(*app_);

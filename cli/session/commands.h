@@ -36,7 +36,7 @@ struct CommandInfo {
     const char* examples = "";  ///< indented lines
     /// An output format that the command has beside table, wide, json and yaml.
     std::optional<Format> extra_format = std::nullopt;
-    bool has_html = false;      ///< the command also has -o html and -o junit
+    bool has_html = false;      ///< the command also has -o html, junit and prometheus
     bool in_namespace = false;  ///< it also answers a user whose rights cover one namespace
 };
 

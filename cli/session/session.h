@@ -241,6 +241,7 @@ public:
             case Format::name:
             case Format::junit:
             case Format::html:
+            case Format::prometheus:
             case Format::table:
             case Format::wide:
                 break;

@@ -20,6 +20,7 @@ struct Options {
     std::set<std::string> causes = {};
     bool with_details = true;  ///< false keeps one detail of each finding, without its fix
     AcceptRules accept = {};
+    bool lists_effects = false;  ///< reports an effect under its own code, not with its root
 
     [[nodiscard]] bool selects(Code code, const std::string& cause) const {
         return code == Code::missing_input || ((codes.empty() || codes.contains(code)) &&

@@ -80,6 +80,11 @@ void release_lists(Lists&... lists) {
 
 }  // namespace
 
+bool is_restarting(const assess::Subject& subject) {
+    return subject.state == assess::State::changing &&
+           (subject.kind == assess::Kind::node || subject.kind == assess::Kind::component);
+}
+
 Evaluation::Evaluation(Sources sources, Reported reported)
     : Sources(std::move(sources)),
       reported_protection_(std::move(reported.protection)),
@@ -110,7 +115,8 @@ const assess::Assessment& Evaluation::assessment() const {
         auto out = assess::assess(dump, now(), commands);
         if (use == Use::report) {
             std::erase_if(out.subjects, [](const assess::Subject& each) {
-                return each.problems.empty() && each.state != assess::State::unknown;
+                return each.problems.empty() && each.state != assess::State::unknown &&
+                       !is_restarting(each);
             });
         }
         out.subjects.shrink_to_fit();

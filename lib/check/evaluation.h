@@ -53,6 +53,9 @@ struct Reported {
     std::optional<fleet::ProtectionListing> protection = {};
 };
 
+/// Whether it is a node or a component in the state `changing`. Every Use but `counts` keeps these.
+[[nodiscard]] bool is_restarting(const assess::Subject& subject);
+
 /// All results about one cluster. Each is computed on first use, and once. Pure; for one thread.
 class Evaluation : public Sources {
 public:

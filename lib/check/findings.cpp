@@ -88,6 +88,9 @@ bool Findings::is_in_namespace(std::string_view subject) const {
 }
 
 const Problem* Findings::reported_root(const Problem& problem) const {
+    if (options_->lists_effects) {
+        return nullptr;
+    }
     const auto [subject, root] = roots_.root_of(problem.root);
     // A milder or accepted root must not hide its effect, or the exit code would change.
     return root != nullptr && info_of(root->code).severity <= info_of(problem.code).severity &&

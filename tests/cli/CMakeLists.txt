@@ -4,6 +4,7 @@ scout_test(cli GRPC
         command_line_test.cpp documented_fields.cpp
         backend/cluster_access_test.cpp backend/fleet_client_test.cpp backend/subject_test.cpp
         cpu/fleet_commands_test.cpp
+        exporter/latest_check_test.cpp
         migrate/move_numbers_test.cpp
         output/object_stream_test.cpp output/settings_test.cpp output/style_test.cpp output/text_test.cpp
         output/why_text_test.cpp
