@@ -28,9 +28,10 @@ struct DoctorList {
 std::vector<DoctorList> doctor_lists(const std::string& ns) {
     namespace known = kube::resources;
     const std::string admission = "admissionregistration.k8s.io";
-    const kube::Selection ours{.space = ns,
-                               .labels = fmt::format("app.kubernetes.io/name in ({},{})",
-                                                     doctor::agent_name, doctor::aggregator_name)};
+    const kube::Selection ours{
+        .space = ns,
+        .labels = fmt::format("app.kubernetes.io/name in ({},{},{})", doctor::agent_name,
+                              doctor::aggregator_name, doctor::exporter_name)};
     const auto named = [](const std::string& name, const std::string& in_namespace = {}) {
         return kube::Selection{.space = in_namespace, .fields = "metadata.name=" + name};
     };

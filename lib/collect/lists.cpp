@@ -75,8 +75,9 @@ std::vector<List> installation_lists() {
     const auto named = [](std::string_view name) {
         return kube::Selection{.fields = fmt::format("metadata.name={}", name)};
     };
-    const kube::Selection ours{
-        .labels = "app.kubernetes.io/name in (virt-scout-agent,virt-scout-aggregator)"};
+    const kube::Selection ours{.labels =
+                                   "app.kubernetes.io/name in "
+                                   "(virt-scout-agent,virt-scout-aggregator,virt-scout-exporter)"};
     const auto workload = "spec.replicas status" +
                           under("spec.template.spec",
                                 "containers.name containers.image containers.args volumes.name "

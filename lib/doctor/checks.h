@@ -34,6 +34,13 @@ void check_eviction_strategy(const Installation& installation, Check& check);
 // check_components.cpp
 void check_components(const Installation& installation, Check& check);
 
+// check_exporter.cpp
+void check_exporter(const Installation& installation, Check& check);
+/// The one finding for a cluster that has the exporter, and no other part of virt-scout.
+void report_exporter_only(const Installation& installation, const Object& exporter, Check& check);
+/// The exporter's Deployment, in the namespace of -n or else in any; null if there is none.
+[[nodiscard]] const Object* find_exporter(const Input& input);
+
 // check_kubelets.cpp
 void check_kubelets(const Installation& installation, Check& check);
 

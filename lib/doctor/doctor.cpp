@@ -41,6 +41,7 @@ constexpr auto all_checks = std::to_array<CheckInfo>({
     {"eviction-strategy", "the eviction strategy", &check_eviction_strategy},
     {"kubelets", "the kubelet settings", &check_kubelets},
     {"events", "libvirt's domain events", &check_events},
+    {"exporter", "the exporter", &check_exporter},
 });
 
 using Namespaces = std::set<std::string>;
@@ -109,6 +110,10 @@ std::optional<bool> report_absence(const Installation& installation, const Names
         return std::nullopt;
     }
     const auto& input = installation.input;
+    if (const auto* exporter = find_exporter(input)) {
+        report_exporter_only(installation, *exporter, check);
+        return false;
+    }
     check.add({.code = "not-installed",
                .message = fmt::format("virt-scout is not installed{}{}.",
                                       input.ns.empty() ? "" : " in namespace " + input.ns,

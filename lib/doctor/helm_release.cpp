@@ -34,15 +34,19 @@ bool is_managed_by_helm(const Object* object) {
     return object != nullptr && !helm_annotation(*object, "release-name").empty();
 }
 
+HelmRelease release_of(const Object& object, const Input& input) {
+    const auto chart = text(object, "/metadata/labels/helm.sh~1chart");
+    return {.name = helm_annotation(object, "release-name"),
+            .ns = helm_annotation(object, "release-namespace"),
+            .chart = chart.empty() ? "CHART" : chart + ".tgz",
+            .access = input.helm_access};
+}
+
 std::optional<HelmRelease> helm_release(const Installation& installation) {
     for (const auto* object : {installation.deployment, installation.daemon_set,
                                installation.find("Service", aggregator_name)}) {
         if (is_managed_by_helm(object)) {
-            const auto chart = text(*object, "/metadata/labels/helm.sh~1chart");
-            return HelmRelease{.name = helm_annotation(*object, "release-name"),
-                               .ns = helm_annotation(*object, "release-namespace"),
-                               .chart = chart.empty() ? "CHART" : chart + ".tgz",
-                               .access = installation.input.helm_access};
+            return release_of(*object, installation.input);
         }
     }
     return std::nullopt;

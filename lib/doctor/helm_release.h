@@ -25,6 +25,8 @@ struct HelmRelease {
 };
 
 [[nodiscard]] bool is_managed_by_helm(const Object* object);
+/// The release of an object that Helm manages.
+[[nodiscard]] HelmRelease release_of(const Object& object, const Input& input);
 [[nodiscard]] std::optional<HelmRelease> helm_release(const Installation& installation);
 
 }  // namespace scout::doctor

@@ -20,6 +20,7 @@ namespace scout::doctor {
 // Names from daemonset/.
 inline constexpr const char* agent_name = "virt-scout-agent";
 inline constexpr const char* aggregator_name = "virt-scout-aggregator";
+inline constexpr const char* exporter_name = "virt-scout-exporter";
 inline constexpr const char* ca_name = "virt-scout-ca";
 inline constexpr const char* api_service_name = "v1alpha1.query.virt-scout.io";
 inline constexpr const char* default_namespace = "virt-scout";

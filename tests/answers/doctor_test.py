@@ -267,6 +267,21 @@ class DoctorTest(DoctorCase):
         self.assertEqual(helm_values(command), {"distribution": "k3s", "evacuation.mode": "act"})
         self.assertEqual((self.report["installed"], len(self.report["findings"])), (False, 1))
 
+    def test_the_exporter_with_and_without_the_agents(self):
+        self.cluster.objects += copy.deepcopy(rendered("exporter"))
+        exporter = self.cluster.get("Deployment", "virt-scout-exporter")
+        self.expect(1, "exporter-down")
+        exporter["status"] = {"readyReplicas": 1}
+        self.expect(0)
+        self.cluster = Cluster()
+        self.cluster.node("n1")
+        self.cluster.objects.append(exporter)
+        self.assertEqual(self.expect(0, "exporter-only")["fix"]["commands"], [])
+        self.assertIs(self.report["installed"], False)
+        self.expect(1, "not-installed", options=("-n", "other"))
+        exporter["status"] = {}
+        self.expect(1, "exporter-down")
+
     def test_a_dump_without_workloads_does_not_show_whether_it_is_installed(self):
         self.cluster = Cluster()
         self.expect(3, "installation-unknown", unread=["Deployment", "DaemonSet"])

@@ -20,7 +20,9 @@ import yaml
 DAY = 86400
 FIRST, SECOND = (f'namespace="virt-scout",job="virt-scout-aggregator",instance="{pod}",pod="{pod}"' for pod in "ab")
 AGENT = 'namespace="virt-scout",job="virt-scout-agent",instance="c",pod="c",node="n1"'
+EXPORTER, REPLACEMENT = (f'namespace="virt-scout",job="virt-scout-exporter",instance="{pod}",pod="{pod}"' for pod in "de")
 NEVER = "_"
+ALERTS = monitoring.alerts() + monitoring.alerts(monitoring.EXPORTER)
 
 
 def series(metric, target=FIRST, **labels):
@@ -159,6 +161,60 @@ LONG_CASES = {
 }
 
 
+def finding(code, target=EXPORTER, cause="a", subject="vm/shop/db"):
+    return series("check_subject_info", target, code=code, cause=cause, subject=subject)
+
+
+def omitted(code):
+    return series("check_omitted_subjects", EXPORTER, code=code)
+
+
+def checks(target=EXPORTER, start=0, end=201):
+    """An exporter completes a check each minute from start until end."""
+    return {series("check_complete", target): steps(None, (start, 1), (end, None)) if start else steps(1, (end, None)),
+            series("check_timestamp_seconds", target): "0+60x200"}
+
+
+COMPLETE, RESTARTING = (series(name, EXPORTER) for name in ("check_complete", "check_restarting"))
+NO_INPUT = series("check_subjects", EXPORTER, code="missing-input", severity="unknown")
+QUIET = {omitted("vm-down"): 0, omitted("drain-blocked"): 0, RESTARTING: 0, NO_INPUT: 0}
+# These cases also have the exporter's rules. The others show that a cluster without it gets none of its alerts.
+EXPORTER_CASES = {name: (checks() | QUIET | changes, expected)
+                  for name, (changes, expected) in {
+    "no finding": ({}, {1: "", 60: "", 200: ""}),
+    "blocker": ({finding("drain-blocked"): steps(None, (20, 1), (60, None))}, {34: "", 35: "DrainWouldBlock", 66: ""}),
+    "the upgrade would stop a VM": ({finding("platform-stops-vm"): 1}, {15: "DrainWouldBlock"}),
+    "a migration would time out": ({finding("will-not-converge"): 1}, {15: "DrainWouldBlock"}),
+    "unnamed blockers": ({omitted("drain-blocked"): 3}, {15: "DrainWouldBlock"}),
+    "other findings": ({finding(code): 1 for code in ("drain-waits", "drain-may-block", "node-unhealthy")}, {60: ""}),
+    "short findings of one VM after another": (
+        {finding(code, subject=f"vm/shop/{at}"): steps(None, (at, 1), (at + length, None))
+         for at in range(1, 60, 4) for code, length in (("drain-blocked", 8), ("vm-down", 1))},
+        dict.fromkeys(range(1, 70), "")),
+    "a finding in every other check": ({finding("drain-blocked"): "1 stale " * 40}, dict.fromkeys(range(20, 24), "")),
+    "one node after another reboots": (
+        {finding("drain-blocked"): steps(None, (20, 1), (120, None)), COMPLETE: steps(1, (20, 0), (120, 1)),
+         RESTARTING: steps(0, (20, 1), (120, 0))}, dict.fromkeys((40, 119, 122, 140), "")),
+    "a blocker from before a reboot": ({finding("drain-blocked"): 1, RESTARTING: steps(0, (20, 1), (35, 0))},
+                                       dict.fromkeys((19, 30, 36), "DrainWouldBlock")),
+    "a blocker that outlasts a reboot": ({finding("drain-blocked"): 1, RESTARTING: steps(1, (10, 0))},
+                                         {24: "", 25: "DrainWouldBlock"}),
+    "missing input during reboots": ({COMPLETE: 0, RESTARTING: 1, NO_INPUT: 1}, {15: "CheckStale"}),
+    "VM down": ({finding("vm-down"): steps(None, (20, 1), (40, None))}, {24: "", 25: "VMDown", 44: ""}),
+    "VM down, changing cause": ({finding("vm-down", cause=str(at)): steps(None, (at, 1), (at + 1, None))
+                                 for at in range(20, 30)}, {25: "VMDown"}),
+    "unnamed VMs down": ({omitted("vm-down"): 3}, {5: "VMDown"}),
+    "exporter moves to another node": (
+        checks(end=30) | checks(REPLACEMENT, start=33) | {finding("drain-blocked"): steps(1, (30, None)),
+                                                          finding("drain-blocked", REPLACEMENT): steps(None, (33, 1))},
+        dict.fromkeys((29, 32, 36, 60), "DrainWouldBlock")),
+    "exporter gone": (checks(end=30), {44: "", 45: "CheckStale", 200: "CheckStale"}),
+    "exporter never started": ({COMPLETE: NEVER}, {15: "CheckStale"}),
+    "incomplete": ({COMPLETE: steps(1, (20, 0), (30, 1), (40, 0))}, {35: "", 54: "", 55: "CheckStale"}),
+    "old result": ({series("check_timestamp_seconds", EXPORTER): 0}, {29: "", 30: "CheckStale"}),
+}.items()}
+
+
 def promtool_test(name, changes, expected, unit):
     def firing(time, names):
         return {"expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": f"{time}{unit}",
@@ -176,6 +232,7 @@ class RulesTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="virt-scout-alerts.")))
         (self.folder / "rules.yaml").write_text(monitoring.rule_file())
+        (self.folder / "exporter.yaml").write_text(monitoring.rule_file(monitoring.EXPORTER))
 
     def expect_success(self, *words):
         done = subprocess.run([self.promtool, *words], cwd=self.folder, stdout=subprocess.PIPE,
@@ -183,37 +240,39 @@ class RulesTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_syntax(self):
-        self.expect_success("check", "rules", "--lint-fatal", "rules.yaml")
+        self.expect_success("check", "rules", "--lint-fatal", "rules.yaml", "exporter.yaml")
 
     def test_cases(self):
-        for cases, unit in ((CASES, "m"), (LONG_CASES, "h")):
+        for cases, unit, *more in ((CASES, "m"), (LONG_CASES, "h"), (EXPORTER_CASES, "m", "exporter.yaml")):
             for name, case in cases.items():
                 with self.subTest(name):
                     (self.folder / "test.yaml").write_text(json.dumps({
-                        "rule_files": ["rules.yaml"], "evaluation_interval": f"1{unit}",
+                        "rule_files": ["rules.yaml", *more], "evaluation_interval": f"1{unit}",
                         "tests": [promtool_test(name, *case, unit)]}))
                     self.expect_success("test", "rules", "test.yaml")
 
     def test_each_alert_fires_in_some_case(self):
-        fired = {f"VirtScout{name}" for _, expected in CASES.values() for name in " ".join(expected.values()).split()}
-        self.assertEqual(fired, {rule["alert"] for rule in monitoring.alerts()})
+        cases = (CASES | EXPORTER_CASES).values()
+        fired = {f"VirtScout{name}" for _, expected in cases for name in " ".join(expected.values()).split()}
+        self.assertEqual(fired, {rule["alert"] for rule in ALERTS})
 
 
 class FilesTest(unittest.TestCase):
     def test_the_runbook_has_an_entry_for_each_alert(self):
         entries = re.findall(r"^### (VirtScout\w+)$", (monitoring.ROOT / "docs/guide/monitor.md").read_text(), re.MULTILINE)
-        self.assertEqual(entries, [rule["alert"] for rule in monitoring.alerts()])
-        for rule in monitoring.alerts():
+        self.assertEqual(entries, [rule["alert"] for rule in ALERTS])
+        for rule in ALERTS:
             self.assertEqual(rule["annotations"]["runbook"], f"docs/guide/monitor.md#{rule['alert'].lower()}")
             self.assertIn(rule["labels"]["severity"], ("critical", "warning", "info"))
 
     def test_each_queried_metric_is_documented(self):
         documented = set(re.findall(r"\w+", (monitoring.ROOT / "docs/reference/metrics.md").read_text())) | {"up"}
-        for query in monitoring.alerts() + monitoring.panel_queries():
+        for query in ALERTS + monitoring.panel_queries():
             self.assertLessEqual({name for name, _ in monitoring.selectors(query["expr"])}, documented)
 
     def test_the_reference_lists_exactly_the_metrics_in_the_code(self):
-        sources = [path for folder in ("agent", "aggregator", "lib") for path in (monitoring.ROOT / folder).rglob("*.cpp")]
+        sources = [path for folder in ("agent", "aggregator", "cli", "lib")
+                   for path in (monitoring.ROOT / folder).rglob("*.cpp")]
         exported = {name for path in sources for name in re.findall(r'"(virt_scout_\w+)', path.read_text())}
         page = (monitoring.ROOT / "docs/reference/metrics.md").read_text()
         self.assertTrue(exported)
@@ -226,7 +285,8 @@ class FilesTest(unittest.TestCase):
                          {"${datasource}"})
 
     def test_the_scrape_configs_match_the_pod_monitors(self):
-        monitors = list(yaml.safe_load_all((monitoring.MONITORING / "podmonitors.yaml").read_text()))
+        monitors = [each for folder in (monitoring.MONITORING, monitoring.EXPORTER)
+                    for each in yaml.safe_load_all((folder / "podmonitors.yaml").read_text())]
         for monitor, job in zip(monitors, monitoring.scrape_configs(), strict=True):
             spec, name = monitor["spec"], job["job_name"]
             (endpoint,) = spec["podMetricsEndpoints"]

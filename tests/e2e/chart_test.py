@@ -15,6 +15,8 @@ from overlays import DAEMONSET, DISTRIBUTIONS, as_kubectl_reads, objects
 BARE = "queryApi.enabled=false,scoutConfig.create=false"
 AGENT, AGGREGATOR = ("DaemonSet", "virt-scout-agent"), ("Deployment", "virt-scout-aggregator")
 CONFIG, JOB = ("ScoutConfig", "default"), ("Job", "virt-scout-cleanup")
+EXPORTER = ("Deployment", "virt-scout-exporter")
+WITH_EXPORTER, ONLY_EXPORTER = "exporter.enabled=true", "exporter.enabled=true,exporter.only=true"
 WITH_JOB = "uninstallJob=always"
 REQUIRED, PREFERRED = (f"{word}DuringSchedulingIgnoredDuringExecution" for word in ("required", "preferred"))
 VM_NODE = {"key": "kubevirt.io/schedulable", "operator": "Exists"}
@@ -94,6 +96,49 @@ class ChartTest(unittest.TestCase):
         self.expect_same("scoutConfig.create=false,namespace.name=infra-virt-scout,"
                          "image.repository=registry.example/virt-scout",
                          "overlays/namespace", "overlays/namespace/query-api")
+
+    def test_the_exporter_beside_the_agents(self):
+        for helm in HELMS:
+            self.expect_same(f"{BARE},{WITH_EXPORTER},monitoring.enabled=true", "base", "monitoring", "exporter",
+                             "exporter/monitoring", helm=helm)
+            self.expect_same(f"{BARE},exporter=null,monitoring.enabled=true", "base", "monitoring", helm=helm)
+
+    def test_the_exporter_after_the_values_of_0_8_0(self):
+        values, = documents((ROOT / "packaging/helm/virt-scout/values.yaml").read_text())
+        absent = ",".join(f"exporter.{key}=null" for key in values["exporter"] if key != "enabled")
+        self.expect_same(f"{BARE},{absent},{WITH_EXPORTER}", "base", "exporter")
+
+    def test_only_the_exporter(self):
+        found = self.rendered(f"{ONLY_EXPORTER},{WITH_JOB},monitoring.enabled=true")
+        namespace = found.pop(("Namespace", "virt-scout"))
+        self.assertEqual(namespace["metadata"]["labels"], {"pod-security.kubernetes.io/enforce": "restricted"})
+        self.assertEqual({key: item for key, item in found.items() if key[0] != "CustomResourceDefinition"},
+                         comparable(objects("exporter") + objects("exporter/monitoring")))
+
+    def test_the_exporter_has_fewer_rights_than_a_reader(self):
+        found = self.rendered(WITH_EXPORTER)
+        exporter, reader = ({(group, name, verb) for rule in found["ClusterRole", role]["rules"]
+                             for group in rule["apiGroups"] for name in rule["resources"] for verb in rule["verbs"]}
+                            for role in ("virt-scout-exporter", "virt-scout-cluster-reader"))
+        self.assertLess(exporter, reader)
+        self.assertEqual({verb for _, _, verb in exporter}, {"list", "watch"})
+
+    def test_settings_of_the_exporter(self):
+        accept = [{"finding": "vm-down", "subjects": ["vm/a/*"], "reason": "{{ a }}: b\n---\n# c", "until": "2030-01-01"}]
+        exporter = {"accept": accept, "ignoreAcceptAnnotations": True, "extraArgs": ["--platform=talos"],
+                    "resources": {"limits": {"memory": "4Gi"}}, "nodeSelector": {"role": "infra"}}
+        found = self.rendered(f"{ONLY_EXPORTER},namespace.name=infra,distribution=openshift,image.repository=r.example/s",
+                              values=json.dumps({"exporter": exporter}))
+        self.assertEqual(documents(found["ConfigMap", EXPORTER[1]]["data"]["accept.yaml"]), [{"accept": accept}])
+        self.assertEqual({item["metadata"].get("namespace", "infra") for item in found.values()}, {"infra"})
+        self.assertEqual(found["ClusterRoleBinding", EXPORTER[1]]["subjects"][0]["namespace"], "infra")
+        pod = pod_of(found[EXPORTER])
+        (container,) = pod["containers"]
+        self.assertEqual(container["args"][1:],
+                         ["--accept=/etc/virt-scout/accept.yaml", "--ignore-accept-annotations", "--platform=talos"])
+        self.assertEqual((container["image"], container["resources"]["limits"], pod["nodeSelector"]),
+                         (f"r.example/s:{VERSION}", {"memory": "4Gi"}, {"role": "infra"}))
+        self.assertEqual(pod["securityContext"].keys(), {"runAsNonRoot", "seccompProfile"})
 
     def test_each_helm_and_the_source_folder_give_the_same(self):
         settings = "distribution=openshift,preflight.enabled=true,monitoring.enabled=true,evacuation.mode=act," + WITH_JOB
@@ -251,6 +296,9 @@ class ChartTest(unittest.TestCase):
                                 (f"agent.affinity.nodeAffinity.{REQUIRED}.nodeSelectorTerms[0].matchLabels.a=b", "matchLabels"),
                                 (r"commonLabels.app\.kubernetes\.io/name=a", "the chart sets the label"),
                                 (r"aggregator.podLabels.virt-scout\.io/backoff=agent", "the chart sets the label"),
+                                ("exporter.only=true", "exporter.enabled"), ("exporter.accept[0].finding=vm-down", "subjects"),
+                                (f"{ONLY_EXPORTER},evacuation.mode=act", "need the agents"),
+                                (f"{ONLY_EXPORTER},preflight.enabled=true", "need the agents"),
                                 ("scoutConfig.create=false,evacuation.mode=act", "your own ScoutConfig"),
                                 ("scoutConfig.spec.evacuation.mode=act", "set evacuation.mode instead")):
             with self.subTest(settings):

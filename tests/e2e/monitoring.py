@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the files of daemonset/monitoring."""
+"""Reads the files of daemonset/monitoring and daemonset/exporter/monitoring."""
 
 import json
 import re
@@ -11,6 +11,7 @@ import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 MONITORING = ROOT / "daemonset/monitoring"
+EXPORTER = ROOT / "daemonset/exporter/monitoring"
 
 
 def program(name):
@@ -21,13 +22,13 @@ def program(name):
     return found
 
 
-def rule_file():
+def rule_file(folder=MONITORING):
     """The plain rule file, as the sed command in docs/guide/monitor.md extracts it."""
-    return (MONITORING / "prometheusrule.yaml").read_text().split("\nspec:\n", 1)[1]
+    return (folder / "prometheusrule.yaml").read_text().split("\nspec:\n", 1)[1]
 
 
-def alerts():
-    return [rule for group in yaml.safe_load(rule_file())["groups"] for rule in group["rules"]]
+def alerts(folder=MONITORING):
+    return [rule for group in yaml.safe_load(rule_file(folder))["groups"] for rule in group["rules"] if "alert" in rule]
 
 
 def dashboard():

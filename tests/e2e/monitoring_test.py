@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A real Prometheus scrapes real daemons, with the jobs and the rules of daemonset/monitoring.
 
-The tests run in order on one cluster. The rules lose their `for`, which alerts_test.py covers.
+The tests run in order on one cluster.
 
 usage: monitoring_test.py BIN LAUNCHERS BED [unittest options]
 environment: SCOUT_BED, if given, is the bed
@@ -12,26 +12,22 @@ import json
 import re
 import signal
 import subprocess
-import urllib.error
-import urllib.parse
 import urllib.request
 from datetime import datetime
 from typing import ClassVar
 
 import monitoring
 import overlays
-import yaml
 from cluster import SPACE, moves, vmis
+from prometheus_server import PATIENCE, WithPrometheus, pod_targets
 from stories import LONGER_THAN_ANY, TAKES, TwoReplicasTest, run_stories
 
 CONFIG = "/apis/virt-scout.io/v1alpha1/scoutconfigs/default"
-PATIENCE = 180  # seconds
 
 
-class MonitoringTest(TwoReplicasTest):
+class MonitoringTest(WithPrometheus, TwoReplicasTest):
     manifests = "daemonset/overlays/preflight"
     config: ClassVar = {}
-    prometheus_program = ""
 
     @classmethod
     def hooks_are_there(cls):
@@ -64,67 +60,13 @@ class MonitoringTest(TwoReplicasTest):
 
     @classmethod
     def discover(cls):
-        """Writes the targets that Kubernetes service discovery would find: each port of each pod."""
         targets = []
         for kind, names in (("Deployment", cls.replicas), ("DaemonSet", cls.nodes)):
             template = overlays.template("overlays/preflight", kind)
-            labels = {"label_" + re.sub(r"\W", "_", key): value for key, value in template["metadata"]["labels"].items()}
             for name in names:
                 cls.until(lambda name=name: cls.metrics_address(name))
-                for port in template["spec"]["containers"][0]["ports"]:
-                    pod = labels | {"name": f"pod-{name}", "container_port_name": port["name"], "phase": "Running",
-                                    "node_name": name if name in cls.nodes else "n1"}
-                    targets.append({"targets": [cls.metrics_address(name)], "labels": {
-                        "__meta_kubernetes_namespace": SPACE,
-                        **{f"__meta_kubernetes_pod_{key}": value for key, value in pod.items()}}})
-        (cls.state / "targets.new").write_text(json.dumps(targets))
-        (cls.state / "targets.new").replace(cls.state / "targets.json")
-
-    @classmethod
-    def start_prometheus(cls):
-        rules = yaml.safe_load(monitoring.rule_file())
-        for rule in (rule for group in rules["groups"] for rule in group["rules"]):
-            rule.pop("for", None)
-        (cls.state / "rules.yaml").write_text(json.dumps(rules))
-        jobs = monitoring.scrape_configs()
-        for job in jobs:
-            del job["kubernetes_sd_configs"]  # Debian's build does not have it
-            job |= {"scrape_interval": "2s", "file_sd_configs": [{"files": ["targets.json"], "refresh_interval": "2s"}]}
-        (cls.state / "prometheus.yaml").write_text(json.dumps({
-            "global": {"evaluation_interval": "1s"}, "rule_files": ["rules.yaml"], "scrape_configs": jobs}))
-        cls.discover()
-        with (cls.state / "prometheus.log").open("wb") as log:
-            cls.daemons["prometheus"] = subprocess.Popen(
-                [cls.prometheus_program, f"--config.file={cls.state}/prometheus.yaml", "--web.listen-address=127.0.0.1:0",
-                 f"--storage.tsdb.path={cls.state}/tsdb"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        cls.until(lambda: "Server is ready" in cls.whole_log_of("prometheus"))
-        cls.prometheus = re.search(r'"Listening on" address=(\S+)', cls.whole_log_of("prometheus"))[1]
-
-    def get(self, path, **parameters):
-        url = f"http://{self.prometheus}/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
-        try:
-            with urllib.request.urlopen(url, timeout=60) as answer:
-                return json.load(answer)["data"]
-        except urllib.error.HTTPError as error:
-            raise AssertionError(f"{parameters}: {error.read().decode()}") from None
-
-    def query(self, text):
-        return self.get("query", query=text)["result"]
-
-    def firing(self):
-        return {each["labels"]["alertname"] for each in self.get("alerts")["alerts"]}
-
-    def expect_alert(self, name, **labels):
-        """Waits for the alert and returns its summary."""
-        wanted = {"alertname": f"VirtScout{name}", **labels}.items()
-        found = []
-
-        def fires():
-            found.extend(each for each in self.get("alerts")["alerts"] if wanted <= each["labels"].items())
-            return found
-        self.until(fires, PATIENCE)
-        self.assertEqual(found[0]["state"], "firing")
-        return found[0]["annotations"]["summary"]
+                targets += pod_targets(template, name, cls.metrics_address(name), name if name in cls.nodes else "n1")
+        cls.write_targets(targets)
 
     def trust(self, *words):
         return subprocess.run([self.bin / "scoutctl", "trust", *words, "--kubeconfig", self.kubeconfig],
@@ -146,7 +88,8 @@ class MonitoringTest(TwoReplicasTest):
     def test_1_a_default_installation_has_no_alert(self):
         self.vm()
         self.until(self.all_agents_are_counted, PATIENCE)
-        self.start_prometheus()
+        self.discover()
+        self.start_prometheus(monitoring.rule_file())
         self.until(lambda: len(self.query("up == 1")) == len(self.replicas + self.nodes), PATIENCE)
         self.until(lambda: self.query("virt_scout_unprotected_vms > 0"), PATIENCE)
         self.until(lambda: not self.firing(), PATIENCE)

@@ -9,12 +9,13 @@ import json
 import os
 import subprocess
 
-from cluster import ClusterTest, vmis
+from cluster import ROOT, ClusterTest, vmis
 from daemons import ERROR
 from stories import run_stories
 
 OPERATOR, OWNER = "operator", "owner"
 READERS = {OPERATOR: "virt-scout-cluster-reader", OWNER: "virt-scout-namespace-reader"}
+EXPORTER = "virt-scout-exporter"
 QUERY_API = "/apis/query.virt-scout.io/v1alpha1"
 
 
@@ -27,7 +28,7 @@ class ReadersTest(ClusterTest):
 
     @classmethod
     def apiserver_flags(cls):
-        rules = [{"level": "Metadata", "users": [f"system:serviceaccount:virt-scout:{name}" for name in READERS]}]
+        rules = [{"level": "Metadata", "users": [f"system:serviceaccount:virt-scout:{name}" for name in (*READERS, EXPORTER)]}]
         policy = cls.state / "readers-audit.json"
         policy.write_text(json.dumps({"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": rules}))
         return [f"--audit-policy-file={policy}"]
@@ -110,6 +111,17 @@ class ReadersTest(ClusterTest):
     def test_4_the_roles_include_those_of_the_query_api(self):
         self.assertLessEqual(self.rights("virt-scout-fleet-viewer"), self.rights(READERS[OPERATOR]))
         self.assertLessEqual(self.rights("virt-scout-query-view"), self.rights(READERS[OWNER]))
+
+    def test_5_the_exporter_queries_the_aggregator(self):
+        self.kubectl("apply", "-k", ROOT / "daemonset/exporter")
+        with (self.state / "exporter.log").open("wb") as log:
+            self.daemons["exporter"] = subprocess.Popen(
+                [self.bin / "scoutctl", "exporter", *self.arguments_of("deployments", EXPORTER), "--interval=1s",
+                 "--kubeconfig", self.kubeconfig_of(EXPORTER, EXPORTER)], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.until(lambda: {("", "pressure"), ("", "protection"), ("", "dirtyrates")} <= self.requests(EXPORTER, 200))
+        self.until(lambda: "the check is" in self.log_of("exporter"))
+        self.assertEqual(self.requests(EXPORTER, 403), set())
+        self.assertEqual(self.stop("exporter"), 0)
 
 
 if __name__ == "__main__":

@@ -95,3 +95,21 @@ aggregator:
   # Added to the chart's own affinity
   affinity: {}
   tolerations: []
+
+# A read-only Deployment that serves the findings of `scoutctl check` as metrics. With monitoring.enabled, it has three alerts.
+exporter:
+  enabled: false
+  # Install nothing else: no agents, aggregators, webhooks or write rights. No VM is protected.
+  only: false
+  # The entries of an accept file, such as {finding: drain-blocked/pinned, subjects: [vm/erp/license], reason: USB dongle}
+  accept: []
+  # Ignore the annotation virt-scout.io/accept, which the owners of VMs can write.
+  ignoreAcceptAnnotations: false
+  # Such as --platform=talos, --drain-deadline=5m or --interval=2m
+  extraArgs: []
+  resources: {}
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  affinity: {}
+  tolerations: []

@@ -44,6 +44,11 @@
   {{- if and .Values.namespace.create (ne .Values.namespace.name .Release.Namespace) -}}true{{- end -}}
 {{- end -}}
 
+{{/* "true" if a value of `exporter` is. After --reuse-values from 0.8.0, there are none. Takes (list $ KEY). */}}
+{{- define "virt-scout.exporterFlag" -}}
+  {{- if get ((index . 0).Values.exporter | default dict) (index . 1) -}}true{{- end -}}
+{{- end -}}
+
 {{/* Sets the image of a pod spec. Takes (list $ POD). */}}
 {{- define "virt-scout.setImage" -}}
   {{- $root := index . 0 -}}

@@ -1,6 +1,6 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* What both workloads share. Takes (list $ WORKLOAD VALUES SCC). */}}
+{{/* What the workloads share. Takes (list $ WORKLOAD VALUES SCC). */}}
 {{- define "virt-scout.workload" -}}
   {{- $root := index . 0 -}}
   {{- $template := (index . 1).spec.template -}}
@@ -114,7 +114,9 @@
   {{- $values := (index . 0).Values -}}
   {{- $metadata := (index . 1).metadata -}}
   {{- $_ := set $metadata "name" $values.namespace.name -}}
-  {{- if eq $values.distribution "openshift" -}}
+  {{- if include "virt-scout.exporterFlag" (list (index . 0) "only") -}}
+    {{- $_ := set $metadata.labels "pod-security.kubernetes.io/enforce" "restricted" -}}
+  {{- else if eq $values.distribution "openshift" -}}
     {{- $_ := set $metadata "annotations" (dict "openshift.io/node-selector" "") -}}
     {{- $_ := set $metadata.labels "security.openshift.io/scc.podSecurityLabelSync" "false" -}}
     {{- $_ := set $metadata.labels "pod-security.kubernetes.io/audit" "privileged" -}}

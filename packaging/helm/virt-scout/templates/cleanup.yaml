@@ -110,6 +110,7 @@ spec:
 
 {{- /* kubectl would start a hook at once, so by default `helm template` prints none. `lookup` finds nothing there. */ -}}
 {{- $when := .Values.uninstallJob | default "auto" -}}
+{{- if include "virt-scout.exporterFlag" (list . "only") -}}{{- $when = "never" -}}{{- end -}}
 {{- if or (eq $when "always") (and (eq $when "auto") (lookup "v1" "Namespace" "" "kube-system")) -}}
   {{- $objects := list -}}
   {{- /* The Job's account gets the aggregator's limits on nodes and MigrationPolicies. */ -}}

@@ -15,6 +15,9 @@ The objects of daemonset/, which the folder `manifests` links to. Helm installs 
 {{- if .Values.queryApi.enabled -}}
   {{- $files = append $files "query-api/apiservice.yaml" -}}
 {{- end -}}
+{{- if include "virt-scout.exporterFlag" (list . "only") -}}
+  {{- $files = list "base/namespace.yaml" -}}
+{{- end -}}
 
 {{- range $file := $files -}}
   {{- range include "virt-scout.read" (list $ $file) | fromJsonArray -}}
