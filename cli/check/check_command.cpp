@@ -337,7 +337,9 @@ void add_kubevirt_option(CLI::App& command, std::optional<std::string>& version)
         "check what an upgrade of KubeVirt to this version would do to the running VMs");
     option->type_name("VERSION");
     // These flags describe a drain, and KubeVirt's own upgrade drains no node.
-    for (const auto* name : {"--platform", "--surge", "--ignore-pdb"}) {
+    for (const auto* name : {"--platform", "--surge", "--ignore-pdb", "--max-unavailable",
+                             "--move-disks", "--storage-class", "--stop", "--stop-unmovable",
+                             "--skip", "--drain-deadline", "--node-time", "--window"}) {
         if (auto* other = command.get_option_no_throw(name)) {
             option->excludes(other);
         }
