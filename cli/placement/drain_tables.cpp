@@ -152,7 +152,7 @@ std::string order_section(const rehearsal::Rehearsal& answer, const TableStyle& 
         order.disk_bytes == 0
             ? ""
             : " with " + byte_text(static_cast<std::uint64_t>(order.disk_bytes)) + " of disks",
-        drain_time(order.seconds));
+        drain_time(order.seconds + answer.total_seconds - answer.seconds));
     return "\n" + prose(heading, style, 0, Tone::strong) +
            prose(some_names(order.nodes, style, most_drain_entries), style, 2);
 }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <array>
-#include <cstddef>
 #include <set>
 #include <string>
 #include <string_view>
@@ -115,27 +113,35 @@ void find_drain_shutdowns(const Evaluation& input, Findings& out) {
     }
 }
 
+Code overrun_code(rehearsal::Overrun::Kind kind) {
+    using Kind = rehearsal::Overrun::Kind;
+    switch (kind) {
+        case Kind::blocks:
+            return Code::drain_blocked;
+        case Kind::assumed:
+        case Kind::untimed:
+            return Code::not_checked;
+        case Kind::retried:
+            return Code::drain_waits;
+        case Kind::possible:
+        case Kind::window:
+            break;
+    }
+    return Code::drain_may_block;
+}
+
 void find_overruns(const Evaluation& input, Findings& out) {
-    struct Row {
-        Code code;
-        std::string_view cause;
-        std::string_view summary;
-    };
-    using rehearsal::deadline_cause;
-    // In the order of Overrun::Kind.
-    constexpr auto rows = std::to_array<Row>(
-        {{Code::drain_blocked, deadline_cause, "a drain that exceeds the deadline"},
-         {Code::not_checked, deadline_cause, "a drain that may exceed the deadline"},
-         {Code::not_checked, deadline_cause, "a drain that may exceed the deadline"},
-         {Code::drain_may_block, deadline_cause, "a drain that may exceed the deadline"},
-         {Code::drain_waits, deadline_cause, "a drain that goes on after the deadline"},
-         {Code::drain_may_block, rehearsal::window_cause, "a step that fits no window"}});
+    using Kind = rehearsal::Overrun::Kind;
     for (const auto& overrun : input.drain().overruns) {
-        const auto& row = rows.at(static_cast<std::size_t>(overrun.kind));
+        const bool is_window = overrun.kind == Kind::window;
+        const bool is_expected = overrun.kind == Kind::blocks || overrun.kind == Kind::retried;
+        const auto* summary = is_expected ? "a drain that exceeds the deadline"
+                                          : "a drain that may exceed the deadline";
         for (const auto& [node, time] : overrun.nodes) {
-            out.add({.code = row.code,
-                     .cause = std::string{row.cause},
-                     .summary = std::string{row.summary},
+            out.add({.code = overrun_code(overrun.kind),
+                     .cause = std::string{is_window ? rehearsal::window_cause
+                                                    : rehearsal::deadline_cause},
+                     .summary = is_window ? "a step that fits no window" : summary,
                      .text = overrun.text,
                      .remedy = {.text = overrun.fix},
                      .evidence = {time}},

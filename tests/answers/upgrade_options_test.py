@@ -5,6 +5,7 @@ import re
 import unittest
 
 import contract
+from check_test import HealthyCluster
 from cluster_builder import DAY, set_condition
 from guard_test import HARMLESS, HAZARDS, cluster_of
 from histories import add_history
@@ -37,7 +38,7 @@ class OptionTest(ProcedureTest):
 
 class SharedOptionsTest(OptionTest):
     def test_each_command_takes_them(self):
-        self.cluster.vm("web", "n1")
+        self.cluster = HealthyCluster()
         self.cluster.vm("db", "n2")
         words = "--max-unavailable 2 --stop web --skip prod/db --stop-unmovable --node-time 10m --window 4h"
         for command in COMMANDS:
@@ -84,6 +85,7 @@ class StopTest(OptionTest):
         self.plan("--all", 1)
         answer = self.plan("--all --stop-unmovable")
         self.assertEqual((answer["verdict"], planned(answer)), ("completes", {"db": "pinned"}))
+        self.assertEqual(answer["warnings"], [])
         self.assertEqual([each["vmi"] for each in answer["steps"][0]["migrations"]], ["prod/web"])
         findings = self.findings("--stop-unmovable")
         self.assertEqual(findings["drain-shuts-down", "pinned"], ["vmi/prod/db"])
@@ -241,6 +243,7 @@ class WindowTest(OptionTest):
         self.assertEqual(findings["drain-may-block", "window"], ["node/n1", "node/n2", "node/n3"])
 
     def test_a_window_without_node_times_names_the_flag(self):
+        self.cluster = HealthyCluster()
         for command in COMMANDS[:2]:
             self.assertIn("--node-time", self.run_words(*command, "--window=4h", exit_code=0).stdout)
             self.assertNotIn("--node-time", self.run_words(*command, "--window=4h", "--node-time=5m", exit_code=0).stdout)

@@ -75,9 +75,16 @@ void warn_of_paused_pools(const std::vector<std::string>& pools, Rehearsal& out)
     }
 }
 
-/// The warning without the VMs and pods that are known not to leave.
-void drop_blockers(const Rehearsal& result, Warning& warning) {
-    std::set<std::string_view> known;
+/// The warning without the VMs and pods that are known not to leave, or whose targets the scheduler
+/// does not choose.
+void drop_blockers(const Model& model, const Rehearsal& result, Warning& warning) {
+    const auto& procedure = model.procedure();
+    std::set<std::string_view> known(procedure.skip.begin(), procedure.skip.end());
+    for (const auto& one : model.workloads()) {
+        if (procedure.is_own_drain && one.role == Role::vm) {
+            known.insert(one.name);
+        }
+    }
     for (const auto& blocker : result.blockers) {
         known.insert(blocker.pod ? *blocker.pod : blocker.vmi);
     }
@@ -198,7 +205,7 @@ void complete(const Model& model, const Steps& steps, std::vector<std::string> m
               Rehearsal& result) {
     for (auto& warning : other_choices(model, steps)) {
         if (warning.code == "other-choice") {
-            drop_blockers(result, warning);
+            drop_blockers(model, result, warning);
             warning.text += scarce_nodes_text(model, warning.subjects);
         }
         if (!warning.subjects.empty()) {
