@@ -128,6 +128,7 @@ class FormatTest(MetricsCase):
 
     def test_more_subjects_add_no_series(self):
         cluster, sizes = Tight(), set()
+        cluster.nodes("n4", "n5")
         for total in (25, 50):
             for number in range(total - 25, total):
                 cluster.pin(f"p{number:02}")
@@ -138,6 +139,10 @@ class FormatTest(MetricsCase):
             self.assertEqual(metrics["check_omitted_subjects"]["drain-blocked",], total - 20)
             sizes.add(sum(map(len, metrics.values())))
         self.assertEqual(len(sizes), 1)
+
+    def test_a_drain_that_exceeds_its_deadline_is_a_blocker(self):
+        metrics = self.metrics(Tight(), "--platform=talos", "--drain-deadline=1s")
+        self.assertIn(("drain-blocked", "deadline", "node/n1"), metrics["check_subject_info"])
 
     def test_names_stay_text(self):
         cluster, name = Tight(), 'a"} 1\nb\\ü{'
@@ -286,6 +291,19 @@ class ExporterTest(MetricsCase):
         self.assertEqual((failed["check_complete"], self.get("/readyz")[0], self.get("/healthz")[0]), ({(): 0}, 503, 200))
         self.accept()
         self.assertEqual(counts(self.scrape(lambda metrics: "check_subjects" in metrics))["drain-blocked"], 1)
+
+    def test_ui_takes_the_same_accept_file(self):
+        command = [os.path.abspath(os.environ["SCOUTCTL"]), "ui", "--from", self.write(self.cluster), "--accept", self.accept(PINNED)]
+        ui = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=self.folder, env={"HOME": self.folder}))
+        self.addCleanup(ui.terminate)
+        self.url, _, query = ui.stdout.readline().strip().rpartition("/")
+
+        def codes():
+            return {each["code"] for each in json.loads(self.get(f"/data{query}")[1])["findings"]}
+
+        self.assertNotIn("drain-blocked", codes())
+        self.accept()
+        self.assertIn("drain-blocked", codes())
 
     def test_it_waits_for_its_rights(self):
         server = self.enterContext(ApiServer(self.cluster.objects))
