@@ -104,7 +104,7 @@ std::string upgrade_time_lines(const drain::Plan& plan, const TableStyle& style)
         const auto windows = window->windows.value_or(1);
         text += prose(
             fmt::format(
-                "A window of {} holds {} of {}.{}", rehearsal::exact_time_text(window->seconds),
+                "A window of {} fits {} of {}.{}", rehearsal::exact_time_text(window->seconds),
                 window->nodes, count_of(nodes, "node"),
                 windows > 1 ? fmt::format(" The upgrade needs {} such windows.", windows) : ""),
             style, 0, window->nodes == nodes ? Tone::good : Tone::doubtful);

@@ -69,15 +69,31 @@ bool has_begun(const Step& step, const Progress& progress) {
 }
 
 /// The next step keeps a run from starting, unless that run must return a node first.
-void add_long_step(const Step& step, std::int64_t seconds, const Progress& progress, Plan& plan) {
-    const bool blocks = &step == &plan.steps.front() && progress.open_nodes().empty();
-    plan.warnings.push_back(
-        {.code = std::string{window_too_short},
-         .effect = blocks ? Effect::blocks : Effect::warns,
-         .subjects = step.nodes,
-         .text = fmt::format("the step of {} needs about {}, which is longer than --window",
-                             fmt::join(step.nodes, ", "), rehearsal::estimate_text(seconds))});
-    plan.is_refused = plan.is_refused || blocks;
+void add_long_steps(std::int64_t length, const Task& task, const Progress& progress, Plan& plan) {
+    Warning later{.code = std::string{window_too_short},
+                  .text = "the steps of these nodes are longer than --window",
+                  .lists_subjects = true};
+    for (const auto& step : plan.steps) {
+        const auto seconds = estimate_of(step, task, progress).total().count();
+        if (seconds <= length || has_begun(step, progress)) {
+            continue;
+        }
+        if (&step == &plan.steps.front() && progress.open_nodes().empty()) {
+            plan.warnings.push_back(
+                {.code = later.code,
+                 .effect = Effect::blocks,
+                 .subjects = step.nodes,
+                 .text = fmt::format("the next step ({}) needs about {}, but --window is {}",
+                                     fmt::join(step.nodes, ", "), rehearsal::estimate_text(seconds),
+                                     rehearsal::exact_time_text(length))});
+            plan.is_refused = true;
+            return;
+        }
+        later.subjects.insert(later.subjects.end(), step.nodes.begin(), step.nodes.end());
+    }
+    if (!later.subjects.empty()) {
+        plan.warnings.push_back(std::move(later));
+    }
 }
 
 void add_window(std::int64_t length, const Task& task, const Progress& progress, Plan& plan) {
@@ -88,7 +104,6 @@ void add_window(std::int64_t length, const Task& task, const Progress& progress,
         const auto end = step.end_seconds.value_or(0);
         const auto with_wait = end - std::exchange(start, end);
         if (own > length && !has_begun(step, progress)) {
-            add_long_step(step, own, progress, plan);
             durations.emplace_back(own);
         } else {
             // A step that has begun is finished, and the first of a window has no wait.
@@ -115,6 +130,7 @@ void add_times(const Task& task, const Progress& progress, Plan& plan) {
     }
     if (const auto& window = settings.window) {
         add_window(window->count(), task, progress, plan);
+        add_long_steps(window->count(), task, progress, plan);
     }
 }
 

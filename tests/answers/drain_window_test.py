@@ -8,7 +8,7 @@ import unittest
 from cluster_builder import Cluster
 from harness import AnswerTest
 
-UPGRADE = hashlib.sha256(b"\ntrue").hexdigest()[:16]
+UPGRADE = hashlib.sha256(b"pool=a\ntrue").hexdigest()[:16]
 
 
 def warnings(plan):
@@ -20,15 +20,19 @@ class WindowTest(AnswerTest):
         super().setUp()
         self.cluster = Cluster()
         for name in ("n1", "n2", "n3", "n4"):
-            self.cluster.node(name, allocatable={"memory": "256Gi"})
+            self.cluster.node(name, allocatable={"memory": "512Gi"})["metadata"]["labels"]["pool"] = "a"
+        self.cluster.node("spare")
+        self.cluster.vm("other", "spare")
+
+    def command(self, words):
+        words = words.replace("--all", "--all -l pool=a").split()
+        return ["drain", *words, "--dry-run", "--from", self.dump(self.cluster.objects)]
 
     def plan(self, words, exit_code=0):
-        dump = self.dump(self.cluster.objects)
-        return self.answer("drain", *words.split(), "--dry-run", "--from", dump, exit_code=exit_code)
+        return self.answer(*self.command(words), exit_code=exit_code)
 
     def text(self, words, exit_code=0):
-        dump = self.dump(self.cluster.objects)
-        return self.scoutctl("drain", *words.split(), "--dry-run", "--from", dump, exit_code=exit_code)
+        return self.scoutctl(*self.command(words), exit_code=exit_code)
 
     def annotate(self, node, key, **fields):
         annotations = self.cluster.get("Node", node)["metadata"]["annotations"]
@@ -60,10 +64,10 @@ class WindowTest(AnswerTest):
         self.assertEqual(warnings(plan), [("window-too-short", "blocks", ["n1"])])
 
     def test_a_later_node_that_fits_no_window_is_named(self):
-        self.cluster.vm("web", "n1", 128)
+        self.cluster.vm("web", "n4", 128)
         plan = self.plan("--all --node-time 10m --window 10m")
         self.assertEqual((plan["window"]["nodes"], plan["window"]["windows"]), (1, None))
-        self.assertEqual(warnings(plan), [("window-too-short", "warns", ["n1"])])
+        self.assertEqual(warnings(plan), [("window-too-short", "warns", ["n4"])])
 
     def test_a_node_that_has_begun_is_finished_in_any_window(self):
         self.annotate("n2", "drain", phase="draining", upgrade=UPGRADE, cordoned=True)
@@ -95,7 +99,7 @@ class WindowTest(AnswerTest):
             self.assertIn("--timeout", plan["notes"][0])
 
     def test_a_platform_changes_no_step(self):
-        for i in range(8):
+        for i in range(16):
             self.cluster.vm(f"db-{i}", "n1", 24)
         plain, talos = self.plan("--all"), self.plan("--all --platform talos --surge 0")
         self.assertGreater(plain["seconds"], 300)

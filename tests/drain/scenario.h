@@ -80,7 +80,7 @@ struct Scenario {
     // In seconds.
     int window = 0;                       ///< 0: none
     int node_time = 0;                    ///< with a window
-    int down_at_start = 0;                ///< for so long, the first node is not ready
+    int down_at_start = 0;                ///< for so long, the unselected node is not ready
     bool is_killed_after_cordon = false;  ///< the first run, which has no window
 
     [[nodiscard]] bool has(Fault fault) const { return faults.contains(fault); }

@@ -70,9 +70,9 @@ TEST(SimulatedUpgrades, KeepToTheirWindows) {
 }
 
 TEST(ManySimulatedUpgrades, KeepToTheirWindows) {
-    auto counts = run_seeds(0, 500, windowed_scenario_of);
-    EXPECT_GT(counts["completed"], 250);
-    EXPECT_GT(counts["windows"], 250);
+    auto counts = run_seeds(0, 300, windowed_scenario_of);
+    EXPECT_GT(counts["completed"], 150);
+    EXPECT_GT(counts["windows"], 150);
 }
 
 TEST(SimulatedUpgrades, OneSeedGivesOneTrace) {

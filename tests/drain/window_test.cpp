@@ -111,8 +111,8 @@ TEST(SimulatedWindows, MeasuredStepsReplaceALongNodeTime) {
 }
 
 TEST(SimulatedWindows, AWaitAtAGateUsesTheWindow) {
-    const auto report = harmless(
-        {.vms = 1, .unmovable = 1, .window = 1010, .node_time = 1000, .down_at_start = 60});
+    const auto report =
+        harmless({.control_plane = 3, .window = 1010, .node_time = 1000, .down_at_start = 60});
     EXPECT_EQ(ends_of(report).at(0), (std::tuple{1, "window-too-short", 0}));
     EXPECT_EQ(report.runs.at(0).seconds_left, 999);
 }

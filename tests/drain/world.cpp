@@ -38,8 +38,8 @@ World::World(const Scenario& chosen) : scenario(chosen), dice(~chosen.seed) {
     }
     machines["other"] = {.name = "other", .is_selected = false, .is_control_plane = true};
     if (scenario.down_at_start > 0) {
-        machines.at("n0").ready = false;
-        after(scenario.down_at_start, [this] { machines.at("n0").ready = true; });
+        machines.at("other").ready = false;
+        after(scenario.down_at_start, [this] { machines.at("other").ready = true; });
     }
     schedule_faults();
     publish();
