@@ -58,7 +58,7 @@ class WidthTest(AnswerTest):
 
     def test_help_leads_with_the_everyday_commands_and_names_the_others(self):
         everyday = ["check", "ui", "vms", "describe", "why", "drain-plan", "drain", "undrain", "where", "migrate"]
-        entry = re.compile(r"^  ([a-z][a-z-]+)(?:, [a-z]+)* +[A-Z]", re.MULTILINE)
+        entry = re.compile(r"^  ([a-z][a-z-]+)(?:, [a-z]+)*\s+[A-Z]", re.MULTILINE)
         overview = self.scoutctl("--help", exit_code=0).stdout
         self.assertEqual(entry.findall(overview), everyday)
         self.assertEqual(entry.findall(self.scoutctl(exit_code=2).stderr), everyday)

@@ -118,7 +118,7 @@ function causeGroup(id, cause, items) {
       status(items.some((each) => each.forced) ? "error" : tone, `${count(items.length, noun)}: `),
       el("strong", {}, toggle(key, summary)),
       el("span", { class: "muted" }, " ", first),
-      accepted > 0 && el("span", { class: "accepted" }, ` · ${accepted} accepted, which does not change the drain`),
+      accepted > 0 && ` · ${accepted} accepted, which does not change the drain`,
     ),
     labelled(withCost("Fix", costText), fix),
     local.open.has(key) ? dataTable(key, noun, STOPPED_COLUMNS, items) : nameList(`${key}:names`, items, stoppedLink),

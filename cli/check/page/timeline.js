@@ -43,15 +43,8 @@ function tickText(seconds) {
 const windowLine = (style) => el("div", { class: "limit", style });
 
 function axisRow(axis) {
-  const total = `Total: about ${duration(model.data.drain.totalSeconds)}`;
   const labels = axis.ticks.map((each) => el("span", { style: { left: axis.at(each) } }, tickText(each)));
-  return el(
-    "div",
-    { class: "lane axis muted" },
-    el("span", {}, "Step and nodes"),
-    el("div", {}, labels),
-    el("span", {}, total),
-  );
+  return el("div", { class: "lane axis muted" }, el("span", {}, "Step and nodes"), el("div", {}, labels));
 }
 
 function stepBars(step, axis) {
@@ -103,6 +96,7 @@ function timelineLegend(steps, isZoomed) {
   const { drainDeadlineSeconds: deadline, window: limit } = model.data.drain;
   const entry = (mark, text) => el("span", {}, el("div", { class: "swatch" }, mark), text);
   const has = (verdict) => steps.some((step) => step.verdict === verdict);
+  const condition = has("blocks") ? ", once nothing blocks" : "";
   return el(
     "div",
     { class: "legend muted" },
@@ -116,7 +110,7 @@ function timelineLegend(steps, isZoomed) {
     limit &&
       entry(
         windowLine({}),
-        `Window of ${tickText(limit.seconds)}: fits ${limit.steps} of ${count(steps.length, "step")}`,
+        `Window of ${tickText(limit.seconds)}: fits ${limit.steps} of ${count(steps.length, "step")}${condition}`,
       ),
     isZoomed && button("lane:all", "Show all steps", () => select({ steps: "" }), { class: "link strong" }),
   );
