@@ -199,7 +199,9 @@ class DeadlineTest(OptionTest):
         self.assertEqual(self.plan("--all --platform openshift")["drainDeadlineSeconds"], 3600)
         answer = self.plan("--all --platform openshift --drain-deadline 1m --fail-on warning")
         self.assertEqual((answer["verdict"], warning_codes(answer)), ("completes", ["deadline-retried"]))
-        self.assertIn("node/n1", self.findings("--platform=openshift", "--drain-deadline=1m")["drain-waits", "deadline"])
+        self.assertIn(
+            "node/n1", self.findings("--platform=openshift", "--drain-deadline=1m")["drain-waits", "deadline"]
+        )
 
     def test_a_blocker_stays_apart_from_the_deadline(self):
         self.on_talos()
@@ -233,7 +235,9 @@ class WindowTest(OptionTest):
         end = self.plan("--all --node-time 10m")["steps"][2]["startSeconds"]
         for seconds, expected in ((end, [2, 1, 2]), (end - 1, [1, 1, 3]), (36000, [3, 3, 1])):
             window = self.plan(f"--all --node-time 10m --window {seconds}s")["window"]
-            self.assertEqual([window[key] for key in ("seconds", "steps", "slowSteps", "windows")], [seconds, *expected])
+            self.assertEqual(
+                [window[key] for key in ("seconds", "steps", "slowSteps", "windows")], [seconds, *expected]
+            )
 
     def test_a_step_that_fits_no_window(self):
         answer = self.plan("--all --node-time 1h --window 1h")
@@ -246,7 +250,9 @@ class WindowTest(OptionTest):
         self.cluster = HealthyCluster()
         for command in COMMANDS[:2]:
             self.assertIn("--node-time", self.run_words(*command, "--window=4h", exit_code=0).stdout)
-            self.assertNotIn("--node-time", self.run_words(*command, "--window=4h", "--node-time=5m", exit_code=0).stdout)
+            self.assertNotIn(
+                "--node-time", self.run_words(*command, "--window=4h", "--node-time=5m", exit_code=0).stdout
+            )
 
     def test_times_are_rounded_up(self):
         total = self.plan("--all --node-time 70m")["totalSeconds"]
