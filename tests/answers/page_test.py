@@ -188,7 +188,8 @@ class PageTest(AnswerTest):
     def test_the_upgrade_of_900_vms_begins_with_its_whole_timeline(self):
         self.browser.set_window_size(1440, 900)
         self.addCleanup(self.browser.set_window_size, 1280, 900)
-        page = self.page(self.dump(LargeFleet().objects), "--node-time", "10m", "--window", "4h", "--drain-deadline", "6m")
+        limits = ["--node-time", "10m", "--window", "4h", "--drain-deadline", "6m"]
+        page = self.page(self.dump(LargeFleet().objects), *limits)
         drain = json.loads(DATA.search(page)[0])["drain"]
         steps = drain["steps"]
         self.open(page)
@@ -198,7 +199,8 @@ class PageTest(AnswerTest):
         self.assertEqual(len(lanes), 40)
         self.assertLessEqual(lanes[-1]["bottom"], self.browser.execute_script("return innerHeight"))
         # Positions are read off the axis, as a user reads them.
-        ticks = {each.text: box["x"] + box["width"] / 2 for each, box in zip(self.all(".axis div span"), self.boxes(".axis div span"), strict=True)}
+        labels = zip(self.all(".axis div span"), self.boxes(".axis div span"), strict=True)
+        ticks = {label.text: box["x"] + box["width"] / 2 for label, box in labels}
 
         def assert_at(pixels, seconds):
             self.assertAlmostEqual(pixels, ticks["0"] + (ticks["4 h"] - ticks["0"]) * seconds / 14_400, delta=1.5)
@@ -218,8 +220,9 @@ class PageTest(AnswerTest):
 
         causes = collections.Counter(each["cause"] for each in drain["blockers"])
         self.assertEqual((causes["rwo-disk"], causes["pinned"]), (30, 8))
-        groups = [(each.get_attribute("data-cause"), int(re.search(r"\d+", each.text)[0])) for each in self.all("#blockers .group")]
-        self.assertEqual(groups, causes.most_common())
+        groups = self.all("#blockers .group")
+        sizes = [(each.get_attribute("data-cause"), int(re.search(r"\d+", each.text)[0])) for each in groups]
+        self.assertEqual(sizes, causes.most_common())
         self.assertGreater(self.boxes("#blockers")[0]["top"], lanes[-1]["bottom"])
         self.assertEqual(len(self.export("blockers")), causes.total())
         self.click('[data-key="blockers:pinned"]')
@@ -249,7 +252,8 @@ class PageTest(AnswerTest):
 
     def test_an_accepted_blocker_is_listed_and_still_blocks(self):
         accept = self.folder / "accept.yaml"
-        entry = {"finding": "drain-blocked/cpu", "subjects": ["vm/prod/orders-db"], "reason": HOSTILE, "until": "2999-01-01"}
+        entry = {"finding": "drain-blocked/cpu", "subjects": ["vm/prod/orders-db"]}
+        entry |= {"reason": HOSTILE, "until": "2999-01-01"}
         accept.write_text(json.dumps({"accept": [entry, entry | {"subjects": ["vm/prod/gone"]}]}))
         self.open(self.page(SAMPLE, "--accept", accept))
         self.assertNotIn("drain-blocked", self.column("Code"))
@@ -264,7 +268,8 @@ class PageTest(AnswerTest):
         self.assertRegex(self.text('#blockers [data-cause="cpu"]'), "(?s)^✕ 1 .*1 accepted.*prod/orders-db")
         self.follow("VMs", "nav")
         self.click("#problems")
-        self.assertIn("drain-blocked/cpu", dict(zip(self.column("VM"), self.column("Problem"), strict=True))["prod/orders-db"])
+        problems = dict(zip(self.column("VM"), self.column("Problem"), strict=True))
+        self.assertIn("drain-blocked/cpu", problems["prod/orders-db"])
         self.follow("prod/orders-db")
         self.assertIn(HOSTILE, self.text("#subject .notice.error"))
 
