@@ -62,13 +62,9 @@ std::string accepted_line(const check::Accepted& each) {
 }
 
 std::string accepted_list(const std::vector<check::Accepted>& accepted, const TableStyle& style) {
-    const auto blockers = static_cast<std::size_t>(std::ranges::count(
-        accepted, info_of(check::Code::drain_blocked).name, &check::Accepted::code));
-    const auto head = fmt::format("{} {} accepted.{}", count_of(accepted.size(), "finding"),
-                                  accepted.size() == 1 ? "is" : "are",
-                                  blockers == 0 ? ""
-                                                : fmt::format(" {} still {} a drain.", blockers,
-                                                              blockers == 1 ? "blocks" : "block"));
+    const auto head =
+        fmt::format("{} {} accepted. That changes nothing for a drain or an upgrade.",
+                    count_of(accepted.size(), "finding"), accepted.size() == 1 ? "is" : "are");
     auto lines = lines_by_cause(accepted, "accepted", style);
     if (style.wide) {
         lines.resize(accepted.size());

@@ -77,22 +77,33 @@ std::string check_verdict(const check::Evaluation& input, const check::Report& r
                  style, 0, finding_tone(counts.begin()->first));
 }
 
-/// "56 VMs block the upgrade: 39 have a ReadWriteOnce disk, …", if there are several.
+/// "56 VMs block the upgrade: 39 have a ReadWriteOnce disk, …", if there are several. Accepted
+/// ones count too.
 std::string blocker_summary(const check::Report& report, const TableStyle& style) {
     std::vector<rehearsal::CauseCount> counts;
     std::size_t pods = 0;
     std::size_t vms = 0;
-    for (const auto& finding : report.findings) {
-        const bool has_workloads =
-            std::ranges::all_of(finding.subjects, [](const std::string& each) {
-                return each.starts_with("vmi/") || each.starts_with("pod/");
-            });
-        if (has_workloads && finding.code == info_of(check::Code::drain_blocked).name) {
-            counts.push_back({.key = finding.cause, .count = finding.subjects.size()});
-            for (const auto& subject : finding.subjects) {
-                ++(subject.starts_with("pod/") ? pods : vms);
-            }
+    const auto add = [&counts, &pods, &vms](const auto& finding, const std::string& subject) {
+        const bool is_pod = subject.starts_with("pod/");
+        if (finding.code != info_of(check::Code::drain_blocked).name ||
+            (!is_pod && !subject.starts_with("vmi/"))) {
+            return;
         }
+        ++(is_pod ? pods : vms);
+        const auto same = std::ranges::find(counts, finding.cause, &rehearsal::CauseCount::key);
+        if (same == counts.end()) {
+            counts.push_back({.key = finding.cause, .count = 1});
+        } else {
+            ++same->count;
+        }
+    };
+    for (const auto& finding : report.findings) {
+        for (const auto& subject : finding.subjects) {
+            add(finding, subject);
+        }
+    }
+    for (const auto& each : report.accepted) {
+        add(each, each.subject);
     }
     if (vms + pods < 2) {
         return {};

@@ -170,9 +170,10 @@ Status check_drain_options(const DrainPlanOptions& options, const DumpRequest& i
     if (options.fail) {
         if (named || options.all || selects || options.after || needs_rehearsal(options.choices) ||
             !options.choices.ignored_budgets.empty() || options.choices.disks.move) {
-            return fail(Errc::invalid,
-                        "--fail cannot be used with NODE, --all, --selector, --after, or an option "
-                        "that describes an upgrade");
+            return fail(
+                Errc::invalid,
+                "--fail cannot be used with NODE, --all, --selector, --after, --move-disks, "
+                "or another option that describes an upgrade");
         }
         return check_choices(options.choices);
     }

@@ -33,7 +33,14 @@ std::string source_of(const AcceptRule& rule) {
     return rule.place.empty() ? "annotation" : "file";
 }
 
-std::string cause_hint(const std::string& cause) {
+std::string spelling_hint(const AcceptRule& rule) {
+    // Other commands take a VM as NAMESPACE/NAME.
+    if (std::ranges::count(rule.subject, '/') == 1 && !rule.subject.starts_with("vm/") &&
+        !rule.subject.starts_with("node/") && !rule.subject.starts_with("component/") &&
+        !rule.subject.starts_with("migrationpolicy/")) {
+        return " A VM is written vm/NAMESPACE/NAME.";
+    }
+    const auto& cause = rule.cause;
     static const auto known = known_causes();
     const auto near = std::ranges::count(known, cause) > 0 ? std::string{} : nearest(cause, known);
     return near.empty() ? "" : fmt::format(" Did you mean the cause '{}'?", near);
@@ -52,7 +59,7 @@ UnusedAccept unused_rule(const AcceptRule& rule) {
             .text = rule.has_expired
                         ? fmt::format("{}, but it ended on {}.", which, rule.until.value_or(""))
                         : fmt::format("{}, but no such finding was reported.{}", which,
-                                      cause_hint(rule.cause))};
+                                      spelling_hint(rule))};
 }
 
 UnusedAccept invalid_annotation(std::string_view item, const std::string& subject,
@@ -169,7 +176,11 @@ bool Acceptor::could_have_matched(const AcceptRule& rule, Topic topic) const {
     // With -n, a pattern may match in another namespace.
     const bool is_in_scope = input_->ns.empty() || (rule.subject.find('*') == std::string::npos &&
                                                     is_in_namespace(rule.subject, input_->ns));
-    if (!is_in_scope || !can_report(topic, rule.code) || !input_->missing.empty()) {
+    // A planned stop replaces a VM's findings for this check only.
+    const auto& choices = input_->choices;
+    const bool plans_stops =
+        choices.stop_unmovable || !choices.stop.empty() || !choices.skip.empty();
+    if (!is_in_scope || plans_stops || !can_report(topic, rule.code) || !input_->missing.empty()) {
         return false;
     }
     // A stopped VM has no findings about drains, and needs its annotation again when it starts.

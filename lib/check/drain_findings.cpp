@@ -118,11 +118,11 @@ Code overrun_code(rehearsal::Overrun::Kind kind) {
     switch (kind) {
         case Kind::blocks:
             return Code::drain_blocked;
-        case Kind::assumed:
         case Kind::untimed:
             return Code::not_checked;
         case Kind::retried:
             return Code::drain_waits;
+        case Kind::assumed:
         case Kind::possible:
         case Kind::window:
             break;

@@ -119,6 +119,15 @@ class FileTest(NightlyTest):
             self.check(0, *accept, *words)
             self.assertEqual((self.accepted, self.unused), ([], []))
 
+    def test_an_entry_for_a_planned_stop_is_not_called_unmatched(self):
+        self.check(0, *self.accept(entry("vm/prod/db", "vm/prod/ldap")), "--stop-unmovable")
+        self.assertEqual(self.unused, [])
+
+    def test_the_headline_counts_accepted_blockers(self):
+        blockers = self.run_check(1).stdout.splitlines()[1]
+        self.assertRegex(blockers, "^2 ")
+        self.assertIn(blockers, self.run_check(1, *self.accept(entry("vm/prod/db"))).stdout)
+
     def test_a_mistake_is_an_error_with_its_line(self):
         good = "accept:\n- subjects: [vm/prod/db]\n  reason: x\n  finding: drain-blocked\n"
         for text, line in (

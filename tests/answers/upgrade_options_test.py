@@ -170,8 +170,10 @@ class DeadlineTest(OptionTest):
         self.assertTrue(answer["steps"][0]["exceedsDeadline"])
         self.assertNotEqual((answer["proposedOrder"] or {}).get("verdict"), "completes")
         findings = self.findings("--drain-deadline", "1m")
-        self.assertIn("node/n1", findings["not-checked", "deadline"])
-        self.assertEqual([key for key in findings if key[1] in ("deadline", "drain")], [("not-checked", "deadline")])
+        # A cluster that has not migrated a VM yet is healthy, so the nightly check only warns.
+        warning = ("drain-may-block", "deadline")
+        self.assertIn("node/n1", findings[warning])
+        self.assertEqual([key for key in findings if key[1] in ("deadline", "drain")], [warning])
 
     def test_an_unknown_duration_is_not_in_time(self):
         add_history(self.cluster, self.cluster.vm("busy", "n1", 1), ["timeout"])
