@@ -55,6 +55,7 @@ class ExporterTest(WithPrometheus, ClusterTest):
             cls.kubectl("create", "serviceaccount", "default", "-n", namespace)
         cluster_builder.NOW = datetime.now(UTC)
         cls.cluster = cluster_builder.Cluster()
+        cls.api.merge(path_of(cls.cluster.kubevirt, "kubevirt/status"), {"status": cls.cluster.kubevirt["status"]})
         cls.cluster.objects = [each for each in cls.cluster.objects if each["kind"] == "StorageClass"]
         cls.cluster.nodes("n1", "n2", "n3")
         cls.cluster.control_plane()
@@ -137,6 +138,7 @@ class ExporterTest(WithPrometheus, ClusterTest):
         self.start_prometheus(monitoring.rule_file(monitoring.EXPORTER))
         self.until(lambda: self.query('virt_scout_check_accepted_subjects{code="drain-blocked"} == 1'), PATIENCE)
         self.until(lambda: not self.firing(), PATIENCE)
+        self.assertEqual(self.served()["check_restarting"], {(): 0})
         self.until(self.agrees_with_check)
 
     def test_3_a_new_blocker_and_a_vm_that_is_down(self):
