@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Findings of samples/fleet that do not fail the check: scoutctl check --from samples/fleet --accept samples/accept.yaml
 accept:
   - finding: drain-blocked/pinned

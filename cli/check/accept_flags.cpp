@@ -24,9 +24,8 @@ void add_accept_flags(CLI::App& command, AcceptFlags& flags) {
                      "ignore virt-scout.io/accept on VMs, which their owners can write");
 }
 
-Result<check::AcceptRules> read_accept_rules(const AcceptFlags& flags) {
+Result<check::AcceptRules> read_accept_rules(const AcceptFlags& flags, WallTime now) {
     check::AcceptRules all{.use_annotations = !flags.ignore_annotations};
-    const auto now = SystemClock{}.wall();
     for (const auto& path : flags.files) {
         auto rules = read_file(path).and_then([&path, now](const std::string& text) {
             return check::parse_accept_file(text, path, now);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/result.h"
 #include "check/accept_rules.h"
 #include "cli/session/commands.h"
@@ -18,8 +19,8 @@ struct AcceptFlags {
 /// --accept and --ignore-accept-annotations.
 void add_accept_flags(CLI::App& command, AcceptFlags& flags);
 
-/// Reads the files. An entry expires by this machine's clock, also for a dump.
+/// Reads the files. Entries expire by `now`, also for a dump.
 /// Errors: not_found, invalid.
-[[nodiscard]] Result<check::AcceptRules> read_accept_rules(const AcceptFlags& flags);
+[[nodiscard]] Result<check::AcceptRules> read_accept_rules(const AcceptFlags& flags, WallTime now);
 
 }  // namespace scout::cli

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "assess/codes.h"
+#include "base/clock.h"
 #include "base/os/files.h"
 #include "base/text/edit_distance.h"
 #include "base/text/shell_word.h"
@@ -75,8 +76,9 @@ Result<FailOn> parse_fail_on(const std::string& word) {
                 fmt::format("--fail-on must be error, warning, info or never, found '{}'", word));
 }
 
-Result<check::Options> parse_check_filter(const HealthCheckOptions& options, check::Topic topic) {
-    auto accept = read_accept_rules(options.accept);
+Result<check::Options> parse_check_filter(const HealthCheckOptions& options, check::Topic topic,
+                                          WallTime now) {
+    auto accept = read_accept_rules(options.accept, now);
     if (!accept) {
         return fail(std::move(accept.error()));
     }
@@ -139,7 +141,8 @@ Result<CheckRequest> parse_check_request(const Session& session,
                                          const HealthCheckOptions& options) {
     const auto topic = options.kubevirt ? check::Topic::kubevirt_upgrade : check::Topic::cluster;
     const auto fails = parse_fail_on(options.fail_on);
-    auto filter = fails ? parse_check_filter(options, topic) : fail(fails.error());
+    auto filter =
+        fails ? parse_check_filter(options, topic, session.clock().wall()) : fail(fails.error());
     if (!filter) {
         return fail(std::move(filter.error()));
     }

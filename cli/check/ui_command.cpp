@@ -27,7 +27,7 @@ struct UiOptions {
 
 /// Reads with a copy of the session, so that the kubeconfig and the gaps are read again too.
 Result<std::string> gather_page_data(Session session, const UiOptions& options) {
-    auto accept = read_accept_rules(options.accept);
+    auto accept = read_accept_rules(options.accept, session.clock().wall());
     const auto input = accept ? read_check_input(session, options.choices, false, check::Use::page)
                               : fail(accept.error());
     if (!input) {

@@ -59,7 +59,7 @@ std::string incomplete_notice(const check::Report& report) {
 
 /// Reads with a copy of the session, so that the kubeconfig and the gaps are read again too.
 Result<CheckResult> check_for_metrics(Session session, const ExporterOptions& options) {
-    auto accept = read_accept_rules(options.accept);
+    auto accept = read_accept_rules(options.accept, session.clock().wall());
     const auto input = accept
                            ? read_check_input(session, options.choices, false, check::Use::report)
                            : fail(accept.error());
