@@ -39,7 +39,7 @@ struct ExporterOptions {
 
 Result<std::chrono::milliseconds> parse_check_interval(const std::string& text) {
     constexpr std::chrono::minutes longest{5};
-    const auto interval = parse_duration(text);
+    auto interval = parse_duration(text);
     if (!interval || *interval < std::chrono::seconds{1} || *interval > longest) {
         return fail(Errc::invalid,
                     fmt::format("--interval must be a duration from 1s to 5m, found '{}'", text));

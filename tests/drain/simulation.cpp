@@ -341,6 +341,24 @@ bool await_next_window(World& world, Settings& settings, Report& report) {
     return true;
 }
 
+void pause_between_runs(World& world) {
+    for (int pause = world.dice.between(0, 30); pause > 0; --pause) {
+        world.tick();
+    }
+}
+
+/// `code` is the exit code of the last run.
+void conclude(const Scenario& scenario, int code, World& world, Report& report) {
+    const bool has_begun = code != refused || world.now > 0;
+    if (code != 0 && (has_begun ? scenario.must_complete() : !scenario.may_be_refused()) &&
+        world.harms.empty()) {
+        world.harm("incomplete", "");
+    }
+    ++report.counts[code == 0 ? "completed" : has_begun ? "stopped" : "refused"];
+    report.harms = world.harms;
+    report.trace = world.trace;
+}
+
 }  // namespace
 
 Report simulate(const Scenario& scenario) {
@@ -353,7 +371,6 @@ Report simulate(const Scenario& scenario) {
     WindowChecks windows(world, settings, report);
     int code = refused;
     int failures = 0;
-
     for (int pid = 1; failures <= max_failures(scenario) && world.harms.empty(); ++pid) {
         if (scenario.window > 0 && pid == (scenario.is_killed_after_cordon ? 2 : 1)) {
             settings.window = std::chrono::seconds{scenario.window};
@@ -378,18 +395,9 @@ Report simulate(const Scenario& scenario) {
         if (code == 1 && failures > 1 && scenario.has(Fault::cut_off_ssh)) {
             settings.upgraded = rebooted_nodes(world);
         }
-        for (int pause = world.dice.between(0, 30); pause > 0; --pause) {
-            world.tick();
-        }
+        pause_between_runs(world);
     }
-    const bool has_begun = code != refused || world.now > 0;
-    if (code != 0 && (has_begun ? scenario.must_complete() : !scenario.may_be_refused()) &&
-        world.harms.empty()) {
-        world.harm("incomplete", "");
-    }
-    ++report.counts[code == 0 ? "completed" : has_begun ? "stopped" : "refused"];
-    report.harms = world.harms;
-    report.trace = world.trace;
+    conclude(scenario, code, world, report);
     return report;
 }
 
