@@ -223,9 +223,10 @@ class MistypedNamesTest(LiveTest):
         for source in ([], ["--from", self.dump(without(self.cluster.objects, "Namespace"))]):
             self.scoutctl("stuck", "-n", "prd", *source, exit_code=0)
 
-    def test_plain_scoutctl_shows_six_commands(self):
+    def test_plain_scoutctl_shows_the_everyday_commands(self):
         commands = re.findall(r"^  (\S+)", self.scoutctl(exit_code=2).stderr, re.MULTILINE)
-        self.assertEqual(commands, ["check", "vms", "describe", "why", "where", "drain-plan"])
+        everyday = ["check", "ui", "vms", "describe", "why", "drain-plan", "drain", "undrain", "where", "migrate"]
+        self.assertEqual(commands, everyday)
 
 
 def documented_role(kind):
