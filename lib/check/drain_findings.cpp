@@ -12,6 +12,7 @@
 #include "base/text/shell_word.h"
 #include "check/evaluation.h"
 #include "check/findings.h"
+#include "check/passing_blockers.h"
 #include "cluster/placement/target_conditions.h"
 #include "cluster/placement/vm_reach.h"
 #include "migration/core/verdict.h"
@@ -68,13 +69,18 @@ Problem hold_problem(const rehearsal::Blocker& blocker, const std::string& objec
             .advice = remedy::advice_of(blocker)};
 }
 
-void find_drain_blockers(const Evaluation& input, Findings& out) {
+void find_drain_blockers(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
     for (const auto& blocker : input.drain().blockers) {
         if (blocker.cause == rehearsal::deadline_cause) {
             continue;  // See find_overruns().
         }
-        if (const auto& object = blocker.object) {
-            out.add(hold_problem(blocker, *object, out.roots()), *object);
+        const auto subject = subject_of(blocker);
+        if (passing.contains(subject)) {
+            out.add(passing.problem(blocker.reasons), subject);
+            continue;
+        }
+        if (blocker.object) {
+            out.add(hold_problem(blocker, subject, out.roots()), subject);
             continue;
         }
         const auto effect = fmt::format("a rolling drain would hang on {} (step {} of {})",
@@ -85,7 +91,7 @@ void find_drain_blockers(const Evaluation& input, Findings& out) {
             blocker.pod && held != nullptr && held->code == Code::drain_held) {
             problem.root = node;
         }
-        out.add(std::move(problem), blocker.pod ? "pod/" + *blocker.pod : "vmi/" + blocker.vmi);
+        out.add(std::move(problem), subject);
     }
 }
 
@@ -100,8 +106,12 @@ std::string_view shutdown_effect(const rehearsal::Shutdown& shutdown) {
                               : "a drain would shut it down";
 }
 
-void find_drain_shutdowns(const Evaluation& input, Findings& out) {
+void find_drain_shutdowns(const Evaluation& input, const PassingBlockers& passing, Findings& out) {
     for (const auto& shutdown : input.drain().shutdowns) {
+        if (passing.contains("vmi/" + shutdown.vmi)) {
+            out.add_vm(passing.problem(shutdown.evidence), shutdown.vmi);
+            continue;
+        }
         auto problem =
             with_cause(shutdown.forced ? Code::platform_stops_vm : Code::drain_shuts_down,
                        shutdown.cause, "VM", shutdown_effect(shutdown));
@@ -375,8 +385,9 @@ void find_drain_unknowns(const Evaluation& input, Findings& out) {
 }
 
 void find_drain_problems(const Evaluation& input, Findings& out) {
-    find_drain_blockers(input, out);
-    find_drain_shutdowns(input, out);
+    const PassingBlockers passing(input);
+    find_drain_blockers(input, passing, out);
+    find_drain_shutdowns(input, passing, out);
     find_overruns(input, out);
     find_limited_reach(input, out);
     find_drain_risks(input, out);

@@ -30,8 +30,8 @@ constexpr const char* rule_causes =
     "disk-move-abandoned disk-move-unreadable disk-moved disk-unused "
     // Drains
     "budget-ignored cordoned-target dirty-rate drain may-not-converge migrating no-controller "
-    "other-choice paused-pool quota-raised replica-eviction targets terminating timed-out "
-    "volume-offline window "
+    "node-restarting other-choice paused-pool quota-raised replica-eviction targets terminating "
+    "timed-out volume-offline window "
     // Upgrades of KubeVirt
     "batch-size downgrade evicted eviction image-volume machine-type no-node not-converging "
     "rollout run-strategy skips-minor unknown-version upgrade "
