@@ -24,8 +24,6 @@ RULES = (ROOT / "daemonset/exporter/monitoring/prometheusrule.yaml").read_text()
 ALERTED = {code for codes in re.findall(r'code=~?"([^"]+)"', RULES) for code in codes.split("|")}
 CODES = re.findall(r'\.name = "([\w-]+)"', (ROOT / "lib/assess/codes.h").read_text())
 PROMTOOL = shutil.which("promtool", path=ROOT / "build/prometheus/usr/bin") or shutil.which("promtool")
-# Scheduling takes seconds, which is less than the delay of any alert.
-LASTING_PHASES = [each for each in PHASES if each != "Scheduling"]
 PINNED = {"finding": "drain-blocked/pinned", "subjects": ["vm/prod/pinned"], "reason": "USB dongle"}
 
 
@@ -180,7 +178,7 @@ class HealthyUpgradeTest(MetricsCase):
     def expect_no_alert(self, cluster, restarting=False):
         metrics = self.metrics(cluster)
         self.assertEqual(metrics["check_restarting"][()] > 0, restarting)
-        alerted = {"vm-down", "missing-input"} if restarting else ALERTED | {"not-checked"}
+        alerted = ALERTED | {"missing-input" if restarting else "not-checked"}
         self.assertEqual(alerted & counts(metrics).keys(), set(), metrics["check_subject_info"])
 
     def test_a_reboot_that_takes_too_long_is_no_excuse(self):
@@ -190,19 +188,31 @@ class HealthyUpgradeTest(MetricsCase):
         metrics = self.metrics(cluster)
         self.assertEqual((metrics["check_restarting"], counts(metrics)["drain-blocked"]), ({(): 0}, 6))
 
+    def test_a_reboot_makes_only_its_own_blockers_unknown(self):
+        for flags, code in (([], "drain-blocked"), (["--platform=harvester"], "platform-stops-vm")):
+            cluster = Tight(on_n1=0)
+            cluster.vm("ssd", "n2", 1, selector={"disk": "ssd"})
+            cluster.get("Node", "n2")["metadata"]["labels"]["disk"] = "ssd"
+            cluster.cordon("n1", 800)
+            cluster.lose("n1", 30)
+            named = self.metrics(cluster, *flags, exit_code=1)["check_subject_info"]
+            self.assertEqual({key[2] for key in named if key[0] == code}, {"vm/prod/ssd"})
+            waiting = {key[2] for key in named if key[:2] == ("not-checked", "node-restarting")}
+            self.assertLessEqual({f"vm/prod/vm{number}" for number in range(6)}, waiting)
+
     def test_the_rules_name_only_codes_that_exist(self):
         self.assertLessEqual({"drain-blocked", "platform-stops-vm", "vm-down"}, ALERTED)
         self.assertLessEqual(ALERTED, set(CODES))
 
     def test_a_migration(self):
-        for phase in LASTING_PHASES:
+        for phase in PHASES:
             with self.subTest(phase):
                 cluster = Tight()
                 cluster.migrate(phase)
                 self.expect_no_alert(cluster)
 
     def test_a_drain(self):
-        for phase in LASTING_PHASES:
+        for phase in PHASES:
             with self.subTest(phase):
                 cluster = Tight()
                 cluster.cordon("n1", 30)

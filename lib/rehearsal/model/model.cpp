@@ -347,6 +347,10 @@ void Model::add_targets() {
         vm->is_routine = vm->is_migrating && has_routine_migration(view_.index(), *vm);
         if (const auto pod = vm->target_pod) {
             workloads_[*pod].is_routine = vm->is_routine;
+            // Without a node, the pod would take capacity in addition to its VM.
+            if (vm->is_routine && vm->moving_to == no_node) {
+                workloads_[*pod].role = Role::vanishes;
+            }
         }
     }
 }
