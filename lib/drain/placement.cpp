@@ -75,7 +75,7 @@ std::vector<Placed> place_in_order(State& state, std::vector<std::size_t> left,
 
 /// A placement by capacity alone.
 Wishes pack_by_capacity(const State& state, const std::vector<std::size_t>& vms,
-                        const Penalty& penalty) {
+                        const Penalty& penalty, SearchBudget& budget) {
     std::vector<migration::PackingVm> items(vms.size());
     for (std::size_t i = 0; i < vms.size(); ++i) {
         items[i].requests = state.model().workloads()[vms[i]].next->requests;
@@ -86,10 +86,11 @@ Wishes pack_by_capacity(const State& state, const std::vector<std::size_t>& vms,
             }
         }
     }
-    const auto packed = migration::pack(items, state.free_capacity()).nodes;
+    const auto packed = migration::pack(items, state.free_capacity());
+    budget.long_searches -= packed.best ? 0 : 1;
     Wishes out;
     for (std::size_t i = 0; i < vms.size(); ++i) {
-        if (const auto node = packed[i]) {
+        if (const auto node = packed.nodes[i]) {
             out.emplace(vms[i], *node);
         }
     }
@@ -113,7 +114,8 @@ void sort_by_difficulty(const State& state, std::vector<std::size_t>& vms) {
 
 }  // namespace
 
-std::vector<Placed> place_vms(State& state, std::vector<std::size_t> vms, const Penalty& penalty) {
+std::vector<Placed> place_vms(State& state, std::vector<std::size_t> vms, const Penalty& penalty,
+                              SearchBudget& budget) {
     sort_by_difficulty(state, vms);
     std::map<std::size_t, std::size_t> sources;
     for (const auto vm : vms) {
@@ -126,11 +128,11 @@ std::vector<Placed> place_vms(State& state, std::vector<std::size_t> vms, const 
         }
     };
     auto greedy = place_in_order(state, vms, penalty, {});
-    if (greedy.size() == vms.size()) {
+    if (greedy.size() == vms.size() || budget.long_searches == 0) {
         return greedy;
     }
     undo(greedy);
-    const auto wishes = pack_by_capacity(state, vms, penalty);
+    const auto wishes = pack_by_capacity(state, vms, penalty, budget);
     std::ranges::stable_partition(vms, [&wishes](std::size_t vm) { return wishes.contains(vm); });
     auto packed = place_in_order(state, vms, penalty, wishes);
     if (packed.size() > greedy.size()) {

@@ -58,10 +58,11 @@ using Nodes = std::vector<std::size_t>;
 class Planner {
 public:
     Planner(const Model& model, const cluster::Guard& guard, const Request& request,
-            Reasons reasons)
+            Reasons reasons, SearchBudget& budget)
         : model_(&model),
           guard_(&guard),
           request_(&request),
+          budget_(&budget),
           explains_(reasons == Reasons::find),
           state_(model) {
         std::map<std::string_view, int> hostnames;
@@ -126,7 +127,7 @@ public:
     /// With its verdict. `map` may be null.
     [[nodiscard]] Plan take(const migration::CpuMap* map) {
         if (explains_) {
-            rehearsal::add_fixes(*model_, map, request_->commands, blockers_);
+            rehearsal::add_own_drain_fixes(*model_, map, request_->commands, blockers_);
         }
         for (std::size_t i = 0; i < blockers_.size(); ++i) {
             auto& vm = plan_.steps[blockers_[i].step].vms[blocked_entries_[i]];
@@ -306,7 +307,7 @@ private:
             }
         }
         auto disks = state_.disks();
-        const auto all = place_vms(state_, std::move(movable), penalty);
+        const auto all = place_vms(state_, std::move(movable), penalty, *budget_);
         // Each target is explained with the storage of before its copy.
         state_.disks() = std::move(disks);
         for (const auto& placed : all) {
@@ -428,6 +429,7 @@ private:
     const Model* model_;
     const cluster::Guard* guard_;
     const Request* request_;
+    SearchBudget* budget_;
     bool explains_;
     bool blocks_ = false;
     rehearsal::State state_;
@@ -467,8 +469,9 @@ rehearsal::Steps steps_in_order(const Model& model, Nodes left, std::size_t at_o
 }
 
 Plan plan_in_order(const Model& model, const cluster::Guard& guard, const Request& request,
-                   const Nodes& later, Reasons reasons, const migration::CpuMap* map) {
-    Planner planner(model, guard, request, reasons);
+                   const Nodes& later, Reasons reasons, SearchBudget& budget,
+                   const migration::CpuMap* map) {
+    Planner planner(model, guard, request, reasons, budget);
     if (!request.nodes.empty()) {
         planner.drain(indexes_of(model, request.nodes));
     }
@@ -530,9 +533,10 @@ Nodes best_order(const Model& model, const cluster::Guard& guard, const Request&
     auto orders = orders_to_try(model, given);
     std::vector<decltype(cost_of({}))> costs;
     costs.reserve(orders.size());
+    SearchBudget budget{.long_searches = 2};  // for all orders together
     for (const auto& order : orders) {
         costs.push_back(
-            cost_of(plan_in_order(model, guard, request, order, Reasons::skip, nullptr)));
+            cost_of(plan_in_order(model, guard, request, order, Reasons::skip, budget, nullptr)));
     }
     return std::move(
         orders[static_cast<std::size_t>(std::ranges::min_element(costs) - costs.begin())]);
@@ -607,8 +611,9 @@ Result<Plan> plan_drain(const cluster::Objects& objects, const Request& request,
     const Model model(objects, rehearsal::Arrival::migration, std::nullopt, map,
                       {.disks = request.disks});
     const cluster::Guard guard(objects, map);
-    auto plan =
-        plan_in_order(model, guard, request, best_order(model, guard, request), Reasons::find, map);
+    SearchBudget unlimited;
+    auto plan = plan_in_order(model, guard, request, best_order(model, guard, request),
+                              Reasons::find, unlimited, map);
     add_passing_vms(objects, request, plan);
     plan.is_settling = is_settling(objects);
     auto missing = request.missing;
@@ -628,7 +633,8 @@ Result<Plan> plan_return(const cluster::Objects& objects, const std::string& nod
     const Model model(objects, rehearsal::Arrival::migration, std::nullopt, map);
     const Request request;
     const cluster::Guard guard(objects, map);
-    Planner planner(model, guard, request, Reasons::find);
+    SearchBudget unlimited;
+    Planner planner(model, guard, request, Reasons::find, unlimited);
     planner.bring_back(vms, model.node_index(node));
     auto plan = planner.take(map);
     plan.is_settling = std::ranges::any_of(

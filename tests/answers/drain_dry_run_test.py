@@ -73,6 +73,13 @@ class DryRunTest(AnswerTest):
             self.assertCountEqual(actions(self.plan(f"n1 {words}")), [("pinned", action, None), ("web", "migrate", "n2")])
         self.assertEqual({action for _, action, _ in actions(self.plan("n1 --stop pinned web"))}, {"stop"})
 
+    def test_no_fix_changes_the_eviction_strategy_which_the_drain_ignores(self):
+        self.nodes(64, 64)
+        set_condition(self.cluster.vm("gpu", "n1"), "LiveMigratable", False, DAY, reason="HostDeviceNotLiveMigratable")
+        vm = self.plan("n1", 1)["steps"][0]["vms"][0]
+        self.assertEqual(vm["cause"], "host-device")
+        self.assertNotIn("evictionStrategy", json.dumps(vm))
+
     def test_a_vmi_without_a_vm_is_not_stopped(self):
         self.nodes(64, 64)
         del self.cluster.vm("bare", "n1", selector={HOSTNAME: "n1"})["metadata"]["ownerReferences"]

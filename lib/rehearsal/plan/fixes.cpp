@@ -103,9 +103,10 @@ std::string loss_clause(const CommonCpu& cpu) {
 class FixWriter {
 public:
     FixWriter(const Model& model, const migration::CpuMap* map,
-              const migration::PrintedCommands& commands)
+              const migration::PrintedCommands& commands, bool is_own_drain)
         : model_(&model),
           map_(map),
+          evicts_vms_(!is_own_drain && !model.procedure().stops_vms()),
           cpus_(model.objects(), map),
           adviser_(model.objects(), commands, map),
           kubevirt_(cluster::kubevirt_in_force(model.objects().kubevirts)) {
@@ -331,7 +332,7 @@ private:
     /// A disk or a network can be changed. For a device, a shutdown is the usual answer.
     [[nodiscard]] Remedy with_shutdown(const Workload& vm, std::string_view cause) const {
         auto fix = migratable_fix(vm, cause);
-        if (model_->procedure().stops_vms()) {
+        if (!evicts_vms_) {
             fix.alternatives = {
                 {.text = std::string{stop_advice}, .actions = {remedy::Stop{.vm = vm.name}}}};
             return fix;
@@ -463,6 +464,7 @@ private:
 
     const Model* model_;
     const migration::CpuMap* map_;
+    bool evicts_vms_;  ///< otherwise another eviction strategy cures nothing
     mutable std::optional<cluster::DiskPlanner> planner_;
     CommonCpus cpus_;
     cluster::Adviser adviser_;
@@ -477,7 +479,7 @@ private:
 void add_fixes(const Model& model, const migration::CpuMap* map,
                const migration::PrintedCommands& commands, std::vector<Blocker>& blockers,
                std::vector<Shutdown>* shutdowns) {
-    FixWriter writer(model, map, commands);
+    FixWriter writer(model, map, commands, model.procedure().is_own_drain);
     for (auto& blocker : blockers) {
         writer.complete(blocker);
     }
@@ -485,6 +487,15 @@ void add_fixes(const Model& model, const migration::CpuMap* map,
         for (auto& shutdown : *shutdowns) {
             writer.complete(shutdown);
         }
+    }
+}
+
+void add_own_drain_fixes(const Model& model, const migration::CpuMap* map,
+                         const migration::PrintedCommands& commands,
+                         std::vector<Blocker>& blockers) {
+    FixWriter writer(model, map, commands, true);
+    for (auto& blocker : blockers) {
+        writer.complete(blocker);
     }
 }
 

@@ -16,4 +16,9 @@ void add_fixes(const Model& model, const migration::CpuMap* map,
                const migration::PrintedCommands& commands, std::vector<Blocker>& blockers,
                std::vector<Shutdown>* shutdowns = nullptr);
 
+/// The same for `scoutctl drain`, which does not go by eviction strategies.
+void add_own_drain_fixes(const Model& model, const migration::CpuMap* map,
+                         const migration::PrintedCommands& commands,
+                         std::vector<Blocker>& blockers);
+
 }  // namespace scout::rehearsal
