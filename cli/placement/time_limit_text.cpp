@@ -43,9 +43,23 @@ std::string deadline_line(const rehearsal::Rehearsal& answer, std::int64_t deadl
     return fmt::format("Drain deadline: {}. {}", rehearsal::exact_time_text(deadline), time);
 }
 
-std::string windows_needed_text(const rehearsal::Window& window) {
+/// Why no number of windows is enough.
+std::string no_window_text(const rehearsal::Rehearsal& answer) {
+    for (const auto& step : answer.steps) {
+        for (const auto& each : step.migrations) {
+            if (!each.seconds) {
+                return fmt::format(" The migration of {} from {} has no expected duration.",
+                                   each.vmi, each.source);
+            }
+        }
+    }
+    return " A step is longer than the window.";
+}
+
+std::string windows_needed_text(const rehearsal::Rehearsal& answer,
+                                const rehearsal::Window& window) {
     if (!window.windows) {
-        return " Some step is longer than the window, or has no expected duration.";
+        return no_window_text(answer);
     }
     if (window.slow_windows == 1U) {
         return {};
@@ -66,7 +80,7 @@ std::string window_line(const rehearsal::Rehearsal& answer, const rehearsal::Win
         answer.blockers.empty() ? "A" : "Once nothing blocks, a",
         rehearsal::exact_time_text(window.seconds), window.nodes, count_of(nodes, "node"),
         window.slow_nodes == window.nodes ? "also" : fmt::format("or {}", window.slow_nodes),
-        windows_needed_text(window),
+        windows_needed_text(answer, window),
         answer.total_seconds == answer.seconds ? " Reboots are not counted; add --node-time." : "");
 }
 
