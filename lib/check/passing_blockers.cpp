@@ -14,6 +14,8 @@
 #include "assess/codes.h"
 #include "check/evaluation.h"
 #include "cluster/model/name_list.h"
+#include "cluster/model/objects.h"
+#include "kube/kubevirt/component_pod.h"
 #include "kube/objects/node.h"
 #include "migration/labels/labels.h"
 #include "rehearsal/causes.h"
@@ -63,6 +65,22 @@ void finish_restart(kube::Node& node) {
     }
 }
 
+cluster::Objects after_restarts(cluster::Objects objects, const std::vector<std::string>& nodes) {
+    for (auto& node : objects.nodes) {
+        if (std::ranges::count(nodes, node.meta.name) > 0) {
+            finish_restart(node);
+        }
+    }
+    for (auto& pod : objects.components) {
+        if (pod.component == kube::Component::handler &&
+            std::ranges::count(nodes, pod.node.view()) > 0) {
+            pod.stopped = false;
+            pod.running = true;
+        }
+    }
+    return objects;
+}
+
 }  // namespace
 
 std::string subject_of(const rehearsal::Blocker& blocker) {
@@ -74,12 +92,7 @@ PassingBlockers::PassingBlockers(const Evaluation& input) : nodes_(restarting_no
     if (nodes_.empty() || held.empty()) {
         return;
     }
-    auto objects = input.dump.objects;
-    for (auto& node : objects.nodes) {
-        if (std::ranges::count(nodes_, node.meta.name) > 0) {
-            finish_restart(node);
-        }
-    }
+    const auto objects = after_restarts(input.dump.objects, nodes_);
     const auto later =
         rehearsal::rehearse(objects, {.choices = input.choices, .propose_order = false}, input.map);
     if (!later) {
