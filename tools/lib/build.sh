@@ -87,13 +87,14 @@ summarise_tests() {
 }
 
 # fuzz_one FOLDER SECONDS TARGET: seeds first; a crash leaves its input in FOLDER/found.
+# AddressSanitizer's own memory grows to about 1 GiB in a long run, so only a single allocation has that limit.
 fuzz_one() {
     local folder=$1 seconds=$2 target=$3 name seeds
     name=$(basename "$target")
     mkdir -p "$folder/found" "$folder/corpus/$name"
     seeds=$root/tests/fuzz/seeds/$name
     [[ ! -d $folder/seeds/$name ]] || seeds=$folder/seeds/$name
-    "$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=1024 -max_len=65536 \
+    "$target" -max_total_time="$seconds" -timeout=10 -rss_limit_mb=2048 -malloc_limit_mb=1024 -max_len=65536 \
         -print_final_stats=0 -print_funcs=0 -verbosity=0 -artifact_prefix="$folder/found/$name-" \
         "$folder/corpus/$name" "$seeds" >"$folder/$name.log" 2>&1 || {
         tail -n 40 "$folder/$name.log" >&2
