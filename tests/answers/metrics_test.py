@@ -16,7 +16,7 @@ from api_server import ApiServer
 from cluster_builder import NOW, PHASES, Cluster, ago, name_of, set_condition, set_containers, set_phase, uid_of
 from exposition import counts, parse
 from harness import AnswerTest
-from upgrade_sample import dump_text
+from upgrade_sample import ICE_LAKE, dump_text
 
 ROOT = Path(__file__).resolve().parents[2]
 FLEET = ROOT / "samples/fleet"
@@ -189,16 +189,17 @@ class HealthyUpgradeTest(MetricsCase):
         self.assertEqual((metrics["check_restarting"], counts(metrics)["drain-blocked"]), ({(): 0}, 6))
 
     def test_a_reboot_makes_only_its_own_blockers_unknown(self):
-        for flags, code in (([], "drain-blocked"), (["--platform=harvester"], "platform-stops-vm")):
+        # Harvester would switch off the VMs of n2, and those of n3 then fit there.
+        for flags, code, numbers in (([], "drain-blocked", range(6)), (["--platform=harvester"], "platform-stops-vm", (0, 2, 4))):
             cluster = Tight(on_n1=0)
-            cluster.vm("ssd", "n2", 1, selector={"disk": "ssd"})
-            cluster.get("Node", "n2")["metadata"]["labels"]["disk"] = "ssd"
+            cluster.node("n4", ICE_LAKE, {"memory": "8Gi"})
+            cluster.vm("newer", "n4", 1)
             cluster.cordon("n1", 800)
             cluster.lose("n1", 30)
             named = self.metrics(cluster, *flags, exit_code=1)["check_subject_info"]
-            self.assertEqual({key[2] for key in named if key[0] == code}, {"vm/prod/ssd"})
+            self.assertEqual({key[2] for key in named if key[0] == code}, {"vm/prod/newer"})
             waiting = {key[2] for key in named if key[:2] == ("not-checked", "node-restarting")}
-            self.assertLessEqual({f"vm/prod/vm{number}" for number in range(6)}, waiting)
+            self.assertEqual(waiting, {f"vm/prod/vm{number}" for number in numbers})
 
     def test_the_rules_name_only_codes_that_exist(self):
         self.assertLessEqual({"drain-blocked", "platform-stops-vm", "vm-down"}, ALERTED)
