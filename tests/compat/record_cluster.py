@@ -69,6 +69,9 @@ class Recorder(PreStopStory):
         dump.write_text(dump.read_text().replace(f'"{socket.gethostname()}_', '"aggregator_'))
         questions = [each.format(self.space) for each in QUESTIONS]
         write_json(self.target / releases.DUMP_ANSWERS, {each: answer(self.bin, dump, each) for each in questions})
+        with (self.target / releases.CHECK_REPORT).open("w") as report:
+            subprocess.run([self.bin / "scoutctl", "check", "--from", dump.name, "-o", "json"], cwd=self.target, stdout=report,
+                           check=False)
 
     def test_3_handover(self):
         self.assertEqual(self.stop("n1"), 0)

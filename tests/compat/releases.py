@@ -30,15 +30,16 @@ WIRE_CANCELLED = "wire-cancelled.jsonl"
 WIRE = (WIRE_SCHEMA, WIRE_ACCEPTS, WIRE_MIGRATED, WIRE_CANCELLED)
 HANDOVER = "handover"  # readers_test.cpp
 PRESTOP_HOOKS = "prestop-hooks.json"  # prestop_hook_test.py
-DUMP = "dump.json"  # stored_dump_test.py, like the next one
+DUMP = "dump.json"  # stored_dump_test.py, like the next two
 DUMP_ANSWERS = "dump-answers.json"
+CHECK_REPORT = "check-report.json"
 DRAIN_STATE = "drain-*.json"  # stored_drains_test.py, readers_test.cpp
 ROLES = "roles.json"  # stored_drains_test.py
 # The patterns by the first release that has them.
 INTRODUCED = {
     (0, 6, 0): (SNAPSHOT, FINGERPRINT, HOST_ID, LAUNCHER_MARKS, CPU_PROFILE, SCOUT_CONFIG, PREFLIGHT, TRUST, *WIRE),
     (0, 7, 0): (HANDOVER, PRESTOP_HOOKS, DUMP, DUMP_ANSWERS),
-    (0, 8, 0): (DRAIN_STATE, ROLES),
+    (0, 8, 0): (CHECK_REPORT, DRAIN_STATE, ROLES),
 }
 STORED = tuple(pattern for patterns in INTRODUCED.values() for pattern in patterns)
 

@@ -61,6 +61,19 @@ class StoredDumpTest(unittest.TestCase):
                         stored["codes"]["findings"].insert(position, {"cause": cause})
                     releases.assert_kept(stored, current)
 
+    def test_a_stored_report_differs_only_by_what_its_release_missed(self):
+        reports = releases.files(releases.release_folders("own"), releases.CHECK_REPORT)
+        self.assertTrue(reports)
+        for report in reports:
+            dump = report.with_name(releases.DUMP)
+            done = subprocess.run([self.bin / "scoutctl", "check", "--from", dump, "--compare", report, "-o", "json"],
+                                  capture_output=True, text=True, timeout=120, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            changes = json.loads(done.stdout)["comparison"]
+            missed = MISSED.get((releases.label(dump), "check"), {})
+            self.assertEqual({each["cause"] for each in changes["added"]}, set(missed.values()))
+            self.assertEqual(changes["resolved"] + changes["unconfirmed"], [])
+
 
 if __name__ == "__main__":
     if len(sys.argv) < 2:
