@@ -10,7 +10,7 @@ from pathlib import Path
 from debian_files import ImageError, System, copyright_of
 
 LICENSE = Path(__file__).resolve().parents[2] / "LICENSE"
-PROGRAMS = ("scoutctl", "scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator", "virt-scout-listener")
+PROGRAMS = ("scoutctl-fleet", "virt-scout-agent", "virt-scout-aggregator", "virt-scout-listener")
 LOADED_LIBRARIES = {"libarchive13": r"\.so\.13$", "libc6": r"/gconv/UTF-16\.so$", "libvirt0": r"/libvirt\.so\.0$"}
 DATA_FILES = {
     "base-files": "^/etc/(os-release|debian_version)$|/common-licenses/",
@@ -81,6 +81,8 @@ def add_programs(root: Root, bin_dir: Path) -> None:
         target.chmod(0o755)
         for library in root.system.libraries_of(target):
             root.copy(library)
+    # scoutctl-fleet has every command. A separate scoutctl would only start sooner.
+    root.link("/usr/bin/scoutctl", "scoutctl-fleet")
     root.write("/usr/share/doc/virt-scout/copyright", LICENSE.read_bytes())
 
 
